@@ -1,13 +1,18 @@
 import { inParallel } from "../base/concurrency.ts";
-import type { AclResult, Client, GetResult, Stat } from "../client/index.ts";
+import { type AclResult, type Client, type GetResult, KeeperError, type Stat } from "../client/index.ts";
+import { ErrorCode } from "../protocol/error-code.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { ZOOKEEPER_PATH } from "../protocol/path.ts";
+import { ZXID_NONE } from "../protocol/zxid.ts";
 import { type ExportedZnode, relativePath, type SubtreeExport, sortedByPath } from "./export-format.ts";
 import type { ChildLister } from "./list-children.ts";
-import { pacedWalk, type WidthLimit, withData } from "./paced-walk.ts";
+import { absence, pacedWalk, type WidthLimit, withData } from "./paced-walk.ts";
 import { walk } from "./walk.ts";
 import type { WalkStep } from "./walk-step.ts";
 import { exportedZnode } from "./znode-values.ts";
+
+/** How often a znode is read while its ACL keeps changing. */
+const READS_MAX = 100;
 
 /** The calls that an export needs. */
 export interface ExportSource extends ChildLister {
@@ -45,17 +50,16 @@ export async function readSubtree(
   let done = 0;
   await inParallel(paths, async (path) => {
     signal.throwIfAborted();
-    const znode = await readZnode(client, root, path);
-    if (znode !== undefined) znodes.push(znode);
+    const read = await readZnode(client, root, path);
+    if (read !== undefined) znodes.push(read.znode);
     progress(++done, paths.length);
   });
   return { root, znodes: sortedByPath(znodes) };
 }
 
-/** A znode that {@link readInSteps} has read. */
+/** A znode's data and ACL, as they were at one time. */
 export interface ReadZnode {
   readonly znode: ExportedZnode;
-  /** Its `version` belongs to the data that was read, and its `czxid` and `aversion` to the ACL. */
   readonly stat: Stat;
 }
 
@@ -81,25 +85,38 @@ export async function* readInSteps(
     };
     if (kept.size === 0) yield { ...step, found: [], denied: step.denied + deniedLeaves };
     for await (const batch of withData(client, [...kept.values()], countLeaf)) {
-      const found = batch.map(({ path, data, stat: { version } }) => {
-        const { acl, stat } = kept.get(path)!;
-        return { znode: exportedZnode(relativePath(root, path), data, acl), stat: { ...stat, version } };
-      });
+      const found: ReadZnode[] = [];
+      for (const { path, data, stat } of batch) {
+        const walked = kept.get(path)!;
+        const read = hasSameAcl(stat, walked.stat)
+          ? { znode: exportedZnode(relativePath(root, path), data, walked.acl), stat }
+          : await readZnode(client, root, path).catch(absence);
+        if (read === "NOAUTH") deniedLeaves++;
+        else if (typeof read === "object") found.push(read);
+      }
       yield { ...step, found, denied: step.denied + deniedLeaves };
     }
   }
 }
 
-async function readZnode(
-  client: ExportSource,
-  root: string,
-  path: string,
-): Promise<ExportedZnode | undefined> {
+async function readZnode(client: ExportSource, root: string, path: string): Promise<ReadZnode | undefined> {
   try {
-    const [{ data, stat }, { acl }] = await Promise.all([client.get(path), client.getAcl(path)]);
-    return isExported(root, path, stat) ? exportedZnode(relativePath(root, path), data, acl) : undefined;
+    for (let attempt = 0; attempt < READS_MAX; attempt++) {
+      const [{ data, stat }, guarded] = await Promise.all([client.get(path), client.getAcl(path)]);
+      if (!isExported(root, path, stat)) return undefined;
+      if (hasSameAcl(stat, guarded.stat))
+        return { znode: exportedZnode(relativePath(root, path), data, guarded.acl), stat };
+    }
   } catch (error) {
     if (isCode(error, "NONODE")) return undefined;
     throw error;
   }
+  const hint = "its ACL kept changing while it was read";
+  const codeNumber = ErrorCode.BADVERSION;
+  throw new KeeperError({ code: "BADVERSION", codeNumber, path, op: "getACL", zxid: ZXID_NONE, hint });
+}
+
+/** Data and ACL take two requests. Data with the ACL of another time could be open to everybody in a copy. */
+function hasSameAcl(a: Stat, b: Stat): boolean {
+  return a.czxid === b.czxid && a.aversion === b.aversion;
 }

@@ -1,4 +1,4 @@
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { CREATOR_ACL, formatAcl, op, parseAcl } from "../../../src/client/index.ts";
 import { RANGE_SIZE } from "../../../src/dashboard/shared/tree-api.ts";
 import { copyOrMove } from "../../../src/dashboard/tree/copy.ts";
@@ -123,6 +123,30 @@ describe("copy and move", () => {
       ]);
     }
     expect((await zk.children("/a")).children.sort()).toEqual(names.slice(0, -1).sort());
+  });
+
+  test("never pair a znode's data with an ACL that it had at another time", async () => {
+    const { zk, seen } = await start();
+    await zk.multi(["/a", "/a/closed", "/a/replaced"].map((path) => op.create(path)));
+    const request = { ...(await seen("/a")), destination: "/b", mode: "copy", run: "write" } as const;
+    const get = zk.get.bind(zk);
+    let interference: Promise<unknown> | undefined;
+    // The walk has read the ACLs by the time it reads the data.
+    vi.spyOn(zk, "get").mockImplementation(async (path) => {
+      if (path.startsWith("/a/"))
+        await (interference ??= Promise.all([
+          zk.setAcl("/a/closed", CREATOR_ACL),
+          zk.set("/a/closed", "s3cr3t"),
+          zk.delete("/a/replaced"),
+          zk.create("/a/replaced", { data: "s3cr3t", acl: CREATOR_ACL }),
+        ]));
+      return get(path);
+    });
+    for await (const _ of copyOrMove(zk, request));
+    for (const name of ["closed", "replaced"]) {
+      expect((await get(`/b/${name}`)).data).toHaveLength(6);
+      expect((await zk.getAcl(`/b/${name}`)).acl).toEqual((await zk.getAcl(`/a/${name}`)).acl);
+    }
   });
 
   test("write nothing if the result would be incomplete or would overwrite a znode", async () => {
