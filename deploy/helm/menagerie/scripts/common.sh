@@ -62,3 +62,10 @@ write_server_files() {
   [ ! -d /secrets/tls ] || write_key_store
   { cat /chart/zoo.cfg && echo "member.address=$MEMBER_ADDRESS"; } >/conf/zoo.cfg
 }
+
+# Removes the files of a restore that did not finish. No server has used them, because start.sh calls this too.
+discard_unfinished_restore() {
+  [ -e /data/restoring ] || return 0
+  rm -rf /data/version-2 /data/members.cfg* /data/myid
+  sync /data
+}

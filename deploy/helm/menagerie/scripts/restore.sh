@@ -13,10 +13,7 @@ fi
 
 # A restore beside a running ensemble would create a second one.
 seeds=$(node /chart/other-seeds.mjs)
-if [ -e /data/restoring ]; then
-  # An earlier attempt was interrupted. No server has used its files.
-  rm -rf /data/version-2 /data/members.cfg* /data/myid
-fi
+discard_unfinished_restore
 if [ "$seeds" = new ]; then
   write_server_files
   umask 007

@@ -11,6 +11,12 @@ if [ -d /secrets/tls ]; then
 fi
 # Kubernetes gives the group access to a volume, and another user of that group may run the next pod.
 umask 007
+if [ -e /data/restoring ]; then
+  # An upgrade has removed `restore`. If the mark stayed, a rollback would delete this server's data.
+  discard_unfinished_restore
+  rm /data/restoring
+  sync /data
+fi
 if [ -e /data/force-new-cluster ]; then
   # An operator has chosen this server's data after the loss of the quorum.
   menagerie recover /conf/zoo.cfg --keep "$(</data/myid)" --force-new-cluster --yes

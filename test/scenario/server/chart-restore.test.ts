@@ -1,0 +1,57 @@
+import { spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { temporaryDirectory } from "../../support/servers/test-server.ts";
+
+const SCRIPTS = join(import.meta.dirname, "../../../deploy/helm/menagerie/scripts");
+
+/** The chart's scripts, with the mounts of a pod moved into a temporary directory. */
+function pod() {
+  const root = temporaryDirectory("chart");
+  onTestFinished(() => rmSync(root, { recursive: true, force: true }));
+  const write = (name: string, text = ""): void => {
+    mkdirSync(dirname(join(root, name)), { recursive: true });
+    writeFileSync(join(root, name), text, { mode: 0o700 });
+  };
+  for (const name of readdirSync(SCRIPTS)) {
+    const text = readFileSync(join(SCRIPTS, name), "utf8");
+    write(`chart/${name}`, text.replace(/(?<![\w/])\/(chart|conf|data|secrets)\b/g, `${root}/$1`));
+  }
+  for (const name of ["chart/zoo.cfg", "conf/zoo.cfg", "secrets/auth/admin-password"]) write(name, "x");
+  write("secrets/auth/quorum-password", "x");
+  const env = {
+    PATH: `${root}/bin:${dirname(process.execPath)}:${process.env.PATH}`,
+    POD_NAME: "zk-0",
+    MEMBER_ADDRESS: "",
+    MENAGERIE_SERVER: "zk-0:2181",
+    BOOTSTRAP_UNTIL: "",
+    RESTORE_AT: "",
+    RESTORE_ENDPOINT: "",
+  };
+  const run = (script: string, variables = {}) =>
+    spawnSync("bash", [join(root, "chart", script)], { env: { ...env, ...variables } }).status;
+  return { root, write, run, has: (name: string) => existsSync(join(root, name)) };
+}
+
+it("a rollback to a release whose restore was abandoned keeps the data written since", () => {
+  const { root, write, run, has } = pod();
+  const restoring = { RESTORE_FROM: "s3://bucket/zk", BOOTSTRAP_UNTIL: "2999-01-01T00:00:00Z" };
+  write(
+    "bin/menagerie",
+    `#!/bin/sh\nmkdir ${root}/data/version-2; touch ${root}/data/version-2/part; exit 1`,
+  );
+  write("bin/zkServer.sh", `#!/bin/sh\ncd ${root}/data; mkdir -p version-2; touch myid version-2/log.1`);
+  mkdirSync(join(root, "data"));
+  expect(run("restore.sh", restoring)).toBe(1);
+  expect(has("data/version-2/part")).toBe(true);
+
+  // An upgrade removes `restore`, and a rollback adds it again.
+  expect(run("start.sh")).toBe(0);
+  const isPartKept = has("data/version-2/part");
+  run("restore.sh", restoring);
+  expect({ isPartKept, isLogKept: has("data/version-2/log.1") }).toEqual({
+    isPartKept: false,
+    isLogKept: true,
+  });
+});
