@@ -1,7 +1,7 @@
-// Ports for servers that must know theirs before they start. Prefer port 0 wherever it is possible.
+// Ports for servers that must know theirs before they start. Prefer port 0 wherever possible.
 //
-// A port is reserved by binding a UDP port that stands for it. That lock holds across workers, test runs and
-// checkouts, and the operating system releases it when the process ends.
+// A port is reserved by binding a corresponding UDP port. That lock holds across workers, test runs and checkouts, and
+// the operating system releases it when the process exits.
 
 import { randomInt } from "node:crypto";
 import { createSocket, type Socket } from "node:dgram";
@@ -16,7 +16,7 @@ const EPHEMERAL_RANGE = "/proc/sys/net/ipv4/ip_local_port_range";
 const HIGH_ATTEMPTS = 200;
 const ATTEMPTS = 2_000;
 
-/** Reserves a free TCP port of the loopback interface until this process ends. */
+/** Reserves a free loopback TCP port until this process exits. */
 export function freePort(): Promise<number> {
   return freeBasePort([0]);
 }
@@ -32,7 +32,7 @@ export async function freeBasePort(offsets: readonly number[]): Promise<number> 
   throw new Error(`found no free ports in ${ATTEMPTS} attempts`);
 }
 
-/** Reserves all of these ports until this process ends, or none if one is reserved or in use. */
+/** Reserves all of these ports until this process exits, or none if one is reserved or in use. */
 export async function reserve(ports: readonly number[]): Promise<boolean> {
   const locks: Socket[] = [];
   for (const port of ports) {
@@ -59,7 +59,7 @@ function lock(port: number): Promise<Socket | undefined> {
       if (error.code === "EADDRINUSE") resolve(undefined);
       else reject(error);
     });
-    // Another number than the port's own, because a KDC listens on UDP too.
+    // Not the port's own number, because a KDC listens on UDP too.
     socket.bind(port ^ 0x8000, "127.0.0.1", () => resolve(socket));
   });
 }

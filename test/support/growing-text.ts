@@ -1,17 +1,17 @@
 import { Changes } from "./data/changes.ts";
 
-/** What a program prints, piece by piece, as a test reads it. */
+/** A program's output, which a test consumes incrementally. */
 export class GrowingText {
   readonly #changes = new Changes();
   readonly #clean: (text: string) => string;
   #unseen = "";
 
-  /** @param clean takes out of all that is unseen what is not to be read; default: nothing */
+  /** @param clean filters the unconsumed output; by default nothing is removed */
   constructor(clean: (text: string) => string = (text) => text) {
     this.#clean = clean;
   }
 
-  /** Not seen yet, as it was printed. */
+  /** The raw output that is not consumed yet. */
   get unseen(): string {
     return this.#unseen;
   }
@@ -22,10 +22,10 @@ export class GrowingText {
   };
 
   /**
-   * Waits for a text that has not been seen yet; everything up to its end counts as seen then.
+   * Waits for a text in the unconsumed output, and consumes everything up to its end.
    *
-   * @returns what came before it
-   * @throws Error with all that is unseen when `deadlineMs` have passed
+   * @returns the output before it
+   * @throws Error with the unconsumed output after `deadlineMs`
    */
   async sees(text: string, deadlineMs = 25_000): Promise<string> {
     const never = (): string => `never saw ${JSON.stringify(text)} in:\n${this.#clean(this.#unseen)}`;

@@ -1,5 +1,5 @@
-// A setup file of vitest: it runs before every test file, and fails any test during which the product has shown a
-// secret. It taps Node's streams, so that a test needs no code of its own to be covered.
+// A vitest setup file that fails any test during which the product has leaked a secret. It taps Node's streams, so
+// tests are covered without any code of their own.
 import type { ChildProcess } from "node:child_process";
 import { subscribe } from "node:diagnostics_channel";
 import { basename } from "node:path";

@@ -1,10 +1,10 @@
 const POLL_MS = 20;
 
 /**
- * Resolves with the first value of `look` that is neither undefined nor false, looking again every 20 ms. What `look`
- * throws counts as "not yet".
+ * Polls `look` every 20 ms, and resolves with its first value that is neither undefined nor false. An error from `look`
+ * counts as "not yet".
  *
- * @throws Error naming `what`, and why the last look failed, when `deadlineMs` have passed
+ * @throws Error with `what` and the last poll's error after `deadlineMs`
  */
 export async function until<T>(
   what: string,

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { freePort } from "../support/free-port.ts";
 import { WindowsCheckout } from "./windows.ts";
 
-/** The commands of the tutorials in the order of the tutorials. */
+/** The commands of the tutorials, in order. */
 let checkout: WindowsCheckout;
 let server: string;
 
@@ -13,7 +13,7 @@ beforeAll(async () => {
   const port = await freePort();
   server = `127.0.0.1:${port}`;
   const data = `${checkout.windowsRoot}\\data`.replaceAll("\\", "\\\\");
-  // As an editor of Windows saves it.
+  // As a Windows editor saves it.
   const lines = [
     "\ufefftickTime=2000",
     `dataDir=${data}`,
@@ -46,7 +46,7 @@ test("start, status, create, restart, get, stop", () => {
   expect(zkServer("stop")).toContain("no zookeeper to stop");
 });
 
-test("a server that was ended at once starts again without a wait, and keeps others off its directory", () => {
+test("a killed server restarts without waiting, and keeps its directory locked", () => {
   expect(zkServer("start")).toContain("STARTED\n");
   expect(zkServer("stop")).toContain("STOPPED\n");
   expect(zkServer("start")).toContain("STARTED\n");

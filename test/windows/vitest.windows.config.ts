@@ -1,7 +1,7 @@
 import { defineConfig } from "vitest/config";
 import { filesOf } from "../support/suites/suites.ts";
 
-/** Programs in a Windows, or in Wine: slow to start, one at a time. */
+/** Programs on Windows or Wine start slowly, so they run one at a time. */
 export default defineConfig({
   test: {
     root: new URL("../..", import.meta.url).pathname,

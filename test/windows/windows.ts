@@ -24,8 +24,8 @@ export interface Printed {
 }
 
 /**
- * A built checkout on a drive of Windows: of this one, or elsewhere of Wine (`apt-get install wine`), with a Node for
- * Windows that is fetched once.
+ * A built checkout on a Windows drive. On other systems it uses Wine (`apt-get install wine`), with a Windows build of
+ * Node that is downloaded once.
  */
 export class WindowsCheckout {
   /** As this process sees it. */
@@ -71,7 +71,7 @@ export class WindowsCheckout {
   }
 }
 
-/** The second: Wine calls itself a Windows that Node does not know. */
+/** The second is needed because Wine reports a Windows version that Node does not support. */
 const WINE = { WINEDEBUG: "-all", NODE_SKIP_PLATFORM_CHECK: "1", DISPLAY: "" };
 
 function prepareWine(): string {

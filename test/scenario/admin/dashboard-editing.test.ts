@@ -55,7 +55,7 @@ describe("editing without a password", () => {
 });
 
 describe("the table of children", () => {
-  test("comes in ranges, and its filter covers all children and their decoded names", async () => {
+  test("is served in ranges, and its filter covers all children and their decoded names", async () => {
     const { api, zk } = await start();
     await zk.create("/p");
     for (let start = 0; start <= RANGE_SIZE; start += 1000)

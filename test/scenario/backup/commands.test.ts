@@ -22,27 +22,30 @@ async function serverWith(entries: Record<string, string> = {}) {
 }
 
 describe("menagerie backup and restore", () => {
-  test.each(["true", "false"])("show what changes, ask, restore and go on (digests: %s)", async (digests) => {
-    const { zk, run, client } = await serverWith({ "digest.enabled": digests });
-    expect(await run("backup")).toMatch(/^exit 0\nWrote the full backup/);
-    await zk.create("/b");
-    await zk.delete("/b");
-    await zk.set("/a", "two");
-    await zk.setAcl("/a", READ_ACL);
-    await zk.create("/c");
-    expect(await run("backup")).toMatch(/^exit 0\nWrote the incremental backup/);
-    const changes = "  change /a (data, ACL, version)\n  create /b\n  delete /c\n";
-    expect(await run("restore", { at: "0x3", dryRun: true, yes: true })).toContain(changes);
-    expect(await run("restore", { at: "0x3" })).toMatch(/^exit 1.*add --yes/s);
-    expect(await run("restore", { at: "0x3" }, "")).toMatch(/^exit 1.*Nothing was changed/s);
-    expect(await names(zk)).toBe("a c zookeeper");
-    expect(await run("restore", { at: "0x3" }, "y")).toMatch(/^exit 0.*from zxid 0x8 on/s);
-    expect(await names(await client())).toBe("a b zookeeper");
-    expect(await run("backup")).toMatch(/^exit 0\nA full backup was needed/);
-    expect(await run("verify")).toMatch(/^exit 0.*3 of 3 backups/s);
-  });
+  test.each(["true", "false"])(
+    "preview the changes, prompt, restore and continue (digests: %s)",
+    async (digests) => {
+      const { zk, run, client } = await serverWith({ "digest.enabled": digests });
+      expect(await run("backup")).toMatch(/^exit 0\nWrote the full backup/);
+      await zk.create("/b");
+      await zk.delete("/b");
+      await zk.set("/a", "two");
+      await zk.setAcl("/a", READ_ACL);
+      await zk.create("/c");
+      expect(await run("backup")).toMatch(/^exit 0\nWrote the incremental backup/);
+      const changes = "  change /a (data, ACL, version)\n  create /b\n  delete /c\n";
+      expect(await run("restore", { at: "0x3", dryRun: true, yes: true })).toContain(changes);
+      expect(await run("restore", { at: "0x3" })).toMatch(/^exit 1.*add --yes/s);
+      expect(await run("restore", { at: "0x3" }, "")).toMatch(/^exit 1.*Nothing was changed/s);
+      expect(await names(zk)).toBe("a c zookeeper");
+      expect(await run("restore", { at: "0x3" }, "y")).toMatch(/^exit 0.*from zxid 0x8 on/s);
+      expect(await names(await client())).toBe("a b zookeeper");
+      expect(await run("backup")).toMatch(/^exit 0\nA full backup was needed/);
+      expect(await run("verify")).toMatch(/^exit 0.*3 of 3 backups/s);
+    },
+  );
 
-  test("go from one data directory to a new one, with every kind of znode", async () => {
+  test("copy one data directory to a new one, with every kind of znode", async () => {
     const entries = { extendedTypesEnabled: "true" };
     const { zk, run, disk } = await serverWith(entries);
     const paths: string[] = [];
@@ -64,7 +67,7 @@ describe("menagerie backup and restore", () => {
     expect(await run("backup", { dataDir: "/new" })).toMatch(/^exit 0\nA full backup was needed/);
   });
 
-  test("say when a data directory may not hold what the clients have seen", async () => {
+  test("warn that a data directory may lack what the clients have seen", async () => {
     const { run, disk } = await serverWith();
     for (const path of ["/empty", "/empty/version-2"]) await disk.makeDirectory(path);
     expect(await run("backup", { dataDir: "/data", dataLogDir: "/empty" })).toMatch(/^exit 1.*leave out/s);
@@ -75,7 +78,7 @@ describe("menagerie backup and restore", () => {
     );
   });
 
-  test("refuse a server whose tree differs from its log, and prefer a sound one", async () => {
+  test("reject a server whose tree differs from its log, and prefer a healthy one", async () => {
     const disk = newDisk();
     new LoggedHistory().epoch(1, 5).epoch(2, 5).epoch(3, 5).store(disk);
     await disk.remove("/data/version-2/log.200000001");
@@ -167,7 +170,7 @@ describe("menagerie backup and restore", () => {
   });
 });
 
-test("a server backs up on a schedule, keeps so many, and reports failures", async () => {
+test("a server backs up on a schedule, keeps the configured number, and reports failures", async () => {
   const intervalMs = 77_000;
   const due: (() => void)[] = [];
   const after: typeof nodeTimer.after = (delayMs, callback) => {

@@ -7,7 +7,7 @@ import { EXPORTER, scrape } from "../../support/clients/scrape.ts";
 import { type AdminFixture, startWithAdmin } from "../../support/servers/admin-server.ts";
 import { until } from "../../support/until.ts";
 
-/** A disk on which a test can hold writes back. */
+/** A disk whose writes a test can pause. */
 class HeldDisk extends MemoryDisk {
   held: (() => void)[] | undefined;
 
@@ -51,7 +51,7 @@ test("a standalone server does not advertise the ensemble whose snapshot it has 
   expect(await membersOf(await startWithAdmin({}, { disk }))).toBe("");
 });
 
-test("the times by stage go on after a restore has cut off the write that was being measured", async () => {
+test("per-stage latencies are still recorded after a restore has interrupted the measured write", async () => {
   const disk = new HeldDisk();
   const { server, client, snapshot, restore } = await startWithAdmin(EXPORTER, { disk });
   const backup = await snapshot();

@@ -120,7 +120,7 @@ test("the shell understands --server=, and makes no write after an unknown optio
   expect([await zk.exists("/right"), await zk.exists("/wrong")]).toEqual([expect.anything(), null]);
 });
 
-test("the shell of menagerie cli takes the shared variables and flags", async () => {
+test("the shell of menagerie cli accepts the shared variables and flags", async () => {
   await run("create /private --acl auth::cdrwa --auth ann:s3cr3t");
   expect((await run("cli --json set /private x")).code).toBe(1);
   expect((await run("cli --json --auth ann:s3cr3t --timeout 9000 set /private x")).code).toBe(0);

@@ -23,7 +23,7 @@ function run(...args: string[]) {
   return runMenagerie(args, { variables: variables() });
 }
 
-/** Starts the built program and waits for its first output. `closed` needs every process that shares its output to end. */
+/** Starts the built program and waits for its first output. `closed` waits for every process that shares its output. */
 async function start(...args: string[]) {
   const child = spawn(process.execPath, ["dist/bin/menagerie.js", ...args], { env: variables() });
   onTestFinished(() => void child.kill("SIGKILL"));

@@ -12,7 +12,7 @@ import { ClientTestServer } from "../../support/servers/client-server.ts";
 import { eventually } from "../../support/servers/recipe-world.ts";
 import { StandingTime } from "../../support/servers/standing-time.ts";
 
-/** A server that greets with these bytes, or says nothing, or closes. */
+/** A server that greets with these bytes, stays silent, or closes the connection. */
 async function strangeServer(greet: (socket: Socket) => void): Promise<Server> {
   const server = createServer((socket) => {
     socket.on("error", () => {});
@@ -25,7 +25,7 @@ async function strangeServer(greet: (socket: Socket) => void): Promise<Server> {
 
 const portOf = (server: Server): number => (server.address() as { port: number }).port;
 
-describe("what cannot work is refused with a reason", () => {
+describe("invalid input is rejected with a reason", () => {
   const unhandled: unknown[] = [];
   const note = (reason: unknown): void => void unhandled.push(reason);
   const servers: Server[] = [];
@@ -40,7 +40,7 @@ describe("what cannot work is refused with a reason", () => {
     expect(unhandled).toEqual([]);
   });
 
-  /** What `connect` says at its deadline, which comes when every server has failed once, however long that takes. */
+  /** The error of `connect` at its deadline, which passes once every server has failed, however long that takes. */
   const failing = async (
     address: string,
     options: Parameters<typeof connect>[1] = {},
@@ -81,7 +81,7 @@ describe("what cannot work is refused with a reason", () => {
     expect(error.message).toMatch(/no-such-host\.invalid:2181 cannot be resolved/);
   });
 
-  it("a refused port, each server with its reason", async () => {
+  it("connection refused, with a reason for each server", async () => {
     const [a, b] = [await freePort(), await freePort()];
     const error = await failing(`127.0.0.1:${a},127.0.0.1:${b}`);
     expect(error).toMatchObject({ name: "ConnectionError", kind: "refused" });
@@ -89,7 +89,7 @@ describe("what cannot work is refused with a reason", () => {
     expect(error.message).toContain(`127.0.0.1:${b} refuses connections`);
   });
 
-  it("a server that never answers", async () => {
+  it("a server that never responds", async () => {
     let isRequested = false;
     const address = await strange((socket) => {
       socket.once("data", () => {
@@ -120,7 +120,7 @@ describe("what cannot work is refused with a reason", () => {
     expect(error.message).toMatch(/speaks TLS on this port: pass the option `tls`/);
   });
 
-  it("bytes that are no ConnectResponse", async () => {
+  it("bytes that are not a ConnectResponse", async () => {
     const address = await strange((socket) => socket.write(Buffer.from([0, 0, 0, 6, 1, 2, 3, 4, 5, 6])));
     const error = await failing(address);
     expect(error).toMatchObject({ kind: "protocol" });
@@ -175,13 +175,13 @@ describe("what cannot work is refused with a reason", () => {
     expect(error.message).toMatch(/Is it the secure port/);
   });
 
-  it("TLS options that cannot be used", async () => {
+  it("invalid TLS options", async () => {
     const error = await failing("127.0.0.1:1", { tls: { cert: "nonsense", key: "nonsense" } });
     expect(error).toMatchObject({ kind: "tls" });
     expect(error.message).toMatch(/cannot use the TLS options/);
   });
 
-  it("SASL with a server that does none", async () => {
+  it("SASL with a server that does not support it", async () => {
     await using server = await startTestServer();
     const sasl = { mechanism: "DIGEST-MD5", username: "a", password: "b" } as const;
     const error = await failing(server.connectString, { sasl });
@@ -225,7 +225,7 @@ describe("what cannot work is refused with a reason", () => {
       }
     });
 
-    it("data over the limit, and the connection lives", async () => {
+    it("data over the limit, without losing the connection", async () => {
       const id = zk.session!.id;
       const error = await zk.create("/big", { data: new Uint8Array(1_048_576) }).catch((e) => e);
       expect(error).toMatchObject({ name: "MisuseError" });
@@ -253,7 +253,7 @@ describe("what cannot work is refused with a reason", () => {
       });
     });
 
-    it("more calls than may wait", async () => {
+    it("more calls than the queue allows", async () => {
       const small = await connect(server.address, { pendingCallsMax: 2 });
       const results = await Promise.allSettled([small.get("/"), small.get("/"), small.get("/")]);
       expect(results.map(({ status }) => status)).toEqual(["fulfilled", "fulfilled", "rejected"]);
@@ -272,7 +272,7 @@ describe("what cannot work is refused with a reason", () => {
       await expect(closed.when("connected")).rejects.toMatchObject({ name: "ClosedError" });
     });
 
-    it("a callback that throws is the program's error and not the client's end", async () => {
+    it("a callback that throws is the program's error, and does not close the client", async () => {
       const others = process.listeners("uncaughtException");
       process.removeAllListeners("uncaughtException");
       const caught = new Promise((resolve) => process.once("uncaughtException", resolve));
@@ -287,7 +287,7 @@ describe("what cannot work is refused with a reason", () => {
       expect((await zk.get("/")).stat.numChildren).toBeGreaterThan(0);
     });
 
-    it("a program ends by itself after close", async () => {
+    it("a program exits by itself after close", async () => {
       const entry = fileURLToPath(new URL("../../../src/client/index.ts", import.meta.url));
       const code = `
         import { connect } from ${JSON.stringify(entry)};

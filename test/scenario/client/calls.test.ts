@@ -34,7 +34,7 @@ describe("calls against our server", () => {
     await expect(zk.get("/a")).rejects.toMatchObject({ code: "NONODE", path: "/a", op: "getData" });
   });
 
-  it("deleteAll takes more znodes than calls may wait", async () => {
+  it("deleteAll handles more znodes than the call queue allows", async () => {
     const small = await connect(server.address, { pendingCallsMax: 20 });
     await zk.create("/many");
     await Promise.all(Array.from({ length: 70 }, (_, i) => zk.createAll(`/many/${i}/a`)));
@@ -43,7 +43,7 @@ describe("calls against our server", () => {
     await small.close();
   });
 
-  it("deleteAll takes names that are longer than a request together", async () => {
+  it("deleteAll handles names that together exceed the request size", async () => {
     await zk.create("/long");
     await Promise.all(Array.from({ length: 900 }, (_, i) => zk.create(`/long/${"x".repeat(1500)}-${i}`)));
     await zk.deleteAll("/long");

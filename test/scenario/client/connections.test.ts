@@ -28,7 +28,7 @@ const NEW_SESSION = {
   readOnly: false,
 };
 
-/** A server for which time passes only when the test says so. */
+/** A server whose clock advances only when the test advances it. */
 async function startUntimed(entries: Readonly<Record<string, string>> = {}) {
   const time = new TestTime({ now: () => ({ elapsedMs: 1_000_000, wallMs: 1_700_000_000_000 }) });
   return { time, ...(await startInProcessServer(entries, { clock: time, timer: time })) };
@@ -40,7 +40,7 @@ const set = (client: WireClient, path: string, data: Uint8Array) =>
   client.request(OpCode.setData, SetDataRequest, { path, data, version: -1 });
 
 describe("handshake", () => {
-  it("gives a session, its password and the negotiated timeout", async () => {
+  it("returns a session, its password and the negotiated timeout", async () => {
     const { port } = await startInProcessServer();
     const client = await WireClient.connect(port, { timeoutMs: 1 });
     expect(client.session).toMatchObject({ timeOut: 4000, readOnly: false });
@@ -50,7 +50,7 @@ describe("handshake", () => {
     expect(patient.session.timeOut).toBe(40_000);
   });
 
-  it("answers a request without readOnly byte without one", async () => {
+  it("omits the readOnly byte if the request does", async () => {
     const { port } = await startInProcessServer();
     const client = await WireClient.open(port);
     const length = new Promise<number>((resolve) =>
@@ -60,7 +60,7 @@ describe("handshake", () => {
     expect(await length).toBe(36);
   });
 
-  it("continues a session on a new connection, also after a restart of the server", async () => {
+  it("resumes a session on a new connection, even after a server restart", async () => {
     const first = await startInProcessServer();
     const client = await WireClient.connect(first.port);
     await client.request(OpCode.create, CreateRequest, {
@@ -79,7 +79,7 @@ describe("handshake", () => {
     ).toBe(0);
   });
 
-  it("refuses a wrong password and an unknown session alike, and closes", async () => {
+  it("rejects a wrong password and an unknown session alike, and closes the connection", async () => {
     const { port } = await startInProcessServer();
     const client = await WireClient.connect(port);
     const thief = await WireClient.connect(port, {
@@ -96,14 +96,14 @@ describe("handshake", () => {
     expect(outsider.session.timeOut).toBe(0);
   });
 
-  it("closes on a client that has seen more than the server has", async () => {
+  it("disconnects a client that has seen a later zxid than the server", async () => {
     const { port, log } = await startInProcessServer();
     const client = await WireClient.open(port);
     await expect(client.handshake({ lastZxidSeen: 1000 })).rejects.toThrow("closed");
     expect(log.messages("info").join()).toMatch(/zxid 0x3e8/);
   });
 
-  it("takes requests that come in one segment with the ConnectRequest", async () => {
+  it("accepts requests in the same segment as the ConnectRequest", async () => {
     const { port } = await startInProcessServer();
     const client = await WireClient.open(port);
     client.socket.cork();
@@ -117,8 +117,8 @@ describe("handshake", () => {
   });
 });
 
-describe("what is malformed", () => {
-  it("closes the connection with one line and leaves the others alone", async () => {
+describe("malformed input", () => {
+  it("closes only that connection, and logs one line", async () => {
     const { port, log } = await startInProcessServer();
     const good = await WireClient.connect(port);
     const bad = [
@@ -138,7 +138,7 @@ describe("what is malformed", () => {
     expect((await good.create("/still-here")).err).toBe(0);
   });
 
-  it("closes on a first frame that is no ConnectRequest", async () => {
+  it("closes the connection if the first frame is not a ConnectRequest", async () => {
     const { port, log } = await startInProcessServer();
     const client = await WireClient.open(port);
     client.send(Buffer.from([0, 0, 0, 5, 1, 2, 3, 4, 5]));
@@ -146,7 +146,7 @@ describe("what is malformed", () => {
     expect(log.messages("warn")).toHaveLength(1);
   });
 
-  it("takes a frame of jute.maxbuffer and refuses one more", async () => {
+  it("accepts a frame of jute.maxbuffer bytes and rejects a larger one", async () => {
     const { port } = await startInProcessServer();
     const client = await WireClient.connect(port);
     const request = { path: "/large", data: Buffer.alloc(0), acl: OPEN_ACL, flags: 0 };
@@ -156,7 +156,7 @@ describe("what is malformed", () => {
     await client.closed;
   });
 
-  it("lets nobody wait for a client that stops in the middle of a frame", async () => {
+  it("does not block others while a client stalls in the middle of a frame", async () => {
     const { port } = await startInProcessServer();
     const [half, whole] = [await WireClient.connect(port), await WireClient.connect(port)];
     half.send(Buffer.from([0, 0, 1, 0, 0, 0, 0, 1]));
@@ -174,19 +174,19 @@ describe("limits", () => {
     );
     expect(["reset", "ECONNRESET"]).toContain(refused);
     await clients[0]!.closeSession();
-    // The server hears of the end of a connection a little later than the client.
+    // The server detects the close slightly later than the client.
     while (server.view.statistics().aliveConnections > 1) await clients[1]!.ping();
     expect((await WireClient.connect(port)).session.timeOut).toBeGreaterThan(0);
   });
 
-  it("gives up a client that does not read its answers, at a limit with its unit", async () => {
+  it("disconnects a client that does not read its replies, at a limit given with a unit", async () => {
     const outputBytesMax = 8_000_000;
     const { port, log, server } = await startInProcessServer(
       {},
       { listen: (options) => listenForClients({ ...options, outputBytesMax }) },
     );
     const [writer, slow] = [await WireClient.connect(port), await WireClient.connect(port)];
-    // Watch events come without being asked for: nothing but the limit stops them.
+    // Watch events are unsolicited, so only the limit stops them.
     const path = `/${"x".repeat(500_000)}`;
     await writer.create(path);
     await slow.request(OpCode.addWatch, AddWatchRequest, { path, mode: 0 });
@@ -199,7 +199,7 @@ describe("limits", () => {
     expect((await writer.create("/alive")).err).toBe(0);
   });
 
-  it("serves a client that reads slowly, however much it asks for, from little memory", async () => {
+  it("serves a slow reader with bounded memory, however much it requests", async () => {
     const outputBytesMax = 8_000_000;
     const { port } = await startInProcessServer(
       {},
@@ -215,12 +215,12 @@ describe("limits", () => {
     for (const reply of await Promise.all(replies)) expect(reply.body).toHaveLength(1_000_000 + 4 + 68);
   });
 
-  it("closes a connection that asks for no session", async () => {
+  it("closes a connection that never requests a session", async () => {
     const { time, port, server } = await startUntimed({ "nio.sessionlessCnxnTimeout": "50" });
     const silent = await WireClient.open(port);
     const half = await WireClient.open(port);
     half.send(Buffer.from("ru"));
-    // Behind both of them: when it is answered, they are known, and the half word has been read.
+    // This connection follows both, so its reply proves that they were accepted and the partial word was read.
     const witness = await WireClient.connect(port);
     await witness.ping();
     expect(server.view.statistics().aliveConnections).toBe(3);
@@ -232,7 +232,7 @@ describe("limits", () => {
 });
 
 describe("sessions and watches over real sockets", () => {
-  it("removes the ephemerals of a client that has vanished, and tells who watches", async () => {
+  it("deletes the ephemerals of a vanished client, and notifies watchers", async () => {
     const { time, port } = await startUntimed();
     const watcher = await WireClient.connect(port, { timeoutMs: 40_000 });
     const vanishing = await WireClient.connect(port, { timeoutMs: 4_000 });
@@ -248,7 +248,7 @@ describe("sessions and watches over real sockets", () => {
     expect(await watcher.nextEvent()).toEqual({ type: 2, state: 3, path: "/ephemeral" });
   });
 
-  it("sends the event before the answer to a later read, with all that came in one turn", async () => {
+  it("sends the event before the reply to a later read, even if everything arrived in one turn", async () => {
     const { port } = await startInProcessServer();
     const [watcher, writer] = [await WireClient.connect(port), await WireClient.connect(port)];
     await writer.create("/node", Buffer.from("old"));
@@ -283,7 +283,7 @@ describe("four-letter words", () => {
 });
 
 describe("arbitrary bytes", () => {
-  it("end at most their own connection", async () => {
+  it("close at most their own connection", async () => {
     const { port, server } = await startInProcessServer({ maxClientCnxns: "0" });
     const witness = await WireClient.connect(port);
     const greeting = frame(encodeConnectRequest(NEW_SESSION));

@@ -96,7 +96,7 @@ it("keeps its servers while the record cannot be resolved", async () => {
   expect(zk.server).toBe(`localhost:${ports[2]}`);
 });
 
-it("holds calls until the record exists, and reports why it has no server", async () => {
+it("queues calls until the record exists, and reports why it has no server", async () => {
   listed = [];
   const warnings: string[] = [];
   const log = { debug() {}, info() {}, warn: (_: object, message: string) => warnings.push(message) };

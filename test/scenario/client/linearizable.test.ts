@@ -5,7 +5,7 @@ import { startTestEnsemble } from "../../../src/testing/index.ts";
 const SETTINGS = { tickTime: 2000, syncLimit: 30 };
 
 test.each(["leader", "follower"])(
-  "an isolated %s answers plain reads, but no linearizable one",
+  "an isolated %s serves plain reads, but no linearizable one",
   async (role) => {
     await using zk = await startTestEnsemble({ settings: SETTINGS });
     const leader = await zk.leader();
@@ -29,7 +29,7 @@ test.each(["leader", "follower"])(
   },
 );
 
-test("a linearizable read keeps its place among the calls", async () => {
+test("a linearizable read stays in order with other calls", async () => {
   await using zk = await startTestEnsemble({ settings: SETTINGS });
   const client = await zk.connect();
   await client.create("/a");

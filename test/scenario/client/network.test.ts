@@ -18,7 +18,7 @@ describe("one write per turn", () => {
     await Promise.all(Array.from({ length: 500 }, () => zk.get("/a")));
     expect(write).toHaveBeenCalledTimes(1);
     write.mockClear();
-    // Each of the answers comes with the others, and its program goes on with another call in the same turn.
+    // The replies arrive together, and each continuation makes another call in the same turn.
     await Promise.all(
       Array.from({ length: 50 }, async () => {
         await zk.exists("/a");
@@ -30,7 +30,7 @@ describe("one write per turn", () => {
 });
 
 describe("addresses", () => {
-  it("a name is resolved anew at each dial", async () => {
+  it("a name is resolved again for each connection attempt", async () => {
     const servers: Server[] = [createServer(), createServer()];
     const accepted = [0, 0];
     for (const [i, server] of servers.entries()) {
@@ -39,7 +39,7 @@ describe("addresses", () => {
         socket.destroy();
       });
     }
-    // Both listen on one port, on addresses of their own: the name moves from the first to the second.
+    // Both listen on the same port at different addresses. The name moves from the first to the second.
     servers[0]!.listen(0, "127.0.0.1");
     await once(servers[0]!, "listening");
     const { port } = servers[0]!.address() as AddressInfo;
@@ -70,7 +70,7 @@ describe("addresses", () => {
     const hasIpv6 = Object.values(networkInterfaces())
       .flat()
       .some((found) => found?.address === "::1");
-    // A machine without IPv6 answers with the reason, and the brackets are read all the same.
+    // A machine without IPv6 reports that as the reason, but the brackets are still parsed.
     await using server = await startTestServer();
     const [, port] = server.connectString.split(":");
     const relay = createServer((client) => {

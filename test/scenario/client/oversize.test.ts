@@ -56,7 +56,7 @@ describe("by default", () => {
 });
 
 describe("with answerOversizeRequests", () => {
-  it("answers BADARGUMENTS in the session's order, and goes on", async () => {
+  it("replies with BADARGUMENTS in session order, and continues", async () => {
     const { port } = await startInProcessServer(ANSWERING);
     const client = await WireClient.connect(port);
     const order: [number, number][] = [];

@@ -23,7 +23,7 @@ class Program {
   constructor(...args: string[]) {
     const child = spawn(process.execPath, [RUNNER, ...args], { stdio: ["ignore", "pipe", "pipe"] });
     this.#child = child;
-    // Not at its exit: what it has printed may not have been read by then.
+    // Not on "exit", because its output may not have been read by then.
     this.#exit = once(child, "close");
     running.add(child);
     child.once("close", () => {
@@ -56,20 +56,20 @@ class Program {
 }
 
 describe("npm run example", () => {
-  it("runs an example on a server of its own", async () => {
+  it("runs an example on its own server", async () => {
     const program = new Program("naming-service");
     expect(await program.exitCode()).toBe(0);
     expect(program.output).toMatch(/^printer registered: true\n[\s\S]*next: 6\n$/);
     expect(program.errors).toBe("");
   });
 
-  it("says which examples there are", async () => {
+  it("lists the available examples", async () => {
     const program = new Program("no-such-thing");
     expect(await program.exitCode()).toBe(2);
     expect(program.errors).toMatch(/there is no example "no-such-thing"[\s\S]*^ {2}master-worker$/m);
   });
 
-  it("group membership: a client lists servers that come, end and break down", async () => {
+  it("group membership: a client lists servers as they start, stop and crash", async () => {
     await using zk = await startTestServer();
     const { connectString } = zk;
     const client = new Program("group-membership-client", "--servers", connectString);
@@ -83,7 +83,7 @@ describe("npm run example", () => {
     await client.prints("servers: web2=10.0.0.2:80");
     expect(await web1.exitCode()).toBe(0);
 
-    // Killed, it says no goodbye: its next run gets the name when the session of the first one is over.
+    // A killed server does not close its session, so its next run gets the name only when that session expires.
     const observer = await zk.connect();
     const { ephemeralOwner } = (await observer.exists("/servers/web2"))!;
     web2.kill("SIGKILL");
@@ -92,7 +92,7 @@ describe("npm run example", () => {
     await zk.expireSession(ephemeralOwner);
     await client.prints("servers: web2=10.0.0.3:80");
 
-    // All sessions expire, the client's, too; then it sees what is there.
+    // All sessions expire, including the client's, which then sees the current state.
     again.kill("SIGKILL");
     await again.exitCode();
     await zk.advanceClock("31s");

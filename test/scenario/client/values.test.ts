@@ -150,7 +150,7 @@ describe("compare-and-set", () => {
   });
 });
 
-it("digestAcl admits the user with the password, and grants only the given permissions", async () => {
+it("digestAcl accepts the user with the password, and grants only the given permissions", async () => {
   await zk.create("/guarded", { acl: [...digestAcl("bob", "s3cr3t:é", { perms: "w" }), ...READ_ACL] });
   const bob = await server.connect({ auth: [{ scheme: "digest", auth: "bob:s3cr3t:é" }] });
   await bob.set("/guarded", "by bob");

@@ -24,7 +24,7 @@ function withLimits(limits: Partial<FeedLimits>): feedModule.ServerFeed[] {
   return feeds;
 }
 
-test("a reader continues after any event, from memory and after a restart from the logs", async () => {
+test("a reader resumes after any event, from memory and, after a restart, from the logs", async () => {
   await using server = await startTestServer();
   const [zk, writer] = [await server.connect(), await server.connect()];
   const feed = zk.changes("/app");
@@ -83,7 +83,7 @@ test("a reader gets a reset and the state after a restore, and for a zxid of oth
   }
 });
 
-test("ACLs hold for the past, the state and the present", async () => {
+test("ACLs apply to historical events, the initial state and live events", async () => {
   const { client } = await startWithAdmin();
   const [owner, other] = [await client(), await client()];
   await owner.addAuth("digest", "owner:secret");
@@ -116,7 +116,7 @@ test("ACLs hold for the past, the state and the present", async () => {
   await expect(feed.next()).rejects.toMatchObject({ name: "FeedError", code: "NOAUTH" });
 });
 
-test("a slow reader holds no memory, is told where to go on, and misses nothing", async () => {
+test("a slow reader holds no memory, gets a position to resume from, and misses nothing", async () => {
   const feeds = withLimits({ recentBytesMax: 5_000, walkBytesMax: 5_000, pageBytesMax: 1 });
   const zk = await (await startWithAdmin()).client();
   const { hub } = feeds[0]!;
@@ -134,7 +134,7 @@ test("a slow reader holds no memory, is told where to go on, and misses nothing"
   expect((await take(zk.changes("/", { from }), 50)).map(({ path }) => path)).toEqual(paths);
 });
 
-test("a member that is behind a reader waits, and then sends it elsewhere instead of resetting it", async () => {
+test("a member that lags behind a reader waits, and then sends it to another member instead of resetting it", async () => {
   const feeds = withLimits({ catchUpMs: 3_600_000 });
   await using ensemble = await startTestEnsemble();
   const zk = await ensemble.server(1).connect();
@@ -150,7 +150,7 @@ test("a member that is behind a reader waits, and then sends it elsewhere instea
   await expect(elsewhere.changes("/", { from: 2 ** 50 }).next()).rejects.toMatchObject({ code: "BEHIND" });
 });
 
-test("a member without a quorum hands out nothing, because its tree may have uncommitted txns", async () => {
+test("a member without a quorum serves no feed, because its tree may have uncommitted txns", async () => {
   const feeds = withLimits({});
   await using ensemble = await startTestEnsemble();
   const zk = await ensemble.server(1).connect();
@@ -173,7 +173,7 @@ test.each(["return", "abort", "close"])("%s ends a waiting feed and its connecti
   await until("the connection's end", () => server.connectionCount === (way === "close" ? 0 : 1), 30_000);
 });
 
-test("the number of readers is limited, and wrong arguments are named", async () => {
+test("the number of readers is limited, and invalid arguments are reported", async () => {
   const off = await (await startWithAdmin({ "changeFeed.maxReaders": "0" })).client();
   await expect(off.changes("/").next()).rejects.toMatchObject({ code: "DISABLED" });
   const zk = await (await startWithAdmin({ "changeFeed.maxReaders": "1" })).client();

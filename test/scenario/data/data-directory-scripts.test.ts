@@ -22,7 +22,7 @@ const initialize = (...words: string[]): Promise<Outcome> =>
 const cleanup = (...words: string[]): Promise<Outcome> => checkout.run("bin/zkCleanup.sh", words);
 
 describe("zkServer-initialize.sh", () => {
-  test("makes an empty data directory", async () => {
+  test("creates an empty data directory", async () => {
     const data = checkout.path("data");
     expect(await initialize()).toEqual({
       code: 0,
@@ -59,7 +59,7 @@ describe("zkServer-initialize.sh", () => {
     expect(readdirSync(checkout.path("data/version-2"))).toEqual([]);
   });
 
-  test("never takes the data away from a running server", async () => {
+  test("never deletes the data of a running server", async () => {
     configure(`clientPort=${await freePort()}\n`);
     await checkout.run("bin/zkServer.sh", ["start"]);
     const { code, stdout } = await initialize("--force");
@@ -68,7 +68,7 @@ describe("zkServer-initialize.sh", () => {
     expect(stdout).toMatch(/^Process \d+ is serving .*; stop it first\n$/);
   });
 
-  test("tells what is missing", async () => {
+  test("reports what is missing", async () => {
     const file = checkout.path("none.cfg");
     expect((await initialize("--configfile", file)).stdout).toBe(`Unable to find config file at ${file}\n`);
     checkout.write("conf/zoo.cfg", "clientPort=1\n");
@@ -95,7 +95,7 @@ describe("zkServer-initialize.sh", () => {
 const USAGE = /^Usage:\nPurgeTxnLog dataLogDir \[snapDir\] -n count\n(\t.*\n){3}$/;
 
 describe("zkCleanup.sh", () => {
-  test("keeps the newest snapshots of a real data directory, and removes nothing when there are few", async () => {
+  test("keeps the newest snapshots of a real data directory, and removes nothing if there are too few", async () => {
     configure(`clientPort=${await freePort()}\n`);
     for (let run = 0; run < 2; run++) {
       expect((await checkout.run("bin/zkServer.sh", ["start"])).code).toBe(0);
@@ -134,23 +134,23 @@ describe("zkCleanup.sh", () => {
     ).toEqual(left);
   });
 
-  test("refuses fewer than three", async () => {
+  test("rejects a count below three", async () => {
     mkdirSync(checkout.path("data/version-2"), { recursive: true });
     const { code, stdout, stderr } = await cleanup("-n", "2");
     expect([code, stderr]).toEqual([1, "count should be greater than or equal to 3\n"]);
     expect(stdout).toMatch(USAGE);
   });
 
-  test("refuses what is no number", async () => {
+  test("rejects a count that is not a number", async () => {
     mkdirSync(checkout.path("data"));
     expect((await cleanup("-n", "x")).stderr).toBe("'x' can not be parsed to integer.\n");
   });
 
-  test("refuses directories that are not there", async () => {
+  test("rejects missing directories", async () => {
     expect((await cleanup("-n", "3")).stderr).toBe(`Path '${checkout.path("data")}' does not exist. \n`);
   });
 
-  test("takes all from the words where there is no configuration, and --config", async () => {
+  test("takes everything from the args if there is no configuration, and supports --config", async () => {
     mkdirSync(checkout.path("data/version-2"), { recursive: true });
     checkout.write("elsewhere/zoo.cfg", `dataDir=${checkout.path("data")}\n`);
     expect((await cleanup("--config", checkout.path("elsewhere"), "-n", "3")).code).toBe(0);

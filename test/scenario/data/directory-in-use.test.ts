@@ -17,7 +17,7 @@ afterEach(async () => {
 });
 afterAll(removeServerProgram);
 
-/** Starts a server whose claim is that of process 1 of a container: nobody outside can look that process up. */
+/** Starts a server whose lock names process 1 of a container, which cannot be looked up from outside. */
 async function startInContainer(): Promise<ServerProcess> {
   const server = await ServerProcess.start(await freePort(), dataDir);
   processes.push(server);
@@ -27,11 +27,11 @@ async function startInContainer(): Promise<ServerProcess> {
   return server;
 }
 
-it("a server that was killed in a container starts again without a wait", async () => {
+it("a server that was killed in a container restarts without waiting", async () => {
   const first = await startInContainer();
   await first.kill("SIGKILL");
   const second = await startInContainer();
-  // Nothing of the first is left.
+  // The first server has left nothing behind.
   expect(readdirSync(dataDir)).toHaveLength(3);
   await second.kill("SIGTERM");
   expect(readdirSync(dataDir)).toEqual(["version-2"]);
@@ -39,7 +39,7 @@ it("a server that was killed in a container starts again without a wait", async 
   expect(second.output).not.toContain("was locked by");
 });
 
-it("a server in a container keeps others off its directory, even when it stands still", async () => {
+it("a server in a container keeps its directory locked, even while it is paused", async () => {
   const first = await startInContainer();
   first.child.kill("SIGSTOP");
   const second = await ServerProcess.spawn([String(await freePort()), dataDir]);

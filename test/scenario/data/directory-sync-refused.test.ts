@@ -28,7 +28,7 @@ it.each(["EINVAL", "EPERM"])(
   },
 );
 
-it("a real I/O error while syncing a directory still ends the start", async () => {
+it("a real I/O error while syncing a directory still fails the start", async () => {
   rejection.code = "EIO";
   await expect(startInProcessServer()).rejects.toThrow("EIO");
 });

@@ -334,7 +334,7 @@ test("an overwrite fails if the znode has changed since the check", async () => 
   expect((await dump(zk, "/m"))[0]?.data).toBe("theirs");
 });
 
-test("the trials shrink to fit a server with a small request limit", async () => {
+test("the trial multis shrink to fit a server with a small request limit", async () => {
   const stage = await start({ "jute.maxbuffer": "4096" });
   await TOOLS.shell.import(stage, fileOf(MANY), "/m");
   expect(await stage.zk.countDescendants("/m")).toBe(MANY.length);

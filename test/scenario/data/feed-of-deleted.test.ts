@@ -4,7 +4,7 @@ import { FEED_LIMITS } from "../../../src/server/feed/limits.ts";
 import * as feedModule from "../../../src/server/feed/start-feed.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
 
-/** A server with the owner of some secrets, and a stranger who reads the feed from its beginning. */
+/** A server with the owner of some secrets, and an outside user who reads the feed from its beginning. */
 async function setUp(recentBytesMax: number) {
   const { startFeed } = feedModule;
   const spy = vi
@@ -38,7 +38,7 @@ describe.each([
     await owner.create("/private", { acl: CREATOR_ACL });
     await owner.create("/private/token");
     await owner.create("/private/token/a");
-    // As in ZooKeeper, somebody who knows the name needs no permission on the ancestors.
+    // As in ZooKeeper, a user who knows the name needs no permission on the ancestors.
     expect(await read(stranger, "/private/token")).toEqual(["created /private/token/a"]);
     await owner.deleteAll("/private");
     expect(await read()).toEqual([]);

@@ -25,7 +25,7 @@ interface Loose {
 let honest: Evidence;
 let ended = "";
 
-/** Everything that a workload does, against one server: it keeps its promises. */
+/** Runs every workload operation against one correct server. */
 beforeAll(async () => {
   await using server = await startTestServer();
   const workload = await Workload.start({
@@ -67,7 +67,7 @@ function judge(tamper: (evidence: Loose) => void): string[] {
   return checkHistory({ history: loose, trees, livingSessions: loose.living });
 }
 
-/** The last acknowledged write with such an action, whose znode is there. */
+/** The last acknowledged write with such an action whose znode exists. */
 function find(
   { writes, tree }: Loose,
   kind: Action["kind"],
@@ -107,8 +107,8 @@ function told(evidence: Loose, record: WriteRecord, change: Partial<WriteRecord[
   };
 }
 
-describe("the checker of histories", () => {
-  it("finds nothing in an honest history, and that history has everything in it", () => {
+describe("the consistency checker", () => {
+  it("accepts a correct history that covers every kind of operation", () => {
     expect(judge(() => {})).toEqual([]);
     const { writes, reads } = honest.history;
     const kinds = new Set(writes.flatMap(({ actions }) => actions.map(({ kind }) => kind)));
@@ -293,7 +293,7 @@ describe("the checker of histories", () => {
         e.reads[place] = { ...last, stat: { ...last.stat, mzxid: 1 as Stat["mzxid"] } };
       },
     ],
-  ])("notices when %s", (_, problem, tamper) => {
+  ])("detects when %s", (_, problem, tamper) => {
     expect(judge(tamper).join("\n")).toMatch(problem);
   });
 });

@@ -26,7 +26,8 @@ async function ensemble(size: number) {
 }
 
 /**
- * All elect. Nobody backs a lesser one until time is up for the best, who votes in time however slow this machine is.
+ * Runs an election on all members. The best candidate's vote arrives before a lesser one can get a quorum, however slow
+ * this machine is.
  */
 async function elected(made: readonly ElectionMember[]) {
   const [first, best] = [made[0]!, made.at(-1)!];
@@ -36,7 +37,7 @@ async function elected(made: readonly ElectionMember[]) {
   return Promise.all([early[0], ...later, early[1]]);
 }
 
-it("three servers elect one of them over real sockets, a fourth start joins", async () => {
+it("three servers elect a leader over real sockets, and a later start joins them", async () => {
   const { made, membership } = await ensemble(3);
   await Promise.all(made.map((member) => member.listen()));
   const results = await elected(made);
@@ -60,7 +61,7 @@ it("three servers elect one of them over real sockets, a fourth start joins", as
   expect(made.flatMap(({ lines }) => lines).filter((line) => !line.startsWith("cannot connect"))).toEqual([]);
 });
 
-it("strangers that connect and talk nonsense do not disturb an election", async () => {
+it("unknown peers that send garbage do not disturb an election", async () => {
   const { made, ports } = await ensemble(3);
   await Promise.all(made.map((member) => member.listen()));
   const nonsense = [

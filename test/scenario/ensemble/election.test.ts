@@ -4,7 +4,7 @@ import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { ElectionWorld } from "../../support/core/election-world.ts";
 import { membershipOf } from "../../support/core/membership.ts";
 
-/** The fault scenarios F1 to F9 of quorum-protocol 8.3, as far as they are about elections, with many machines. */
+/** The election parts of the fault scenarios F1 to F9 of quorum-protocol 8.3, with several state machines. */
 
 function settled(world: ElectionWorld, sids?: readonly number[]): { leader: number; tookMs: number } {
   const startMs = world.nowMs;
@@ -23,7 +23,7 @@ describe("elections", () => {
     expect(world.sent).toBeLessThan(30);
   });
 
-  it("F2: messages that take longer than the wait cost time, not an election", () => {
+  it("F2: messages that take longer than the wait delay the election, but do not break it", () => {
     for (let seed = 1; seed <= 20; seed++) {
       const world = new ElectionWorld([1, 2, 3], { seed });
       world.faults = { delayMinMs: 150, delayMaxMs: 900, loss: 0 };
@@ -32,7 +32,7 @@ describe("elections", () => {
     }
   });
 
-  it("F3: a restarted server joins at once, and takes the ensemble's round over", () => {
+  it("F3: a restarted server joins at once, and adopts the ensemble's round", () => {
     const world = new ElectionWorld([1, 2, 3]);
     for (const sid of [1, 2, 3]) world.start(sid);
     settled(world);
@@ -49,7 +49,7 @@ describe("elections", () => {
     expect(machine.round).toBe(world.server(3).machine.round);
   });
 
-  it("F4: votes of a former election that come again lead astray for a while only (C3)", () => {
+  it("F4: replayed votes from an earlier election mislead only temporarily (C3)", () => {
     const world = new ElectionWorld([1, 2, 3]);
     for (const sid of [1, 2, 3]) world.start(sid);
     settled(world);
@@ -69,7 +69,7 @@ describe("elections", () => {
     expect(settled(world).leader).toBe(3);
   });
 
-  it("F5: a dead leader is not elected by those who still name it", () => {
+  it("F5: a dead leader is not elected by servers that still vote for it", () => {
     const world = new ElectionWorld([1, 2, 3, 4, 5]);
     for (const sid of [1, 2, 4, 5]) world.start(sid, { lastZxid: 7, currentEpoch: 1 });
     expect(settled(world).leader).toBe(5);
@@ -88,14 +88,14 @@ describe("elections", () => {
     expect(settled(world).leader).toBe(1);
   });
 
-  it("F8: who has no data follows those who have", () => {
+  it("F8: a server without data follows those with data", () => {
     const world = new ElectionWorld([1, 2, 3]);
     world.start(3, { lastZxid: -1 });
     for (const sid of [1, 2]) world.start(sid, { lastZxid: 5, currentEpoch: 1 });
     expect(settled(world).leader).toBe(2);
   });
 
-  it("F9: hostile notifications do not disturb", () => {
+  it("F9: hostile notifications do not disturb an election", () => {
     const world = new ElectionWorld([1, 2, 3]);
     for (const sid of [1, 2, 3]) world.start(sid);
     const good = Buffer.from(
@@ -111,7 +111,7 @@ describe("elections", () => {
     expect(world.server(1).malformed.length).toBeGreaterThan(30);
   });
 
-  it("observers find the leader, before and after it is there", () => {
+  it("observers find the leader, whether they start before or after it", () => {
     const world = new ElectionWorld([1, 2, 3, -4, -5]);
     for (const sid of [4, 1, 2, 3]) world.start(sid);
     expect(settled(world).leader).toBe(3);
@@ -135,7 +135,7 @@ describe("elections", () => {
     expect(settled(world).leader).toBe(4);
   });
 
-  it("F62: groups: losing one of three elects, losing two does not", () => {
+  it("F62: groups: a leader is elected after losing one of three, but not two", () => {
     const membership = membershipOf([1, 2, 3, 4, 5, 6], 0, "group.1=1:2", "group.2=3:4", "group.3=5:6");
     const world = new ElectionWorld(membership);
     for (const sid of [1, 2, 3, 4]) world.start(sid);
@@ -158,7 +158,7 @@ describe("elections", () => {
     expect(late.committed.version).toBe(9);
   });
 
-  it("a joiner that nobody knows learns the configuration and follows", () => {
+  it("an unknown joiner learns the configuration and follows", () => {
     const world = new ElectionWorld(membershipOf([1, 2, 3], 9), { isReconfigEnabled: true });
     for (const sid of [1, 2, 3]) world.start(sid);
     settled(world);
@@ -167,7 +167,7 @@ describe("elections", () => {
     expect([joiner.state, joiner.committed.version]).toEqual(["following", 9]);
   });
 
-  it("servers that do not take each other for voters do not talk for ever", () => {
+  it("servers that do not consider each other voters do not exchange notifications forever", () => {
     const world = new ElectionWorld([1, 2, 3]);
     world.start(1, {}, membershipOf([1, 2, 3, 4]));
     world.start(4, {}, membershipOf([1, 2, 3, 4, 5]));

@@ -7,8 +7,8 @@ import { removeServerProgram, serverProgram } from "../../support/servers/server
 defineFaultSuite("three server processes under load and faults", {
   kinds: ["menagerie", "menagerie", "menagerie"],
   faults: CHIEF_FAULTS,
-  // A leader that falls silent is replaced after a second. No session is lost: they may be as long as the load wants
-  // them, not 20 ticks.
+  // A silent leader is replaced after a second. No session is lost, because session timeouts are not capped at 20
+  // ticks.
   config: { tickTime: 200, maxSessionTimeout: 60_000 },
   program: serverProgram,
 });

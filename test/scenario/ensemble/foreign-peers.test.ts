@@ -4,11 +4,9 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { connect } from "../../../src/client/connect.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 
-/**
- * Peers with other settings for TLS and SASL between servers than ours, over real sockets (quorum-protocol 1.7, 1.8).
- */
+/** Peers whose quorum TLS and SASL settings differ from ours, over real sockets (quorum-protocol 1.7, 1.8). */
 
-/** A TLS 1.2 ClientHello without extensions, its random bytes all alike. */
+/** A TLS 1.2 ClientHello without extensions, whose random bytes are all equal. */
 function clientHello(): Buffer {
   const body = Buffer.concat([
     Buffer.from([3, 3]),
@@ -58,7 +56,7 @@ function portsOf(id: number): { readonly quorum: number; readonly election: numb
   return { quorum: Number(quorum), election: Number(election) };
 }
 
-/** What comes back until the other side closes. */
+/** Everything received until the other side closes. */
 async function send(port: number, bytes: Buffer): Promise<Buffer> {
   const socket = dial(port, "127.0.0.1");
   sockets.push(socket);
@@ -87,7 +85,7 @@ async function expectService(...ids: readonly number[]): Promise<void> {
 
 describe("F63: a peer with TLS or SASL at a plain port", () => {
   it.each(HELLOS)(
-    "F63: %s at the leader's quorum port: closed without an answer, the port lives on",
+    "F63: %s at the leader's quorum port: is closed without a reply, and the port stays open",
     async (_, hello, why) => {
       await ensemble.start(1, 2);
       const leader = await ensemble.untilServing();
@@ -97,30 +95,33 @@ describe("F63: a peer with TLS or SASL at a plain port", () => {
       expect(warnings(leader)).toMatch(why);
       await expectService(1, 2);
       expect(await ensemble.untilServing()).toBe(leader);
-      // The peer's configuration has been corrected: it comes as it should, and is taken.
+      // With its configuration corrected, the peer connects properly and is accepted.
       await ensemble.start(3);
       await ensemble.untilServing();
       await expectService(3);
     },
   );
 
-  it.each(HELLOS)("F63: %s at the election port: closed, the port lives on", async (_, hello, why) => {
-    await ensemble.start(1, 2);
-    await ensemble.untilServing();
-    for (const id of [1, 2]) {
-      const isTls = hello[0] === 0x16;
-      await send(portsOf(id).election, isTls ? hello : Buffer.concat([initialMessage(), hello]));
-      expect(warnings(id)).toMatch(why);
-    }
-    await expectService(1, 2);
-    await ensemble.start(3);
-    await ensemble.untilServing();
-    await expectService(3);
-  });
+  it.each(HELLOS)(
+    "F63: %s at the election port: is closed, and the port stays open",
+    async (_, hello, why) => {
+      await ensemble.start(1, 2);
+      await ensemble.untilServing();
+      for (const id of [1, 2]) {
+        const isTls = hello[0] === 0x16;
+        await send(portsOf(id).election, isTls ? hello : Buffer.concat([initialMessage(), hello]));
+        expect(warnings(id)).toMatch(why);
+      }
+      await expectService(1, 2);
+      await ensemble.start(3);
+      await ensemble.untilServing();
+      await expectService(3);
+    },
+  );
 });
 
-describe("F63: a plain peer at the ports of one with TLS", () => {
-  /** Takes nothing but TLS: what is no ClientHello gets an alert and is closed. */
+describe("F63: a plain peer at the ports of a TLS server", () => {
+  /** Accepts only TLS. Anything but a ClientHello gets an alert and is closed. */
   async function tlsOnly(port: number): Promise<{ readonly server: Server; dials: () => number }> {
     let dials = 0;
     const server = createServer((socket) => {
@@ -135,7 +136,7 @@ describe("F63: a plain peer at the ports of one with TLS", () => {
     return { server, dials: () => dials };
   }
 
-  it("F63: is turned away again and again, the others serve, and with the setting corrected it joins", async () => {
+  it("F63: is rejected repeatedly while the others serve, and joins once its setting is corrected", async () => {
     const { quorum, election } = portsOf(3);
     const closed = [await tlsOnly(quorum), await tlsOnly(election)];
     await ensemble.start(1, 2);

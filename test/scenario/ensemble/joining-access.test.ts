@@ -27,7 +27,7 @@ const SUPER = {
 
 type Entries = Readonly<Record<string, string>>;
 
-/** Starts servers that end with the test. */
+/** Starts servers that are stopped after the test. */
 function stage() {
   const root = temporaryDirectory("joining");
   const ended = new AbortController();

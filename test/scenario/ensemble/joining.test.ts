@@ -112,7 +112,7 @@ it("creates, grows, shrinks and repairs an ensemble of processes without losing 
     written.push(name);
   };
 
-  // No ensemble is created while a seed is silent.
+  // No ensemble is created while a seed is unresponsive.
   await start(one, two);
   await one.says("only when every seed has answered that it is empty");
   expect(await sendFourLetterWord("127.0.0.1", one.port, "ruok", DEADLINE_MS)).toBe("imok");

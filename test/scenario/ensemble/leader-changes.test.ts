@@ -9,7 +9,7 @@ import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts"
 import { removeServerProgram, serverProgram } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 
-/** The limits are wide so that a busy machine decides nothing. */
+/** The limits are generous so that a busy machine does not affect the result. */
 const CONFIG = { "leaderChange.holdTime": "20s", maxSessionTimeout: "60000", syncLimit: "40" };
 const SESSION = { sessionTimeoutMs: 60_000 };
 const DEADLINE_MS = 30_000;
@@ -17,7 +17,7 @@ const WINDOW = 10;
 
 afterAll(removeServerProgram);
 
-/** Pipelines conditional writes with reads between them, and records everything that the client notices. */
+/** Pipelines conditional writes with reads between them, and records everything that the client observes. */
 class Load {
   readonly states: string[] = [];
   writes = 0;

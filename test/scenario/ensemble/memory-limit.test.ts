@@ -45,7 +45,7 @@ it("the member with the least memory sets the limit, and receives a tree that is
   await zk.create("/more");
 });
 
-it("a member frees the tree that it has started with when it receives a snapshot", async () => {
+it("a member frees its initial tree when it receives a snapshot", async () => {
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("gc") as () => void;
   const ensemble = await create({ forceSnapshotSync: "true" });

@@ -47,7 +47,7 @@ class Ensemble {
     return [...this.output.matchAll(/process (\d+)/g)].map(([, pid]) => Number(pid));
   }
 
-  /** What is printed last of each server. */
+  /** The last line printed for each server. */
   roles(): Record<string, string> {
     const lines = [...this.output.matchAll(/^\d\d:\d\d:\d\d server (\d): (.+)$/gm)];
     return Object.fromEntries(lines.map(([, sid, role]) => [sid!, role!]));
@@ -61,7 +61,7 @@ class Ensemble {
 }
 
 describe("menagerie ensemble", () => {
-  test("three servers, their roles as they change, and none is left behind", async () => {
+  test("starts three servers, prints their role changes, and leaves none running", async () => {
     const ensemble = new Ensemble("3");
     const [, hosts] = await ensemble.prints(/^Connect clients to (.+)$/m);
     await ensemble.serves();
@@ -87,7 +87,7 @@ describe("menagerie ensemble", () => {
     expect((await other.get("/kept")).data).toEqual(Buffer.from("x"));
   }, 90_000);
 
-  test("one that stands still is not taken for one that looks; one that was killed can be started again by the command that is told", async () => {
+  test("a paused server is not reported as looking, and a killed one restarts with the printed command", async () => {
     const ensemble = new Ensemble("3");
     await ensemble.serves();
     const [follower] = Object.entries(ensemble.roles()).find(([, role]) => role === "follower")!;
@@ -108,7 +108,7 @@ describe("menagerie ensemble", () => {
     }
   }, 90_000);
 
-  test("its servers end with it, however it ends", async () => {
+  test("its servers stop when it exits, however it exits", async () => {
     const ensemble = new Ensemble("1");
     await expect.poll(() => ensemble.roles(), { timeout: 25_000 }).toEqual({ 1: "leader" });
     const pids = ensemble.pids();
@@ -132,7 +132,7 @@ describe("menagerie ensemble", () => {
     expect(existsSync(checkout.path("data-ensemble"))).toBe(false);
   });
 
-  test("refuses a directory with an ensemble of another size, and ports in use", async () => {
+  test("rejects a directory with an ensemble of another size, and ports in use", async () => {
     const one = new Ensemble("1");
     await expect.poll(() => one.roles(), { timeout: 25_000 }).toEqual({ 1: "leader" });
     const port = /127\.0\.0\.1:(\d+)/.exec(one.output)![1]!;
@@ -148,7 +148,7 @@ describe("menagerie ensemble", () => {
     const busy = new Ensemble("3", "--dir", "elsewhere", "--base-port", port);
     expect(await busy.exited).toEqual([2, null]);
     expect(busy.output).toContain(`port ${port} of 127.0.0.1 is in use`);
-    // Its quorum port is the client port that is taken.
+    // Its quorum port is the client port that is in use.
     const base = Number(port) - 707;
     const between = new Ensemble("2", "--dir", "elsewhere", "--base-port", String(base));
     expect(await between.exited).toEqual([2, null]);

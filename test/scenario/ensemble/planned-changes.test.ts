@@ -30,7 +30,7 @@ afterAll(async () => {
 
 const connectTo = ({ address }: Member): Promise<Client> => connect(address, { sessionTimeoutMs: 40_000 });
 
-/** A client of one server that always has several creates in flight. Each writer ends at its first failure. */
+/** A client of one server that always has several creates in flight. Each writer stops at its first failure. */
 async function startLoad(member: Member) {
   const client = await connectTo(member);
   const parent = `/load-${++loads}`;
@@ -55,7 +55,7 @@ async function startLoad(member: Member) {
   return {
     failures,
     progress,
-    /** Ends the load, and checks at `reader` that exactly the acknowledged writes have taken effect. */
+    /** Stops the load, and checks at `reader` that exactly the acknowledged writes have taken effect. */
     async verify(reader: Member): Promise<void> {
       ending.abort();
       if (!member.isRunning) await client.close({ session: "keep" });
@@ -94,7 +94,7 @@ test("a transfer under load needs no election and fails no call on any server", 
 });
 
 test.each(["leader", "follower"])(
-  "a stopped %s has answered every write that took effect, and the others notice nothing",
+  "a stopped %s has acknowledged every write that took effect, and the others notice nothing",
   { timeout: 60_000 },
   async (role) => {
     const { leader, followers } = await roles();

@@ -7,7 +7,7 @@ import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { freePort } from "../../support/free-port.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 
-/** Reconfigs over real sockets and files: what they move, and what a restart makes of the files. */
+/** Reconfigs over real sockets and files: their effects, and how a restart reads the files. */
 
 let ensemble: InProcessEnsemble;
 let leader: number;
@@ -62,7 +62,7 @@ it("the first leader gives the configuration a version, and every server stores 
   await ensemble.untilServing();
 });
 
-it("a reconfig moves a client port, and a restart finds it there", async () => {
+it("a reconfig moves a client port, and the move survives a restart", async () => {
   const { line, clientPort } = ensemble.member(1);
   const before = await client(clientPort);
   const operator = await client(ensemble.member(2).clientPort);
@@ -70,7 +70,7 @@ it("a reconfig moves a client port, and a restart finds it there", async () => {
   await operator.reconfig({ joining: `server.1=${line.replace(/:\d+$/, `:${moved}`)}` });
   await ensemble.until("the port has moved", () => ensemble.server(1).clientPort === moved);
   await (await client(moved)).create("/new");
-  // Who was connected stays so.
+  // Existing connections stay open.
   await before.create("/old");
   await before.close();
   await ensemble.stop(1);
@@ -83,7 +83,7 @@ it("a reconfig moves a client port, and a restart finds it there", async () => {
   );
 });
 
-it("the leader is taken out, another one goes on, and it comes back", async () => {
+it("the leader is removed, another takes over, and it is added back", async () => {
   const others = ensemble.ids.filter((id) => id !== leader);
   const operator = await client(ensemble.member(others[0]!).clientPort);
   await operator.reconfig({ leaving: `${leader}` });
@@ -128,7 +128,7 @@ function withFixedConfiguration(code: string): Disk {
 }
 
 it.each(["EACCES", "EROFS", "EBUSY"])(
-  "a server whose configuration file cannot be replaced (%s) says so once, and serves on",
+  "a server whose configuration file cannot be replaced (%s) reports it once, and keeps serving",
   async (code) => {
     const fixed = leader === 1 ? 2 : 1;
     await ensemble.stop(fixed);

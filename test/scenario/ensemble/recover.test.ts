@@ -105,7 +105,7 @@ it("replaces a lost disk while the others serve", async () => {
   await recover(cfg(three), "--discard", "3", "--yes");
   await ensemble.startAll();
   await expectServed(ensemble.members, names);
-  // It votes from now on, also after a restart.
+  // It is a voter from now on, even after a restart.
   await ensemble.kill(1, 2, 3);
   await ensemble.startMembers(2, 3);
   await expectServed([three], names);
@@ -205,7 +205,7 @@ it("continues alone with a dynamic configuration, and grows again by reconfig", 
   await expectServed([two, three], names);
 });
 
-it("keeps the readable data of a damaged standalone server with a log directory of its own", async () => {
+it("keeps the readable data of a damaged standalone server with a separate log directory", async () => {
   const dataLogDir = checkout.path("standalone-log");
   const server = new Subject(
     "menagerie",

@@ -117,7 +117,7 @@ it("empty members do not outvote a directory that was copied from a running serv
   await expectServed(ensemble.members, "a");
 });
 
-it("a bad sector in files without a commit record is not taken for a torn write", async () => {
+it("a bad sector in files without a commit record is not mistaken for a torn write", async () => {
   await using ensemble = await startEnsemble();
   const first = ensemble.member(1);
   await write(ensemble, "a");

@@ -27,7 +27,7 @@ async function client(...ids: number[]) {
   return connected;
 }
 
-/** What a server complains of, but for the machine that it runs on being slow. */
+/** A server's warnings and errors, except those caused by a slow machine. */
 function problems(id: number): string[] {
   const { log } = ensemble.member(id);
   const isOfMachine = (message: string): boolean => /^this process did not run:/.test(message);
@@ -35,7 +35,7 @@ function problems(id: number): string[] {
 }
 
 describe("a member that must not start", () => {
-  it("is not one of the servers listed", async () => {
+  it("is not in the server list", async () => {
     ensemble = await InProcessEnsemble.create(3);
     writeFileSync(join(ensemble.member(1).dataDir, "myid"), "9");
     await expect(ensemble.start(1)).rejects.toMatchObject({
@@ -44,7 +44,7 @@ describe("a member that must not start", () => {
     });
   });
 
-  it("has epochs that do not fit its data", async () => {
+  it("has epochs that do not match its data", async () => {
     ensemble = await InProcessEnsemble.create(3);
     await ensemble.start();
     await ensemble.untilServing();
@@ -55,13 +55,13 @@ describe("a member that must not start", () => {
       exitCode: 1,
       message: expect.stringContaining("currentEpoch is 1, but acceptedEpoch is 0"),
     });
-    // Nothing is held: it starts once it is right.
+    // The failed start holds no resources, so the server starts once the problem is fixed.
     writeFileSync(file, "1");
     await ensemble.start(1);
     await ensemble.untilServing();
   });
 
-  it("finds its election port taken, and ends with exit code 14", async () => {
+  it("finds its election port in use, and exits with code 14", async () => {
     ensemble = await InProcessEnsemble.create(3);
     const electionPort = Number(/:(\d+):participant/.exec(ensemble.member(1).line)![1]);
     const squatter = createServer().listen(electionPort, "127.0.0.1");
@@ -100,7 +100,7 @@ describe("three servers", () => {
     expect((await c.get("/a")).data).toEqual(Buffer.from("two"));
   });
 
-  it("serve when the first address of each cannot be bound, and name it", async () => {
+  it("serve when the first address of each cannot be bound, and log that address", async () => {
     ensemble = await InProcessEnsemble.create(3);
     const missing: number[] = [];
     const entries: Record<string, string> = { "multiAddress.enabled": "true" };
@@ -127,7 +127,7 @@ describe("three servers", () => {
     for (const id of ensemble.ids) expect(problems(id).join()).toContain(unopened("election port"));
   });
 
-  it("bring a wiped one back with a snapshot, which is on its disk then", async () => {
+  it("resynchronise a wiped member with a snapshot, which it stores on disk", async () => {
     ensemble = await InProcessEnsemble.create(3, { forceSnapshotSync: "true" });
     await ensemble.start();
     await ensemble.untilServing();
@@ -144,7 +144,7 @@ describe("three servers", () => {
     expect((await reader.children("/")).children).toHaveLength(31);
     await writer.create("/late");
     await ensemble.stop(1);
-    // Alone it has what it was given and what came behind it.
+    // Its own disk has the snapshot that it received and the txns after it.
     const snapshots = readdirSync(join(ensemble.member(1).dataDir, "version-2")).filter((name) =>
       /^snapshot\.1/.test(name),
     );
@@ -154,7 +154,7 @@ describe("three servers", () => {
     expect(ensemble.server(1).view.nodeCount()).toBe(ensemble.server(2).view.nodeCount());
   });
 
-  it("send a snapshot while they write, and it fits what comes behind it", async () => {
+  it("send a snapshot under writes that is consistent with the txns after it", async () => {
     ensemble = await InProcessEnsemble.create(3, { forceSnapshotSync: "true" });
     await ensemble.start();
     await ensemble.untilServing();
@@ -178,7 +178,7 @@ describe("three servers", () => {
     await ensemble.untilServing();
     isStopped = true;
     await writing;
-    // Every txn tells the digest that the tree must have.
+    // Every txn carries the digest that the tree must have.
     expect(problems(1)).toEqual([]);
     await ensemble.stop(1);
     await ensemble.start(1);
@@ -186,7 +186,7 @@ describe("three servers", () => {
     expect(problems(1)).toEqual([]);
   });
 
-  it("lose one whose disk breaks: it ends with one line, and the others go on", async () => {
+  it("continue when a member's disk fails, and that member exits with one log line", async () => {
     ensemble = await InProcessEnsemble.create(3);
     const disk = newDisk();
     await disk.makeDirectory(ensemble.member(1).dataDir);

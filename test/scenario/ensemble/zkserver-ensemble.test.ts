@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => checkout.remove());
 
-/** Every server that a test has started has its pid in its data directory. */
+/** Every server that a test starts has its pid file in its data directory. */
 afterEach(() => {
   for (const sid of [1, 2, 3, 4]) {
     const file = checkout.path(`zk${sid}/zookeeper_server.pid`);
@@ -26,7 +26,7 @@ afterEach(() => {
 
 const zkServer = (...words: string[]): Promise<Outcome> => checkout.run("bin/zkServer.sh", words);
 
-/** What the tutorials have one write: three directories, three `myid`, three zoo.cfg. Returns the client ports. */
+/** The tutorial setup: three directories, three `myid` files and three zoo.cfg files. Returns the client ports. */
 async function tutorial({ hasClientParts = false, more = "" } = {}): Promise<number[]> {
   const clientPorts = [await freePort(), await freePort(), await freePort()];
   const lines: string[] = [];
@@ -61,7 +61,7 @@ async function startAll(): Promise<void> {
 }
 
 describe("the tutorial's three servers on one machine", () => {
-  test("start each, status says leader or follower, stop each", async () => {
+  test("each starts, reports leader or follower in status, and stops", async () => {
     const ports = await tutorial();
     await startAll();
     const outputs = [await modeOf(1), await modeOf(2), await modeOf(3)];
@@ -82,7 +82,7 @@ describe("the tutorial's three servers on one machine", () => {
     const modes = await Promise.all(others.map(modeOf));
     expect(modes.filter((output) => output.includes("Mode: leader"))).toHaveLength(1);
     expect((await zkServer("stop", `zk${others[0]}.cfg`)).code).toBe(0);
-    // Of three, one is no quorum: it runs, and serves nobody.
+    // One of three is not a quorum, so it runs but does not serve.
     let alone: Outcome;
     do alone = await zkServer("status", `zk${others[1]}.cfg`);
     while (alone.code === 0);
@@ -111,7 +111,7 @@ describe("the tutorial's three servers on one machine", () => {
     }
   }, 60_000);
 
-  test("of servers that want one port for their AdminServer one has it, and the others go on without", async () => {
+  test("if several servers share an AdminServer port, one binds it and the others continue without", async () => {
     await tutorial({ more: `admin.enableServer=true\nadmin.serverPort=${await freePort()}` });
     await startAll();
     const outputs = [await modeOf(1), await modeOf(2), await modeOf(3)];
@@ -121,7 +121,7 @@ describe("the tutorial's three servers on one machine", () => {
       .toMatch(/the AdminServer cannot be started, the server goes on without it: .*in use/);
   }, 60_000);
 
-  test("servers that share a directory for their output do not take it from each other", async () => {
+  test("servers that share an output directory do not overwrite each other's output", async () => {
     await tutorial();
     await startAll();
     const output = (): string => checkout.read("logs/zookeeper-zk-server-host.out");
@@ -132,7 +132,7 @@ describe("the tutorial's three servers on one machine", () => {
   }, 60_000);
 });
 
-describe("what cannot be right is refused, with the reason and the way out", () => {
+describe("an invalid setup is rejected with the reason and the remedy", () => {
   async function rejection(sid = 1): Promise<string> {
     const { code, stdout, stderr } = await zkServer("start", `zk${sid}.cfg`);
     expect([code, stdout], stderr).toEqual([1, "Starting zookeeper ... FAILED TO START\n"]);
@@ -148,7 +148,7 @@ describe("what cannot be right is refused, with the reason and the way out", () 
     );
   });
 
-  test("a myid that is no number, and one that no server line has", async () => {
+  test("a myid that is not a number, or that matches no server line", async () => {
     await tutorial();
     checkout.write("zk1/myid", "one\n");
     expect(await rejection()).toContain(
@@ -172,12 +172,12 @@ describe("what cannot be right is refused, with the reason and the way out", () 
     );
   });
 
-  test("weights that make no quorum", async () => {
+  test("weights that cannot form a quorum", async () => {
     await tutorial({ more: "group.1=1:2:3\nweight.1=0\nweight.2=0\nweight.3=0" });
     expect(await rejection()).toContain(`Give servers of more than half of the groups a weight above 0`);
   });
 
-  test("data ahead of the epoch files: of another ensemble, or of another time", async () => {
+  test("data ahead of the epoch files, from another ensemble or another point in time", async () => {
     await tutorial();
     await startAll();
     await Promise.all([1, 2, 3].map(modeOf));

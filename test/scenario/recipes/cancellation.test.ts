@@ -80,7 +80,7 @@ async function leading(zk: Client, deadline: { deadlineMs: number }): Promise<vo
   await latch.lead(deadline);
 }
 
-describe("a wait that is given up", () => {
+describe("a cancelled wait", () => {
   it.each(WAITS)("of a %s leaves no watch behind", async (_name, block, wait, watched) => {
     using time = new StandingTime();
     await using world = await RecipeWorld.start();
@@ -109,7 +109,7 @@ describe("a wait that is given up", () => {
     await waiting;
   });
 
-  it("of one who wants an id does not take the block from the others", async () => {
+  it("for an id does not cancel the block for other callers", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.faulty();
     const ids = new UniqueIds(zk, "/ids", { blockSize: 2 });
@@ -127,7 +127,7 @@ describe("a wait that is given up", () => {
 
 type End = () => Promise<unknown>;
 
-/** What is held or kept below /r, and how it is given back. */
+/** What each recipe holds below /r, and how it is released. */
 const ENDS: readonly (readonly [name: string, begin: (zk: Client) => Promise<End>])[] = [
   [
     "lock",
@@ -242,35 +242,32 @@ async function ephemerals(zk: Client): Promise<number> {
   return (await zk.ephemerals("/r")).length;
 }
 
-describe("what is given back without a connection", () => {
-  it.each(ENDS)(
-    "%s: keeps nobody longer than the session can last, and is given back after it",
-    async (_, begin) => {
-      using time = new StandingTime();
-      await using world = await RecipeWorld.start();
-      const zk = await world.faulty({ sessionTimeoutMs: 10_000 });
-      const end = await begin(zk);
-      expect(await ephemerals(zk)).toBeGreaterThan(0);
-      world.proxy.refuse();
-      world.proxy.cut();
-      await zk.when("suspended");
-      let isEnded = false;
-      void end().then(() => {
-        isEnded = true;
-      });
-      let passedMs = 0;
-      await eventually(() => {
-        time.pass(100);
-        passedMs += 100;
-        return isEnded || passedMs > 100_000;
-      });
-      expect(passedMs).toBeLessThan(12_000);
-      world.proxy.heal();
-      await eventually(() => {
-        time.pass(10);
-        return zk.state === "connected";
-      });
-      await eventually(async () => (await ephemerals(zk)) === 0);
-    },
-  );
+describe("a release without a connection", () => {
+  it.each(ENDS)("%s: blocks no longer than the session timeout, and completes after it", async (_, begin) => {
+    using time = new StandingTime();
+    await using world = await RecipeWorld.start();
+    const zk = await world.faulty({ sessionTimeoutMs: 10_000 });
+    const end = await begin(zk);
+    expect(await ephemerals(zk)).toBeGreaterThan(0);
+    world.proxy.refuse();
+    world.proxy.cut();
+    await zk.when("suspended");
+    let isEnded = false;
+    void end().then(() => {
+      isEnded = true;
+    });
+    let passedMs = 0;
+    await eventually(() => {
+      time.pass(100);
+      passedMs += 100;
+      return isEnded || passedMs > 100_000;
+    });
+    expect(passedMs).toBeLessThan(12_000);
+    world.proxy.heal();
+    await eventually(() => {
+      time.pass(10);
+      return zk.state === "connected";
+    });
+    await eventually(async () => (await ephemerals(zk)) === 0);
+  });
 });

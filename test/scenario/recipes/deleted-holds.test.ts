@@ -27,7 +27,7 @@ const HOLDS: Readonly<Record<string, (zk: Client) => Promise<Hold>>> = {
 };
 
 it.each(Object.entries(HOLDS))(
-  "the holder of %s is told when its znode is deleted, but not when it changes",
+  "the holder of %s is notified when its znode is deleted, but not when it changes",
   async (_name, acquire) => {
     await using world = await RecipeWorld.start();
     const [zk, operator] = [await world.client(), await world.client()];
@@ -43,7 +43,7 @@ it.each(Object.entries(HOLDS))(
   },
 );
 
-it("a leader is told when its znode is deleted", async () => {
+it("a leader is notified when its znode is deleted", async () => {
   await using world = await RecipeWorld.start();
   await using latch = new LeaderLatch(await world.client(), "/r").start();
   const hold = await latch.lead();
@@ -52,7 +52,7 @@ it("a leader is told when its znode is deleted", async () => {
   expect(hold.signal.reason.reason).toBe("deleted");
 });
 
-it("a holder is told of a deletion during a connection loss that it has outlasted", async () => {
+it("a holder is notified of a deletion that happened while it was disconnected", async () => {
   await using world = await RecipeWorld.start();
   const zk = await world.faulty();
   const hold = await new Lock(zk, "/r", { onSuspended: "keep" }).acquire();

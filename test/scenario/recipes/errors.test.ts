@@ -25,7 +25,7 @@ const JSON_TEXT: ValueCodec<unknown> = {
   decode: (data) => JSON.parse(new TextDecoder().decode(data)),
 };
 
-it("what a program's own functions return is checked before anything is made of it", async () => {
+it("the results of user callbacks are validated before they are used", async () => {
   await using world = await RecipeWorld.start();
   const zk = await world.client();
   const returns = (value: unknown) => () => value as never;
@@ -42,10 +42,10 @@ it("what a program's own functions return is checked before anything is made of 
   await expect(set.acquired()).rejects.toThrow("what `partition` returns must be an array of strings");
 });
 
-it("bytes are a recipe's own from the call on: the program may transfer them at once", async () => {
+it("a recipe copies its bytes during the call, so the program may transfer them at once", async () => {
   await using world = await RecipeWorld.start();
   const zk = await world.client();
-  /** Calls with bytes whose memory goes away as soon as the call has returned. */
+  /** Calls with bytes whose buffer is detached as soon as the call returns. */
   const lend = <T>(call: (data: Uint8Array) => T): T => {
     const data = new Uint8Array([1, 2, 3]);
     const result = call(data);
@@ -73,7 +73,7 @@ it("bytes are a recipe's own from the call on: the program may transfer them at 
 });
 
 describe("a watched value", () => {
-  it("comes once for each change, to each listener", async () => {
+  it("is delivered once per change to each listener", async () => {
     await using world = await RecipeWorld.start();
     const [one, two] = await Promise.all([world.faulty(), world.client()]);
     await using value = new SharedValue<unknown>(one, "/v", 0, JSON_TEXT);
@@ -89,7 +89,7 @@ describe("a watched value", () => {
     for (let i = 1; i <= 3; i++) {
       await other.set(i);
       await eventually(() => first!.at(-1) === i && second!.at(-1) === i);
-      // The event of a new connection tells of no change.
+      // The event caused by a reconnect is not a change.
       const suspended = one.when("suspended");
       world.proxy.cut();
       await suspended;
@@ -102,7 +102,7 @@ describe("a watched value", () => {
     ]);
   });
 
-  it("that cannot be read is told, and the next one comes", async () => {
+  it("that cannot be decoded is reported, and the next one is delivered", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
     await using value = new SharedValue<unknown>(zk, "/v", 0, JSON_TEXT);
@@ -119,7 +119,7 @@ describe("a watched value", () => {
     expect(errors).toHaveLength(1);
   });
 
-  it("becomes a warning of the process when nobody listens for errors", async () => {
+  it("becomes a process warning if there is no error listener", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
     await using value = new SharedValue<unknown>(zk, "/v", 0, JSON_TEXT);
@@ -138,7 +138,7 @@ async function close(zk: Client, path: string): Promise<void> {
 
 type Start = (zk: Client, onError: (error: unknown) => void) => Promise<AsyncDisposable>;
 
-describe("what can be kept no longer is told", () => {
+describe("a znode that can no longer be maintained is reported", () => {
   const recipes: [string, string, Start][] = [
     ["persistent node", "/r", (zk, onError) => new PersistentNode(zk, "/r/n", { onError }).start()],
     ["party", "/r", (zk, onError) => new Party(zk, "/r", { onError }).join()],
@@ -192,7 +192,7 @@ describe("what can be kept no longer is told", () => {
   });
 });
 
-it("the end of the client is no error of its recipes", async () => {
+it("closing the client is not an error for its recipes", async () => {
   await using world = await RecipeWorld.start();
   const zk = await world.client();
   const onError = (error: unknown): void => expect.unreachable(String(error));
@@ -205,7 +205,7 @@ it("the end of the client is no error of its recipes", async () => {
   await expect(latch.lead()).rejects.toThrow(/closed/);
 });
 
-it("a name that is no encoded URL is shown as it is", async () => {
+it("a name that is not an encoded URL is shown unchanged", async () => {
   await using world = await RecipeWorld.start();
   const zk = await world.client();
   await zk.createAll("/dubbo/Greeter/providers/100%");

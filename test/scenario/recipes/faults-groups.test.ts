@@ -15,7 +15,7 @@ async function threeClients(world: RecipeWorld): Promise<[Client, Client, Client
   return Promise.all([world.faulty(), world.faulty(), world.client()]);
 }
 
-it("a barrier lets nobody through before it is opened, through lost sessions and restarts", async () => {
+it("a barrier blocks everyone until it is opened, despite lost sessions and restarts", async () => {
   await using world = await RecipeWorld.start();
   const [one, two, zk] = await threeClients(world);
   await new Barrier(zk, "/gate").close();
@@ -38,7 +38,7 @@ it("a barrier lets nobody through before it is opened, through lost sessions and
 });
 
 describe.each(["curator", "kazoo"] as const)("double barrier in the layout of %s, under faults", (layout) => {
-  it("all begin together and end together, whatever is cut, delayed, dropped or restarted", async () => {
+  it("all enter together and leave together, despite cuts, delays, drops and restarts", async () => {
     await using world = await RecipeWorld.start();
     const clients = await threeClients(world);
     let rounds = 0;
@@ -63,7 +63,7 @@ describe.each(["curator", "kazoo"] as const)("double barrier in the layout of %s
     expect(rounds).toBeGreaterThan(3);
   });
 
-  it("whose session expires at the door enters again with the next", async () => {
+  it("a member whose session expires while entering enters again with its next session", async () => {
     await using world = await RecipeWorld.start();
     const [one, two, zk] = await threeClients(world);
     const early = new DoubleBarrier(one, "/b", { members: 2, layout });
@@ -76,7 +76,7 @@ describe.each(["curator", "kazoo"] as const)("double barrier in the layout of %s
   });
 });
 
-it("a queue of members starts when all are there, whatever is cut, delayed, dropped or restarted", async () => {
+it("a queue of members starts when all have joined, despite cuts, delays, drops and restarts", async () => {
   await using world = await RecipeWorld.start();
   const clients = await threeClients(world);
   let rounds = 0;
@@ -107,7 +107,7 @@ it("a member whose session expires while it waits joins again", async () => {
   await Promise.all(members.map((member) => member.leave()));
 });
 
-it("groups and parties list everybody again, once each, through lost sessions and restarts", async () => {
+it("groups and parties list every member exactly once after lost sessions and restarts", async () => {
   await using world = await RecipeWorld.start();
   const clients = await threeClients(world);
   const [one, two] = clients;
@@ -125,7 +125,7 @@ it("groups and parties list everybody again, once each, through lost sessions an
   expect(await childCount(clients[2], "/group")).toBe(0);
 });
 
-it("a set is never dealt twice, and in the end all of it, through lost sessions and restarts", async () => {
+it("no item of a set is assigned twice, and all are eventually assigned, despite lost sessions and restarts", async () => {
   await using world = await RecipeWorld.start();
   const clients = await threeClients(world);
   const items = ["i0", "i1", "i2", "i3", "i4"];

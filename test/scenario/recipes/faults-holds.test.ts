@@ -10,7 +10,7 @@ import {
 import { answered, storm } from "../../support/clients/storm.ts";
 import { childCount, eventually, RecipeWorld } from "../../support/servers/recipe-world.ts";
 
-/** Work in a critical section: longer than a turn, whatever the network does. */
+/** Work in a critical section. It lasts longer than one event-loop turn, regardless of the network. */
 const linger = (zk: Client): Promise<unknown> => answered(() => zk.exists("/"));
 
 // "keep": sessions outlive these faults, so the exclusion must hold without a gap.
@@ -23,7 +23,7 @@ async function threeClients(world: RecipeWorld): Promise<[Client, Client, Client
 describe.each(["curator", "kazoo"] as const)(
   "read/write lock in the layout of %s, under faults",
   (layout) => {
-    it("a writer is alone, whatever is cut, delayed, dropped or restarted", async () => {
+    it("a writer is exclusive, despite cuts, delays, drops and restarts", async () => {
       await using world = await RecipeWorld.start();
       const clients = await threeClients(world);
       const inside = { read: 0, write: 0 };
@@ -49,7 +49,7 @@ describe.each(["curator", "kazoo"] as const)(
       expect(await childCount(clients[2], "/rw")).toBe(0);
     });
 
-    it("an expired writer hears of it and the next goes on; an expired waiter queues up again", async () => {
+    it("an expired writer is notified and the next proceeds; an expired waiter queues again", async () => {
       await using world = await RecipeWorld.start();
       const [first, second, third] = await threeClients(world);
       const lockOf = (zk: Client): ReadWriteLock => new ReadWriteLock(zk, "/rw", { layout });
@@ -75,7 +75,7 @@ describe.each(["curator", "kazoo"] as const)(
 );
 
 describe("multi-lock under faults", () => {
-  it("all of it belongs to one, whatever is cut, delayed, dropped or restarted", async () => {
+  it("one holder has all the locks, despite cuts, delays, drops and restarts", async () => {
     await using world = await RecipeWorld.start();
     const clients = await threeClients(world);
     const holder = new Map<string, number>();
@@ -104,7 +104,7 @@ describe("multi-lock under faults", () => {
     for (const path of ["/a", "/b", "/c"]) expect(await childCount(clients[2], path)).toBe(0);
   });
 
-  it("an expired holder hears of it once for all, and another takes all of it", async () => {
+  it("an expired holder is notified once for all locks, and another acquires them all", async () => {
     await using world = await RecipeWorld.start();
     const [first, second] = await threeClients(world);
     const hold = await new MultiLock(first, ["/a", "/b"]).acquire();
@@ -122,7 +122,7 @@ describe("multi-lock under faults", () => {
 });
 
 describe.each(["curator", "kazoo"] as const)("semaphore in the layout of %s, under faults", (layout) => {
-  it("never more than its leases, whatever is cut, delayed, dropped or restarted", async () => {
+  it("never exceeds its leases, despite cuts, delays, drops and restarts", async () => {
     await using world = await RecipeWorld.start();
     const clients = await threeClients(world);
     let inside = 0;
@@ -143,7 +143,7 @@ describe.each(["curator", "kazoo"] as const)("semaphore in the layout of %s, und
     expect(await new Semaphore(clients[2], "/sem", { maxLeases: 2, layout }).held()).toBe(0);
   });
 
-  it("an expired lease is free for another; an expired waiter asks again", async () => {
+  it("an expired lease is freed for another client; an expired waiter retries", async () => {
     await using world = await RecipeWorld.start();
     const [first, second, third] = await threeClients(world);
     const semaphoreOf = (zk: Client): Semaphore => new Semaphore(zk, "/sem", { maxLeases: 1, layout });
@@ -159,7 +159,7 @@ describe.each(["curator", "kazoo"] as const)("semaphore in the layout of %s, und
   });
 });
 
-it("one leader latch leads at a time, whatever is cut, delayed, dropped or restarted", async () => {
+it("one leader latch leads at a time, despite cuts, delays, drops and restarts", async () => {
   await using world = await RecipeWorld.start();
   const clients = await threeClients(world);
   let leading = 0;
@@ -183,7 +183,7 @@ it("one leader latch leads at a time, whatever is cut, delayed, dropped or resta
 describe.each(["curator", "kazoo"] as const)(
   "leader selector in the layout of %s, under faults",
   (layout) => {
-    it("one leads at a time, whatever is cut, delayed, dropped or restarted", async () => {
+    it("one leads at a time, despite cuts, delays, drops and restarts", async () => {
       await using world = await RecipeWorld.start();
       const clients = await threeClients(world);
       let leading = 0;
@@ -205,11 +205,11 @@ describe.each(["curator", "kazoo"] as const)(
         await Promise.all(runs);
       });
       expect(Math.min(...terms)).toBeGreaterThan(0);
-      // Who was queueing when it was closed leaves behind its back.
+      // A selector that was waiting when it was closed deletes its znode in the background.
       await eventually(async () => (await childCount(clients[2], "/s")) === 0);
     });
 
-    it("an expired leader's work is told to end; it leads again when its turn comes", async () => {
+    it("an expired leader's work is aborted, and it leads again in its turn", async () => {
       await using world = await RecipeWorld.start();
       const [first, second] = await threeClients(world);
       const terms: string[] = [];

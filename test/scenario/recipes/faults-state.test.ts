@@ -14,7 +14,7 @@ import { eventually, RecipeWorld } from "../../support/servers/recipe-world.ts";
 
 const text = (data: Uint8Array | null | undefined): string => new TextDecoder().decode(data ?? undefined);
 
-/** Creates, changes or deletes, whatever became of the last attempt. */
+/** Creates, changes or deletes, regardless of the outcome of the last attempt. */
 async function write(zk: Client, path: string, data: string | undefined): Promise<void> {
   const isThere = (await answered(() => zk.exists(path))) !== null;
   const ignored = (error: { readonly code?: string }): void =>
@@ -24,7 +24,7 @@ async function write(zk: Client, path: string, data: string | undefined): Promis
   else await answered(() => zk.create(path, { data })).catch(ignored);
 }
 
-/** Changes that no watch tells of: nobody gets through the proxy meanwhile. */
+/** Changes that no watch reports, because the proxy blocks all connections meanwhile. */
 async function unseen(world: RecipeWorld, change: () => Promise<void>): Promise<void> {
   world.proxy.refuse();
   world.proxy.cut();
@@ -33,7 +33,7 @@ async function unseen(world: RecipeWorld, change: () => Promise<void>): Promise<
 }
 
 describe("caches under faults", () => {
-  it("a node cache ends up with what is there, through lost sessions and restarts", async () => {
+  it("a node cache converges despite lost sessions and restarts", async () => {
     await using world = await RecipeWorld.start();
     const [faulty, zk] = await Promise.all([world.faulty(), world.client()]);
     await using cache = await new NodeCache(faulty, "/n").start();
@@ -52,7 +52,7 @@ describe("caches under faults", () => {
     }
   });
 
-  it("a children cache ends up with what is there, through lost sessions and restarts", async () => {
+  it("a children cache converges despite lost sessions and restarts", async () => {
     await using world = await RecipeWorld.start();
     const [faulty, zk] = await Promise.all([world.faulty(), world.client()]);
     await zk.create("/c");
@@ -79,7 +79,7 @@ describe("caches under faults", () => {
   });
 });
 
-it("a tree cache ends up with what is there, through lost sessions and restarts", async () => {
+it("a tree cache converges despite lost sessions and restarts", async () => {
   await using world = await RecipeWorld.start();
   const [faulty, zk] = await Promise.all([world.faulty(), world.client()]);
   for (const branch of ["a", "b"]) await zk.createAll(`/t/${branch}/deep`);
@@ -109,7 +109,7 @@ it("a tree cache ends up with what is there, through lost sessions and restarts"
   );
 });
 
-it("a persistent node is there again after every fault, ours, with the newest data", async () => {
+it("a persistent node is restored after every fault, with our session and the newest data", async () => {
   await using world = await RecipeWorld.start();
   const [faulty, zk] = await Promise.all([world.faulty(), world.client()]);
   await using node = await new PersistentNode(faulty, "/n", { data: "0" }).start();
@@ -126,15 +126,15 @@ it("a persistent node is there again after every fault, ours, with the newest da
   expect(text((await zk.get("/n")).data)).toBe(String(changes));
 });
 
-it("a persistent TTL node is there again after every fault, with its data, and is touched", async () => {
+it("a persistent TTL node is restored after every fault with its data, and is touched", async () => {
   await using world = await RecipeWorld.start();
   const [faulty, zk] = await Promise.all([world.faulty(), world.client()]);
   await using _node = await new PersistentTtlNode(faulty, "/ttl", { ttlMs: 200, data: "x" }).start();
   await storm(
     world,
     async (isOver) => {
-      // It belongs to no session: it may be gone only while nobody could touch it for as long as its TTL, or by
-      // somebody's hand.
+      // It belongs to no session, so it may be missing only if it was unreachable for its whole TTL or was deleted
+      // manually.
       for (let i = 0; !isOver(); i++)
         if (i % 50 === 49) await write(zk, "/ttl/touch", undefined);
         else await answered(() => zk.exists("/ttl"));
@@ -151,7 +151,7 @@ it("a persistent TTL node is there again after every fault, with its data, and i
 });
 
 describe("discovery under faults", () => {
-  it("an instance is found as it was last described, through lost sessions on both sides", async () => {
+  it("an instance is found with its latest description, despite lost sessions on both sides", async () => {
     await using world = await RecipeWorld.start();
     const [one, two, zk] = await Promise.all([world.faulty(), world.faulty(), world.client()]);
     await using offering = new ServiceDiscovery(one, "/services");
@@ -173,7 +173,7 @@ describe("discovery under faults", () => {
     await eventually(() => asking.pick("web") === undefined);
   });
 
-  it("Dubbo's providers are back after every fault, once each", async () => {
+  it("each Dubbo provider is restored exactly once after every fault", async () => {
     await using world = await RecipeWorld.start();
     const [one, two] = await Promise.all([world.faulty(), world.faulty()]);
     const changes: string[][] = [];

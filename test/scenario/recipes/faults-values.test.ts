@@ -17,7 +17,7 @@ import { eventually, RecipeWorld } from "../../support/servers/recipe-world.ts";
 const encoder = new TextEncoder();
 const text = (data: Uint8Array | undefined): string => new TextDecoder().decode(data);
 
-/** True when it was done, false when nobody can say; what was certainly not done is an error here. */
+/** True if it succeeded, false if the outcome is unknown. A definite failure is an error here. */
 async function isDone(change: Promise<unknown>): Promise<boolean> {
   try {
     await change;
@@ -36,7 +36,7 @@ async function worldOfTwo(): Promise<{ world: RecipeWorld; faulty: Client; zk: C
 }
 
 describe.each(["kazoo", "curator"] as const)("priority queue in the layout of %s, under faults", (layout) => {
-  it("loses nothing that was put, and keeps the order, through lost sessions too", async () => {
+  it("loses no item and keeps the order, even across lost sessions", async () => {
     const { world, faulty, zk } = await worldOfTwo();
     await using _world = world;
     const queue = new PriorityQueue(faulty, "/p", { layout });
@@ -66,7 +66,7 @@ describe.each(["kazoo", "curator"] as const)("priority queue in the layout of %s
     expect(await queue.size()).toBe(0);
   });
 
-  it("a taker that waits gets the next item although its session ends", async () => {
+  it("a waiting consumer gets the next item even if its session expires", async () => {
     const { world, faulty, zk } = await worldOfTwo();
     await using _world = world;
     const taking = new PriorityQueue(faulty, "/p", { layout }).take();
@@ -79,7 +79,7 @@ describe.each(["kazoo", "curator"] as const)("priority queue in the layout of %s
   });
 });
 
-it("a queue keeps its order through lost sessions and restarts", async () => {
+it("a queue keeps its order despite lost sessions and restarts", async () => {
   const { world, faulty, zk } = await worldOfTwo();
   await using _world = world;
   const items = Array.from({ length: 200 }, (_, i) => `i${i}`);
@@ -96,7 +96,7 @@ it("a queue keeps its order through lost sessions and restarts", async () => {
 });
 
 describe("atomic long under faults", () => {
-  it("no step is lost or made twice, through lost sessions too", async () => {
+  it("no increment is lost or applied twice, even across lost sessions", async () => {
     const { world, faulty, zk } = await worldOfTwo();
     await using _world = world;
     const second = await world.faulty();
@@ -124,7 +124,7 @@ describe("atomic long under faults", () => {
 });
 
 it.each(["kazoo", "curator"] as const)(
-  "a counter in the layout of %s counts every step once, under faults",
+  "a counter in the layout of %s counts every increment once, under faults",
   async (layout) => {
     const { world, faulty, zk } = await worldOfTwo();
     await using _world = world;
@@ -145,7 +145,7 @@ it.each(["kazoo", "curator"] as const)(
   },
 );
 
-it("unique ids are unique and grow, through lost sessions and restarts", async () => {
+it("unique ids are unique and increasing, despite lost sessions and restarts", async () => {
   const { world, faulty, zk } = await worldOfTwo();
   await using _world = world;
   const drawn: bigint[][] = [[], []];
@@ -163,7 +163,7 @@ it("unique ids are unique and grow, through lost sessions and restarts", async (
   for (const mine of drawn) expect(mine).toEqual(mine.toSorted((a, b) => (a < b ? -1 : 1)));
 });
 
-it("a locking queue gives every item to somebody who finishes it, once, through lost sessions and restarts", async () => {
+it("every item of a locking queue is consumed exactly once, despite lost sessions and restarts", async () => {
   const { world, faulty, zk } = await worldOfTwo();
   await using _world = world;
   const second = await world.faulty();
@@ -189,7 +189,7 @@ it("a locking queue gives every item to somebody who finishes it, once, through 
         await using item = await queue.take({ deadlineMs: 200 });
         if (await isSettled(item.consume(), item)) finished.push(text(item.data));
       } catch (error) {
-        // Nothing is left but what another has.
+        // Only items that another consumer holds remain.
         expect((error as Error).name).toBe("DeadlineError");
       }
     }
@@ -200,7 +200,7 @@ it("a locking queue gives every item to somebody who finishes it, once, through 
   expect(await new LockingQueue(zk, "/lq").size()).toBe(0);
 });
 
-it("a two-phase commit has one outcome for all, through lost sessions and restarts", async () => {
+it("a two-phase commit has one outcome for all, despite lost sessions and restarts", async () => {
   const { world, faulty, zk } = await worldOfTwo();
   await using _world = world;
   const second = await world.faulty();
@@ -226,7 +226,7 @@ it("a two-phase commit has one outcome for all, through lost sessions and restar
   expect(rounds).toBeGreaterThan(3);
 });
 
-/** Opening a transaction is not repeated by itself: it is there when an attempt that was cut off has made it. */
+/** Opening a transaction is not retried automatically. It already exists if an interrupted attempt created it. */
 async function beginning(zk: Client, path: string): Promise<void> {
   while ((await answered(() => zk.exists(path))) === null)
     await new TwoPhaseCommit(zk, path)
@@ -235,7 +235,7 @@ async function beginning(zk: Client, path: string): Promise<void> {
 }
 
 describe("shared value under faults", () => {
-  it("every acknowledged change is in it once, and its watchers end up with the last one", async () => {
+  it("applies every acknowledged change once, and its watchers converge on the last one", async () => {
     const { world, faulty, zk } = await worldOfTwo();
     await using _world = world;
     const empty = encoder.encode("");
@@ -265,7 +265,7 @@ describe("shared value under faults", () => {
 });
 
 describe("lease under faults", () => {
-  it("never two at a time by the clock, through lost sessions and restarts", async () => {
+  it("never has two holders at the same clock time, despite lost sessions and restarts", async () => {
     const { world, faulty, zk } = await worldOfTwo();
     await using _world = world;
     const second = await world.faulty();
@@ -275,10 +275,10 @@ describe("lease under faults", () => {
     const worker = async (client: Client, holder: string, isOver: () => boolean): Promise<void> => {
       const lease = new Lease(client, "/lease", { holder, durationMs: 5_000, wallClock: () => nowMs });
       for (let i = 0; !isOver(); i++) {
-        // Now and then longer than a lease lasts.
+        // Occasionally longer than a lease lasts.
         nowMs += 1_000 * (i % 8);
         const toMs = await lease.obtain();
-        // It holds from before the answer on: what it was told must not overlap with what another was told.
+        // A term begins before its reply arrives, and must not overlap the term granted to another holder.
         if (toMs !== undefined) terms.push({ holder, fromMs: toMs - 5_000, toMs });
       }
     };

@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => server.close());
 
-/** Each round trip lets the client react once to what came before it. */
+/** Each round trip lets the client react once to the events before it. */
 async function react(client: Client): Promise<void> {
   for (let trip = 0; trip < 5; trip++) await client.sync();
 }
@@ -49,7 +49,7 @@ it("closing a latch stops the leader's work before anybody else can lead", async
   expect(await b.exists(hold.path)).toBeNull();
 });
 
-it("a permanent instance can be registered anew, and stays deleted once its registry is closed", async () => {
+it("a permanent instance can be registered again, and stays deleted once its registry is closed", async () => {
   for (const address of ["old", "new"]) {
     const services = new ServiceDiscovery(a, "/services");
     await services.register({ name: "web", id: "1", address, serviceType: "PERMANENT" });

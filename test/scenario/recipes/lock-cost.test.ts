@@ -2,7 +2,7 @@ import { describe, expect, it, vi } from "vitest";
 import { Lock, LostError } from "../../../src/recipes/index.ts";
 import { RecipeWorld } from "../../support/servers/recipe-world.ts";
 
-describe("a lock's shortcuts", () => {
+describe("a lock's fast paths", () => {
   it.each(["acquire", "tryAcquire"] as const)("%s takes a free lock in one round trip", async (method) => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
@@ -23,7 +23,7 @@ describe("a lock's shortcuts", () => {
     expect(holds.filter((hold) => hold !== undefined)).toHaveLength(1);
   });
 
-  it("has an aborted signal for a holder that first asks for it after the loss", async () => {
+  it("has an aborted signal for a holder that first reads it after the loss", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
     const hold = await new Lock(zk, "/lock").acquire();

@@ -13,7 +13,7 @@ import {
 import { childCount, eventually, RecipeWorld } from "../../support/servers/recipe-world.ts";
 
 describe.each(["curator", "kazoo"] as const)("lock in the layout of %s", (layout) => {
-  it("excludes, in the order of asking, with growing tokens", async () => {
+  it("is exclusive and fair, with increasing tokens", async () => {
     await using world = await RecipeWorld.start();
     const clients = await Promise.all([world.client(), world.client(), world.client()]);
     let inside = 0;
@@ -35,7 +35,7 @@ describe.each(["curator", "kazoo"] as const)("lock in the layout of %s", (layout
     expect(await childCount(clients[0]!, "/locks/a")).toBe(0);
   });
 
-  it("watches the predecessor only: a release wakes one", async () => {
+  it("watches only its predecessor, so a release wakes one waiter", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
     const first = await new Lock(zk, "/herd", { layout }).acquire();
@@ -75,7 +75,7 @@ describe("lock", () => {
     await (await lock.acquire({ owner })).release();
   });
 
-  it("leaves no znode behind when patience ends", async () => {
+  it("leaves no znode behind when the deadline passes", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
     const lock = new Lock(zk, "/l");
@@ -89,7 +89,7 @@ describe("lock", () => {
     await hold.release();
   });
 
-  it("finds its own znode when the answer to the create was lost", async () => {
+  it("finds its own znode when the reply to the create was lost", async () => {
     await using world = await RecipeWorld.start();
     const [faulty, observer] = await Promise.all([world.faulty(), world.client()]);
     await observer.create("/l");
@@ -106,7 +106,7 @@ describe("lock", () => {
     }
   });
 
-  it("tells the holder of a suspended connection, and releases all the same", async () => {
+  it("notifies the holder of a suspended connection, and still releases", async () => {
     await using world = await RecipeWorld.start();
     const [faulty, observer] = await Promise.all([world.faulty(), world.client()]);
     const stop = await new Lock(faulty, "/stop").acquire();
@@ -122,7 +122,7 @@ describe("lock", () => {
     expect(await childCount(observer, "/keep")).toBe(0);
   });
 
-  it("goes to the next when the holder's session expires; a waiter whose session expires queues up again", async () => {
+  it("passes to the next waiter when the holder's session expires; an expired waiter queues again", async () => {
     await using world = await RecipeWorld.start();
     const [holder, waiter, third] = await Promise.all([world.client(), world.client(), world.client()]);
     const hold = await new Lock(holder, "/l").acquire();
@@ -139,7 +139,7 @@ describe("lock", () => {
     expect(await childCount(third, "/l")).toBe(0);
   });
 
-  it("is kept, and waited for, through a restart of the server", async () => {
+  it("keeps its holder and waiters across a server restart", async () => {
     await using world = await RecipeWorld.start();
     const [holder, waiter] = await Promise.all([world.client(), world.client()]);
     const hold = await new Lock(holder, "/l", { onSuspended: "keep" }).acquire();
@@ -156,7 +156,7 @@ describe("lock", () => {
     expect(await childCount(waiter, "/l")).toBe(0);
   });
 
-  it("excludes while the network cuts, delays and drops", async () => {
+  it("stays exclusive while the network cuts, delays and drops", async () => {
     await using world = await RecipeWorld.start();
     const clients = await Promise.all([world.faulty(), world.faulty(), world.client()]);
     let inside = 0;
@@ -192,7 +192,7 @@ describe("lock", () => {
 });
 
 describe.each(["curator", "kazoo"] as const)("read/write lock in the layout of %s", (layout) => {
-  it("many readers or one writer, fair", async () => {
+  it("allows many readers or one writer, fairly", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
     const lock = new ReadWriteLock(zk, "/rw", { layout });
@@ -212,7 +212,7 @@ describe.each(["curator", "kazoo"] as const)("read/write lock in the layout of %
 });
 
 describe.each(["curator", "kazoo"] as const)("semaphore in the layout of %s", (layout) => {
-  it("never more than its leases, through faults", async () => {
+  it("never exceeds its leases under faults", async () => {
     await using world = await RecipeWorld.start();
     const clients = await Promise.all([world.faulty(), world.client()]);
     let inside = 0;
@@ -239,7 +239,7 @@ describe.each(["curator", "kazoo"] as const)("semaphore in the layout of %s", (l
   });
 });
 
-it("a kazoo semaphore refuses another number of leases", async () => {
+it("a kazoo semaphore rejects a different number of leases", async () => {
   await using world = await RecipeWorld.start();
   const zk = await world.client();
   await (await new Semaphore(zk, "/s", { maxLeases: 2, layout: "kazoo" }).acquire()).release();
@@ -248,7 +248,7 @@ it("a kazoo semaphore refuses another number of leases", async () => {
   );
 });
 
-it("multi-locks take all or none and do not block each other for ever", async () => {
+it("multi-locks acquire all or none, and do not deadlock", async () => {
   await using world = await RecipeWorld.start();
   const zk = await world.client();
   const forth = new MultiLock(zk, ["/a", "/b", "/c"]);
@@ -282,7 +282,7 @@ describe("leader latch", () => {
     expect(two.isLeader).toBe(false);
     world.proxy.cut();
     await eventually(() => first.signal.aborted);
-    // The session lives and the znode is still the first: the same office, the same token.
+    // The session is alive and the znode is still first, so the leadership and the token are unchanged.
     const again = await one.lead();
     expect(again.fencingToken).toBe(first.fencingToken);
     await world.expire(faulty);
@@ -293,7 +293,7 @@ describe("leader latch", () => {
     await one.lead();
   });
 
-  it("notices that its znode was deleted by hand", async () => {
+  it("detects that its znode was deleted manually", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
     await using latch = new LeaderLatch(zk, "/election").start();

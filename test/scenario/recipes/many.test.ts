@@ -5,7 +5,7 @@ import { RecipeWorld } from "../../support/servers/recipe-world.ts";
 
 const COUNT = 600;
 
-/** COUNT znodes of others, and a client that may have fewer calls under way. */
+/** COUNT znodes of other clients, and a client whose limit on pending calls is lower. */
 async function herd(world: RecipeWorld, nameOf: (i: number) => string, data = "other"): Promise<Client> {
   const zk = await world.client();
   await Promise.all(Array.from({ length: COUNT }, (_, i) => zk.createAll(nameOf(i), { data })));
@@ -15,7 +15,7 @@ async function herd(world: RecipeWorld, nameOf: (i: number) => string, data = "o
 const digits = (i: number): string => String(i).padStart(10, "0");
 const guid = (i: number): string => `00000000-0000-0000-0000-00${digits(i)}`;
 
-it("recipes ask a crowd in batches", async () => {
+it("recipes read large numbers of znodes in batches", async () => {
   await using world = await RecipeWorld.start();
   const locks = await herd(world, (i) => `/lock/_c_${guid(i)}-lock-${digits(i)}`);
   expect(await new Lock(locks, "/lock").contenders()).toHaveLength(COUNT);

@@ -31,7 +31,7 @@ afterEach(() => {
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/** A program that wants one of everything, behind a network of its own. */
+/** A process that competes for every kind of hold, behind its own proxy. */
 class Holder {
   readonly proxy: FaultProxy;
   readonly child: ChildProcess;
@@ -52,12 +52,12 @@ class Holder {
     return new Holder(await startFaultProxy({ target: world.server.connectString }), name);
   }
 
-  /** What was told of this event. */
+  /** The kinds that have reported this event. */
   of(event: Told["event"]): string[] {
     return this.told.flatMap((told) => (told.event === event ? [told.what] : []));
   }
 
-  /** Resolves when all that there is has come to this. */
+  /** Resolves when every kind has reported this event. */
   async all(event: Told["event"]): Promise<void> {
     await this.#changes.until(() => KINDS.every((kind) => this.of(event).includes(kind)));
   }
@@ -74,7 +74,7 @@ const FAULTS: Readonly<Record<string, (holder: Holder) => void>> = {
 };
 
 it.each(Object.entries(FAULTS))(
-  "a holder that %s is followed by the next, and does nothing more",
+  "a holder that %s is replaced by the next, and does no more work",
   async (name, fault) => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
@@ -85,7 +85,7 @@ it.each(Object.entries(FAULTS))(
     fault(first);
     await second.all("held");
 
-    // All that it has told until now was before the next one had it, unless it runs.
+    // Unless it is still running, all its reports so far precede the next holder's acquisition.
     if (!name.startsWith("stands still"))
       expect(first.of("lost").sort()).toEqual(name === "is killed" ? [] : [...KINDS].sort());
     first.told = [];

@@ -19,7 +19,7 @@ import { childCount, eventually, RecipeWorld } from "../../support/servers/recip
 const text = (data: Uint8Array | undefined): string => new TextDecoder().decode(data);
 
 describe("barrier", () => {
-  it("holds everybody until it is opened, through cuts and expiry", async () => {
+  it("blocks everyone until it is opened, despite cuts and expiry", async () => {
     await using world = await RecipeWorld.start();
     const [faulty, zk] = await Promise.all([world.faulty(), world.client()]);
     const gate = new Barrier(zk, "/gates/one");
@@ -44,7 +44,7 @@ describe("barrier", () => {
 });
 
 describe.each(["curator", "kazoo"] as const)("double barrier in the layout of %s", (layout) => {
-  it("all begin together and end together", async () => {
+  it("all enter together and leave together", async () => {
     await using world = await RecipeWorld.start();
     const clients = await Promise.all([world.faulty(), world.client(), world.client()]);
     const members = clients.map((zk) => new DoubleBarrier(zk, "/b", { members: 3, layout }));
@@ -69,7 +69,7 @@ describe.each(["curator", "kazoo"] as const)("double barrier in the layout of %s
   });
 });
 
-it("the queue of N members lets nobody go before the last has come", async () => {
+it("the queue of N members releases no one before the last has joined", async () => {
   await using world = await RecipeWorld.start();
   const clients = await Promise.all([world.faulty(), world.client(), world.client()]);
   let started = 0;
@@ -91,7 +91,7 @@ it("the queue of N members lets nobody go before the last has come", async () =>
 });
 
 describe.each(["zookeeper", "kazoo", "curator"] as const)("queue in the layout of %s", (layout) => {
-  it("first in, first out; take waits; every item once", async () => {
+  it("is FIFO, blocks in take, and delivers every item once", async () => {
     await using world = await RecipeWorld.start();
     const clients = await Promise.all([world.client(), world.client()]);
     const queue = new Queue(clients[0]!, "/q", { layout });
@@ -132,7 +132,7 @@ it("a queue loses nothing when connections are cut: deliver may repeat, drop may
 });
 
 describe.each(["kazoo", "curator"] as const)("priority queue in the layout of %s", (layout) => {
-  it("lower first, then first in", async () => {
+  it("delivers lower priorities first, then FIFO", async () => {
     await using world = await RecipeWorld.start();
     const queue = new PriorityQueue(await world.client(), "/p", { layout });
     const low = layout === "curator" ? -5 : 1;
@@ -148,7 +148,7 @@ describe.each(["kazoo", "curator"] as const)("priority queue in the layout of %s
 });
 
 describe("locking queue", () => {
-  it("an item of a consumer that dies is taken again; a consumed one never", async () => {
+  it("redelivers the item of a consumer that dies, but never a consumed one", async () => {
     await using world = await RecipeWorld.start();
     const [one, two] = await Promise.all([world.client(), world.client()]);
     const queue = new LockingQueue(one, "/lq");
@@ -171,7 +171,7 @@ describe("locking queue", () => {
     expect(await queue.size()).toBe(1);
   });
 
-  it("consumes once when the answer is lost", async () => {
+  it("consumes once when the reply is lost", async () => {
     await using world = await RecipeWorld.start();
     const [faulty, zk] = await Promise.all([world.faulty(), world.client()]);
     const queue = new LockingQueue(faulty, "/lq");
@@ -188,20 +188,25 @@ describe("locking queue", () => {
 });
 
 describe("numbers", () => {
-  it.each(["kazoo", "curator"] as const)("a counter in the layout of %s loses no step", async (layout) => {
-    await using world = await RecipeWorld.start();
-    const clients = await Promise.all([world.client(), world.client(), world.client()]);
-    const counters = clients.map((zk) => new Counter(zk, "/n/c", { layout }));
-    const count = async (counter: Counter): Promise<void> => {
-      for (let i = 0; i < 30; i++) await counter.add(i % 3 === 0 ? -1 : 2);
-    };
-    await Promise.all(counters.map(count));
-    expect(await counters[0]!.get()).toBe(90);
-    const { data } = await clients[0]!.get("/n/c");
-    expect(layout === "kazoo" ? text(data!) : [...data!]).toEqual(layout === "kazoo" ? "90" : [0, 0, 0, 90]);
-  });
+  it.each(["kazoo", "curator"] as const)(
+    "a counter in the layout of %s loses no increment",
+    async (layout) => {
+      await using world = await RecipeWorld.start();
+      const clients = await Promise.all([world.client(), world.client(), world.client()]);
+      const counters = clients.map((zk) => new Counter(zk, "/n/c", { layout }));
+      const count = async (counter: Counter): Promise<void> => {
+        for (let i = 0; i < 30; i++) await counter.add(i % 3 === 0 ? -1 : 2);
+      };
+      await Promise.all(counters.map(count));
+      expect(await counters[0]!.get()).toBe(90);
+      const { data } = await clients[0]!.get("/n/c");
+      expect(layout === "kazoo" ? text(data!) : [...data!]).toEqual(
+        layout === "kazoo" ? "90" : [0, 0, 0, 90],
+      );
+    },
+  );
 
-  it("a change whose answer is lost ends as unknown, one that did not arrive is made", async () => {
+  it("a change whose reply is lost has an unknown outcome, and one that was not sent is applied", async () => {
     await using world = await RecipeWorld.start();
     const [faulty, zk] = await Promise.all([world.faulty(), world.client()]);
     const counter = new Counter(faulty, "/c");
@@ -213,7 +218,7 @@ describe("numbers", () => {
     world.proxy.cut();
     const result = await adding;
     const value = await new Counter(zk, "/c").get();
-    // The read was answered by nobody, so the write was not sent, and all of it is done on the new connection.
+    // The read got no reply, so the write was not sent, and both are done on the new connection.
     if (value === 2 && !(result instanceof Error)) expect(result).toEqual({ before: 1, after: 2 });
     else expect(result).toMatchObject({ outcome: "unknown" });
     expect(value).toBe(2);
@@ -229,7 +234,7 @@ describe("numbers", () => {
     expect((await long.decrement()).after).toBe((1n << 62n) - 1n);
   });
 
-  it("a shared value tells its watchers", async () => {
+  it("a shared value notifies its watchers", async () => {
     await using world = await RecipeWorld.start();
     const [one, two] = await Promise.all([world.client(), world.client()]);
     const start = new TextEncoder().encode("0");
@@ -258,7 +263,7 @@ describe("numbers", () => {
     expect(new Set(ids).size).toBe(200);
   });
 
-  it("worker ids: the lowest free one, again free when its holder dies", async () => {
+  it("a worker id is the lowest free one, and is freed when its holder dies", async () => {
     await using world = await RecipeWorld.start();
     const [one, two] = await Promise.all([world.client(), world.client()]);
     const claims = await Promise.all([one, two].map((zk) => new WorkerIds(zk, "/w", { count: 2 }).claim()));

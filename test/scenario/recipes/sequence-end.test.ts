@@ -33,7 +33,7 @@ async function clientWith(counters: Readonly<Record<string, number>>): Promise<C
   return clients.at(-1)!;
 }
 
-it("a lock serves the contenders from before the end one at a time, and works again with a new parent", async () => {
+it("a lock serves contenders from before the sequence ended one at a time, and works again with a new parent", async () => {
   const zk = await clientWith({ "/r": END - 3 });
   let inside = 0;
   const work = async (): Promise<number> => {
@@ -65,7 +65,7 @@ const ATTEMPTS: Readonly<Record<string, [parent: string, attempt: (zk: Client) =
 };
 
 it.each(Object.entries(ATTEMPTS))(
-  "%s fails at the end and leaves no znode",
+  "%s fails at the end of the sequence and leaves no znode",
   async (_name, [parent, attempt]) => {
     const zk = await clientWith({ "/r": 1, [parent]: END });
     // Creates that are in flight together get negative numbers.

@@ -22,7 +22,7 @@ import { childCount, eventually, RecipeWorld } from "../../support/servers/recip
 const text = (data: Uint8Array | null | undefined): string => new TextDecoder().decode(data ?? undefined);
 
 describe("persistent node", () => {
-  it("is made again after expiry and deletion, with the newest data", async () => {
+  it("is recreated after expiry and deletion, with the newest data", async () => {
     await using world = await RecipeWorld.start();
     const [faulty, zk] = await Promise.all([world.faulty(), world.client()]);
     await using node = await new PersistentNode(faulty, "/deep/er/n", { data: "1" }).start();
@@ -38,7 +38,7 @@ describe("persistent node", () => {
     expect(await zk.exists("/deep/er/n")).toBeNull();
   });
 
-  it("waits for a foreign znode of its name, or replaces it", async () => {
+  it("waits for another owner's znode of the same name, or replaces it", async () => {
     await using world = await RecipeWorld.start();
     const [one, two] = await Promise.all([world.client(), world.client()]);
     await one.create("/n", { mode: "ephemeral", data: "one" });
@@ -54,7 +54,7 @@ describe("persistent node", () => {
     await node.close();
   });
 
-  it("with a TTL: touched while its program lives", async () => {
+  it("with a TTL, is touched while its program runs", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
     const node = await new PersistentTtlNode(zk, "/ttl", { ttlMs: 100, data: "x" }).start();
@@ -71,7 +71,7 @@ describe("persistent node", () => {
 });
 
 describe("caches", () => {
-  it("a node cache follows a znode that comes and goes", async () => {
+  it("a node cache follows a znode that is created and deleted", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
     await using cache = await new NodeCache(zk, "/n").start();
@@ -84,7 +84,7 @@ describe("caches", () => {
     await eventually(() => cache.current === undefined);
   });
 
-  it("a children cache has the children and their data, not what is below", async () => {
+  it("a children cache has the children and their data, but no deeper znodes", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
     await zk.createAll("/c/a/deep");
@@ -119,7 +119,7 @@ describe("caches", () => {
     await zk.createAll("/t/d2/fresh/leaf", { data: "leaf" });
     await zk.delete("/t/d3/n3");
     await zk.deleteAll("/t/d4");
-    // Deleted and made again: the same path, another znode.
+    // Deleted and recreated: a different znode at the same path.
     await zk.delete("/t/d0/n0");
     await zk.create("/t/d0/n0", { data: "again" });
     world.proxy.heal();
@@ -142,7 +142,7 @@ describe("caches", () => {
 });
 
 describe("membership", () => {
-  it("a group lists its members with payloads, through expiry", async () => {
+  it("a group lists its members with payloads, even after a session expiry", async () => {
     await using world = await RecipeWorld.start();
     const [one, two] = await Promise.all([world.client(), world.client()]);
     await using a = await new GroupMember(one, "/group", "a", { payload: "A" }).start();
@@ -173,7 +173,7 @@ describe("membership", () => {
     await first.leave();
   });
 
-  it("a set is divided without an item twice, anew when members come and go", async () => {
+  it("a set is partitioned without duplicates, and again when members join or leave", async () => {
     await using world = await RecipeWorld.start();
     const clients = await Promise.all([world.client(), world.client(), world.client()]);
     const items = ["i0", "i1", "i2", "i3", "i4", "i5", "i6"];
@@ -210,7 +210,7 @@ describe("discovery", () => {
     expect(() => parseInstance("{}")).toThrow(/name and id/);
   });
 
-  it("instances come back after an expired session, and leave", async () => {
+  it("instances are restored after a session expiry, and can be removed", async () => {
     await using world = await RecipeWorld.start();
     const [one, two] = await Promise.all([world.client(), world.client()]);
     await using offering = new ServiceDiscovery(one, "/services");
@@ -243,7 +243,7 @@ describe("discovery", () => {
 });
 
 describe("lease", () => {
-  it("is exclusive until its end; the holder renews", async () => {
+  it("is exclusive until it expires, and the holder can renew it", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
     let now = Date.UTC(2026, 0, 1);
@@ -269,7 +269,7 @@ describe("lease", () => {
 });
 
 describe("two-phase commit", () => {
-  it("commits when all do, aborts when one does or the votes do not come", async () => {
+  it("commits if all agree, and aborts if one aborts or the votes time out", async () => {
     await using world = await RecipeWorld.start();
     const [faulty, zk] = await Promise.all([world.faulty(), world.client()]);
     const run = async (path: string, votes: Record<string, "commit" | "abort">): Promise<string[]> => {

@@ -14,7 +14,7 @@ import { ApiCaller } from "../../support/dashboard/api-caller.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { until } from "../../support/until.ts";
 
-/** Every access setting against every way to the data: all of them must give the same answer. */
+/** Tests every access setting against every access path. All paths must give the same result. */
 
 const issuer = new TestCa();
 const CERTIFICATE = issuer.issue("ann", { hosts: [], use: "client" });
@@ -165,7 +165,7 @@ function tlsOptions({ tls }: Caller) {
   };
 }
 
-/** The answer to a GET. A stream is read up to its event `ready`. */
+/** The response to a GET. A stream is read up to its event `ready`. */
 async function get({ adminPort: port }: Fixture, caller: Caller, path: string, more = {}): Promise<string> {
   const headers = { ...(caller.login && { authorization: `${caller.login.join(" ")}:pw` }), ...more };
   const options = { host: "127.0.0.1", port, path, headers, agent: false, ...tlsOptions(caller) };
@@ -216,7 +216,9 @@ const WAYS: Record<string, (fixture: Fixture, caller: Caller) => Promise<unknown
   },
 };
 
-/** For each way, whether it gives the secret. An error that is no denial is returned as text, so the test fails. */
+/**
+ * For each access path, whether it reveals the secret. Any error but a denial is returned as text, so the test fails.
+ */
 async function outcomes(fixture: Fixture, caller: Caller): Promise<Record<string, boolean | string>> {
   const found: Record<string, boolean | string> = {};
   for (const [name, read] of Object.entries(WAYS)) {
@@ -238,13 +240,13 @@ async function withSecret(settings: Record<string, string>, acl: string): Promis
   return fixture;
 }
 
-test.each(ROWS)("all ways agree with %s", async (_name, settings, acl, expected) => {
+test.each(ROWS)("all access paths agree with %s", async (_name, settings, acl, expected) => {
   const fixture = await withSecret(settings, acl);
   for (const [name, mayRead] of Object.entries(expected))
     expect(await outcomes(fixture, CALLERS[name as keyof typeof CALLERS]), name).toEqual(all(mayRead));
 });
 
-describe("the settings that are meant to make a difference", () => {
+describe("settings that deliberately affect only some access paths", () => {
   test("admin.admitAllCallers opens the AdminServer only, and ACLs still apply", async () => {
     const fixture = await withSecret({ ...SECURE, "admin.admitAllCallers": "true" }, OPEN);
     expect(await outcomes(fixture, {})).toEqual({
@@ -257,7 +259,7 @@ describe("the settings that are meant to make a difference", () => {
     expect(await outcomes(fixture, {})).toEqual(all(false));
   });
 
-  test("changeFeed.maxReaders=0 closes earlier values only", async () => {
+  test("changeFeed.maxReaders=0 blocks only historical values", async () => {
     const fixture = await withSecret({ ...PLAIN, "changeFeed.maxReaders": "0" }, OPEN);
     const present = {
       "client port": true,

@@ -60,7 +60,7 @@ afterAll(async () => {
 });
 
 const UNKNOWN_CA = ["UNABLE_TO_GET_ISSUER_CERT_LOCALLY", "UNABLE_TO_VERIFY_LEAF_SIGNATURE"];
-/** All that a stranger may receive: nothing, a TLS alert, or the reason why its certificate was refused. */
+/** All that an untrusted caller may receive: nothing, a TLS alert, or the reason why its certificate was rejected. */
 const REJECTIONS = [
   "",
   "\x15\x03\x03\0\x02\x02F",
@@ -69,7 +69,7 @@ const REJECTIONS = [
 
 interface Endpoint {
   port(): number | null;
-  /** A stranger tries all of them. A trusted caller gets `answer` to the first. */
+  /** An untrusted caller tries all of them. A trusted caller gets `answer` to the first. */
   readonly requests: readonly (string | Uint8Array)[];
   readonly answer: string;
 }
@@ -138,7 +138,7 @@ const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
   },
 };
 
-/** Returns all that the server sends until it closes the connection or has given the entrance's answer. */
+/** Returns all that the server sends until it closes the connection or has sent the endpoint's expected reply. */
 function call(
   { port, answer }: Endpoint,
   request: string | Uint8Array,
@@ -159,7 +159,7 @@ function state(): unknown {
   return [ensemble.roles(), ...[1, 2].map((id) => ensemble.server(id).view.statistics().lastProcessedZxid)];
 }
 
-it("the page lists every port that the server says it has opened", () => {
+it("the page lists every port that the server reports as open", () => {
   const listed = tableRows(PAGE).map(([name]) => name);
   expect(listed).toEqual(Object.keys(ENDPOINTS));
   const line = ensemble

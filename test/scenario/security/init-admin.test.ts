@@ -15,7 +15,7 @@ async function start(entries: Record<string, string> = {}) {
   return { ...fixture, run, backup };
 }
 
-test("the first administrator gets the server's own hash, ends the local trust, and cannot be replaced", async () => {
+test("the first administrator gets the server's own hash, disables local trust, and cannot be replaced", async () => {
   const { run, client, backup } = await start({
     "DigestAuthenticationProvider.digestAlg": "SHA-256",
     "admin.trustLocalCallers": "true",

@@ -56,7 +56,7 @@ describe("servers that are one step apart in a rolling change to TLS and SASL", 
   });
 });
 
-describe.each([1, 2])("server %i refuses the other, and both say why", (strict) => {
+describe.each([1, 2])("server %i rejects the other, and both log why", (strict) => {
   const revoking = {
     ...TLS,
     "ssl.quorum.crl": "true",
@@ -92,7 +92,7 @@ describe.each([1, 2])("server %i refuses the other, and both say why", (strict) 
   });
 });
 
-it("refuses a valid certificate that belongs to another host than the server id", async () => {
+it("rejects a valid certificate whose host does not match the server id", async () => {
   const ensemble = await start();
   const elsewhere = ensemble.member(2).line.replace("127.0.0.1", "[::1]");
   await ensemble.startWith(1, {}, { ...TLS, "server.2": elsewhere });
@@ -106,7 +106,7 @@ it("refuses a valid certificate that belongs to another host than the server id"
   expect(ensemble.roles()).toEqual({ 1: "looking", 2: "looking" });
 });
 
-it("takes up a renewed certificate without a restart", async () => {
+it("reloads a renewed certificate without a restart", async () => {
   const expired = secrets.tls(bad.expired.pem);
   const ensemble = await start(TLS, { ...expired, sslQuorumReloadCertFiles: "true" });
   await warned(ensemble, 1, "has expired");
@@ -125,7 +125,7 @@ it("accepts certificates that have host names only", async () => {
   expect(await ensemble.untilServing()).toBe(2);
 });
 
-it("runs SASL on the network in memory, and says that TLS cannot run there", async () => {
+it("runs SASL on the in-memory network, and reports that TLS cannot run there", async () => {
   await using ensemble = await startTestEnsemble({ settings: { ...SASL, syncLimit: "100" } });
   const client = await ensemble.connect();
   await client.create("/a");
@@ -133,7 +133,7 @@ it("runs SASL on the network in memory, and says that TLS cannot run there", asy
   await expect(startTestEnsemble({ settings: TLS })).rejects.toThrow("need TCP between the servers");
 });
 
-describe("a mistake in the settings", () => {
+describe("an invalid setting", () => {
   it("is found by menagerie check", async () => {
     const { dataDir, line } = (await start()).member(1);
     const member = { dataDir, "server.1": line, standaloneEnabled: "false", initLimit: "5", syncLimit: "2" };
@@ -148,7 +148,7 @@ describe("a mistake in the settings", () => {
     [SASL_REQUIRED, "-Djava.security.auth.login.config=FILE"],
     [{ ...SASL, "quorum.auth.learner.saslLoginContext": "Other" }, `Add that section to ${SASL[JAAS]}`],
     [{ ...SASL, "quorum.auth.learner.saslLoginContext": "QuorumServer" }, "with username and password"],
-  ])("stops the start (%#)", async (settings, words) => {
+  ])("fails the start (%#)", async (settings, words) => {
     await expect(start(settings)).rejects.toThrow(words);
   });
 

@@ -56,7 +56,7 @@ interface Leak {
   readonly removedBy: number;
 }
 
-/** The ways through which the user can read the word SECRET on this server. */
+/** The access paths through which the user can read the word SECRET on this server. */
 async function waysToRead(server: RunningServer, leaks: readonly Leak[], auth = SUPER): Promise<string[]> {
   await using zk = await connect(addressOf(server), as(auth));
   const { mzxid: end } = (await zk.create("/end", { mode: "persistent-sequential" })).stat;
@@ -125,7 +125,7 @@ const LEAKS: Record<string, (zk: Client) => Promise<Leak>> = {
 };
 
 describe("redact", () => {
-  test("keeps an undo that is planned from files from writing the value again", async () => {
+  test("prevents an undo that is planned from files from rewriting the value", async () => {
     const dataDir = temporaryDirectory("redact");
     onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
     const { server } = await startWithAdmin({ ...ENTRIES, dataDir }, { disk: createNodeDisk() });
@@ -162,7 +162,7 @@ describe("redact", () => {
     },
   );
 
-  test("holds on every member, from the logs and after restarts", async () => {
+  test("applies on every member, from the logs and after restarts", async () => {
     const ensemble = await InProcessEnsemble.create(3, ENTRIES);
     onTestFinished(() => ensemble.end());
     const restartAll = async () => {
@@ -187,7 +187,7 @@ describe("redact", () => {
     for (const id of ensemble.ids) expect(await waysToRead(ensemble.server(id), leaks)).toEqual([]);
   }, 120_000);
 
-  test("holds when the log that recorded it is lost, and older logs still have the secret", async () => {
+  test("still applies when the log that recorded it is lost, and older logs have the secret", async () => {
     const dataDir = temporaryDirectory("redact");
     onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
     const logs = () => readdirSync(join(dataDir, "version-2")).filter((name) => name.startsWith("log."));
@@ -216,7 +216,7 @@ describe("redact", () => {
     expect((await get(`--data-dir ${dataDir}`)).out, "the files are not erased").toContain("SECRET");
   });
 
-  test("keeps the present value, the children and the completeness of the feed", async () => {
+  test("keeps the current value, the children and the completeness of the feed", async () => {
     const { server } = await standalone({ skipACL: "yes" });
     const zk = await clientOf(server, "ann:pw");
     await zk.multi([op.create("/app"), op.create("/app/child", { data: "first" })]);
@@ -243,7 +243,7 @@ describe("redact", () => {
     expect(await waysToRead(server, [second])).toEqual([]);
   });
 
-  test("cannot be taken back, not even by the super user", async () => {
+  test("cannot be reverted, even by the super user", async () => {
     const { server } = await standalone();
     const zk = await clientOf(server, SUPER);
     await redact(addressOf(server), "/k");
@@ -267,7 +267,7 @@ describe("redact", () => {
       await expect(write()).rejects.toMatchObject({ code: "BADARGUMENTS" });
   });
 
-  test("needs ADMIN on the root and on the znode, and says when it has done nothing", async () => {
+  test("needs ADMIN on the root and on the znode, and reports when it has changed nothing", async () => {
     const { server } = await standalone();
     const [ann, bob] = [await clientOf(server, "ann:pw"), await clientOf(server, "bob:pw")];
     const shared = [...CREATOR_ACL, ...parseAcl("world:anyone:crw")];

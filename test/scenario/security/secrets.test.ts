@@ -13,7 +13,7 @@ import {
   temporaryDirectory,
 } from "../../support/servers/test-server.ts";
 
-// support/secret-watch.ts searches what these tests provoke, as it does for every other test.
+// support/secret-watch.ts searches the output of these tests, as it does for every other test.
 
 const directory = temporaryDirectory("secrets");
 afterEach(stopInProcessServers);
@@ -75,7 +75,7 @@ describe("no secret is shown", () => {
     expect(takeLeaks()).toEqual([]);
   });
 
-  it("by the error for a wrong option", async () => {
+  it("by the error for an invalid option", async () => {
     for (const sasl of ["bob:s3cr3t", { password: "s3cr3t" }, { mechanism: "GSSAPI", keytab: "s3cr3t" }])
       await expect(connect("127.0.0.1:0", { sasl: sasl as never })).rejects.toThrow("connect: sasl");
     expect(takeLeaks()).toEqual([]);
@@ -85,7 +85,7 @@ describe("no secret is shown", () => {
 describe("the search finds a secret that is planted in", () => {
   const expectLeakIn = (where: string): void => expect(takeLeaks().join("\n")).toContain(`${where}: `);
 
-  it("a log, a four-letter word and an answer of the AdminServer", async () => {
+  it("a log, a four-letter word and an AdminServer response", async () => {
     const { server, port } = await startInProcessServer({ ...ADMIN, "audit.enable": "true" });
     await server.ready();
     const client = await connect(`127.0.0.1:${port}`);

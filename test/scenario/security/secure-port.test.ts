@@ -27,7 +27,7 @@ describe("the secure port", () => {
     await server.close();
   });
 
-  it("keeps every byte of pipelined writes while reading is paused again and again", async () => {
+  it("keeps every byte of pipelined writes while reading is repeatedly paused", async () => {
     const { secure } = await secureServer({ globalOutstandingLimit: "5" });
     const write = async (name: string) => {
       await using zk = await connect(secure, { tls: alice });
@@ -58,7 +58,7 @@ describe("the secure port", () => {
     await expect(asAlice.get("/his")).rejects.toMatchObject({ code: "NOAUTH" });
   });
 
-  it("refuses handshakes beyond the limit, and counts them but not port probes", async () => {
+  it("rejects handshakes beyond the limit, and counts them but not port probes", async () => {
     const { server, secure, expectMetric, expectLine } = await secureServer({
       "netty.server.outstandingHandshake.limit": "1",
     });
@@ -88,7 +88,7 @@ describe("the secure port", () => {
     await (await connect(secure, { tls: alice })).close();
   });
 
-  it("takes up a new revocation list without a restart, and keeps its connections", async () => {
+  it("reloads a revocation list without a restart, and keeps its connections", async () => {
     const files = { "ssl.crl.location": testCa.revocationList([]) };
     const { secure, write, expectLine } = await secureServer({ "client.certReload": "true" }, files);
     await using before = await connect(secure, { tls: alice });
@@ -119,7 +119,7 @@ describe("the secure port", () => {
   });
 });
 
-it("a unified port serves both kinds, and cons, stat and the audit log tell them apart", async () => {
+it("a unified port serves both kinds, and cons, stat and the audit log distinguish them", async () => {
   const settings = { "client.portUnification": "true", "audit.enable": "true", "ssl.clientAuth": "want" };
   const { plain, ask, expectLine } = await secureServer(settings);
   await using open = await connect(plain);
@@ -138,7 +138,7 @@ it("a unified port serves both kinds, and cons, stat and the audit log tell them
   );
 });
 
-describe("each side says in one line why there is no connection", () => {
+describe("each side reports in one line why the connection failed", () => {
   const bad = badKeyStores(testCa);
   const crl = testCa.revocationList([bad.revoked.pem]);
 

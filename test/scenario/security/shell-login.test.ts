@@ -49,7 +49,7 @@ test.each(["file:", "file://", "="])("the shell logs in with a JAAS file named %
   expect((await run(`${JAAS}=${prefix}${file}`, "whoami")).out).toContain("sasl: ann");
 });
 
-test("letAnySaslUserDoX lets every SASL user in, and nobody else", async () => {
+test("letAnySaslUserDoX accepts every SASL user, and nobody else", async () => {
   await zk.create("/members", { acl: parseAcl("sasl:anyone:r") });
   expect((await run(`${JAAS}=${file}`, "get", "/members")).exitCode).toBe(0);
   expect((await run("", "get", "/members")).err).toContain("Insufficient permission");
@@ -58,7 +58,7 @@ test("letAnySaslUserDoX lets every SASL user in, and nobody else", async () => {
 test.each([
   `${JAAS}=${directory}/none`,
   ...["None", "Ticket", "Keytab"].map((name) => `${JAAS}=${file} -Dzookeeper.sasl.clientconfig=${name}`),
-])("the shell continues without a login that is missing: %#", async (flags) => {
+])("the shell continues if a login is missing: %#", async (flags) => {
   expect(await run(flags, "ls", "/zookeeper")).toEqual({
     out: expect.stringMatching(/state:AuthFailed.*\[config, quota\]/s),
     err: expect.stringMatching(/^Continuing without SASL: /),

@@ -16,9 +16,9 @@ import { SocketLink } from "../../../src/transport/socket-link.ts";
 import { eventually, RecipeWorld } from "../../support/servers/recipe-world.ts";
 import { StandingTime } from "../../support/servers/standing-time.ts";
 
-/** Promises that are easily broken at the edges: by an expiry, a close or a loss at the wrong moment. */
+/** Guarantees that are easily broken by a badly timed expiry, close or connection loss. */
 describe("client", () => {
-  it("a watch that is set while the client closes ends, so that nobody iterates for ever", async () => {
+  it("a watch that is set while the client closes ends, so that its iterator does not hang", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
     const pending = zk.watch("/", { mode: "persistent" });
@@ -29,7 +29,7 @@ describe("client", () => {
     expect(await watch[Symbol.asyncIterator]().next()).toEqual({ done: true, value: undefined });
   });
 
-  it("a protected create that was sent and not found again in time has an unknown outcome", async () => {
+  it("a protected create that was sent but not found before the deadline has an unknown outcome", async () => {
     using time = new StandingTime();
     await using world = await RecipeWorld.start();
     const zk = await world.faulty();
@@ -47,7 +47,7 @@ describe("client", () => {
 });
 
 describe("holds", () => {
-  it("whoever hears of the loss from a call of its own sees that the lock is not held", async () => {
+  it("a caller whose own call fails with a connection loss sees that the lock is not held", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.faulty();
     const hold = await new Lock(zk, "/lock").acquire();
@@ -75,7 +75,7 @@ describe("holds", () => {
     expect(lock.path).toBe("/lock");
   });
 
-  it("the latch of a client that ends with its session ends too", async () => {
+  it("a latch closes when its client closes on session expiry", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.client({ afterExpiry: "end" });
     await using latch = new LeaderLatch(zk, "/election").start();
@@ -84,7 +84,7 @@ describe("holds", () => {
     await expect(latch.lead()).rejects.toBeInstanceOf(SessionExpiredError);
   });
 
-  it("terms that are over do not listen any more", async () => {
+  it("finished terms remove their listeners", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.faulty();
     let listening = 0;
@@ -116,7 +116,7 @@ describe("holds", () => {
 });
 
 describe("values", () => {
-  it("a change whose answer was lost is unknown, even when the look after it is given up", async () => {
+  it("a change whose reply was lost has an unknown outcome, even if the follow-up check is cancelled", async () => {
     using time = new StandingTime();
     await using world = await RecipeWorld.start();
     const zk = await world.faulty();
@@ -150,7 +150,7 @@ describe("values", () => {
 });
 
 describe("caches", () => {
-  it("the signal of start ends the start only", async () => {
+  it("the signal passed to start cancels only the start", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
     const deadline = new AbortController();
@@ -162,7 +162,7 @@ describe("caches", () => {
 });
 
 describe("set partitioner", () => {
-  it("deals again after a loss that came while it looked at the members", async () => {
+  it("repartitions after a connection loss while it was listing the members", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.faulty();
     const direct = await world.client();
@@ -180,7 +180,7 @@ describe("set partitioner", () => {
     world.proxy.hold("toServer");
     await direct.create("/set/party/other");
     await direct.delete("/set/party/other");
-    // The event makes the partitioner look at the members; the look waits in the proxy.
+    // The event makes the partitioner list the members, and the proxy holds that request.
     await eventually(() => looks > 0);
     const lost = zk.when("suspended");
     world.proxy.cut();
@@ -193,10 +193,10 @@ describe("set partitioner", () => {
 });
 
 describe("links", () => {
-  it("a peer that takes nothing does not keep a closed link", async () => {
+  it("a peer that reads nothing does not keep a closed link open", async () => {
     const socket = new (class extends EventEmitter {
       isDestroyed = false;
-      /** As the real one does while its bytes are not taken. */
+      /** Like the real one while its bytes are unread. */
       destroySoon(): void {}
       destroy(): void {
         this.isDestroyed = true;

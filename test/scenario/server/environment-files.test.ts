@@ -29,7 +29,7 @@ test.each(Object.entries(SAVED))("zookeeper-env.sh and java.env: %s", async (_na
   expect(stdout).toContain("zk.log");
 });
 
-test("a line that goes on in the next one, with line ends of Windows", async () => {
+test("a continued line with Windows line endings", async () => {
   checkout.write("conf/java.env", 'JVMFLAGS="-Done=1 \\\r\n-Dtwo=2"\r\n');
   expect((await checkout.run("bin/zkServer.sh", ["print-cmd"])).stdout).toContain('"-Done=1" "-Dtwo=2"');
 });

@@ -27,7 +27,7 @@ async function start(args: readonly string[], ...signs: RegExp[]) {
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (output += text));
   for (const sign of signs) await expect.poll(() => output, { timeout: 60_000 }).toMatch(sign);
   const servers = /clients to ([\d.:,]+\d)/.exec(output)![1]!.split(",");
-  // The first server stands in for the default address, which a test cannot have.
+  // The first server stands in for the default address, which a test cannot bind.
   const variables = { MENAGERIE_SERVER: servers[0]! };
   const run = (line: string, input = "") =>
     runMenagerie(line.split(" "), { variables, readInput: async () => Buffer.from(input) });
@@ -114,7 +114,7 @@ test("every tool works on a local ensemble", async () => {
   );
 }, 180_000);
 
-test("a server that admits other machines needs an administrator, and says how to create one", async () => {
+test("a server that accepts remote clients needs an administrator, and explains how to create one", async () => {
   const { run, succeeds, url } = await quickstart("./open", "--address", "0.0.0.0");
   const backup = `backup ${checkout.path("of-open")}`;
   expect(await backupStatus(url)).toBe(403);

@@ -26,7 +26,7 @@ function menagerie(...words: string[]): ChildProcess {
   return child;
 }
 
-/** Resolves with standard output as soon as it has so many lines. */
+/** Resolves with standard output once it has this many lines. */
 async function firstLines(child: ChildProcess, lines: number): Promise<string> {
   let text = "";
   for await (const piece of child.stdout ?? []) {
@@ -36,7 +36,7 @@ async function firstLines(child: ChildProcess, lines: number): Promise<string> {
   return text;
 }
 
-/** What the kernel answers to a client at this address: every 127.x.x.x is this machine. */
+/** The result of connecting to this address. Every 127.x.x.x address is local. */
 async function isServed(host: string, port: number): Promise<boolean> {
   const socket = connect({ host, port });
   try {
@@ -51,7 +51,7 @@ async function isServed(host: string, port: number): Promise<boolean> {
 }
 
 describe("--quickstart", () => {
-  test("serves this machine, says how to connect, and ends on Ctrl-C", async () => {
+  test("serves localhost, prints how to connect, and stops on Ctrl-C", async () => {
     const [port, adminPort] = [await freePort(), await freePort()];
     const child = menagerie("server", "--quickstart", "--port", `${port}`, "--admin-port", `${adminPort}`);
     expect(await firstLines(child, 4)).toBe(
@@ -72,7 +72,7 @@ For the menagerie commands, set MENAGERIE_SERVER=127.0.0.1:${port}
     expect(existsSync(checkout.path("data/version-2"))).toBe(true);
   });
 
-  test("--address 0.0.0.0 serves everybody; without an AdminServer none is named", async () => {
+  test("--address 0.0.0.0 serves all interfaces; a disabled AdminServer is not printed", async () => {
     const port = await freePort();
     const words = ["--port", `${port}`, "--address", "0.0.0.0", "-Dzookeeper.admin.enableServer=false"];
     const child = menagerie("server", "--quickstart", ...words);
@@ -82,8 +82,8 @@ For the menagerie commands, set MENAGERIE_SERVER=127.0.0.1:${port}
     expect(await isServed("127.0.0.2", port)).toBe(true);
   });
 
-  test("where port 8080 is taken, the AdminServer gets another one", async () => {
-    // If somebody else has it, it is taken just as well.
+  test("if port 8080 is in use, the AdminServer gets another one", async () => {
+    // If another program has the port, it is in use too.
     const other = createServer().listen(8080, "127.0.0.1");
     await Promise.race([once(other, "listening"), once(other, "error").catch(() => {})]);
     try {
@@ -97,7 +97,7 @@ For the menagerie commands, set MENAGERIE_SERVER=127.0.0.1:${port}
     }
   });
 
-  test("an --admin-port that is taken ends it with Apache's exit code, before it says that it is ready", async () => {
+  test("an --admin-port in use exits with Apache's code, before it reports readiness", async () => {
     const other = createServer().listen(0, "127.0.0.1");
     await once(other, "listening");
     const { port } = other.address() as AddressInfo;
@@ -115,7 +115,7 @@ For the menagerie commands, set MENAGERIE_SERVER=127.0.0.1:${port}
     }
   });
 
-  test("with a configuration file, that is what counts", async () => {
+  test("a configuration file determines the settings", async () => {
     const port = await freePort();
     const file = checkout.write("own.cfg", `dataDir=${checkout.path("data")}\nclientPort=${port}\n`);
     const child = menagerie("server", "--quickstart", file);
@@ -128,7 +128,7 @@ For the menagerie commands, set MENAGERIE_SERVER=127.0.0.1:${port}
   });
 });
 
-test("port datadir ticktime maxcnxns is a server too", async () => {
+test("the args port datadir ticktime maxcnxns also start a server", async () => {
   const child = menagerie("server", "0", "./data", "500", "7", "-Dzookeeper.4lw.commands.whitelist=conf");
   let output = "";
   child.stdout?.on("data", (piece) => {
@@ -154,7 +154,7 @@ test.each([
   [["server", "zoo.cfg", "--address", "::1"], 2, "set clientPortAddress in it"],
   [["server", "status"], 1, "zoo.cfg: no such file"],
   [["nonsense"], 1, "unknown command 'nonsense'"],
-])("menagerie %j ends with %i", async (words, code, reported) => {
+])("menagerie %j exits with %i", async (words, code, reported) => {
   const outcome = await checkout.run(process.execPath, [checkout.path("dist/bin/menagerie.js"), ...words]);
   expect(outcome.code).toBe(code);
   expect(outcome.stderr).toContain(reported);
@@ -168,7 +168,7 @@ test("--version names both versions", async () => {
   expect(stdout).toMatch(/^menagerie \d\S+ \(compatible with ZooKeeper 3\.9\.4\)/);
 });
 
-test("menagerie server start and stop are those of zkServer.sh", async () => {
+test("menagerie server start and stop behave as in zkServer.sh", async () => {
   const port = await freePort();
   checkout.write("conf/zoo.cfg", `dataDir=${checkout.path("data")}\nclientPort=${port}\n`);
   const run = (verb: string) =>

@@ -10,7 +10,7 @@ import { temporaryDirectory } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 
 const CLIENTS = 8;
-/** Writes that a client has under way at any time. */
+/** The writes that a client keeps in flight. */
 const DEPTH = 16;
 
 let dataDir: string;
@@ -36,7 +36,7 @@ async function start(options?: Parameters<typeof ServerProcess.start>[2]): Promi
   return server;
 }
 
-/** What a client was told about its znode, which it sets to 1, 2, 3 … without waiting. */
+/** The acknowledgements for a client's znode, which it sets to 1, 2, 3 … without waiting. */
 interface Acknowledged {
   readonly path: string;
   value: number;
@@ -66,7 +66,7 @@ async function writeUntilBroken(path: string, acked: (count: number) => void): P
   return last;
 }
 
-/** Runs writers against the server and ends it with `end` once `count` writes were acknowledged. */
+/** Runs writers against the server, and stops it with `end` once `count` writes were acknowledged. */
 async function writeAndEnd(
   count: number,
   end: () => Promise<unknown>,
@@ -94,7 +94,7 @@ async function readCounter(client: WireClient, path: string): Promise<{ value: n
   return { value: Number(String(data)), version: stat.version };
 }
 
-/** Every acknowledged write is there, and what is there was written in order. */
+/** Every acknowledged write is present, and the stored writes are in order. */
 async function expectAcknowledged(written: readonly Acknowledged[]): Promise<void> {
   const client = await WireClient.connect(port);
   for (const { path, value } of written) {
@@ -106,7 +106,7 @@ async function expectAcknowledged(written: readonly Acknowledged[]): Promise<voi
   client.destroy();
 }
 
-describe("every acknowledged write is there after a restart", () => {
+describe("every acknowledged write survives a restart", () => {
   it("when the process was killed under load", async () => {
     const first = await start();
     const written = await writeAndEnd(1500, () => first.kill("SIGKILL"));
@@ -114,7 +114,7 @@ describe("every acknowledged write is there after a restart", () => {
     await expectAcknowledged(written);
   });
 
-  it("when it was killed again and again, with new log files and snapshots all the time", async () => {
+  it("when it was killed repeatedly while rolling logs and writing snapshots", async () => {
     const flags = ["-Dzookeeper.snapCount=100", "-Dzookeeper.preAllocSize=64"];
     const written: Acknowledged[] = [];
     for (let round = 0; round < 4; round++) {
@@ -129,7 +129,7 @@ describe("every acknowledged write is there after a restart", () => {
   it.each([
     ["SIGKILL", "SIGKILL"],
     ["SIGTERM", 0],
-  ] as const)("when %s came while a snapshot was put off", async (signal, code) => {
+  ] as const)("when %s arrived while a snapshot was deferred", async (signal, code) => {
     const flags = ["-Dzookeeper.snapCount=20", "-Dzookeeper.snapshot.restTime=3600000"];
     const first = await start({ flags });
     const client = await WireClient.connect(port);
@@ -140,14 +140,14 @@ describe("every acknowledged write is there after a restart", () => {
     const written = await writeAndEnd(600, async () => expect(await first.kill(signal)).toBe(code));
     const names = readdirSync(`${dataDir}/version-2`);
     expect(names.filter((name) => name.startsWith("log.")).length).toBeGreaterThan(20);
-    // One of the empty tree, and the first that was due.
+    // The snapshot of the empty tree, and the first one that was due.
     expect(names.filter((name) => name.startsWith("snapshot."))).toHaveLength(2);
     await start({ flags });
     await expectAcknowledged(written);
   });
 
   it.each(["SIGTERM", "SIGINT"] as const)(
-    "when it was asked to end by %s under load, with exit code 0",
+    "when it was stopped by %s under load, with exit code 0",
     async (signal) => {
       const first = await start();
       let code: number | string = "";
@@ -161,9 +161,9 @@ describe("every acknowledged write is there after a restart", () => {
   );
 });
 
-describe("a disk that takes no more", () => {
-  it("ends the process with one clear line and code 1, and nothing is claimed that is not there", async () => {
-    // A limit of the file's size is what a full disk looks like to a write.
+describe("a full disk", () => {
+  it("stops the process with one clear line and code 1, and no lost write is acknowledged", async () => {
+    // To a write, a file size limit looks like a full disk.
     const server = await start({ prelude: "ulimit -f 1024", flags: ["-Dzookeeper.preAllocSize=64"] });
     let code: number | string = "";
     const written = await writeAndEnd(1, async () => {
@@ -178,12 +178,12 @@ describe("a disk that takes no more", () => {
   });
 });
 
-describe("an error that nobody expected", () => {
+describe("an unexpected error", () => {
   it.each([
     ["exception", "throw(new(Error)('boom'))"],
     ["rejection", "Promise.reject(new(Error)('boom'))"],
-  ])("ends the process with one line and code 1: an uncaught %s", async (_, fail) => {
-    // Put into the process from outside, once it is a server that looks out for such errors.
+  ])("stops the process with one line and code 1: an uncaught %s", async (_, fail) => {
+    // Injected into the process once the server has installed its handlers for such errors.
     const isServer = "process.listenerCount('uncaughtException')>0";
     const code = `t=setInterval(()=>{if(${isServer}){clearInterval(t);${fail}}},20)`;
     const prelude = `export NODE_OPTIONS="--import data:text/javascript,globalThis.${code}"`;
@@ -196,8 +196,8 @@ describe("an error that nobody expected", () => {
   });
 });
 
-describe("a start that is refused", () => {
-  it("by a directory in use: code 3 and who uses it", async () => {
+describe("a failed start", () => {
+  it("a directory in use gives code 3 and names its user", async () => {
     const first = await start();
     const second = await ServerProcess.spawn([String(await freePort()), dataDir]);
     expect(await second.exited).toBe(3);
@@ -205,7 +205,7 @@ describe("a start that is refused", () => {
     expect(second.output).toContain("Unable to access datadir, exiting abnormally\n");
   });
 
-  it("by a port in use: code 1 and what to do", async () => {
+  it("a port in use gives code 1 and advice", async () => {
     await start();
     const other = temporaryDirectory("ends");
     const second = await ServerProcess.spawn([String(port), other]);
@@ -214,7 +214,7 @@ describe("a start that is refused", () => {
     rmSync(other, { recursive: true });
   });
 
-  it("by a damaged log: code 1, where it is damaged, and the file stays as it is", async () => {
+  it("a damaged log gives code 1 and the position, and the file is unchanged", async () => {
     const first = await start();
     await writeAndEnd(500, () => first.kill("SIGKILL"));
     const log = `${dataDir}/version-2/log.1`;
@@ -228,7 +228,7 @@ describe("a start that is refused", () => {
     expect(readFileSync(log).equals(damaged)).toBe(true);
   });
 
-  it("by a directory that cannot be made: code 3", async () => {
+  it("a directory that cannot be created gives code 3", async () => {
     const server = await ServerProcess.spawn([String(port), "/dev/null/data"]);
     expect(await server.exited).toBe(3);
   });

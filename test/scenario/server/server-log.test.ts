@@ -8,7 +8,7 @@ import { removeServerProgram, ServerProcess } from "../../support/servers/server
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 
-/** What a server keeps for a reader that does not read is a part of their lines, which have these names. */
+/** With names this long, these writes log more than a server buffers for a stalled reader. */
 const WRITES = 900;
 const BATCH = 300;
 const NAME = "n".repeat(2000);
@@ -25,7 +25,7 @@ afterEach(async () => {
 });
 afterAll(removeServerProgram);
 
-/** Reads what has been written to a pipe since the last time. */
+/** Reads what has been written to a pipe since the last call. */
 type Reader = () => string;
 
 async function start(port: number, prelude = ":"): Promise<ServerProcess> {
@@ -76,7 +76,7 @@ it.each([
   ["socket", behindSocket],
   ["pipe", behindPipe],
 ])(
-  "a server whose log nobody reads from its %s serves on, and tells later how much is missing",
+  "a server whose log on %s is not read keeps serving, and later reports how much was dropped",
   async (_kind, open) => {
     const port = await freePort();
     const read = await open(port);
@@ -105,7 +105,7 @@ it.each([
   },
 );
 
-it("a server whose log nobody reads ends in order when it is asked to", async () => {
+it("a server whose log is not read still shuts down gracefully", async () => {
   const port = await freePort();
   await behindSocket(port);
   const client = await WireClient.connect(port);

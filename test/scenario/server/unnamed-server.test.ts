@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest
 import { isAlive } from "../../../src/cli/pid-file.ts";
 import { Checkout, freePort, type Outcome } from "../../support/repository/checkout.ts";
 
-/** A server that lives while its pid file names something else, or is gone. */
+/** A running server whose pid file is missing or names another process. */
 let checkout: Checkout;
 let server: number;
 const PID_FILE = "data/zookeeper_server.pid";
@@ -26,7 +26,7 @@ afterEach(() => {
   checkout.remove("data");
 });
 
-test("stop does not say that it has stopped", async () => {
+test("stop does not report that it has stopped", async () => {
   checkout.write(PID_FILE, "hello");
   const { code, stdout, stderr } = await zkServer("stop");
   expect([code, stdout]).toEqual([1, "Stopping zookeeper ... FAILED TO STOP\n"]);
@@ -35,7 +35,7 @@ test("stop does not say that it has stopped", async () => {
   expect(isAlive(server)).toBe(true);
 });
 
-test("stop without a pid file says as Apache's that there is none to stop, and names the server", async () => {
+test("stop without a pid file prints Apache's message, and names the running server", async () => {
   checkout.remove(PID_FILE);
   const { code, stdout, stderr } = await zkServer("stop");
   expect(code).toBe(0);
@@ -51,7 +51,7 @@ test("start does not start another one, and leaves the pid file", async () => {
   expect(checkout.read(PID_FILE)).toBe("hello");
 });
 
-test("its data is not made anew", async () => {
+test("its data is not reinitialized", async () => {
   checkout.remove(PID_FILE);
   const { code, stdout } = await checkout.run("bin/zkServer-initialize.sh", ["--force"]);
   expect([code, stdout]).toEqual([

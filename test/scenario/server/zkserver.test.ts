@@ -22,7 +22,7 @@ beforeEach(async () => {
   configure();
 });
 
-/** Every server that a test has started has its pid in one of these files. */
+/** Every server that a test starts has its pid in one of these files. */
 afterEach(() => {
   for (const child of processes.splice(0)) child.kill("SIGKILL");
   for (const file of ["data/zookeeper_server.pid", "run/server.pid"]) {
@@ -36,7 +36,7 @@ function kill(pid: number): void {
   if (isAlive(pid)) process.kill(pid, "SIGKILL");
 }
 
-/** As a tutorial says: copy the sample, change dataDir (and here the port too). */
+/** As in a tutorial: copy the sample and change dataDir (and here the port too). */
 function configure(more = ""): void {
   const sample = checkout.read("conf/zoo_sample.cfg");
   const text = sample
@@ -85,7 +85,7 @@ describe("the tutorial", () => {
     checkout.remove("zk");
   });
 
-  test("restart is another process on the same data", async () => {
+  test("restart starts a new process on the same data", async () => {
     await zkServer("start");
     const first = pid();
     const restarted = await zkServer("restart");
@@ -93,7 +93,7 @@ describe("the tutorial", () => {
     expect(restarted.code).toBe(0);
     expect(pid()).not.toBe(first);
     expect(isAlive(first)).toBe(false);
-    // The output of the run before is kept beside the new one.
+    // The previous run's output is kept next to the new one.
     expect(readdirSync(checkout.path("logs")).sort()).toEqual([
       "zookeeper-zk-server-host.out",
       "zookeeper-zk-server-host.out.1",
@@ -102,7 +102,7 @@ describe("the tutorial", () => {
 });
 
 describe("start", () => {
-  test("refuses beside a running server", async () => {
+  test("fails if a server is already running", async () => {
     await zkServer("start");
     const again = await zkServer("start");
     expect([again.code, again.stdout]).toEqual([
@@ -112,13 +112,13 @@ describe("start", () => {
     expect(await sendFourLetterWord("127.0.0.1", port, "srvr", 5000)).toContain("Mode: standalone");
   });
 
-  test("takes no notice of a pid file whose process has gone", async () => {
+  test("ignores a pid file whose process has exited", async () => {
     checkout.write("data/zookeeper_server.pid", "4194303");
     expect((await zkServer("start")).stdout).toBe("Starting zookeeper ... STARTED\n");
     expect(pid()).not.toBe(4_194_303);
   });
 
-  test("takes no notice of a pid that has become another program's, and stop does not kill that", async () => {
+  test("ignores a pid that another program has reused, and stop does not kill it", async () => {
     const bystander = spawn("sleep", ["60"]);
     processes.push(bystander);
     checkout.write("data/zookeeper_server.pid", String(bystander.pid));
@@ -131,7 +131,7 @@ describe("start", () => {
     expect(isAlive(bystander.pid ?? 0)).toBe(true);
   });
 
-  test("tells why the server did not come up", async () => {
+  test("reports why the server did not start", async () => {
     configure("tickTime=2s\n");
     const { code, stdout, stderr } = await zkServer("start");
     expect([code, stdout]).toEqual([1, "Starting zookeeper ... FAILED TO START\n"]);
@@ -142,7 +142,7 @@ describe("start", () => {
     expect(existsSync(checkout.path("data/zookeeper_server.pid"))).toBe(false);
   });
 
-  test("tells when the port is in use", async () => {
+  test("reports a port in use", async () => {
     const squatter = createServer();
     await new Promise<void>((resolve) => squatter.listen(port, resolve));
     const { code, stdout, stderr } = await zkServer("start");
@@ -180,7 +180,7 @@ describe("start", () => {
     expect(stderr).toContain("dataDir is not set");
   });
 
-  test("refuses without data when creating it is forbidden", async () => {
+  test("fails without data if creating it is forbidden", async () => {
     const { code, stdout } = await zkServerWith({ ZOO_DATADIR_AUTOCREATE_DISABLE: "1" }, "start");
     const reported = `ZooKeeper data directory is missing at ${checkout.path("data")} fix the path or run initialize\n`;
     expect([code, stdout]).toEqual([1, reported]);
@@ -188,7 +188,7 @@ describe("start", () => {
     expect((await zkServerWith({ ZOO_DATADIR_AUTOCREATE_DISABLE: "1" }, "start")).code).toBe(0);
   });
 
-  test("refuses a second server on the same data, by exit code 3", async () => {
+  test("rejects a second server on the same data with exit code 3", async () => {
     await zkServer("start");
     const other = checkout.read("conf/zoo.cfg").replace(/^clientPort=.*$/m, `clientPort=${await freePort()}`);
     checkout.write("conf/other.cfg", other);
@@ -259,7 +259,7 @@ describe("environment", () => {
     expect((await zkServer("stop")).code).toBe(0);
   });
 
-  test("--config, ZOOCFGDIR, ZOOCFG and a second word say which configuration", async () => {
+  test("--config, ZOOCFGDIR, ZOOCFG and a second argument select the configuration", async () => {
     const used = async (variables: Record<string, string>, ...words: string[]): Promise<string | undefined> =>
       (await zkServerWith(variables, ...words)).stderr.split("\n")[1];
     expect(await used({}, "--config", "/etc/zk", "version")).toBe("Using config: /etc/zk/zoo.cfg");
@@ -275,7 +275,7 @@ describe("environment", () => {
     );
   });
 
-  test("the shell files of the configuration directory count, exported or not", async () => {
+  test("variables in the configuration directory's shell files apply, exported or not", async () => {
     checkout.write("conf/zookeeper-env.sh", `ZOO_LOG_DIR=${checkout.path("log2")}\n`);
     checkout.write("conf/java.env", 'SERVER_JVMFLAGS="-Dzookeeper.4lw.commands.whitelist=ruok -Xmx512m"\n');
     expect((await zkServer("start")).code).toBe(0);
@@ -299,7 +299,7 @@ describe("environment", () => {
     expect(properties["zookeeper.log.dir"]).toBe(`${checkout.root}/bin/../logs`);
   });
 
-  test("ZOOPIDFILE says where the pid is kept", async () => {
+  test("ZOOPIDFILE sets the location of the pid file", async () => {
     const variables = { ZOOPIDFILE: checkout.path("run/server.pid") };
     expect((await zkServerWith(variables, "start")).code).toBe(0);
     expect(isAlive(Number(checkout.read("run/server.pid")))).toBe(true);
@@ -307,7 +307,7 @@ describe("environment", () => {
     expect(existsSync(checkout.path("run/server.pid"))).toBe(false);
   });
 
-  test("JMX is talked about as Apache's script does", async () => {
+  test("prints the same JMX messages as Apache's script", async () => {
     const first = async (variables: Record<string, string>): Promise<string> =>
       (await zkServerWith(variables, "version")).stderr;
     expect(await first({ JMXDISABLE: "true" })).toMatch(/^JMX disabled by user request\nUsing config/);
@@ -315,7 +315,7 @@ describe("environment", () => {
   });
 });
 
-/** Resolves when a server has written `text` into a log file, whose directory is there. */
+/** Resolves when a server has written `text` to a log file. The file's directory must exist. */
 async function untilLogged(directory: string, text: string): Promise<void> {
   const file = `${directory}/zookeeper-zk-server-host.out`;
   const changes = new Changes();
@@ -360,7 +360,7 @@ describe("other verbs", () => {
     expect(answer).toContain("Mode: standalone");
   });
 
-  test("anything else gets the usage, and exit code 0", async () => {
+  test("any other command prints the usage, and exits with 0", async () => {
     for (const words of [[], ["upgrade"], ["constructor"]]) {
       const { code, stdout, stderr } = await zkServer(...words);
       expect([code, stdout]).toEqual([0, ""]);
@@ -372,7 +372,7 @@ describe("other verbs", () => {
 });
 
 describe("start-foreground", () => {
-  test.each(["", "1"])("serves until it is asked to end (ZOO_NOEXEC=%j)", async (noExec) => {
+  test.each(["", "1"])("serves until it is stopped (ZOO_NOEXEC=%j)", async (noExec) => {
     const env = { PATH: process.env.PATH ?? "", ZOO_NOEXEC: noExec };
     const server = spawn(checkout.path("bin/zkServer.sh"), ["start-foreground"], { env });
     processes.push(server);
@@ -398,7 +398,7 @@ describe("start-foreground", () => {
       "TLS",
       "secureClientPort=2281: a TLS port needs a key. Add a line ssl.keyStore.location",
     ],
-  ])("a configuration that is %s ends with exit code 2", async (_what, text, reported) => {
+  ])("a configuration that is %s exits with code 2", async (_what, text, reported) => {
     const base = `dataDir=${checkout.path("data")}\nclientPort=${port}\n`;
     const members = [1, 2, 3].map((id) => `server.${id}=h${id}:2888:3888\n`).join("");
     checkout.write("data/myid", "1\n");
@@ -414,7 +414,7 @@ describe("start-foreground", () => {
     expect(existsSync(checkout.path("data/version-2"))).toBe(false);
   });
 
-  test("a missing data directory that must not be created ends with exit code 3", async () => {
+  test("a missing data directory that must not be created exits with code 3", async () => {
     configure("datadir.autocreate=false\n");
     const { code, stderr } = await zkServer("start-foreground");
     expect(code).toBe(3);
@@ -440,7 +440,7 @@ describe("an incomplete installation", () => {
   });
 });
 
-test("a pid file with rubbish in it names no process", async () => {
+test("a pid file that contains garbage names no process", async () => {
   mkdirSync(checkout.path("data"));
   writeFileSync(checkout.path("data/zookeeper_server.pid"), "rubbish\n");
   expect((await zkServer("start")).code).toBe(0);

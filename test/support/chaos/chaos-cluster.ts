@@ -30,8 +30,8 @@ export interface ChaosOptions {
 }
 
 /**
- * Members of an ensemble without a host, whose links, disks and dials do one small thing at a time, in an order that a
- * random source picks: FIFO on each link and each disk, nothing else. A crash leaves what has been done.
+ * Ensemble members without a host. Their links, disks and dials advance one small step at a time in random order; only
+ * each link and each disk is FIFO. A crash keeps the completed steps.
  */
 export class ChaosCluster {
   readonly nodes = new Map<number, ChaosNode>();
@@ -42,12 +42,12 @@ export class ChaosCluster {
   readonly #server: ServerOptions;
   readonly #network: ChaosNetwork;
   readonly #disks: ChaosDisks;
-  /** What processes are told before anything that is told them later. */
+  /** Inputs that wait for delivery, first in, first out. */
   readonly #soon: { readonly process: Process; readonly input: PeerInput }[] = [];
   readonly #clients = new Map<number, { readonly client: Client; readonly process: Process }>();
   #connections = 0;
   #elapsedMs = 1000;
-  /** Called after each thing that happened. */
+  /** Called after each step. */
   afterStep: (sid: number) => void = () => {};
 
   constructor(membership: Membership, seed: number, options: ChaosOptions = {}) {
@@ -82,7 +82,7 @@ export class ChaosCluster {
     return items[this.rng.below(items.length)]!;
   }
 
-  /** What a start of a server with this disk would find. */
+  /** What a server would recover from this disk. */
   recover(store: ChaosStore): { database: Database; lastZxid: Zxid } {
     return this.#disks.recover(store);
   }
@@ -122,7 +122,7 @@ export class ChaosCluster {
     for (const { client, process: of } of this.#clients.values()) if (of === process) client.isClosed = true;
   }
 
-  /** A snapshot of what is durable; the log in front of it goes, when it is to be purged. */
+  /** Takes a snapshot of the durable state, and optionally purges the log before it. */
   snapshot(sid: number, purges: boolean): void {
     this.#disks.snapshot(this.nodes.get(sid)!, purges);
   }
@@ -138,7 +138,7 @@ export class ChaosCluster {
     for (const node of this.nodes.values()) node.isDiskFrozen = false;
   }
 
-  /** Some link passes nothing for now, and nobody notices. */
+  /** Silently stalls a link for a while. */
   freezeSomeLink(): void {
     this.#network.freezeSome();
   }
@@ -176,7 +176,7 @@ export class ChaosCluster {
 
   // What happens
 
-  /** One thing happens, if anything can; which one is left to chance. */
+  /** Performs one random step, if any is possible. */
   happen(): boolean {
     const things: Thing[] = this.running.flatMap((node) => this.#disks.things(node));
     things.push(...this.#network.arrivals());
@@ -187,7 +187,7 @@ export class ChaosCluster {
     return true;
   }
 
-  /** Time passes, at most to the next deadline. */
+  /** Advances time, at most to the next deadline. */
   tick(maxMs: number): void {
     let next = this.#elapsedMs + maxMs;
     for (const { process } of this.running) next = Math.min(next, process!.peer.nextDeadline);

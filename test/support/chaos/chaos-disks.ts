@@ -5,7 +5,7 @@ import { loadStream, streamOf } from "../data/snapshot-stream.ts";
 import { follows } from "../peers/peer-node.ts";
 import type { ChaosNode, ChaosStore, ChaosWorld, Process, Thing, Work } from "./chaos-node.ts";
 
-/** The disks: each does what it was asked for in order, some of the log at a time and one file at a time. */
+/** The disks. Each performs its requests in order, part of the log or one file at a time. */
 export class ChaosDisks {
   readonly #world: ChaosWorld;
   readonly #send: (sid: number, send: LinkSend) => void;
@@ -15,7 +15,7 @@ export class ChaosDisks {
     this.#send = send;
   }
 
-  /** What a start finds. */
+  /** What a server recovers at startup. */
   recover({ snapshots, log }: ChaosStore): { database: Database; lastZxid: Zxid } {
     const database = this.#world.createDatabase();
     const { zxid, bytes } = snapshots.at(-1)!;
@@ -24,7 +24,7 @@ export class ChaosDisks {
     return { database, lastZxid: database.lastProcessedZxid };
   }
 
-  /** A snapshot of what is durable; the log in front of it goes. */
+  /** Takes a snapshot of the durable state, and purges the log before it. */
   snapshot({ store }: ChaosNode, purges: boolean): void {
     const { database, lastZxid } = this.recover(store);
     if (lastZxid <= store.snapshots.at(-1)!.zxid) return;
@@ -34,7 +34,7 @@ export class ChaosDisks {
     store.log = store.log.filter(({ zxid }) => zxid > lastZxid - 2);
   }
 
-  /** The process wants this done. */
+  /** Queues the process's disk work. */
   take(process: Process, ready: PeerReady): void {
     const { sendAfterPersist, epochs, memberships, jobs } = ready;
     if (sendAfterPersist.length > 0 || epochs !== undefined || memberships !== undefined || jobs.length > 0) {
@@ -57,7 +57,7 @@ export class ChaosDisks {
     this.#world.soon(process, { kind: "logInspected", link, zxid, atOrBelow, above, ...sizes });
   }
 
-  /** What the server's disk can do next. */
+  /** The possible next steps of the server's disk. */
   things(node: ChaosNode): Thing[] {
     const process = node.process!;
     if (node.isDiskFrozen) return [];
@@ -100,7 +100,7 @@ export class ChaosDisks {
     const { epochs, memberships, sendAfterPersist, jobs } = item!.work;
     if (this.#storeFile(node, item!.work)) return;
     process.queue.shift();
-    // The host tells the machine and sends before anything else of the disk is done.
+    // The host notifies the state machine and sends before any other disk work is done.
     for (const { link, bytes } of sendAfterPersist)
       this.#send(node.sid, { kind: "packet", link, bytes: bytes as never });
     const inputs: PeerInput[] = jobs.map((job) => this.#job(node, job));
@@ -109,7 +109,7 @@ export class ChaosDisks {
     for (const input of inputs) if (node.process === process) this.#world.step(node, input);
   }
 
-  /** One file at a time: a crash may come in between. False: the last one is stored. */
+  /** Stores one file at a time, so a crash may come in between. Returns false once the last one is stored. */
   #storeFile({ sid, store }: ChaosNode, { memberships, epochs }: Work): boolean {
     if (
       memberships !== undefined &&

@@ -13,13 +13,13 @@ interface End {
   readonly sid: number;
   readonly id: LinkId;
   readonly process: Process;
-  /** On its way to this end: packets, and snapshots that are still being walked. */
+  /** In flight to this end: packets, and snapshots that are still being serialized. */
   readonly coming: (Uint8Array | Extract<LinkSend, { kind: "snapshot" }>)[];
   readonly walked: JuteWriter;
   snapZxid: Zxid;
-  /** The other side has closed: this one hears of it behind what is coming. */
+  /** The other side has closed. This side is notified after the data in flight. */
   isClosing: boolean;
-  /** This side has closed: it hears nothing any more. */
+  /** This side has closed, and receives nothing more. */
   isDead: boolean;
 }
 
@@ -44,8 +44,8 @@ interface Notification {
 }
 
 /**
- * Dials, links and notifications. FIFO on each link, nothing else; of the notifications from one server to another the
- * last one counts.
+ * Dials, links and notifications. Only each link is FIFO. A notification replaces the previous one between the same two
+ * servers.
  */
 export class ChaosNetwork {
   readonly #world: ChaosWorld;
@@ -63,7 +63,7 @@ export class ChaosNetwork {
     return [...this.#cuts];
   }
 
-  /** The process is gone. */
+  /** The process has crashed. */
   breakAll(process: Process | undefined): void {
     for (const link of this.#links) if (link.ends.some((end) => end.process === process)) this.#break(link);
   }
@@ -99,7 +99,7 @@ export class ChaosNetwork {
     return things;
   }
 
-  /** The dials and the notifications that can come through next. */
+  /** The dials and notifications that can be delivered next. */
   calls(): Thing[] {
     return [
       ...this.#dials.map((dial) => () => this.#connect(dial)),
@@ -123,7 +123,7 @@ export class ChaosNetwork {
     this.#dials.push({ node, process, link, to: Number(host.slice(1)), port });
   }
 
-  /** The process closes its end: the other one hears of it behind what is coming. */
+  /** The process closes its end. The other end is notified after the data in flight. */
   close(sid: number, process: Process, id: LinkId): void {
     this.#dials = this.#dials.filter((dial) => dial.process !== process || dial.link !== id);
     const link = this.#linkOf(sid, id);
@@ -171,7 +171,7 @@ export class ChaosNetwork {
     const node = this.#world.nodes.get(end.sid)!;
     const [first] = end.coming;
     if (first === undefined) {
-      // Behind everything that was sent.
+      // After everything that was sent.
       this.#forget(link);
       if (node.process === end.process)
         this.#world.step(node, { kind: "linkDown", link: end.id, reason: "closed by the other side" });

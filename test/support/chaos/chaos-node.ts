@@ -6,10 +6,10 @@ import type { Peer } from "../../../src/core/zab/peer.ts";
 import type { PeerInput, PeerReady } from "../../../src/core/zab/peer-io.ts";
 import { ZXID_ZERO, type Zxid } from "../../../src/protocol/zxid.ts";
 
-/** What is on a member's disk: what a crash leaves. */
+/** A member's disk, which survives a crash. */
 export interface ChaosStore {
   log: LogEntry[];
-  /** Oldest first; null: the empty tree. */
+  /** Oldest first. Null is the empty tree. */
   snapshots: { readonly zxid: Zxid; readonly bytes: Uint8Array | null }[];
   accepted: number;
   current: number;
@@ -19,12 +19,12 @@ export interface ChaosStore {
 
 export type Work = Pick<PeerReady, "sendAfterPersist" | "epochs" | "memberships" | "jobs">;
 
-/** A running process: its machine and what it has asked for and not got. */
+/** A running process: its state machine and its pending requests. */
 export interface Process {
   readonly peer: Peer;
   /** To be written, in order. */
   readonly toLog: LogEntry[];
-  /** What waits for the log up to a zxid; a job resets the zxids. */
+  /** Work that waits for the log to reach a zxid. A job resets the zxids. */
   readonly queue: { readonly barrier: number; readonly work: Work }[];
   appended: number;
   isQuorumOpen: boolean;
@@ -35,7 +35,7 @@ export interface ChaosNode {
   readonly sid: number;
   readonly store: ChaosStore;
   process: Process | undefined;
-  /** Nothing of its disk gets done. */
+  /** Its disk makes no progress. */
   isDiskFrozen: boolean;
 }
 
@@ -45,16 +45,16 @@ export function newNode(sid: number, membership: Membership): ChaosNode {
   return { sid, store, process: undefined, isDiskFrozen: false };
 }
 
-/** One thing that can happen next. */
+/** One possible next step. */
 export type Thing = () => void;
 
-/** What the disks and the links know of the cluster. */
+/** The view of the cluster that the disks and links need. */
 export interface ChaosWorld {
   readonly nodes: ReadonlyMap<number, ChaosNode>;
   readonly rng: Rng;
   createDatabase(): Database;
-  /** Tells the server; nothing, when it does not run. */
+  /** Delivers an input to the server, if it is running. */
   step(node: ChaosNode, input: PeerInput): void;
-  /** Tells the process later, before anything that is told it later. */
+  /** Queues an input for the process, first in, first out. */
   soon(process: Process, input: PeerInput): void;
 }

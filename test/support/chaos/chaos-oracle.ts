@@ -2,9 +2,9 @@ import { decodeNotification } from "../../../src/core/election/notification.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import type { ChaosNode } from "./chaos-node.ts";
 
-/** What must hold after each thing that happens, whoever did it. Throws when it does not. */
+/** The invariants that must hold after every step. Throws on a violation. */
 export class ChaosOracle {
-  /** Every txn by its zxid: a zxid stands for the same bytes everywhere. */
+  /** Every txn by its zxid, which must identify the same bytes everywhere. */
   readonly #txns = new Map<Zxid, Uint8Array>();
   readonly #leaders = new Map<number, number>();
   readonly #digests = new Map<Zxid, string>();
@@ -17,9 +17,7 @@ export class ChaosOracle {
       throw new Error(`server ${sid} has another txn ${zxid.toString(16)}`);
   }
 
-  /**
-   * S17, S18: a server that looks for a leader has in memory what is on its disk, and offers that or somebody else's.
-   */
+  /** S17, S18: a looking server's memory matches its disk, and it votes for that state or for another server's. */
   notified({ sid, store, process }: ChaosNode, payload: Uint8Array): void {
     const { state, leader, zxid } = decodeNotification(payload);
     const isObserver = store.membership.servers.some(

@@ -19,7 +19,7 @@ interface Pending {
 const EPHEMERAL = 1;
 const ERR_SESSIONEXPIRED = -112;
 
-/** A client that goes from server to server with its session, if it can. */
+/** A client that moves between servers, and keeps its session if it can. */
 class ChaosClient {
   client: Client | undefined;
   sid = 0;
@@ -35,7 +35,7 @@ class ChaosRun {
   readonly cluster: ChaosCluster;
   readonly voters: number[];
   readonly clients: ChaosClient[] = [];
-  /** Paths that a client was told are there, with the zxid of the reply. */
+  /** The paths that were acknowledged to a client, with the zxid of the reply. */
   readonly acked = new Map<string, Zxid>();
   #paths = 0;
   readonly counts = {
@@ -62,8 +62,8 @@ class ChaosRun {
   readonly #knownLeaders = new Set<string>();
 
   /**
-   * S8, S9: who begins to lead has all that clients of earlier epochs were told is written. A late one leads nobody of
-   * the later epochs.
+   * S8, S9: a new leader has every write that was acknowledged in earlier epochs. A stale leader leads no server of a
+   * later epoch.
    */
   #leaderHasAll(sid: number): void {
     const peer = this.cluster.peer(sid);
@@ -82,7 +82,7 @@ class ChaosRun {
         throw new Error(`server ${sid} lacks ${path}, acknowledged at ${zxid.toString(16)}`);
   }
 
-  /** Whoever of any quorum would win an election now has what is on the disks of a quorum. */
+  /** The winner of an election in any quorum would have every txn that is durable on a quorum. */
   #survivesAnyCrash(zxid: Zxid): void {
     const stores = this.voters.map((sid) => this.cluster.nodes.get(sid)!.store);
     const last = stores.map(({ log, snapshots }) => Math.max(log.at(-1)?.zxid ?? 0, snapshots.at(-1)!.zxid));
@@ -178,7 +178,7 @@ class ChaosRun {
     client.pending = [];
   }
 
-  /** What came to the clients. */
+  /** Collects what the clients have received. */
   collect(): void {
     for (const client of this.clients) {
       const { client: line } = client;
@@ -230,7 +230,7 @@ class ChaosRun {
     this.acked.set(pending.path, zxid as Zxid);
   }
 
-  /** Everything is whole again: all must come together. */
+  /** All faults are healed, so all servers must converge. */
   finish(): void {
     const { cluster } = this;
     cluster.heal();
@@ -268,7 +268,7 @@ class ChaosRun {
 
 const RECONFIGURABLE = { allowsReconfig: true, auth: { skipsAcl: true } };
 
-/** One run: its shape, its faults and their order come of the seed. */
+/** One run. The seed determines its shape, its faults and their order. */
 export function chaosRun(seed: number, steps = 1500): ChaosRun {
   const shape = seed % 12;
   const voters = shape % 3 === 2 ? 5 : 3;

@@ -18,7 +18,10 @@ export function expectDescribed(value: unknown, ...place: (string | number)[]): 
   expect(validate!(value) || validate!.errors).toBe(true);
 }
 
-/** Returns a function that calls the HTTP API. It checks every answer and every accepted body against the description. */
+/**
+ * Returns a function that calls the HTTP API. It validates every response and every accepted body against the
+ * description.
+ */
 export function apiClient(port: number) {
   return async (line: string, body?: unknown, headers: Record<string, string> = {}) => {
     const [method, path] = line.split(" ") as [string, string];

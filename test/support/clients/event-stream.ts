@@ -8,7 +8,7 @@ export interface StreamBlock {
   readonly data?: string;
 }
 
-/** Reads server-sent events. The socket is read only as fast as the blocks are taken. */
+/** Reads server-sent events. The socket is read only as fast as the blocks are consumed. */
 export async function* eventStream(
   url: string,
   headers: Record<string, string> = {},

@@ -19,17 +19,17 @@ import {
   type WriteRecord,
 } from "../consistency/operation-log.ts";
 
-/** What a reply tells of each action. */
+/** The result of each action, from a reply. */
 interface Acknowledgement {
   readonly zxid?: number | undefined;
   readonly path?: string | undefined;
   readonly stat?: Stat | undefined;
 }
 
-/** No znode gets so far. */
+/** No znode reaches this version. */
 const IMPOSSIBLE_VERSION = 2_000_000_000;
 
-/** One session of a workload: asks for one random change after the other and writes down what it is told. */
+/** One session of a workload. It requests random changes in sequence and records the replies. */
 export class LoadSession {
   readonly client: Client;
   /** Hex id. */
@@ -37,12 +37,12 @@ export class LoadSession {
   readonly #home: string;
   readonly #history: OperationLog;
   readonly #rng: Rng;
-  /** Created, acknowledged, and not asked to be deleted. */
+  /** Created and acknowledged, with no delete requested. */
   readonly #deletable: string[] = [];
   #lanes: Promise<void>[] = [];
   #isStopping = false;
   isExpired = false;
-  /** It has been ended, or left to its timeout. */
+  /** It has been closed, or left to expire. */
   isLeft = false;
 
   constructor(client: Client, home: string, history: OperationLog, rng: Rng) {
@@ -66,14 +66,14 @@ export class LoadSession {
     this.#lanes = [];
   }
 
-  /** Ends the session: its ephemerals must go at once. */
+  /** Closes the session, which must delete its ephemerals immediately. */
   async close(): Promise<void> {
     await this.stop();
     this.isLeft = true;
     await this.client.close();
   }
 
-  /** Disconnects and lets the session run into its timeout. */
+  /** Disconnects and lets the session expire. */
   async abandon(): Promise<void> {
     await this.stop();
     this.isLeft = true;
@@ -211,7 +211,7 @@ export class LoadSession {
     }
   }
 
-  /** @returns the version; undefined when nobody answered */
+  /** @returns the version, or undefined if there was no reply */
   async #read(path: string): Promise<number | undefined> {
     const record = this.#history.reading(this.id, path);
     try {

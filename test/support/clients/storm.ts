@@ -2,20 +2,19 @@ import { type Client, ConnectionError } from "../../../src/client/index.ts";
 import { eventually, type RecipeWorld } from "../servers/recipe-world.ts";
 
 export interface StormOptions {
-  /** Clients through the proxy whose sessions are ended, too, one by one: for recipes that belong to no session. */
+  /** Proxied clients whose sessions are also expired, one at a time. For recipes that do not depend on a session. */
   readonly expiring?: readonly Client[] | undefined;
 }
 
-/** How many times each kind of fault comes. */
+/** How many times each kind of fault is injected. */
 const CYCLES = 2;
-/** Calls of an undisturbed client that a fault lasts, and the quiet after it. */
+/** The duration of a fault and of the quiet period after it, in calls of an undisturbed client. */
 const FAULT_CALLS = 15;
 const QUIET_CALLS = 30;
 
 /**
- * Lets `work` go on while the network cuts, delays and drops both ways and the server restarts, by turns; `work` ends
- * after it has been told that all of it is over, so every kind of fault has met it. Resolves, or rejects, as `work`
- * does.
+ * Runs `work` while the network cuts, delays and drops in both directions and the server restarts, in turn. `work` is
+ * signalled to finish only after all faults, so it meets every kind. Settles as `work` does.
  */
 export async function storm<T>(
   world: RecipeWorld,
@@ -57,12 +56,12 @@ export async function storm<T>(
   return result;
 }
 
-/** So many round trips, one after the other: time that passes for everybody. */
+/** Waits for this many sequential round trips, as a measure of time that all clients share. */
 async function calls(client: Client, count: number): Promise<void> {
   for (let i = 0; i < count; i++) await answered(() => client.exists("/"));
 }
 
-/** What a harmless call answers, asked again after a loss. */
+/** The result of an idempotent call, retried after a connection loss. */
 export async function answered<T>(call: () => Promise<T>): Promise<T> {
   for (;;) {
     try {

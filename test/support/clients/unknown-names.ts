@@ -2,7 +2,8 @@ import dns from "node:dns";
 import { type MockInstance, vi } from "vitest";
 
 /**
- * No name is known to this process, as long as it lasts: a real name service may take longer to say so than a test has.
+ * Makes every name lookup in this process fail until disposed. A real resolver may take longer to fail than a test
+ * allows.
  */
 export class UnknownNames implements Disposable {
   readonly #lookup: MockInstance;

@@ -17,14 +17,14 @@ export interface Reply {
   readonly xid: number;
   readonly zxid: number;
   readonly err: number;
-  /** What follows the header. */
+  /** The bytes after the header. */
   readonly body: Buffer;
 }
 
 export interface SessionRequest {
-  /** Wanted timeout in ms; default 30000. */
+  /** The requested timeout in ms. Default: 30000. */
   readonly timeoutMs?: number;
-  /** To continue a session: id and password of its ConnectResponse. */
+  /** To resume a session: the id and password from its ConnectResponse. */
   readonly sessionId?: Int64;
   readonly passwd?: Uint8Array;
   readonly lastZxidSeen?: number;
@@ -39,7 +39,7 @@ interface Waiting<T> {
 }
 
 /**
- * A client that sends exactly what a test tells it to: no pings, no retries, no checks. Replies are handed out by xid,
+ * A client that sends exactly what a test specifies, with no pings, retries or checks. Replies are returned by xid, and
  * watch events in order.
  */
 export class WireClient {
@@ -52,7 +52,7 @@ export class WireClient {
     passwd: null,
     readOnly: false,
   };
-  /** Resolves when the connection is gone, with how: `end` is a FIN, `reset` an RST. */
+  /** Resolves with how the connection closed: `end` is a FIN, `reset` an RST. */
   readonly closed: Promise<"end" | "reset">;
   readonly #frames = new FrameReader(0x7fffffff);
   readonly #replies = new Map<number, Waiting<Reply>[]>();
@@ -86,14 +86,14 @@ export class WireClient {
     return new WireClient(socket);
   }
 
-  /** A connection with a session; {@link session} tells which. */
+  /** A connection with a session, which is in {@link session}. */
   static async connect(port: number, request: SessionRequest = {}): Promise<WireClient> {
     const client = await WireClient.open(port);
     await client.handshake(request);
     return client;
   }
 
-  /** Sends a four-letter word (and what follows it) and resolves with everything the server answers until it closes. */
+  /** Sends a four-letter word, with any trailing bytes, and resolves with the whole response. */
   static async command(port: number, word: string | Uint8Array): Promise<string> {
     const client = await WireClient.open(port);
     client.socket.write(word);
@@ -123,7 +123,7 @@ export class WireClient {
     return this.session;
   }
 
-  /** Bytes as they are. */
+  /** Sends raw bytes. */
   send(bytes: Uint8Array): void {
     this.socket.write(bytes);
   }
@@ -157,12 +157,12 @@ export class WireClient {
     return new Promise((resolve, reject) => this.#eventWaiters.push({ resolve, reject }));
   }
 
-  /** Watch events that have arrived and were not asked for. */
+  /** The watch events that have arrived but were not consumed. */
   get pendingEvents(): readonly WatcherEvent[] {
     return this.#events;
   }
 
-  /** The next frame that is neither a watch event nor a reply somebody waits for. */
+  /** The next frame that is neither a watch event nor an awaited reply. */
   nextRawFrame(): Promise<Buffer> {
     return new Promise((resolve, reject) => this.#rawWaiters.push({ resolve, reject }));
   }
@@ -175,14 +175,14 @@ export class WireClient {
     return this.request(OpCode.create, CreateRequest, { path, data, acl: OPEN_ACL, flags });
   }
 
-  /** closeSession, then the server's close. */
+  /** Sends closeSession, and waits for the server to close the connection. */
   async closeSession(): Promise<void> {
     await this.request(OpCode.closeSession);
     this.socket.end();
     await this.closed;
   }
 
-  /** Leaves without a word, as a crashed client would. */
+  /** Disconnects without closing the session, as a crashed client would. */
   destroy(): void {
     this.socket.destroy();
   }
@@ -235,7 +235,7 @@ export class WireClient {
   }
 }
 
-/** A payload with its length in front. */
+/** A length-prefixed payload. */
 export function frame(payload: Uint8Array): Buffer {
   const bytes = Buffer.allocUnsafe(FRAME_HEADER_BYTES + payload.length);
   bytes.writeInt32BE(payload.length, 0);

@@ -1,7 +1,7 @@
 import { expect } from "vitest";
 import { MisuseError } from "../../../src/client/index.ts";
 
-/** One of every type that JavaScript has, and of some that programs mix up. */
+/** One sample of every JavaScript type, and of some that programs confuse. */
 const VALUES = {
   undefined: undefined,
   null: null,
@@ -25,24 +25,24 @@ const VALUES = {
 export type Sample = keyof typeof VALUES;
 export const ALL = Object.keys(VALUES) as Sample[];
 
-/** An argument or an option: a value that is right, and the samples that are. */
+/** An argument or an option: a valid value, and the samples that are valid for it. */
 export interface Argument {
   readonly name: string;
   readonly right?: unknown;
   readonly takes: readonly Sample[];
-  /** Of options: what each one takes. */
+  /** For an options object, what each option accepts. */
   readonly fields?: Readonly<Record<string, readonly Sample[]>>;
 }
 
-/** An argument for which these samples are right. */
+/** An argument for which these samples are valid. */
 export const one = (name: string, right: unknown, ...takes: Sample[]): Argument => ({ name, right, takes });
-/** Options, and what each one takes. */
+/** An options object, and what each option accepts. */
 export function given(fields: Argument["fields"] = {}, right: object = {}): Argument {
   return { name: "", right, takes: ["undefined", "null", "object"], fields };
 }
 export type Call = (...args: unknown[]) => unknown;
 
-/** The refusal, or whatever came instead. */
+/** The rejection, or whatever happened instead. */
 async function rejectionOf(call: () => unknown): Promise<unknown> {
   try {
     return await call();
@@ -53,11 +53,11 @@ async function rejectionOf(call: () => unknown): Promise<unknown> {
 
 function expectRejection(error: unknown, name: string, what: string): void {
   expect(error, what).toBeInstanceOf(MisuseError);
-  // In words, and with the name of what is wrong.
+  // The message must be readable, and name the invalid argument.
   expect((error as Error).message, what).toContain(name);
 }
 
-/** Calls with one wrong argument after the other. */
+/** Makes the call with each invalid argument in turn. */
 export async function refuses(
   args: readonly Argument[],
   call: Call,
@@ -88,7 +88,7 @@ export async function refuses(
   expect(requested).toEqual([]);
 }
 
-/** Names of all methods, those of the classes above included. */
+/** The names of all methods, including inherited ones. */
 export function methodsOf(type: { readonly prototype: object }): string[] {
   const names = new Set<string>();
   for (let at = type.prototype; at !== Object.prototype; at = Object.getPrototypeOf(at)) {

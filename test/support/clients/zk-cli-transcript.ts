@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 
 /** A command of a recorded transcript of zkCli, with what it printed. */
 export interface Recorded {
-  /** The line, or for one-shot calls the words behind `zkCli.sh`. */
+  /** The line, or for one-shot calls the args after `zkCli.sh`. */
   readonly typed: string;
   readonly out: readonly string[];
   readonly err: readonly string[];
@@ -18,10 +18,7 @@ export interface Transcript {
   readonly exitCode: number | undefined;
 }
 
-/**
- * Reads the notation of command-line.md: `1|` stdout, `2|` stderr, `>` or `$ zkCli.sh` what was typed, `rc` the exit
- * code.
- */
+/** Parses the notation of command-line.md: `1|` stdout, `2|` stderr, `>` or `$ zkCli.sh` input, `rc` the exit code. */
 export function readTranscript(file: URL): Transcript {
   const commands: (Recorded & { out: string[]; err: string[]; exitCode?: number })[] = [];
   let current = { typed: "", out: [] as string[], err: [] as string[] } as (typeof commands)[number];
@@ -44,20 +41,20 @@ export function readTranscript(file: URL): Transcript {
   return { banner, commands, exitCode };
 }
 
-/** What ours says behind Apache's words: test/golden/shell-advice.test.ts. */
+/** The advice that our shell prints after Apache's message. See test/golden/shell-advice.test.ts. */
 export const ADVICE = /^(Try|Ignored): /;
 
-/** What was printed, without what differs from run to run, in the form in which two runs can be compared. */
+/** The output, normalized so that two runs can be compared. */
 export interface Comparable {
   readonly out: readonly string[];
   readonly err: readonly string[];
-  /** They come from another thread: their place among the lines is free. */
+  /** They come from another thread, so their position among the lines varies. */
   readonly events: readonly string[];
 }
 
 export function comparable({ typed, out, err }: Recorded): Comparable {
   const { lines, events } = withoutEvents(out.map(mask));
-  // The order of identities is that of a hash table.
+  // Identities are in hash order.
   return {
     out: typed === "whoami" ? [...lines].sort() : lines,
     err: foldUsage(err.map(mask).filter((line) => !ADVICE.test(line))),
@@ -65,7 +62,7 @@ export function comparable({ typed, out, err }: Recorded): Comparable {
   };
 }
 
-/** Times, zxids, session ids, addresses and the version become words. */
+/** Masks times, zxids, session ids, addresses and the version. */
 function mask(line: string): string {
   return line
     .replace(/^([cmp]Zxid) = 0x[0-9a-f]+$/, "$1 = ZXID")
@@ -90,7 +87,7 @@ function withoutEvents(out: readonly string[]): { lines: string[]; events: strin
   return { lines, events: events.sort() };
 }
 
-/** The usage of all commands as one word: its content has a test of its own. */
+/** Replaces the full usage text with a placeholder, because a separate test checks its content. */
 function foldUsage(err: readonly string[]): string[] {
   const folded: string[] = [];
   for (const line of err) {

@@ -9,7 +9,7 @@ import {
 } from "./operation-index.ts";
 import type { WriteRecord } from "./operation-log.ts";
 
-/** What was created and acknowledged is there unless it was deleted, and what was deleted and acknowledged is not. */
+/** An acknowledged create exists unless it was deleted, and an acknowledged delete does not. */
 export function* createdZnodes({ writes, tree, deletes, zxids }: OperationIndex): Generator<string> {
   for (const record of writes) {
     if (acknowledgement(record) === undefined) continue;
@@ -19,7 +19,7 @@ export function* createdZnodes({ writes, tree, deletes, zxids }: OperationIndex)
       const node = tree.get(path);
       if (action.kind === "delete" && node !== undefined)
         yield `${path} is there after ${describeWrite(record)}`;
-      // Ephemerals have a check of their own, which knows whose session lives.
+      // Ephemerals have a separate check, which knows which sessions are alive.
       if (!isCreate(action) || action.kind === "createEphemeral") continue;
       const deletion = deletes.get(path);
       const isDeleted = deletion !== undefined && mayHaveHappened(deletion);
@@ -30,7 +30,7 @@ export function* createdZnodes({ writes, tree, deletes, zxids }: OperationIndex)
   }
 }
 
-/** What was refused has left nothing. */
+/** A rejected write has left no trace. */
 export function* refusedWrites({ writes, tree }: OperationIndex): Generator<string> {
   for (const record of writes) {
     if (record.outcome.kind !== "refused") continue;
@@ -44,7 +44,7 @@ export function* refusedWrites({ writes, tree }: OperationIndex): Generator<stri
   }
 }
 
-/** What is there was asked for, there. */
+/** Every znode was written by a request for that path. */
 export function* invented({ nodes, writes }: OperationIndex): Generator<string> {
   for (const node of nodes) {
     const record = writes[node.writer];
@@ -74,7 +74,7 @@ function asksFor(record: WriteRecord, { path, stat }: LoadNode): boolean {
   });
 }
 
-/** A multi is there as a whole or not at all. */
+/** A multi is applied entirely or not at all. */
 export function* multis({ writes, tree }: OperationIndex): Generator<string> {
   for (const record of writes) {
     const paths = record.actions.flatMap((action, place) =>
@@ -86,7 +86,7 @@ export function* multis({ writes, tree }: OperationIndex): Generator<string> {
   }
 }
 
-/** No write gets two sequence numbers, no number is given twice, and later creates get higher ones. */
+/** No write gets two sequence numbers, no number is assigned twice, and later creates get higher ones. */
 export function* sequenceNumbers({ writes, nodes, zxids }: OperationIndex): Generator<string> {
   const items = new Map<number, { path: string; zxid: number }>();
   const isSequential = (record: WriteRecord | undefined): boolean =>

@@ -7,7 +7,7 @@ const known = ({ writes, zxids }: OperationIndex): { record: WriteRecord; zxid: 
     return zxid === undefined ? [] : [{ record, zxid }];
   });
 
-/** The writes of a session were executed in the order in which it asked for them. */
+/** A session's writes were executed in the order in which it sent them. */
 export function* sessionOrder(index: OperationIndex): Generator<string> {
   const last = new Map<string, { record: WriteRecord; zxid: number }>();
   for (const each of known(index)) {
@@ -18,7 +18,7 @@ export function* sessionOrder(index: OperationIndex): Generator<string> {
   }
 }
 
-/** No two writes have one zxid, and what was asked for after another write was acknowledged has a higher one. */
+/** No two writes share a zxid, and a write sent after another was acknowledged has a higher one. */
 export function* oneOrder(index: OperationIndex): Generator<string> {
   const inOrder = known(index).sort((a, b) => a.zxid - b.zxid);
   let latest: WriteRecord | undefined;

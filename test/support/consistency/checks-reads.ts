@@ -4,7 +4,7 @@ import type { ReadRecord } from "./operation-log.ts";
 const describeRead = ({ session, path, writer, stat }: ReadRecord): string =>
   `session ${session} read write ${writer} (version ${stat.version}, 0x${stat.mzxid.toString(16)}) from ${path}`;
 
-/** Reads showed what was written, the same to all, and to no session anything older than it knew. */
+/** Reads return written values, agree across sessions, and never go back in time within a session. */
 export function* reads(index: OperationIndex): Generator<string> {
   yield* shownWrites(index);
   yield* neverBackwards(index);
@@ -28,7 +28,7 @@ function* shownWrites({ reads, writes, zxids }: OperationIndex): Generator<strin
   }
 }
 
-/** A read that was asked for after a session knew of a zxid of this path shows that or a later one. */
+/** A read sent after its session has seen a zxid of this path returns that zxid or a later one. */
 function* neverBackwards({ reads, writes }: OperationIndex): Generator<string> {
   const known: { key: string; zxid: number; at: number }[] = [];
   for (const { session, path, stat, completedAt } of reads)

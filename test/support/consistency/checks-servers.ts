@@ -8,8 +8,8 @@ import {
 } from "./operation-index.ts";
 
 /**
- * Without reconfig each server keeps the text of its own zoo.cfg there, and its own time; the digest leaves /zookeeper
- * out for the same reason.
+ * Without reconfig, each server keeps its own zoo.cfg text and time there. The digest excludes /zookeeper for the same
+ * reason.
  */
 const OWN_BUSINESS = "/zookeeper/config";
 
@@ -28,7 +28,7 @@ export function* equalTrees(trees: ReadonlyMap<number, ServerTree>): Generator<s
   }
 }
 
-/** Ephemerals are those of living sessions, all of them, and nobody else's. */
+/** The ephemerals are exactly those of the live sessions. */
 export function* ephemerals(
   { writes, tree, nodes, deletes }: OperationIndex,
   livingSessions: ReadonlySet<string>,

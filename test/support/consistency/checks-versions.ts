@@ -1,7 +1,7 @@
 import { acknowledgement, describeWrite, type OperationIndex } from "./operation-index.ts";
 import type { WriteRecord } from "./operation-log.ts";
 
-/** A set of a path: what it demanded and, where that is known, what it made. */
+/** A set of a path: its expected version and, if known, the resulting one. */
 interface SetWrite {
   readonly record: WriteRecord;
   readonly expected: number | undefined;
@@ -62,7 +62,7 @@ function* chain({ tree }: OperationIndex, path: string, sets: readonly SetWrite[
     yield `${path} version ${version} is not that of ${describeWrite(latest.record)} (0x${mzxid.toString(16)} ${node.data.slice(0, 12)})`;
 }
 
-/** Versions that nobody was told of must come from writes whose outcome is unknown. */
+/** Unacknowledged versions must come from writes whose outcome is unknown. */
 function* unexplained(
   path: string,
   sets: readonly SetWrite[],

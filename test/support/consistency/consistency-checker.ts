@@ -7,12 +7,12 @@ import { chains } from "./checks-versions.ts";
 import { indexHistory } from "./operation-index.ts";
 import type { OperationLog } from "./operation-log.ts";
 
-/** What is there after a workload has stopped. */
+/** The state after a workload has stopped. */
 export interface Evidence {
   readonly history: Pick<OperationLog, "writes" | "reads">;
   /** By server, after a sync. */
   readonly trees: ReadonlyMap<number, ServerTree>;
-  /** Hex ids of the sessions that live. */
+  /** The hex ids of the live sessions. */
   readonly livingSessions: ReadonlySet<string>;
 }
 
@@ -29,9 +29,9 @@ const CHECKS = {
 };
 
 /**
- * What contradicts the promises: every acknowledged write is on every server (or properly superseded), what was refused
- * is not, all servers have the same tree, the order of zxids is that of each session and of real time, no version has
- * two writers, sequence numbers are unique, ephemerals are those of the living sessions. Empty when all is well.
+ * Returns the violations of these guarantees: every acknowledged write is on every server unless superseded, no
+ * rejected write is, all servers have the same tree, zxid order matches session order and real time, no version has two
+ * writers, sequence numbers are unique, and ephemerals belong to live sessions.
  */
 export function checkHistory(evidence: Evidence): string[] {
   return Object.values(findingsByCheck(evidence)).flat();

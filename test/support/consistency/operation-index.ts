@@ -9,16 +9,16 @@ export interface LoadNode extends TreeNode {
   readonly writer: number;
 }
 
-/** A history beside the tree that it ended in. */
+/** A history together with its final tree. */
 export interface OperationIndex {
   readonly writes: readonly WriteRecord[];
   readonly reads: readonly ReadRecord[];
   readonly tree: ServerTree;
-  /** Znodes whose data is a workload's. */
+  /** The znodes whose data a workload wrote. */
   readonly nodes: readonly LoadNode[];
-  /** The delete of each path, if it was asked for. */
+  /** The delete of each path, if one was requested. */
   readonly deletes: ReadonlyMap<string, WriteRecord>;
-  /** When each write was executed, as far as replies or the tree tell; a write may have left no trace. */
+  /** When each write was executed, as far as the replies or the tree show. A write may have left no trace. */
   readonly zxids: ReadonlyMap<number, number>;
 }
 
@@ -28,7 +28,7 @@ export function acknowledgement({ outcome }: WriteRecord): Acknowledged | undefi
   return outcome.kind === "acknowledged" ? outcome : undefined;
 }
 
-/** The path that an action created or changed; of a sequential create only with its reply. */
+/** The path that an action created or changed. For a sequential create it is known only from the reply. */
 export function pathOf(record: WriteRecord, place: number): string | undefined {
   const action = record.actions[place]!;
   if (action.kind === "refuse") return undefined;

@@ -9,20 +9,22 @@ export const QUEUE = `${LOAD_ROOT}/queue`;
 export const COUNTERS = 3;
 export const counterPath = (index: number): string => `${LOAD_ROOT}/counter-${index}`;
 
-/** One change that a write asks for. Paths of persistent and ephemeral creates are unique for all times. */
+/** One change that a write requests. The paths of persistent and ephemeral creates are never reused. */
 export type Action =
   | { readonly kind: "create"; readonly path: string }
   | { readonly kind: "createSequential"; readonly prefix: string }
   | { readonly kind: "createEphemeral"; readonly path: string }
-  /** `expected`: the version that it demands; undefined for any, and then only one worker writes the znode. */
+  /** `expected` is the required version. Undefined means any, and then only one worker writes the znode. */
   | { readonly kind: "set"; readonly path: string; readonly expected: number | undefined }
   | { readonly kind: "delete"; readonly path: string }
-  /** Never holds: the multi around it must change nothing. */
+  /** Always fails, so the enclosing multi must change nothing. */
   | { readonly kind: "refuse" };
 
 export type WriteOutcome =
   | { readonly kind: "pending" }
-  /** `zxid` is undefined where the reply does not tell it (delete); `paths` by action, with the sequence numbers. */
+  /**
+   * `zxid` is undefined if the reply lacks it (delete). `paths` has one entry per action, with the sequence numbers.
+   */
   | {
       readonly kind: "acknowledged";
       readonly zxid: number | undefined;
@@ -31,22 +33,22 @@ export type WriteOutcome =
     }
   /** It has not happened and never will. */
   | { readonly kind: "refused"; readonly reason: string }
-  /** It may have happened, or may happen still. */
+  /** It may have happened, or may still happen. */
   | { readonly kind: "unknown"; readonly reason: string };
 
 /** One write: a single change or a multi. Its id is in all data that it wrote. */
 export interface WriteRecord {
   readonly id: number;
-  /** Hex id of the session that asked. */
+  /** The hex id of the requesting session. */
   readonly session: string;
   readonly actions: readonly Action[];
-  /** Place in the history's count of events: writes that overlap in it ran at the same time. */
+  /** The position in the history's event sequence. Writes that overlap in it ran concurrently. */
   readonly invokedAt: number;
   readonly completedAt: number;
   readonly outcome: WriteOutcome;
 }
 
-/** What a session was shown. */
+/** What a session read. */
 export interface ReadRecord {
   readonly session: string;
   readonly path: string;
@@ -56,13 +58,13 @@ export interface ReadRecord {
   readonly completedAt: number;
 }
 
-/** What several sessions asked for and what they were told, in order of the events. */
+/** The requests and replies of several sessions, in event order. */
 export class OperationLog {
   readonly writes: WriteRecord[] = [];
   readonly reads: ReadRecord[] = [];
   #events = 0;
 
-  /** The write begins; whoever made it calls {@link completed} with its id. */
+  /** Records the start of a write. The caller then calls {@link completed} with its id. */
   invoked(session: string, actionsOf: (id: number) => readonly Action[]): WriteRecord {
     const id = this.writes.length;
     const record: WriteRecord = {
@@ -98,12 +100,12 @@ export class OperationLog {
   }
 }
 
-/** The data that the write with this id leaves. */
+/** The data that the write with this id stores. */
 export function dataOf(id: number): string {
   return `op ${id} ${"x".repeat(id % 90)}`;
 }
 
-/** The id of the write that left this data; undefined when it is of no workload. */
+/** The id of the write that stored this data, or undefined if no workload wrote it. */
 export function writerOf(data: string): number | undefined {
   const match = /^op (\d+) (x*)$/.exec(data);
   return match !== null && match[2]!.length === Number(match[1]) % 90 ? Number(match[1]) : undefined;

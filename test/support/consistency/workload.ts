@@ -5,20 +5,20 @@ import { LoadSession } from "../clients/load-session.ts";
 import { COUNTERS, counterPath, LOAD_ROOT, OperationLog, QUEUE } from "./operation-log.ts";
 
 export interface WorkloadOptions {
-  /** Client addresses of the servers; the sessions begin on them in turn. */
+  /** The servers' client addresses. Sessions are assigned to them round-robin. */
   readonly servers: readonly string[];
   /** Default: one per server. */
   readonly sessions?: number;
-  /** Requests of a session at a time; default 4. */
+  /** Concurrent requests per session. Default: 4. */
   readonly depth?: number;
-  /** Pause of each of these between two requests, ms; default 15. */
+  /** The pause between two requests of each worker, in ms. Default: 15. */
   readonly pauseMs?: number;
-  /** Default 9 000: a third of it is what a client gives a server that does not answer. */
+  /** Default: 9000. A client waits a third of it for an unresponsive server. */
   readonly sessionTimeoutMs?: number;
   readonly seed?: number;
 }
 
-/** Clients that write and read without an end, and what they were told. */
+/** Clients that write and read continuously, and record their replies. */
 export class Workload implements AsyncDisposable {
   readonly history = new OperationLog();
   readonly #options: WorkloadOptions;
@@ -30,7 +30,7 @@ export class Workload implements AsyncDisposable {
     this.#rng = createPrng(options.seed ?? 1);
   }
 
-  /** Connects and begins. */
+  /** Connects and starts the load. */
   static async start(options: WorkloadOptions): Promise<Workload> {
     const workload = new Workload(options);
     const client = await workload.#connect(0);
@@ -42,7 +42,7 @@ export class Workload implements AsyncDisposable {
     return workload;
   }
 
-  /** One more session; its timeout is that of the others unless it is given. */
+  /** Adds a session, by default with the same timeout as the others. */
   async addSession(sessionTimeoutMs?: number): Promise<LoadSession> {
     const { depth = 4, pauseMs = 15 } = this.#options;
     const client = await this.#connect(this.#sessions.length, sessionTimeoutMs);
@@ -77,7 +77,7 @@ export class Workload implements AsyncDisposable {
     return this.#sessions.filter(({ isExpired }) => isExpired);
   }
 
-  /** Resolves when so many further writes have been acknowledged. */
+  /** Resolves when this many more writes have been acknowledged. */
   async acknowledged(count: number, deadlineMs = 30_000): Promise<void> {
     const aim = this.history.totals.acknowledged + count;
     const deadline = performance.now() + deadlineMs;
@@ -88,12 +88,12 @@ export class Workload implements AsyncDisposable {
     }
   }
 
-  /** No new requests; resolves when the last one has its answer. The sessions stay. */
+  /** Stops sending, and resolves when the last reply has arrived. The sessions stay open. */
   async stop(): Promise<void> {
     await Promise.all(this.#sessions.map((session) => session.stop()));
   }
 
-  /** Ends all sessions. */
+  /** Closes all sessions. */
   async close(): Promise<void> {
     await this.stop();
     await Promise.all(this.#sessions.map((session) => session.close()));

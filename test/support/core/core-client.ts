@@ -38,7 +38,7 @@ export interface CreateOptions {
   readonly opcode?: number;
 }
 
-/** The short way to each operation; every function returns the reply's error code unless it says otherwise. */
+/** Shorthands for each operation. Every function returns the reply's error code unless documented otherwise. */
 export const zk = {
   createBody(path: string | null, options: CreateOptions = {}): Uint8Array {
     const { data = null, acl = OPEN_ACL, flags = 0 } = options;

@@ -30,7 +30,7 @@ export interface HarnessOptions {
   readonly server?: DeepPartial<ServerOptions>;
   readonly database?: Database;
   readonly startedAt?: Instant;
-  /** Its role, and what that needs. */
+  /** Its role, with that role's settings. */
   readonly machine?: Pick<MachineOptions, "role" | "leader">;
   readonly sasl?: SaslLogin;
   /** False: nothing is durable before {@link CoreHarness.persist}. */
@@ -60,9 +60,9 @@ export class CoreHarness {
   /** Everything that was appended, whether durable or not. */
   readonly log: LogEntry[] = [];
   readonly paused = new Set<number>();
-  /** Connections that want to hear when their output was taken. */
+  /** The connections that want a notification when their output is consumed. */
   readonly full = new Set<number>();
-  /** False: clients take nothing before {@link CoreHarness.take}. */
+  /** False: clients consume nothing before {@link CoreHarness.take}. */
   autoTake = true;
   autoPersist: boolean;
   #now: Instant;
@@ -101,7 +101,7 @@ export class CoreHarness {
     return this.machine.database.lastProcessedZxid;
   }
 
-  /** A connection that has not said anything. */
+  /** A connection that has not sent anything. */
   open(peer: Partial<ConnectionOpened> = {}): Client {
     const client = new Client(this, ++this.#connections);
     this.#clients.set(client.id, client);
@@ -127,7 +127,7 @@ export class CoreHarness {
     return client;
   }
 
-  /** Gives one payload to the machine. */
+  /** Delivers one payload to the state machine. */
   frame(connection: number, payload: Uint8Array): void {
     // The memory is overwritten afterwards, as a transport may do.
     const bytes = Buffer.from(payload);
@@ -166,7 +166,7 @@ export class CoreHarness {
     return this.log.length - this.#persistedCount;
   }
 
-  /** Lets time pass, with a tick at every deadline on the way. */
+  /** Advances time, with a tick at every deadline on the way. */
   advance(ms: number): void {
     const end = this.#now.elapsedMs + ms;
     for (;;) {
@@ -183,17 +183,17 @@ export class CoreHarness {
     this.#now = { elapsedMs, wallMs };
   }
 
-  /** Sets the wall clock alone: what txns are stamped with. */
+  /** Sets only the wall clock, which timestamps txns. */
   setWall(wallMs: number): void {
     this.#now = { elapsedMs: this.#now.elapsedMs, wallMs };
   }
 
-  /** Lets the clock go on without telling the machine. */
+  /** Advances the clock without notifying the state machine. */
   drift(ms: number): void {
     this.#moveTo(this.#now.elapsedMs + ms);
   }
 
-  /** The client takes what the connection has sent. */
+  /** The client consumes the connection's output. */
   take(connection: number): void {
     this.full.delete(connection);
     this.machine.step({ kind: "outputTaken", connection }, this.#now);
@@ -217,7 +217,7 @@ export class CoreHarness {
       if (seen.has(output.connection)) throw new Error(`two outputs for connection ${output.connection}`);
       seen.add(output.connection);
       this.#clients.get(output.connection)!.receive(Buffer.from(output.bytes), output.isClosing);
-      // As a host does whose socket took the bytes: whoever still counts on them finds them changed.
+      // Overwrite the bytes, as a host may once its socket has taken them, to expose any later use.
       output.bytes.fill(0xee);
       this.machine.reuse(output);
     }
@@ -239,7 +239,7 @@ export class CoreHarness {
     >[];
   }
 
-  /** A new machine over the database that a replay of the log gives: a restart. */
+  /** Simulates a restart: a new state machine on the database replayed from the log. */
   restart(options: HarnessOptions = {}): CoreHarness {
     const database = new Database({
       hasDigest: this.options.hasDigest,
@@ -252,11 +252,11 @@ export class CoreHarness {
   }
 }
 
-/** The client's end of a connection: what it sent is the harness's business, what it got is here. */
+/** The client's end of a connection. It holds the received frames; the harness handles the sent ones. */
 export class Client {
   readonly harness: CoreHarness;
   readonly id: number;
-  /** Payloads received and not taken, in order. */
+  /** The received payloads that are not consumed yet, in order. */
   readonly frames: Buffer[] = [];
   isClosed = false;
   sessionId: SessionId = Int64.ZERO;
@@ -283,7 +283,7 @@ export class Client {
     this.harness.frame(this.id, payload);
   }
 
-  /** Sends a request without looking at any answer; returns its xid. */
+  /** Sends a request without reading a reply, and returns its xid. */
   request(type: number, body?: Uint8Array, xid: number = ++this.#xid): number {
     const writer = new JuteWriter();
     writer.writeInt(xid);
@@ -319,7 +319,7 @@ export class Client {
     return { zxid, ...WatcherEvent.read(body) };
   }
 
-  /** Takes everything that has come and throws it away. */
+  /** Discards everything received so far. */
   flush(): void {
     this.frames.length = 0;
   }

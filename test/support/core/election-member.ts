@@ -16,7 +16,7 @@ export class ElectionMember {
   readonly #machine: FastLeaderElection;
   readonly #self: ElectionSelf;
   readonly #changes = new Changes();
-  /** Whose notifications have come since the election began. */
+  /** The servers whose notifications have arrived since the election began. */
   readonly #heard = new Set<number>();
   #cancelTick: (() => void) | undefined;
   decided: { state: PeerState; vote: ElectionVote } | undefined;
@@ -85,12 +85,12 @@ export class ElectionMember {
     return this.decided!;
   }
 
-  /** Resolves when it knows, since its election began, whom `sid` wants. */
+  /** Resolves once it has received the vote of `sid` in this election. */
   async hears(sid: number): Promise<void> {
     await this.#changes.until(() => this.#heard.has(sid));
   }
 
-  /** Goes on as after a sync: peers that look are told of `epoch`. */
+  /** Continues as after a sync, and reports `epoch` to looking peers. */
   serve(epoch: number): void {
     const { state, vote } = this.decided!;
     this.#links.forget();

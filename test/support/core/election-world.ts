@@ -15,7 +15,7 @@ export interface ElectionFaults {
   readonly loss: number;
 }
 
-/** What a server of the world has on disk. */
+/** The disk state of a simulated server. */
 export interface StoredHistory {
   readonly lastZxid?: number;
   readonly currentEpoch?: number;
@@ -28,15 +28,15 @@ export interface ElectionServer {
   currentEpoch: number;
   isUp: boolean;
   state: PeerState;
-  /** What it decided; undefined while it looks. */
+  /** Its election result, or undefined while it is looking. */
   vote: ElectionVote | undefined;
-  /** Its leader has a quorum of followers, itself among them or leading. */
+  /** It belongs, as leader or follower, to a quorum that has formed. */
   isServing: boolean;
   sinceMs: number;
-  /** Which of its leader's leaderships (by number) it is in sync with: that of another one has closed its link. */
+  /** The number of the leader's term that it is synced with. The link of any other term has closed. */
   tenure: number;
   committed: Membership;
-  /** Every line that a notification was refused with. */
+  /** The log line of every rejected notification. */
   readonly malformed: string[];
 }
 
@@ -47,16 +47,16 @@ const FOLLOW_MS = 500;
 const LEAD_MS = 2000;
 
 /**
- * Election machines under a virtual clock and network: messages of one pair stay in order, others do not. What comes
- * behind an election is played in the simplest way: a leader with a quorum of followers serves, with an epoch of its
- * own; everybody else gives up after a while.
+ * Election state machines on a virtual clock and network. Only the messages between one pair stay in order. The phases
+ * after an election are simplified: a leader with a quorum of followers serves in a new epoch, and every other server
+ * times out.
  */
 export class ElectionWorld {
   readonly servers = new Map<number, ElectionServer>();
   readonly membership: Membership;
   faults: ElectionFaults = CALM;
   nowMs = 0;
-  /** Which messages a pair's link takes; all by default. */
+  /** Which messages a pair's link delivers. Default: all. */
   isCut: (from: number, to: number) => boolean = () => false;
   sent = 0;
   readonly #prng: Rng;
@@ -83,7 +83,7 @@ export class ElectionWorld {
     this.#isReconfigEnabled = options.isReconfigEnabled ?? false;
   }
 
-  /** Starts a server, or starts it anew with an empty memory. */
+  /** Starts or restarts a server with empty memory. */
   start(
     sid: number,
     { lastZxid = 0, currentEpoch = 0 }: StoredHistory = {},
@@ -137,7 +137,7 @@ export class ElectionWorld {
     this.#perform(server);
   }
 
-  /** Runs until `isDone` holds, at most `limitMs`; tells whether it does. */
+  /** Runs until `isDone` holds, for at most `limitMs`, and returns whether it does. */
   runUntil(isDone: () => boolean, limitMs = 300_000): boolean {
     const endMs = this.nowMs + limitMs;
     while (!isDone()) {
@@ -157,8 +157,8 @@ export class ElectionWorld {
   }
 
   /**
-   * The servers that are up and have decided all follow one that leads and serves, and all of `sids` (default: all that
-   * are up) have.
+   * Whether all of `sids` (default: all running servers) have decided, and every decided server follows one serving
+   * leader.
    */
   isSettled(sids = [...this.servers.values()].filter(({ isUp }) => isUp).map(({ sid }) => sid)): boolean {
     const leaders = new Set(sids.map((sid) => this.server(sid).vote?.leader));
@@ -194,7 +194,7 @@ export class ElectionWorld {
       this.#inFlight.splice(this.#inFlight.indexOf(message), 1);
       const { from, to, payload, life } = message;
       const server = this.servers.get(to);
-      // A restarted server has new connections: what was on its way to the old ones is lost.
+      // A restarted server has new connections, so messages in flight to the old ones are lost.
       if (server?.isUp && server.machine === life && !this.isCut(from, to)) this.deliver(from, to, payload);
     }
     for (const refused of this.#refused.filter(({ atMs }) => atMs <= this.nowMs)) {
@@ -246,7 +246,7 @@ export class ElectionWorld {
     this.#inFlight.push({ atMs, from, to, payload, life: receiver.machine });
   }
 
-  /** What discovery and synchronisation do, as far as an election can tell. */
+  /** The effects of discovery and synchronisation that are visible to an election. */
   #serve(server: ElectionServer): void {
     if (server.state === "looking" || server.vote === undefined) return;
     const waitedMs = this.nowMs - server.sinceMs;

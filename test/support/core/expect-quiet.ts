@@ -1,7 +1,7 @@
 import { expect } from "vitest";
 import { type EnsembleRun, type EnsembleRunOptions, runEnsemble } from "../../../sim/run/ensemble-run.ts";
 
-/** Nothing rang, or the message says what did and how to see it again. */
+/** Asserts that no checker failed. Otherwise the message names the violation and how to reproduce it. */
 export async function expectQuiet(options: EnsembleRunOptions): Promise<EnsembleRun> {
   const run = await runEnsemble(options);
   const { violation } = run;

@@ -1,13 +1,13 @@
 import type { NetLink, NetLinkHandler } from "../../../src/base/ports.ts";
 
-/** One side of a link whose network takes bytes when the test says so. */
+/** One side of a link whose network accepts bytes under the test's control. */
 export class FakeNetLink implements NetLink {
   readonly remote = "10.0.0.7:2888";
-  /** What was written and taken. */
+  /** The bytes that were written and accepted. */
   sent = Buffer.alloc(0);
   isClosed = false;
   isDestroyed = false;
-  /** False: what is written waits until {@link take}. */
+  /** False: writes are buffered until {@link take}. */
   takesAtOnce = true;
   handler!: NetLinkHandler;
   #waiting: Uint8Array[] = [];
@@ -29,7 +29,7 @@ export class FakeNetLink implements NetLink {
     if (!this.isClosed) this.#drained.push(callback);
   }
 
-  /** The network takes what waits. */
+  /** The network accepts the buffered writes. */
   take(): void {
     this.sent = Buffer.concat([this.sent, ...this.#waiting.splice(0)]);
     for (const callback of this.#drained.splice(0)) callback();

@@ -4,15 +4,14 @@ import type { Endpoint, NetLink, NetLinkHandler, NetListener, Network } from "..
 const DELAY_MS = 1;
 
 /**
- * Streams in memory over the virtual clock: everything takes a millisecond. Ports belong to host names, which need not
- * resolve.
+ * In-memory streams on the virtual clock, with a latency of 1 ms. Ports belong to host names, which need not resolve.
  */
 export class FakeNetwork {
   readonly #clock: VirtualClock;
   readonly #listeners = new Map<string, (link: NetLink) => NetLinkHandler>();
   /** Hosts whose name does not resolve. */
   readonly unresolved = new Set<string>();
-  /** Hosts that do not answer, not even with a refusal. */
+  /** Hosts that do not respond, not even with "connection refused". */
   readonly silent = new Set<string>();
   /** `host:port` that cannot be bound. */
   readonly unbindable = new Set<string>();
@@ -76,7 +75,7 @@ class FakeLink implements NetLink {
   other: FakeLink | undefined;
   handler: NetLinkHandler | undefined;
   #isOpen = true;
-  /** What a link that is not read holds back. */
+  /** The data buffered on a link that is not being read. */
   bufferedBytes = 0;
   #drained: (() => void)[] = [];
 
@@ -105,7 +104,7 @@ class FakeLink implements NetLink {
     this.#drained.push(callback);
   }
 
-  /** Ends the jam that a test made by setting {@link bufferedBytes}. */
+  /** Clears the backpressure that a test created by setting {@link bufferedBytes}. */
   drain(): number {
     this.bufferedBytes = 0;
     const waiting = this.#drained.splice(0);

@@ -20,11 +20,11 @@ export interface SentRequest {
 export const SESSION_ID = new Int64(1, 2);
 export const SESSION_PASSWORD = new Uint8Array(16).fill(7);
 
-/** The connection machine under a clock of its own, with a server that says what the test wants. */
+/** The connection state machine on a virtual clock, with a server scripted by the test. */
 export class MachineClient {
   readonly machine: ClientMachine;
   nowMs = 1000;
-  /** Everything told, in order. */
+  /** Everything that it has reported, in order. */
   readonly told: Delivery[] = [];
   readonly dials: string[] = [];
   readonly hangUps: number[] = [];
@@ -59,7 +59,7 @@ export class MachineClient {
     return this;
   }
 
-  /** Moves the time to the machine's next deadline and ticks; returns how long that was. */
+  /** Advances to the machine's next deadline and ticks. Returns the elapsed time. */
   tick(): number {
     const waitedMs = Math.max(0, this.machine.nextDeadline - this.nowMs);
     this.nowMs += waitedMs;
@@ -96,7 +96,7 @@ export class MachineClient {
     return this.told.flatMap((delivery) => (delivery.kind === "state" ? [delivery.state] : []));
   }
 
-  /** Dials, opens, and returns the ConnectRequest; what was sent on the connection before is forgotten. */
+  /** Dials, opens, and returns the ConnectRequest. Earlier output on the connection is discarded. */
   open() {
     this.tick();
     this.takeFrames();

@@ -3,7 +3,7 @@ import type { ClientLinkHandler, ClientPorts } from "../../../src/client/client-
 import { ConnectResponse } from "../../../src/protocol/records/proto.ts";
 import { MachineClient, SESSION_ID, SESSION_PASSWORD } from "./machine-client.ts";
 
-/** Ports whose time and network the test moves by hand. */
+/** Ports whose time and network the test advances manually. */
 export class ManualPorts implements ClientPorts {
   nowMs = 0;
   readonly timers = new Map<() => void, number>();

@@ -6,14 +6,14 @@ export type DeepPartial<T> = {
   readonly [K in keyof T]?: T[K] extends readonly unknown[] ? T[K] : DeepPartial<T[K]>;
 };
 
-/** What a server is told when its configuration says nothing but `changes`. What counts in ticks follows the tick. */
+/** The default server options, with `changes` applied. Values measured in ticks scale with the tick. */
 export function serverOptions(changes: DeepPartial<ServerOptions> = {}): ServerOptions {
   const { tickTimeMs } = changes;
   const tick: Record<string, string> = tickTimeMs === undefined ? {} : { tickTime: String(tickTimeMs) };
   return changed(serverOptionsOf(virtualConfig({ dataDir: "/data", ...tick })), changes);
 }
 
-/** The same but for `changes`, at any depth. */
+/** A copy with `changes` merged in, at any depth. */
 export function changed<T>(options: T, changes: DeepPartial<T>): T {
   return merge(options, changes) as T;
 }

@@ -9,12 +9,12 @@ import { type ConnectOptions, resolveOptions } from "../../../src/client/options
 import { FrameReader } from "../../../src/protocol/frame.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 
-/** How long a byte may be under way, in ms. */
+/** How long a byte may be in flight, in ms. */
 const DELAY_MS_MAX = 20;
 
 /**
- * One server on a virtual disk, clients of the production kind, and a network between them that delays, cuts and loses
- * what was under way. Everything random comes from the seed.
+ * One server on a virtual disk, production clients, and a network that delays, cuts and drops data in flight. All
+ * randomness comes from the seed.
  */
 export class SimulatedServer {
   readonly clock: VirtualClock;
@@ -39,12 +39,12 @@ export class SimulatedServer {
     );
   }
 
-  /** Breaks every connection; what was under way is lost. */
+  /** Breaks every connection, and drops the data in flight. */
   cut(): void {
     for (const link of [...this.#links]) link.break();
   }
 
-  /** The power fails; what was not synced may be torn. The server is back after a while. */
+  /** Simulates a power failure, which may tear unsynced writes. The server restarts after a delay. */
   async crash(): Promise<void> {
     this.#server?.kill();
     this.#server = undefined;
@@ -79,7 +79,7 @@ export class SimulatedServer {
   }
 }
 
-/** Both ends of one connection; each direction keeps its order and takes its time. */
+/** Both ends of one connection. Each direction is ordered and has latency. */
 class VirtualSocket implements ClientLink {
   readonly #clock: VirtualClock;
   readonly #rng: Rng;
@@ -97,7 +97,7 @@ class VirtualSocket implements ClientLink {
     this.#gone = gone;
   }
 
-  /** After a delay, and never before what was asked for earlier. */
+  /** Runs after a delay, and never before anything that was scheduled earlier. */
   later(callback: () => void): void {
     const nowMs = this.#clock.now().elapsedMs;
     this.#lastAtMs = Math.max(this.#lastAtMs, nowMs + this.#rng.below(DELAY_MS_MAX));

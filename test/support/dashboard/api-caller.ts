@@ -13,7 +13,7 @@ export class ApiCaller {
     this.#options = { host: "127.0.0.1", port, method: "POST", agent: false, ...tls };
   }
 
-  /** Resolves when the answer begins. */
+  /** Resolves when the response begins. */
   send(name: string, body: unknown): Promise<IncomingMessage> {
     const request = this.#options.ca === undefined ? httpRequest : httpsRequest;
     return new Promise((resolve, reject) => {

@@ -5,7 +5,7 @@ import { type Browser, type BrowserContextOptions, chromium, type Locator, type 
 
 export const WIDE = { width: 1280, height: 800 };
 export const NARROW = { width: 390, height: 800 };
-/** Only ends a wait that would never end. No test is about how long something takes. */
+/** Only guards against hangs. No test checks how long something takes. */
 export const TIMEOUT_MS = 45_000;
 
 /** Starts the Chromium that CHROMIUM names, or the one on PATH, without its background traffic. */
@@ -54,7 +54,7 @@ export class Tab implements AsyncDisposable {
     return this.page.getByRole("region", { name, exact: true });
   }
 
-  /** Waits until the text is visible, in the named card or anywhere. A failure shows what the page says instead. */
+  /** Waits until the text is visible, in the named card or anywhere. A failure shows the page's actual text. */
   async see(text: string | RegExp, card?: string): Promise<void> {
     const scope = card === undefined ? this.page : this.card(card);
     try {

@@ -82,7 +82,7 @@ export async function plantSampleTree(stage: Stage): Promise<Cast> {
   for (const number of [1, 2, 3]) {
     const [worker, id] = [await stage.client(), `worker-${number}`];
     workers.push(worker);
-    // The waiting ends with an error when the stage closes its clients.
+    // The wait fails when the stage closes its clients.
     const onError = () => undefined;
     new Lock(worker, "/locks/billing", { data: id }).acquire().catch(onError);
     new LeaderLatch(worker, "/scheduler", { id, onError }).start();

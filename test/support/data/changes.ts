@@ -1,10 +1,8 @@
-/**
- * What a test waits for: a condition is looked at again whenever what it is about has changed, and at no other time.
- */
+/** Lets a test wait for a condition, which is rechecked only when its subject changes. */
 export class Changes {
   readonly #waiting = new Set<() => void>();
 
-  /** Something has changed. */
+  /** Signals a change. */
   readonly note = (): void => {
     for (const wake of this.#waiting) wake();
   };
@@ -12,8 +10,8 @@ export class Changes {
   /**
    * Resolves when `condition` holds.
    *
-   * @param deadlineMs without it, the test's own deadline is the limit
-   * @throws Error with what `describe` says when `deadlineMs` have passed
+   * @param deadlineMs without it, the test's own timeout applies
+   * @throws Error with the text from `describe` after `deadlineMs`
    */
   async until(condition: () => boolean, deadlineMs?: number, describe = () => "not in time"): Promise<void> {
     const deadline = performance.now() + (deadlineMs ?? Number.POSITIVE_INFINITY);

@@ -14,7 +14,7 @@ const ACL = [{ perms: 31, id: { scheme: "world", id: "anyone" } }];
 
 /** Builds the files of a server, with digests. Each txn creates one znode of 100 bytes. */
 export class LoggedHistory {
-  /** What the server has in memory. A change of it reaches only the later digests and snapshots. */
+  /** The server's in-memory state. Changing it affects only later digests and snapshots. */
   readonly database = emptyDatabase();
   readonly #files = new Map<string, Uint8Array>();
 

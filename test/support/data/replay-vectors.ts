@@ -5,14 +5,14 @@ import { readStream } from "./snapshot-stream.ts";
 import { vectorBytes, vectorNames } from "./vectors.ts";
 
 /**
- * The smallest readers of log and snapshot files that do: the tests of the tree must not depend on the storage. They trust
- * the files, which are known to be whole.
+ * Minimal readers of log and snapshot files, so that the tree's tests do not depend on the storage layer. They trust
+ * the files, which are known to be intact.
  */
 
 const FILE_HEADER_BYTES = 16;
 const RECORD_OVERHEAD_BYTES = 13;
 
-/** Payloads of all records of all logs of a directory, in order; from the record `from` on. */
+/** The payloads of all log records in a directory, in order, starting at the record `from`. */
 export function logPayloads(directory: string, from: Zxid = 0 as Zxid): Buffer[] {
   const payloads: Buffer[] = [];
   for (const name of vectorNames(directory).filter((file) => file.startsWith("log."))) {
@@ -31,7 +31,7 @@ export function logPayloads(directory: string, from: Zxid = 0 as Zxid): Buffer[]
 
 export interface SnapshotSections {
   readonly zxid: Zxid;
-  /** `sessions | ACL map | nodes | "/"` as it stands in the file. */
+  /** `sessions | ACL map | nodes | "/"`, as stored in the file. */
   readonly stream: Buffer;
 }
 

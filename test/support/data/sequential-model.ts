@@ -1,12 +1,12 @@
 /**
- * ZooKeeper's data semantics written down a second time, as plainly as possible: one write after the other on a map of
- * paths, a full copy of the state for every zxid. Slow, and meant to be obviously right.
+ * A second, deliberately plain implementation of ZooKeeper's data semantics: sequential writes on a map of paths, with
+ * a full copy of the state for every zxid. Slow, and meant to be obviously correct.
  */
 
 export interface ModelNode {
   readonly data: string;
   readonly version: number;
-  /** Creates of children ever. */
+  /** The number of children ever created. */
   readonly counter: number;
   readonly owner: string | null;
   readonly czxid: number;
@@ -22,7 +22,7 @@ export type ModelWrite =
   | { readonly kind: "setData"; readonly path: string; readonly data: string; readonly version: number }
   | { readonly kind: "check"; readonly path: string; readonly version: number };
 
-/** A code, or the path that was touched. */
+/** An error code, or the affected path. */
 export type ModelOutcome = { readonly err: number } | { readonly err: 0; readonly path: string };
 
 export interface ModelChange {
@@ -103,7 +103,7 @@ function create(
   return { err: 0, path };
 }
 
-/** The outcome of a multi, and the state after it: all of it or nothing. */
+/** The outcome of an atomic multi, and the state after it. */
 export function applyMulti(
   before: ModelState,
   writes: readonly ModelWrite[],
@@ -124,7 +124,7 @@ export function applyMulti(
   return { state, outcomes, changes };
 }
 
-/** Ends a session: its ephemerals go. */
+/** Closes a session and deletes its ephemerals. */
 export function applyClose(
   before: ModelState,
   zxid: number,

@@ -9,7 +9,7 @@ export interface TreeNode {
 /** A server's tree, by path. */
 export type ServerTree = ReadonlyMap<string, TreeNode>;
 
-/** Reads the tree that one server has, after a sync: everything that was committed before is in it. */
+/** Reads one server's tree after a sync, so it includes everything committed earlier. */
 export async function readServerTree(address: string): Promise<ServerTree> {
   const client = await connect(address, { connectDeadlineMs: 20_000, sessionTimeoutMs: 20_000 });
   try {
@@ -22,7 +22,7 @@ export async function readServerTree(address: string): Promise<ServerTree> {
   }
 }
 
-/** Pipelined: all children of a znode are asked for before the first answer. */
+/** Pipelined: all children of a znode are requested before the first reply. */
 async function readBelow(client: Client, path: string, nodes: Map<string, TreeNode>): Promise<void> {
   try {
     const [{ data, stat }, { children }] = await Promise.all([client.get(path), client.children(path)]);
@@ -30,7 +30,7 @@ async function readBelow(client: Client, path: string, nodes: Map<string, TreeNo
     const prefix = path === "/" ? "/" : `${path}/`;
     await Promise.all(children.sort().map((name) => readBelow(client, prefix + name, nodes)));
   } catch (error) {
-    // An ephemeral may go while the tree is read.
+    // An ephemeral may be deleted while the tree is read.
     if (!(error instanceof KeeperError && error.code === "NONODE")) throw error;
   }
 }

@@ -7,7 +7,7 @@ import { ZXID_ZERO, type Zxid } from "../../../src/protocol/zxid.ts";
 
 const ACLS = vector(ACL);
 
-/** `sessions | ACL map | nodes | "/"`: what a walk over a tree writes, to its end. */
+/** The complete serialization of a tree: `sessions | ACL map | nodes | "/"`. */
 export function streamOf(walk: { writeNext(out: JuteWriter, bytesMax: number): boolean }): Uint8Array {
   const out = new JuteWriter();
   while (!walk.writeNext(out, 1 << 20));

@@ -9,7 +9,7 @@ import { newDisk, payloadOf, range, recoverZxids, TURNS, zx } from "./storage.ts
 /** The last zxid of {@link writeHistory}. */
 export const HISTORY_LAST = 60;
 
-/** The log behind what a start has found. */
+/** Opens the log after the recovered tail. */
 export function openLog(
   disk: VirtualDisk,
   { directory, logTail }: { readonly directory: DataDirectory; readonly logTail: LogTail },
@@ -26,7 +26,7 @@ export function openLog(
 /**
  * A disk with the data of a server: 60 txns in files of 15 each, and the snapshots of a first start and at `snapshots`.
  *
- * @param commitEvery so many txns are written at once; all before the end of it if undefined
+ * @param commitEvery how many txns are written at once; by default, all are written in one commit at the end
  */
 export async function writeHistory(
   snapshots: readonly number[],

@@ -4,8 +4,8 @@ import { SnapshotStore } from "../../../src/storage/snapshot/snapshot-store.ts";
 import { openDirectory, payloadOf, recoverZxids, TURNS, zx } from "./storage.ts";
 
 /**
- * A program of its own, for tests that kill it: appends to the data directory in its first argument as fast as it can,
- * and prints the last acknowledged zxid after each commit.
+ * A separate program for tests to kill. It appends to the data directory in its first argument as fast as it can, and
+ * prints the last acknowledged zxid after each commit.
  */
 const disk = createNodeDisk();
 const directory = await openDirectory(disk, process.argv[2]!);

@@ -26,7 +26,7 @@ import { vectorBytes, vectorNames } from "./vectors.ts";
 
 export const zx = (value: number): Zxid => value as Zxid;
 
-/** A timer without time: what is due soon runs in the next turn. */
+/** A timer without delays: anything due soon runs in the next turn. */
 export const TURNS: Timer = {
   after: () => {
     throw new Error("the storage asks for no delays");
@@ -96,7 +96,7 @@ export function range(from: number, to: number): number[] {
   return Array.from({ length: to - from + 1 }, (_, i) => from + i);
 }
 
-/** A database that knows nothing but which txns it has seen, and their data as hex. */
+/** A database that records only the txns it has seen, with their data as hex. */
 export class ZxidDatabase implements RecoveryTarget {
   readonly txns = new Map<number, string>();
   zxid = 0;
@@ -119,7 +119,7 @@ export class ZxidDatabase implements RecoveryTarget {
     this.zxid = header.zxid;
   }
 
-  /** Fuzzy, as the real one: what comes in while it is written may be in it or not. */
+  /** Fuzzy, like the real one: txns that arrive while it is written may or may not be included. */
   snapshotSource(): SnapshotSource {
     let isStarted = false;
     const zxids = [...this.txns.keys()][Symbol.iterator]();
@@ -167,7 +167,7 @@ export async function openDirectory(
   return await openDataDirectory({ disk, dataDir, ...(dataLogDir === undefined ? {} : { dataLogDir }) });
 }
 
-/** Opens `/data` and recovers a {@link ZxidDatabase} from it; the directory stays claimed. */
+/** Opens `/data` and recovers a {@link ZxidDatabase} from it. The directory stays locked. */
 export async function recoverZxids(
   disk: Disk,
   options: Partial<RecoverOptions<ZxidDatabase>> = {},
@@ -186,12 +186,12 @@ export function vectorDisk(directory: string): VirtualDisk {
   return disk;
 }
 
-/** Every file of the disk as hex: to see that nothing was changed. */
+/** Every file on the disk as hex, to check that nothing changed. */
 export function contentsOf(disk: VirtualDisk): Record<string, string> {
   return Object.fromEntries(disk.paths().map((path) => [path, Buffer.from(disk.get(path)!).toString("hex")]));
 }
 
-/** A disk that writes down what it is asked to change: `write /data/log.1 @16 +120`, `sync …`, … */
+/** A disk that records its operations: `write /data/log.1 @16 +120`, `sync …`, … */
 export function traced(disk: Disk): { readonly disk: Disk; readonly calls: string[] } {
   const calls: string[] = [];
   const tracedFile = (file: DiskFile, path: string): DiskFile => ({
@@ -247,7 +247,7 @@ export function traced(disk: Disk): { readonly disk: Disk; readonly calls: strin
   };
 }
 
-/** The end of a log that is in order. */
+/** The tail of an intact log. */
 export function cleanTail(lastZxid = 0): LogTail {
   return { lastZxid: zx(lastZxid), torn: [], unterminated: [], empty: [] };
 }

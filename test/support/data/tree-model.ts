@@ -7,8 +7,8 @@ import type { TxnBody } from "../../../src/protocol/txn.ts";
 import type { ZnodeView } from "./tree.ts";
 
 /**
- * The naive tree: one object per znode in a Map by full path, every rule of storage-formats 3.6 and client-protocol 4.7
- * spelled out once more and nothing optimised. The real tree must agree with it.
+ * A naive reference tree: one object per znode in a Map by full path. It reimplements every rule of storage-formats 3.6
+ * and client-protocol 4.7 without optimisation. The real tree must agree with it.
  */
 interface ModelNode {
   data: string | null;

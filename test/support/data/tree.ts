@@ -52,7 +52,7 @@ function observe() {
 
 export const OPEN: readonly ACL[] = [{ perms: 31, id: { scheme: "world", id: "anyone" } }];
 
-/** A session id that fits into tests. */
+/** A session id for tests. */
 export function session(n: number): Int64 {
   return new Int64(0x0100_0000, n);
 }
@@ -111,7 +111,7 @@ export function header(
   return { clientId, cxid: 0, zxid: zxid as Zxid, time, type };
 }
 
-/** Applies a body with a header made for it. */
+/** Applies a txn body with a generated header. */
 export function apply(
   tree: DataTree,
   zxid: number,
@@ -159,7 +159,7 @@ export function dump(tree: DataTree): Record<string, ZnodeView> {
   return out;
 }
 
-/** The tree digest computed from nothing but what can be read: paths, data, stats. */
+/** The tree digest, computed only from readable state: paths, data and stats. */
 export function digestFromScratch(tree: DataTree): Int64 {
   const sum = new DigestSum();
   for (const path of Object.keys(dump(tree))) {
@@ -181,7 +181,7 @@ export function sessionsOf(database: Database): [string, number][] {
     .sort((a, b) => (a[0] < b[0] ? -1 : 1));
 }
 
-/** All of a snapshot's stream, in slices of about `bytesMax`, with something happening between them. */
+/** A snapshot's whole stream, written in slices of about `bytesMax` with a callback between them. */
 export function writeSnapshot(
   database: Database,
   bytesMax = 1 << 20,

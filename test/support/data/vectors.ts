@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 
 /**
- * Files and captures written by unmodified Apache ZooKeeper 3.8.0 servers, copied into `test/golden/vectors/`; the README
- * there says how each was made.
+ * Files and captures written by unmodified Apache ZooKeeper 3.8.0 servers, copied into `test/golden/vectors/`. The
+ * README there explains how each was made.
  */
 const ROOT = join(import.meta.dirname, "../../golden/vectors");
 const APACHE = join(ROOT, "apache-3.8.0");

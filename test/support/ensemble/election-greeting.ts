@@ -4,8 +4,8 @@ import type { Socket } from "node:net";
 const HEADER_BYTES = 20;
 
 /**
- * Passes on what a member says on an election connection, but with another address for the dial back (the larger sid
- * dials the smaller one at the address of its initial message, quorum-protocol 1.2): `replyPort` on this machine.
+ * Forwards a member's election traffic, but rewrites the callback address to the local `replyPort`. The larger sid
+ * dials the smaller one at the address in its initial message (quorum-protocol 1.2).
  */
 export function redirectReplies(from: Socket, replyPort: number, take: (bytes: Buffer) => void): void {
   let seen = Buffer.alloc(0);

@@ -8,17 +8,17 @@ import { verdict } from "./ensemble-verdict.ts";
 export interface FaultSuiteOptions {
   readonly kinds: readonly SubjectKind[];
   readonly faults: readonly FaultScript[];
-  /** Bundle of our server; called before the ensemble is made. */
+  /** Returns the bundle of our server. Called before the ensemble is created. */
   readonly program?: () => Promise<string>;
-  /** Further keys of every zoo.cfg. */
+  /** Additional keys for every zoo.cfg. */
   readonly config?: EnsembleOptions["config"];
-  /** Per story, ms. */
+  /** Per fault, in ms. */
   readonly timeoutMs?: number;
 }
 
 /**
- * One ensemble and one load; the faults come one after the other, and at the end every server's tree is held against
- * what was acknowledged.
+ * Injects the faults in sequence into one ensemble under load, then compares every server's tree with the acknowledged
+ * writes.
  */
 export function defineFaultSuite(title: string, options: FaultSuiteOptions): void {
   const { kinds, faults, timeoutMs = 60_000 } = options;

@@ -2,13 +2,13 @@ import type { Workload } from "../consistency/workload.ts";
 import { until } from "../until.ts";
 import type { EnsembleProcesses, Member } from "./ensemble.ts";
 
-/** Acknowledged writes that prove that the ensemble serves. */
+/** The number of acknowledged writes that prove that the ensemble is serving. */
 const SERVICE = 40;
 
-/** Of a session that is left to it: a new leader gives it anew, and the verdict waits for it. */
+/** The timeout of a session that is left to expire. A new leader restarts it, and the final check waits for it. */
 const LEFT_TIMEOUT_MS = 4_000;
 
-/** Something that happens to an ensemble under load; the ensemble is whole again when it resolves. */
+/** A fault of an ensemble under load. The ensemble has recovered when it resolves. */
 export interface FaultScript {
   readonly name: string;
   readonly run: (ensemble: EnsembleProcesses, workload: Workload) => Promise<void>;
@@ -19,13 +19,13 @@ async function aFollower(ensemble: EnsembleProcesses): Promise<Member> {
   return ensemble.participants.find((each) => each !== leader)!;
 }
 
-/** Resolves when others elected another leader than `before` and acknowledge writes. */
+/** Resolves when the others have elected a leader other than `before`, and acknowledge writes. */
 async function failover(ensemble: EnsembleProcesses, workload: Workload, before: Member): Promise<void> {
   await ensemble.leaderOtherThan(before.sid);
   await workload.acknowledged(SERVICE);
 }
 
-/** Resolves when the leader has one follower less. */
+/** Resolves when the leader has one follower fewer. */
 async function dropped(ensemble: EnsembleProcesses): Promise<void> {
   const leader = await ensemble.leader();
   const left = ensemble.participants.length - 2;
@@ -36,13 +36,13 @@ async function dropped(ensemble: EnsembleProcesses): Promise<void> {
   );
 }
 
-/** Ends every fault; resolves when all serve and writes are acknowledged. */
+/** Clears every fault, and resolves when all servers are serving and writes are acknowledged. */
 async function recovered(ensemble: EnsembleProcesses, workload: Workload): Promise<void> {
   await ensemble.heal();
   await workload.acknowledged(SERVICE);
 }
 
-/** A fault of the leader: the others go on without it. */
+/** A leader fault. The others continue without it. */
 function leaderScript(
   name: string,
   inject: (leader: Member, ensemble: EnsembleProcesses) => Promise<void> | void,
@@ -58,7 +58,7 @@ function leaderScript(
   };
 }
 
-/** A fault of a minority without the leader: writes go on at once. */
+/** A fault in a minority that excludes the leader. Writes continue immediately. */
 function followerScript(
   name: string,
   inject: (follower: Member, ensemble: EnsembleProcesses) => Promise<void> | void,
@@ -119,7 +119,7 @@ const cutBetweenFollowers: FaultScript = {
   },
 };
 
-/** The leader and as many others as still make no quorum, on one side of a broken network. */
+/** Partitions off the leader with the largest possible minority. */
 const cutMinority: FaultScript = {
   name: "a minority with the leader is cut off",
   run: async (ensemble, workload) => {
@@ -149,7 +149,7 @@ const killAll: FaultScript = {
   },
 };
 
-/** One leader after the other, before the last one is back. */
+/** Consecutive leaders fail, each before the previous one is back. */
 const killLeaders: FaultScript = {
   name: "as many leaders as can be spared are killed one after the other",
   run: async (ensemble, workload) => {
@@ -163,7 +163,7 @@ const killLeaders: FaultScript = {
   },
 };
 
-/** One session ends, one is left to its timeout, while others go on. */
+/** One session is closed and one expires, while the others continue. */
 const sessionsEnd: FaultScript = {
   name: "sessions end",
   run: async (_, workload) => {

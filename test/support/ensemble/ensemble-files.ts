@@ -28,7 +28,7 @@ export function serverLines(lines: readonly ServerLine[]): Record<string, string
   return Object.fromEntries(lines.map((line) => [`server.${line.sid}`, serverAddress(line)]));
 }
 
-/** Makes a member's directory with its data directory and myid; returns the data directory. */
+/** Creates a member's directory with its data directory and myid. Returns the data directory. */
 export function prepareMember(directory: string, sid: number): string {
   const dataDir = join(directory, "data");
   mkdirSync(dataDir, { recursive: true });
@@ -36,7 +36,7 @@ export function prepareMember(directory: string, sid: number): string {
   return dataDir;
 }
 
-/** Writes the members into a dynamic configuration file of their own; returns its name for `dynamicConfigFile`. */
+/** Writes the members to a separate dynamic configuration file. Returns its name for `dynamicConfigFile`. */
 export function writeDynamicFile(directory: string, lines: readonly ServerLine[]): string {
   const file = join(directory, "zoo.cfg.dynamic");
   writeFileSync(

@@ -5,13 +5,13 @@ import { readServerTree, type ServerTree } from "../data/server-tree.ts";
 import { until } from "../until.ts";
 import type { EnsembleProcesses } from "./ensemble.ts";
 
-/** How long sessions that were left to their timeout may need to go. */
+/** How long abandoned sessions may take to expire. */
 const EXPIRY_DEADLINE_MS = 30_000;
 const READ_DEADLINE_MS = 30_000;
 
 /**
- * Stops the load and reads the tree of every server, all of which must serve: what contradicts ZooKeeper's promises.
- * Empty when all is well. The sessions of the workload live on.
+ * Stops the load, reads every server's tree, and returns the violations of ZooKeeper's guarantees. All servers must be
+ * serving. The workload's sessions stay open.
  */
 export async function verdict(ensemble: EnsembleProcesses, workload: Workload): Promise<string[]> {
   const { evidence, complaints } = await gatherEvidence(ensemble, workload);
@@ -32,7 +32,7 @@ export async function gatherEvidence(
     async () => !hasOtherOwners(await readServerTree((await ensemble.leader()).address), living),
     EXPIRY_DEADLINE_MS,
   );
-  // A machine with much to do may make a leader late, and with the next one all is read again.
+  // A busy machine may cause a leader change, after which everything is read again.
   const seen = await until("every server is read", () => look(ensemble), READ_DEADLINE_MS);
   const evidence = { history: workload.history, trees: seen.trees, livingSessions: living };
   return { evidence, complaints: seen.complaints };

@@ -14,36 +14,33 @@ import {
 } from "./ensemble-files.ts";
 import { MemberLink } from "./member-link.ts";
 
-/** What `srvr` says a member is; "none" when it does not serve (or does not answer). */
+/** A member's role according to `srvr`, or "none" if it is not serving or does not respond. */
 export type Standing = "leader" | "follower" | "observer" | "read-only" | "standalone" | "none";
 
 export interface MemberOptions extends Pick<SubjectOptions, "host" | "launcher"> {
   readonly kind: SubjectKind;
   /** Default "participant". */
   readonly role?: MemberRole;
-  /**
-   * It is in nobody's configuration but its own, until a reconfig takes it in; {@link EnsembleProcesses.startAll}
-   * leaves it.
-   */
+  /** Only its own configuration lists it until a reconfig adds it. {@link EnsembleProcesses.startAll} skips it. */
   readonly isJoining?: boolean;
-  /** Further keys of its zoo.cfg. */
+  /** Additional keys for its zoo.cfg. */
   readonly config?: SubjectOptions["config"];
   readonly systemProperties?: SubjectOptions["systemProperties"];
 }
 
 export interface EnsembleOptions {
-  /** Their sids are 1, 2, 3 …, in this order: at equal history the last participant wins the election. */
+  /** Their sids are 1, 2, 3 …, in this order. With equal logs the last participant wins the election. */
   readonly members: readonly (SubjectKind | MemberOptions)[];
   /** Keys of every zoo.cfg. */
   readonly config?: SubjectOptions["config"];
   readonly systemProperties?: SubjectOptions["systemProperties"];
   /**
-   * "static" (default): server.N lines in zoo.cfg, no reconfig. "dynamic": in a file of their own, with reconfig
-   * enabled.
+   * "static" (default): server.N lines in zoo.cfg, no reconfig. "dynamic": in a separate file, with reconfig enabled.
    */
   readonly membership?: "static" | "dynamic";
   /**
-   * "proxied": every pair of members has a {@link MemberLink}. Not with dynamic membership, which tells the real ports.
+   * "proxied": every pair of members has a {@link MemberLink}. Not with dynamic membership, which reveals the real
+   * ports.
    */
   readonly links?: "direct" | "proxied";
   /** Bundle of our server, see {@link SubjectOptions.program}. */
@@ -60,7 +57,7 @@ const CONFIG = {
 };
 
 const SERVING_DEADLINE_MS = 40_000;
-/** Of one look at where a server stands: there will be another. */
+/** The timeout of one status poll, which is retried. */
 const LOOK_TIMEOUT_MS = 1000;
 
 /** One server of an ensemble; its kind may change, its sid, ports and directories stay. */
@@ -119,12 +116,12 @@ export class Member {
     return this.#subject.isRunning;
   }
 
-  /** What its servers, of whatever kind, wrote to their log so far. */
+  /** The log output so far of its servers, of any kind. */
   log(): string {
     return existsSync(this.#subject.logFile) ? this.#subject.log() : "";
   }
 
-  /** Starts the process and waits for nothing. */
+  /** Starts the process without waiting. */
   launch(): void {
     this.#subject.launch();
   }
@@ -141,7 +138,7 @@ export class Member {
     this.isPaused = false;
   }
 
-  /** SIGSTOP: the process stands still, its connections stay. */
+  /** Pauses the process with SIGSTOP. Its connections stay open. */
   pause(): void {
     this.#subject.pause();
     this.isPaused = true;
@@ -168,7 +165,7 @@ export class Member {
     writeFileSync(configFile, [...added, ...kept].join("\n"));
   }
 
-  /** Answer to a four-letter word. */
+  /** The response to a four-letter word. */
   ask(word: string, timeoutMs?: number): Promise<string> {
     return fourLetterWord(this.clientPort, word, timeoutMs, this.#line.host);
   }
@@ -184,7 +181,7 @@ export class Member {
     return BigInt(/^Zxid: (0x[0-9a-f]+)/m.exec(await this.ask("srvr"))![1]!);
   }
 
-  /** A value of `mntr`, as text; undefined when it is not there. */
+  /** A value of `mntr` as text, or undefined if it is absent. */
   async monitored(name: string): Promise<string | undefined> {
     return new RegExp(`^${name}\\t(.*)$`, "m").exec(await this.ask("mntr"))?.[1];
   }
@@ -202,7 +199,7 @@ export class EnsembleProcesses implements AsyncDisposable {
     this.links = links;
   }
 
-  /** Makes files and links, starts nothing. */
+  /** Creates the files and links, but starts nothing. */
   static async create(options: EnsembleOptions): Promise<EnsembleProcesses> {
     const directory = mkdtempSync(join(tmpdir(), "ensemble-"));
     const lines: ServerLine[] = [];
@@ -222,7 +219,7 @@ export class EnsembleProcesses implements AsyncDisposable {
     return new EnsembleProcesses(directory, members, links);
   }
 
-  /** Makes an ensemble and resolves when all of it serves. `ledBy` as in {@link startAll}. */
+  /** Creates an ensemble and resolves when all members are serving. `ledBy` as in {@link startAll}. */
   static async start(options: EnsembleOptions, ledBy?: number): Promise<EnsembleProcesses> {
     const ensemble = await EnsembleProcesses.create(options);
     try {
@@ -250,8 +247,8 @@ export class EnsembleProcesses implements AsyncDisposable {
   }
 
   /**
-   * Starts what does not run and resolves when all of it serves. `ledBy` wins the election: it starts with as many
-   * lower sids as a quorum needs, the rest when it leads; histories must be equal.
+   * Starts any stopped members and resolves when all are serving. `ledBy` wins the election: it starts with just enough
+   * lower sids for a quorum, and the rest start once it leads. The logs must be equal.
    */
   async startAll(ledBy?: number): Promise<void> {
     if (ledBy !== undefined) {
@@ -270,7 +267,7 @@ export class EnsembleProcesses implements AsyncDisposable {
     await this.awaitServing(wanted.map(({ sid }) => sid));
   }
 
-  /** Starts processes and waits for nothing. */
+  /** Starts the processes without waiting. */
   launch(...sids: readonly number[]): void {
     for (const sid of sids) this.member(sid).launch();
   }
@@ -297,13 +294,13 @@ export class EnsembleProcesses implements AsyncDisposable {
     await this.startMembers(sid);
   }
 
-  /** What every member says it is, by sid. */
+  /** Each member's reported role, by sid. */
   async roles(): Promise<Map<number, Standing>> {
     const standings = this.members.map(async (each) => [each.sid, await each.standing()] as const);
     return new Map(await Promise.all(standings));
   }
 
-  /** The member that leads, as soon as exactly one says so. */
+  /** The leader, as soon as exactly one member reports that role. */
   leader(deadlineMs = SERVING_DEADLINE_MS): Promise<Member> {
     return this.#described("a leader", deadlineMs, async () => {
       const leaders = [...(await this.roles())].filter(([, standing]) => standing === "leader");
@@ -322,7 +319,8 @@ export class EnsembleProcesses implements AsyncDisposable {
   }
 
   /**
-   * Resolves when these members (default: all) serve, and exactly one of the ensemble leads: another has yet to notice.
+   * Resolves when these members (default: all) are serving, and the ensemble has exactly one leader. A second leader is
+   * a stale one.
    */
   async awaitServing(
     sids: readonly number[] = this.members.map(({ sid }) => sid),
@@ -335,7 +333,7 @@ export class EnsembleProcesses implements AsyncDisposable {
     });
   }
 
-  /** As {@link until}, but a failure shows where every server stands and the ends of their logs. */
+  /** Like {@link until}, but a failure shows every server's role and the tail of its log. */
   async #described<T>(
     what: string,
     deadlineMs: number,
@@ -348,7 +346,7 @@ export class EnsembleProcesses implements AsyncDisposable {
     }
   }
 
-  /** Where every server stands and the end of its log. */
+  /** Every server's role and the tail of its log. */
   async describe(): Promise<string> {
     const roles = await this.roles();
     const texts = this.members.map((member) => {
@@ -371,14 +369,14 @@ export class EnsembleProcesses implements AsyncDisposable {
     return this.links.filter((link) => link.sids.filter((sid) => sids.includes(sid)).length === 1);
   }
 
-  /** Ends the faults of all links, resumes the paused, starts what does not run, and resolves when all serve. */
+  /** Heals all links, resumes paused members, starts stopped ones, and resolves when all are serving. */
   async heal(): Promise<void> {
     for (const link of this.links) link.heal();
     for (const member of this.members) member.resume();
     await this.startAll();
   }
 
-  /** Kills what runs and removes all files. */
+  /** Kills the running members and removes all files. */
   async dispose(): Promise<void> {
     await Promise.all(this.members.map((member) => member.kill()));
     await Promise.all(this.links.map((link) => link.close()));
@@ -400,7 +398,7 @@ async function openLinks(lines: readonly ServerLine[]): Promise<MemberLink[]> {
   return links;
 }
 
-/** `other`'s line in the configuration of `sid`: with the ports of their link, where there is one. */
+/** `other`'s line in the configuration of `sid`, with the ports of their link if there is one. */
 function seenBy(sid: number, other: ServerLine, links: readonly MemberLink[]): ServerLine {
   const link = links.find(({ sids }) => sids.includes(sid) && sids.includes(other.sid));
   return sid === other.sid || link === undefined ? other : { ...other, ...link.portsFor(sid) };

@@ -4,7 +4,7 @@ import { breakOff, type Fault, faultless, Way } from "../../../src/testing/fault
 import { redirectReplies } from "./election-greeting.ts";
 
 /**
- * How long a dial to a quorum port waits for somebody to listen there: a leader opens it a moment after it was elected.
+ * How long a dial to a quorum port waits for a listener, because a leader opens the port shortly after its election.
  */
 const LISTEN_TIMEOUT_MS = 1000;
 const REDIAL_MS = 25;
@@ -24,13 +24,13 @@ interface LinkState {
   isCut: boolean;
 }
 
-/** A connection: the dialer's end and the target's, and what each says to the other. */
+/** A connection: the dialer's end, the target's end, and the traffic in each direction. */
 interface Pair {
   readonly sockets: readonly Socket[];
   readonly ways: readonly Way[];
 }
 
-/** What one member dials to reach a port of another. */
+/** The proxy that one member dials to reach a port of another. */
 class LinkProxy {
   readonly #dialer: number;
   readonly #target: PeerPorts;
@@ -162,7 +162,7 @@ export class MemberLink {
     return link;
   }
 
-  /** What the member `dialer` has to dial to reach the other one's ports. */
+  /** The addresses that `dialer` must use to reach the other member's ports. */
   portsFor(dialer: number): { readonly election: number; readonly quorum: number } {
     const port = (kind: PortKind): number => this.#proxies.get(`${dialer} ${kind}`)!.port;
     return { election: port("election"), quorum: port("quorum") };
@@ -174,19 +174,19 @@ export class MemberLink {
     for (const proxy of this.#proxies.values()) proxy.break();
   }
 
-  /** What `from` sends (default: what either sends) waits until {@link heal}; nobody is told. */
+  /** Silently holds what `from` sends (default: both directions) until {@link heal}. */
   silence(from?: number): void {
     for (const [sid, fault] of this.#state.faults)
       if (from === undefined || from === sid) fault.isHolding = true;
   }
 
-  /** What `from` sends (default: what either sends) arrives so many milliseconds later, in order. */
+  /** Delays what `from` sends (default: both directions) by this many milliseconds, keeping its order. */
   delay(delayMs: number, from?: number): void {
     for (const [sid, fault] of this.#state.faults)
       if (from === undefined || from === sid) fault.delayMs = delayMs;
   }
 
-  /** Ends all faults; what was held arrives. */
+  /** Clears all faults, and delivers the held data. */
   heal(): void {
     this.#state.isCut = false;
     for (const fault of this.#state.faults.values()) Object.assign(fault, faultless());

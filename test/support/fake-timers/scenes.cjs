@@ -1,6 +1,6 @@
-// What programs do with `menagerie/testing` while their test framework has replaced timers and clocks. Plain CommonJS
-// and node:assert, so that every framework can play it: Vitest and node:test from the sources, Jest with the package as
-// it is published.
+// Scenarios that use `menagerie/testing` while the test framework fakes timers and clocks. Plain CommonJS and
+// node:assert, so that every framework can run them: Vitest and node:test from the sources, Jest with the published
+// package.
 const assert = require("node:assert/strict");
 
 /** @typedef {typeof import("../../../src/testing/index.ts")} Testing */
@@ -95,10 +95,10 @@ async function ensemblesElect({ startTestEnsemble }) {
 }
 
 /**
- * All of it, with timers that are faked while a server runs and with a server that is started while they are.
+ * All scenarios, with timers faked both after and before a server starts.
  *
  * @param {{ testing: Testing, connect: typeof import("../../../src/client/index.ts").connect, fake: () => void,
- * restore: () => void }} framework
+ *   restore: () => void }} framework
  */
 function scenes({ testing, connect, fake, restore }) {
   /** @type {(isFakedBefore: boolean, play: (zk: TestServer) => Promise<void>) => () => Promise<void>} */

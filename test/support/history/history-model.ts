@@ -24,7 +24,7 @@ interface Plain {
 }
 type View = Record<string, Plain>;
 
-/** All lines of an answer, without ACL checks. */
+/** All lines of a query result, without ACL checks. */
 export async function linesOf(machine: HistoryReader, query: HistoryQuery): Promise<HistoryLine[]> {
   const lines: HistoryLine[] = [];
   const options = { machine, findActor: async () => undefined, nowMs: 0, nextTurn: async () => {} };
@@ -32,7 +32,7 @@ export async function linesOf(machine: HistoryReader, query: HistoryQuery): Prom
   return lines;
 }
 
-/** All txns in a directory, read by the scanner of recovery. */
+/** All txns in a directory, read by the recovery scanner. */
 export function txnsIn(logDir: string): LoggedTxn[] {
   const records = logNames(readdirSync(logDir)).flatMap(
     ({ name }) => scanLog(readFileSync(`${logDir}/${name}`), 1 << 20).records,
@@ -75,7 +75,7 @@ export class HistoryModel {
     }
   }
 
-  /** Compares random questions of every kind. Returns how many undo steps and conflicts it has seen. */
+  /** Compares random queries of every kind. Returns how many undo steps and conflicts it has seen. */
   async expectAnswers(
     machine: HistoryReader,
     rng: Rng,
@@ -134,7 +134,7 @@ export class HistoryModel {
     expect(Object.fromEntries(found)).toEqual(Object.fromEntries(expected));
   }
 
-  /** Every step must be possible and overwrite no later change, and every change must be taken back or named. */
+  /** Every step must be valid and overwrite no later change, and every change must be reverted or reported. */
   async #expectUndo(machine: HistoryReader, top: string, from: number, to: number): Promise<HistoryLine[]> {
     const lines = await linesOf(machine, { ask: "undo", path: top, from: String(from), to: String(to) });
     const [was, became] = [this.#views.get(from)!, this.#views.get(to)!];

@@ -8,7 +8,7 @@ const ACLS = [
 ].map((text) => parseAcl(text));
 const MODES = ["persistent", "persistent", "persistent", "ephemeral", "container", "persistent-ttl"] as const;
 
-/** Makes about `count` writes of every kind on a few paths, so that they collide, and many are refused. */
+/** Makes about `count` writes of every kind on a few paths, so that they collide and many are rejected. */
 export async function randomWrites(open: () => Promise<Client>, rng: Rng, count: number): Promise<void> {
   const pick = <T>(items: readonly T[]): T => items[rng.below(items.length)]!;
   const path = () => pick(["/a", "/ab"]) + pick(["/x", "/xy", "/ü"]) + pick(["", "", "/1", "/2"]);

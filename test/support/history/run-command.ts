@@ -1,6 +1,6 @@
 import { runMenagerie } from "../cli/run-menagerie.ts";
 
-/** Runs `menagerie history …` or one of its relatives in this process. The line is split at spaces. */
+/** Runs `menagerie history …` or a related command in this process. The line is split at spaces. */
 export async function runHistoricalCommand(
   line: string,
   prompt: (query: string) => Promise<string> = async () => "",
@@ -8,7 +8,7 @@ export async function runHistoricalCommand(
   return runMenagerie(line.split(" "), { prompt: async () => prompt });
 }
 
-/** Parses one JSON object a line. */
+/** Parses one JSON object per line. */
 export function jsonLines(text: string) {
   return text
     .split("\n")

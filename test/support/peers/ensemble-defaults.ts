@@ -2,12 +2,12 @@ import type { Membership } from "../../../src/core/quorum/membership.ts";
 import type { EnsembleOptions } from "../../../src/core/zab/peer-options.ts";
 import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
 
-/** The wall clock at which virtual worlds begin, ms. */
+/** The wall clock time at which simulations start, in ms. */
 export const WALL_MS = 1_700_000_000_000;
 export const TICK_MS = 2000;
 export const QUORUM_PORT = 2888;
 
-/** A membership of `voters` servers with the ids 1, 2, …, and `observers` behind them. */
+/** A membership of `voters` servers with the ids 1, 2, …, followed by `observers`. */
 export function membershipOf(voters: number, observers = 0): Membership {
   return {
     version: ZXID_ZERO,

@@ -3,7 +3,7 @@ import type { Zxid } from "../../../src/protocol/zxid.ts";
 import type { PeerCluster } from "./peer-cluster.ts";
 import { follows } from "./peer-node.ts";
 
-/** What servers have and have said, and what has to hold at the end of a scenario. */
+/** Inspects the servers' state and logs, and checks the invariants at the end of a scenario. */
 
 export function hasNode(cluster: PeerCluster, sid: number, path: string): boolean {
   return cluster.peer(sid).database.tree.lookup(path) >= 0;
@@ -13,7 +13,7 @@ export function logOf(cluster: PeerCluster, sid: number): Zxid[] {
   return cluster.store(sid).log.map(({ zxid }) => zxid);
 }
 
-/** What the server has said of its peers. */
+/** What the server has logged about its peers. */
 export function notices(cluster: PeerCluster, sid: number): string {
   return cluster.events
     .flatMap(({ sid: by, event }) => (by === sid && event.kind === "peerNotice" ? [event.message] : []))
@@ -29,7 +29,7 @@ export function endings(cluster: PeerCluster, sid: number): string {
     .join("\n");
 }
 
-/** S16: each record follows the one before it, and the first one the snapshot. */
+/** S16: each record follows the previous one, and the first follows the snapshot. */
 function expectNoHole(cluster: PeerCluster, sid: number): void {
   const { snapshot, log } = cluster.store(sid);
   let last = snapshot?.zxid ?? (0 as Zxid);

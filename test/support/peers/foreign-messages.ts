@@ -9,7 +9,7 @@ import { OPEN_ACL } from "../core/core-harness.ts";
 import type { Impostor } from "./impostor.ts";
 import type { PeerCluster } from "./peer-cluster.ts";
 
-/** The words of those for whom a test speaks. */
+/** Messages for the peers that a test impersonates. */
 
 /** Protocol versions in a LearnerInfo and a LEADERINFO. */
 export const APACHE = 0x10000;
@@ -29,7 +29,7 @@ export function learnerInfo(sid: number, version = APACHE, configVersion = 0): U
   return writer.take();
 }
 
-/** An Apache that joins: `last` is the last txn it has. Synced up to NEWLEADER, which it has not acknowledged. */
+/** A joining Apache server whose last txn is `last`. It is synced up to NEWLEADER, which it has not acknowledged. */
 export function joinAs(
   impostor: Impostor,
   sid: number,
@@ -39,7 +39,7 @@ export function joinAs(
   return impostor.send(type, 0, learnerInfo(sid)).send(PacketType.ACKEPOCH, last, int(0));
 }
 
-/** Whom a server that looks for a leader wants to have, and why. */
+/** The vote of a looking server. */
 export interface Wish {
   readonly leader: number;
   readonly zxid: number;
@@ -53,12 +53,12 @@ export function wish(cluster: PeerCluster, from: number, to: number, { zxid, ...
   cluster.step(to, { kind: "notification", from, payload });
 }
 
-/** Tells a server that all these want to have `leader`. */
+/** Delivers votes for `leader` from all these servers. */
 export function voteFor(cluster: PeerCluster, leader: number, to: number, ...from: number[]): void {
   for (const sid of from) wish(cluster, sid, to, { leader, zxid: 0, electionEpoch: 1, peerEpoch: 0 });
 }
 
-/** A create as it stands in the log and in a PROPOSAL. */
+/** A create as encoded in the log and in a PROPOSAL. */
 export function createTxn(zxid: number, path: string): Uint8Array {
   return encodeTxn({
     header: { clientId: Int64.ZERO, cxid: 0, zxid: zxid as Zxid, time: 1, type: OpCode.create },

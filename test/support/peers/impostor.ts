@@ -1,10 +1,10 @@
 import type { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 
-/** Stands in {@link Impostor.received} for the bytes of a snapshot, which are no packet. */
+/** A placeholder in {@link Impostor.received} for the bytes of a snapshot, which are not a packet. */
 export const STREAM = 0;
 
-/** A peer that a test speaks for. */
+/** A peer that a test impersonates. */
 export class Impostor {
   readonly received: QuorumPacket[] = [];
   isClosed = false;
@@ -30,7 +30,7 @@ export class Impostor {
     return this;
   }
 
-  /** Types of what has come. */
+  /** The types of the received packets. */
   get types(): number[] {
     return this.received.map(({ type }) => type);
   }

@@ -5,7 +5,10 @@ import { APACHE, errorTxn, int, OURS, wish } from "./foreign-messages.ts";
 import type { Impostor } from "./impostor.ts";
 import { type ClusterOptions, PeerCluster } from "./peer-cluster.ts";
 
-/** Server 1 of two, which follows a leader that a test speaks for; `leaders` are its links, the first is there. */
+/**
+ * Server 1 of two, which follows a leader that the test impersonates. `leaders` are its links; the first already
+ * exists.
+ */
 export function followImpostor(options: ClusterOptions = {}): {
   cluster: PeerCluster;
   leaders: readonly Impostor[];
@@ -17,7 +20,7 @@ export function followImpostor(options: ClusterOptions = {}): {
   return { cluster, leaders };
 }
 
-/** Server 1 looks for a leader, and finds the impostor once more. */
+/** Server 1 starts an election, and finds the impostor again. */
 export function elect(cluster: PeerCluster, leaders: readonly Impostor[], round = 1): Impostor {
   const before = leaders.length;
   wish(cluster, 2, 1, { leader: 2, zxid: makeZxid(99, 0), electionEpoch: round, peerEpoch: 99 });
@@ -25,12 +28,12 @@ export function elect(cluster: PeerCluster, leaders: readonly Impostor[], round 
   return leaders.at(-1)!;
 }
 
-/** LEADERINFO of an Apache. */
+/** The LEADERINFO of an Apache server. */
 export function lead(leader: Impostor, epoch: number): Impostor {
   return leader.send(PacketType.LEADERINFO, makeZxid(epoch, 0), int(APACHE));
 }
 
-/** NEWLEADER and UPTODATE: the server serves. */
+/** Sends NEWLEADER and UPTODATE, after which the server is serving. */
 export function endSync(leader: Impostor, epoch: number, config: string | null = null): Impostor {
   const data = config === null ? null : new TextEncoder().encode(config);
   return leader.send(PacketType.NEWLEADER, makeZxid(epoch, 0), data).send(PacketType.UPTODATE, -1);
@@ -38,11 +41,11 @@ export function endSync(leader: Impostor, epoch: number, config: string | null =
 
 export interface LedByImpostor {
   readonly cluster: PeerCluster;
-  /** The link that the server has now. */
+  /** The server's current link. */
   leader(): Impostor;
-  /** LEADERINFO of the epoch, to a server that has just introduced itself. */
+  /** Sends the epoch's LEADERINFO to a server that has just introduced itself. */
   informed(): Impostor;
-  /** The server's connection breaks, and it comes again. */
+  /** The server's connection breaks, and it reconnects. */
   lost(): void;
 }
 
@@ -51,7 +54,9 @@ const linkNumber = (dials: number): number => -dials;
 
 export const LED_EPOCH = 9;
 
-/** As {@link followImpostor}, in epoch 9, by a leader of ours; server 1 has these txns of epoch 1 in its log. */
+/**
+ * Like {@link followImpostor}, in epoch 9 and with a Menagerie leader. Server 1 has these txns of epoch 1 in its log.
+ */
 export function ledByImpostor(txns = 0): LedByImpostor {
   const cluster = new PeerCluster(membershipOf(2));
   const store = cluster.store(1);

@@ -20,32 +20,32 @@ import { newNode, type PeerNode, type PeerStore, type PeerWorld, type ServerStep
 export interface ClusterOptions {
   readonly ensemble?: Partial<EnsembleOptions>;
   readonly server?: DeepPartial<ServerOptions>;
-  /** What one server has otherwise than all. */
+  /** Per-server overrides. */
   readonly serverOf?: (sid: number) => DeepPartial<ServerOptions>;
-  /** True: a digest that does not fit is written down; otherwise it ends the test. */
+  /** True: a digest mismatch is recorded. Otherwise it fails the test. */
   readonly survivesMismatches?: boolean;
-  /** How many txns are kept in memory for learners; 500 when left out. */
+  /** How many txns are kept in memory for learners. Default: 500. */
   readonly commitLogCount?: number;
 }
 
 /**
- * Members of an ensemble without a host: what one wants done is done at once, links carry bytes in order, time stands
- * still until told.
+ * Ensemble members without a host. Their requests are performed immediately, links deliver bytes in order, and time
+ * advances only on request.
  */
 export class PeerCluster {
   readonly nodes = new Map<number, PeerNode>();
   readonly events: { sid: number; event: MachineEvent }[] = [];
-  /** Whose election links were to be closed, by whom and why. */
+  /** The requests to close an election link: whose, by whom and why. */
   readonly endedElectionLinks: { sid: number; peer: number; reason: string }[] = [];
-  /** What servers found out about their trees; empty unless a test wants to see it. */
+  /** The servers' findings about their trees. Empty unless a test opts in. */
   readonly digestMismatches: { readonly sid: number; readonly zxid: number }[] = [];
-  /** Added to the wall clock of everybody, ms. */
+  /** Added to every server's wall clock, in ms. */
   wallShiftMs = 0;
-  /** Called in front of each step of a server; true: its process is gone before that is done. */
+  /** Called before each step of a server. Returning true crashes the process before that step. */
   crashes: (sid: number, step: ServerStep) => boolean = () => false;
-  /** Called when a packet has arrived on a link between two servers and been dealt with. */
+  /** Called when a packet between two servers has been delivered and processed. */
   arrived: (packet: QuorumPacket, from: number, to: number) => void = () => {};
-  /** What the oracle file of a server says; undefined: the read does not return. */
+  /** The content of a server's oracle file. Undefined means that the read never returns. */
   oracle: (sid: number) => boolean | undefined = () => false;
   readonly #membership: Membership;
   readonly #options: ClusterOptions;
@@ -56,7 +56,7 @@ export class PeerCluster {
   #queue: (() => void)[] = [];
   #elapsedMs = 1000;
   #stalled: number | undefined;
-  /** What has been said to the stalled server. */
+  /** The inputs queued for the stalled server. */
   readonly #waiting: PeerInput[] = [];
 
   constructor(membership: Membership, options: ClusterOptions = {}) {
@@ -111,14 +111,14 @@ export class PeerCluster {
 
   // Servers
 
-  /** A server of this configuration that was not in the cluster's own. */
+  /** Adds a server of this configuration that was not in the cluster's initial one. */
   add(sid: number, membership: Membership): void {
     this.nodes.set(sid, newNode(sid));
     this.#disks.memberships.set(sid, membership);
     this.start(sid);
   }
 
-  /** Starts a server on what it has on disk. */
+  /** Starts a server from its disk. */
   start(...sids: number[]): void {
     for (const sid of sids) {
       const node = this.nodes.get(sid)!;
@@ -146,13 +146,13 @@ export class PeerCluster {
     }
   }
 
-  /** The process is gone; its links break. */
+  /** Crashes the process, which breaks its links. */
   kill(...sids: number[]): void {
     for (const sid of sids) this.#end(this.nodes.get(sid)!);
     this.settle();
   }
 
-  /** The server is not run for a while; what is said to it waits. `meanwhile` is called every 500 ms. */
+  /** Stalls the server for a while, and queues its inputs. `meanwhile` is called every 500 ms. */
   stall(sid: number, ms: number, meanwhile: () => void): void {
     this.#stalled = sid;
     for (let passed = 0; passed < ms; passed += 500) {
@@ -172,7 +172,7 @@ export class PeerCluster {
 
   // Clients
 
-  /** A connection to the server that has not said anything. */
+  /** A connection to the server that has not sent anything. */
   open(sid: number): Client {
     const id = this.#clients.size + 1;
     const frame = (connection: number, payload: Uint8Array): void =>
@@ -196,39 +196,39 @@ export class PeerCluster {
     for (const sid of this.nodes.keys()) this.step(sid, { kind: "connectionClosed", connection: client.id });
   }
 
-  // Those for whom a test speaks
+  // Peers that a test impersonates
 
-  /** A learner that is none of ours: says to the leader `sid` what the test wants. */
+  /** A scripted learner, which sends the leader `sid` whatever the test wants. */
   intrude(sid: number): Impostor {
     const impostor = this.#network.intrude(this.nodes.get(sid)!);
     this.settle();
     return impostor;
   }
 
-  /** The server `sid` is none of ours: who dials its quorum port from now on gets what the test says. */
+  /** Impersonates the server `sid`. From now on, the test answers whoever dials its quorum port. */
   impersonate(sid: number): readonly Impostor[] {
     return this.#network.impersonate(sid);
   }
 
   // Disks
 
-  /** Servers whose disks keep what they were given to themselves until {@link persist}. */
+  /** Servers whose disk writes are not durable until {@link persist}. */
   get slowDisks(): Set<number> {
     return this.#disks.slow;
   }
 
-  /** Servers that hear only by {@link reportStored} that their epochs are stored. */
+  /** Servers that learn that their epochs are stored only through {@link reportStored}. */
   get slowEpochs(): Set<number> {
     return this.#disks.slowEpochs;
   }
 
-  /** What the server's slow disk has been given is durable. */
+  /** Makes the pending writes of the server's slow disk durable. */
   persist(sid: number): void {
     this.#disks.persist(this.nodes.get(sid)!);
     this.settle();
   }
 
-  /** Everybody hears what epochs are stored, at once from now on. */
+  /** Reports all stored epochs, and does so immediately from now on. */
   reportStored(): void {
     this.#disks.reportStored();
     this.settle();
@@ -241,45 +241,45 @@ export class PeerCluster {
 
   // Network
 
-  /** Servers whose snapshots for learners come to their end only by {@link finishSnapshots}. */
+  /** Servers whose snapshots for learners complete only through {@link finishSnapshots}. */
   get slowSnapshots(): Set<number> {
     return this.#network.slowSnapshots;
   }
 
-  /** What the server is sending as snapshots goes out to its end. */
+  /** Completes the snapshots that the server is sending. */
   finishSnapshots(sid: number): void {
     this.#network.finishSnapshots(this.nodes.get(sid)!);
     this.settle();
   }
 
-  /** What `from` sends to `to` from now on is under way until {@link release}, or lost with its link. */
+  /** Holds what `from` sends to `to` until {@link release}. It is lost if its link breaks. */
   hold(from: number, ...to: readonly number[]): void {
     for (const sid of to) this.#network.links.hold(from, sid);
   }
 
-  /** Everything that was under way arrives, and nothing is held any more. */
+  /** Delivers all held packets, and stops holding. */
   release(): void {
     this.#network.links.release();
     this.settle();
   }
 
-  /** Nothing passes between the two any more; what they have is broken. */
+  /** Partitions the two servers, and breaks their links. */
   cut(a: number, b: number): void {
     this.#network.links.cut(a, b);
     this.settle();
   }
 
-  /** What is under way between the two is lost, and both hear of it; they may connect anew. */
+  /** Drops the packets in flight between the two, and notifies both. They may reconnect. */
   breakLinks(a: number, b: number): void {
     this.#network.links.breakBetween(a, b);
   }
 
-  /** Nothing passes between the server and any other, and nobody hears that it does not: links are open, and silent. */
+  /** Silently isolates the server. Its links stay open, but carry nothing. */
   mute(sid: number): void {
     this.#network.links.mute(sid);
   }
 
-  /** What passed nowhere meanwhile is lost, and so are the links that it was sent on. */
+  /** The packets sent meanwhile are lost, and so are their links. */
   heal(): void {
     this.#network.links.heal();
   }
@@ -291,7 +291,7 @@ export class PeerCluster {
     this.settle();
   }
 
-  /** Lets everything happen that needs no time. */
+  /** Runs everything that needs no time to pass. */
   settle(): void {
     for (let count = 0; this.#queue.length > 0; count++) {
       if (count > 1_000_000) throw new Error("the network does not come to rest");
@@ -299,7 +299,7 @@ export class PeerCluster {
     }
   }
 
-  /** Lets time pass, deadline by deadline. */
+  /** Advances time, deadline by deadline. */
   advance(ms: number): void {
     const until = this.#elapsedMs + ms;
     this.settle();
@@ -318,7 +318,7 @@ export class PeerCluster {
     throw new Error(`time does not move on:\n${this.describe()}`);
   }
 
-  /** Lets time pass until `condition`, at most `limitMs`. */
+  /** Advances time until `condition` holds, by at most `limitMs`. */
   until(condition: () => boolean, limitMs = 120_000): void {
     const endMs = this.#elapsedMs + limitMs;
     while (!condition()) {

@@ -6,21 +6,18 @@ import { loadStream, streamOf } from "../data/snapshot-stream.ts";
 import type { PeerNetwork } from "./peer-network.ts";
 import { emptyStore, type PeerNode, type PeerWorld, packetOf, type ServerStep } from "./peer-node.ts";
 
-/**
- * Does what servers want of their disks: as fast as nothing, and yet everything in its order, unless a test makes one
- * slow.
- */
+/** Performs the servers' disk requests in order. They complete instantly unless a test makes a disk slow. */
 export class PeerDisks {
-  /** Servers whose disks keep what they were given to themselves until {@link persist}. */
+  /** Servers whose disk writes are not durable until {@link persist}. */
   readonly slow = new Set<number>();
-  /** Servers that hear only by {@link reportStored} that their epochs are stored. */
+  /** Servers that learn that their epochs are stored only through {@link reportStored}. */
   readonly slowEpochs = new Set<number>();
-  /** Configurations on the disks of those that have stored one. */
+  /** The stored configuration of each server that has one. */
   readonly memberships = new Map<number, Membership>();
   readonly #world: PeerWorld;
   readonly #network: PeerNetwork;
   readonly #unpersisted = new Map<number, Zxid>();
-  /** What servers with slow disks will say once those have it. */
+  /** What servers with slow disks will send once their writes are durable. */
   readonly #unsaid = new Map<number, PeerReady["sendAfterPersist"][number][]>();
   #untold: (() => void)[] = [];
 
@@ -29,7 +26,7 @@ export class PeerDisks {
     this.#network = network;
   }
 
-  /** What a start finds. */
+  /** What a server recovers at startup. */
   recover({ sid, store: { snapshot, log } }: PeerNode): { database: Database; lastZxid: Zxid } {
     const database = this.#world.createDatabase(sid);
     if (snapshot !== undefined) loadStream(snapshot.bytes, database, snapshot.zxid);
@@ -37,7 +34,7 @@ export class PeerDisks {
     return { database, lastZxid: database.lastProcessedZxid };
   }
 
-  /** `ends` is called in front of each step; true: the process is gone. */
+  /** `ends` is called before each step. Returning true crashes the process. */
   perform(node: PeerNode, ready: PeerReady, ends: (step: ServerStep) => boolean): void {
     const { sid, peer } = node;
     if (!this.#append(node, ready, ends) || !this.#storeEpochs(node, ready, ends)) return;
@@ -54,7 +51,7 @@ export class PeerDisks {
     for (const inspection of ready.inspections) this.#inspection(node, inspection);
   }
 
-  /** What the server's slow disk has been given is durable. */
+  /** Makes the pending writes of the server's slow disk durable. */
   persist(node: PeerNode): void {
     const { sid } = node;
     const zxid = this.#unpersisted.get(sid);
@@ -64,13 +61,13 @@ export class PeerDisks {
     if (zxid !== undefined) this.#world.input(node, { kind: "persisted", zxid });
   }
 
-  /** Everybody hears what epochs are stored, at once from now on. */
+  /** Reports all stored epochs, and does so immediately from now on. */
   reportStored(): void {
     this.slowEpochs.clear();
     for (const report of this.#untold.splice(0)) this.#world.later(report);
   }
 
-  /** The process is gone, and with it what its disk had not done. */
+  /** The process has crashed, and its pending disk work is lost. */
   forget(sid: number): void {
     this.#unpersisted.delete(sid);
     this.#unsaid.delete(sid);

@@ -11,13 +11,13 @@ export interface Link {
   isOpen: boolean;
 }
 
-/** The learner links between servers of ours, and what a test does to the wires under them. */
+/** The learner links between our servers, and the faults that a test injects into them. */
 export class PeerLinks {
   readonly #world: PeerWorld;
   readonly #links: Link[] = [];
   readonly #cuts = new Set<string>();
   readonly #muted = new Set<number>();
-  /** Directions in which packets are under way until {@link release}. */
+  /** The directions in which packets are held until {@link release}. */
   readonly #held = new Map<string, (() => void)[]>();
 
   constructor(world: PeerWorld) {
@@ -35,7 +35,7 @@ export class PeerLinks {
     );
   }
 
-  /** Both ends hear of it, but for the one that did it. */
+  /** Notifies both ends, except the one that closed it. */
   break(link: Link, reason: string, by?: number): void {
     if (!link.isOpen) return;
     link.isOpen = false;
@@ -77,7 +77,7 @@ export class PeerLinks {
     return sids.some((sid) => this.#muted.has(sid));
   }
 
-  /** What was cut is whole; who was mute has its links broken. */
+  /** Heals all cuts, and breaks the links of muted servers. */
   heal(): void {
     this.#cuts.clear();
     const muted = [...this.#muted];
@@ -95,7 +95,7 @@ export class PeerLinks {
     for (const arrives of held) this.#world.later(arrives);
   }
 
-  /** What one end does reaches the other now, or when that direction is released. */
+  /** Delivers one end's action to the other, now or when that direction is released. */
   underWay(from: number, link: Link, arrives: () => void): void {
     const held = this.#held.get(`${from}-${otherEnd(link, from)?.sid}`);
     if (held === undefined) this.#world.later(arrives);

@@ -9,7 +9,7 @@ import { Impostor, STREAM } from "./impostor.ts";
 import { otherEnd, PeerLinks } from "./peer-links.ts";
 import { follows, type PeerNode, type PeerWorld, packetOf } from "./peer-node.ts";
 
-/** A snapshot on its way, and what has to wait behind it. */
+/** A snapshot in flight, and what is queued after it. */
 interface Stream {
   readonly link: LinkId;
   readonly walk: SnapshotWalk;
@@ -18,23 +18,23 @@ interface Stream {
 }
 
 interface NetworkWorld extends PeerWorld {
-  /** Lets everything happen that needs no time. */
+  /** Runs everything that needs no time to pass. */
   settle(): void;
-  /** A packet has arrived on a link between two servers and been dealt with. */
+  /** A packet between two servers has been delivered and processed. */
   arrived(packet: QuorumPacket, from: number, to: number): void;
 }
 
-/** Does what servers want of the network: dials, packets, streams, notifications; to each other, and to impostors. */
+/** Performs the servers' network requests (dials, packets, streams, notifications), to each other and to impostors. */
 export class PeerNetwork {
   readonly links: PeerLinks;
-  /** Servers whose snapshots for learners come to their end only by {@link finishSnapshots}. */
+  /** Servers whose snapshots for learners complete only through {@link finishSnapshots}. */
   readonly slowSnapshots = new Set<number>();
   readonly #world: NetworkWorld;
   readonly #impostors = new Map<string, Impostor>();
-  /** What has dialed the quorum port of a server that is none of ours. */
+  /** The connections to the quorum port of an impersonated server. */
   readonly #fakes = new Map<number, Impostor[]>();
   readonly #streams = new Map<string, Stream>();
-  /** Of what zxid the last SNAP on each link says that its snapshot is. */
+  /** The zxid announced by the last SNAP on each link. */
   readonly #snapshotZxids = new Map<string, Zxid>();
   #accepted = 0;
 
@@ -51,7 +51,7 @@ export class PeerNetwork {
     return impostor;
   }
 
-  /** Who dials this server from now on gets an impostor. */
+  /** From now on, dials to this server reach an impostor. */
   impersonate(sid: number): readonly Impostor[] {
     const accepted: Impostor[] = [];
     this.#fakes.set(sid, accepted);
@@ -97,7 +97,7 @@ export class PeerNetwork {
     });
   }
 
-  /** The server closes its end: the other one hears of it behind what is under way. */
+  /** The server closes its end. The other end is notified after the data in flight. */
   close({ sid }: PeerNode, id: LinkId): void {
     const impostor = this.#impostors.get(`${sid}/${id}`);
     if (impostor !== undefined) impostor.isClosed = true;
@@ -144,7 +144,7 @@ export class PeerNetwork {
     });
   }
 
-  /** What the server is sending as snapshots goes out to its end. */
+  /** Completes the snapshots that the server is sending. */
   finishSnapshots(node: PeerNode): void {
     for (const [key, stream] of [...this.#streams])
       if (key.startsWith(`${node.sid}/`)) this.#finishSnapshot(node, stream);

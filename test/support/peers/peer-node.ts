@@ -12,7 +12,7 @@ export interface PeerStore {
   snapshot: { zxid: Zxid; bytes: Uint8Array } | undefined;
   accepted: number;
   current: number;
-  /** False: empty, and nobody has said that it may be (`db.autocreate=false`). */
+  /** False: the disk is empty, and was not marked as initialized (`db.autocreate=false`). */
   mayVote: boolean;
   /** The server has lost its data, and has not installed a snapshot since. */
   isDamaged?: boolean;
@@ -25,7 +25,7 @@ export function emptyStore(): PeerStore {
 export interface PeerNode {
   readonly sid: number;
   readonly store: PeerStore;
-  /** Undefined: its process does not run. */
+  /** Undefined if its process is not running. */
   peer: Peer | undefined;
   isQuorumOpen: boolean;
   isMasterOpen: boolean;
@@ -35,7 +35,7 @@ export function newNode(sid: number): PeerNode {
   return { sid, store: emptyStore(), peer: undefined, isQuorumOpen: false, isMasterOpen: false };
 }
 
-/** One thing of those that a server's disk and links do for it, in their order. */
+/** One step of the ordered work that a server's disk and links perform. */
 export type ServerStep =
   | { readonly kind: "log"; readonly zxid: Zxid }
   | { readonly kind: "accepted" | "current"; readonly epoch: number }
@@ -43,19 +43,20 @@ export type ServerStep =
   /** A packet that had to wait for the disk is sent. */
   | { readonly kind: "sendAfterPersist"; readonly packet: QuorumPacket };
 
-/** What the links and the disks of a cluster know of it. */
+/** The view of a cluster that its links and disks need. */
 export interface PeerWorld {
   readonly nodes: ReadonlyMap<number, PeerNode>;
   /** An empty tree as this server has it. */
   createDatabase(sid: number): Database;
-  /** Behind everything that is to happen already. */
+  /** Queued after everything that is already pending. */
   later(callback: () => void): void;
-  /** Tells the server, and does what it wants done; nothing, when it does not run. */
+  /** Delivers an input to the server, if it is running, and performs its requests. */
   input(node: PeerNode, input: PeerInput): void;
 }
 
 /**
- * Whether a log may go on with `to` behind `from`: no txn is missing in between. Not the servers' own rule, on purpose.
+ * Whether `to` may directly follow `from` in a log, with no txn missing. Deliberately independent of the servers' own
+ * rule.
  */
 export function follows(from: Zxid, to: Zxid): boolean {
   return to === from + 1 || (epochOf(to) > epochOf(from) && counterOf(to) === 1);

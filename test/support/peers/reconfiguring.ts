@@ -2,7 +2,7 @@ import { OpCode } from "../../../src/protocol/opcode.ts";
 import { ReconfigRequest } from "../../../src/protocol/records/proto.ts";
 import type { Client } from "../core/core-harness.ts";
 
-/** Whoever asks may reconfigure. */
+/** Any client may reconfigure. */
 export const RECONFIG_OPEN = {
   allowsReconfig: true,
   auth: { skipsAcl: true },
@@ -13,7 +13,7 @@ export function memberLine(sid: number, role = "participant"): string {
   return `server.${sid}=s${sid}:2888:3888:${role};2181`;
 }
 
-/** The error of a reconfig; NaN while there is no answer. */
+/** The error code of a reconfig, or NaN until there is a reply. */
 export function reconfig(client: Client, fields: Partial<ReconfigRequest>): number {
   const all = { joiningServers: null, leavingServers: null, newMembers: null, curConfigId: -1, ...fields };
   client.request(OpCode.reconfig, ReconfigRequest.encode(all));

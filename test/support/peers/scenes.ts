@@ -4,7 +4,7 @@ import { zk } from "../core/core-client.ts";
 import { membershipOf } from "./ensemble-defaults.ts";
 import { type ClusterOptions, PeerCluster } from "./peer-cluster.ts";
 
-/** Beginnings of the fault scenarios (quorum-protocol 8.3): clusters that serve, and what was written there. */
+/** The starting states of the fault scenarios (quorum-protocol 8.3): serving clusters and their data. */
 
 export function serving(cluster: PeerCluster, ...sids: readonly number[]): boolean {
   return sids.every((sid) => cluster.peer(sid).isServing);
@@ -19,10 +19,7 @@ export function startServing(cluster: PeerCluster, ...sids: readonly number[]): 
   untilServing(cluster, ...sids);
 }
 
-/**
- * An ensemble in which all serve: servers 1 to `voters`, of which the last one leads epoch 1, and observers behind
- * them.
- */
+/** A serving ensemble: servers 1 to `voters`, the last of which leads epoch 1, followed by the observers. */
 export function servingCluster(voters: number, observers = 0, options: ClusterOptions = {}): PeerCluster {
   const cluster = new PeerCluster(membershipOf(voters, observers), options);
   startServing(cluster, ...cluster.nodes.keys());
@@ -36,8 +33,7 @@ export function write(cluster: PeerCluster, sid: number, ...paths: string[]): vo
 }
 
 /**
- * Server 3, which led epoch 1, has behind `kept` logged /lost, which nobody else has; it is down, and 1 and 2 serve
- * epoch 2.
+ * Server 3 led epoch 1 and logged /lost after `kept`, which no other server has. It is down, and 1 and 2 serve epoch 2.
  */
 export function dividedCluster(kept: string): PeerCluster {
   const cluster = servingCluster(3);

@@ -1,5 +1,4 @@
-// Holds one of everything that only one process may have, and works on each as long as it is held. What happens is told
-// to the parent.
+// Holds one of each exclusive recipe, and works on each while it is held. It reports its events to the parent.
 import { connect } from "menagerie";
 import {
   type Hold,
@@ -14,10 +13,10 @@ import {
   WorkerIds,
 } from "menagerie/recipes";
 
-/** What is held, as the recipes have it in common. */
+/** The common interface of the recipes' holds. */
 type Held = Pick<Hold, "signal">;
 
-/** `works`: it was held a moment ago, and something was done that only the holder may do. */
+/** `works`: it was just held, and an action that only the holder may perform was done. */
 export interface Told {
   readonly what: string;
   readonly event: "held" | "works" | "lost";
@@ -70,7 +69,7 @@ for (const [what, get] of Object.entries(recipes)) {
   void get().then(({ signal }) => {
     report(what, "held");
     const work = setInterval(() => {
-      // As the manual says: before each step.
+      // Check before each step, as the manual advises.
       if (!signal.aborted) report(what, "works");
     }, 5);
     const stop = (): void => {

@@ -39,7 +39,7 @@ export async function programFacts(): Promise<string[]> {
       facts.push(`${line}: exit code ${code}${output.includes("Ignored:") ? ", with words ignored" : ""}`);
       const flags = line.endsWith("--help") ? output.match(/(?<=^ {2}(-\w, )?)-[\w-]+/gm) : null;
       facts.push(...(flags ?? []).map((flag) => `${words[0]} takes ${flag}`));
-      // Help leaves out aliases. The parser shows that it knows one by asking for its value.
+      // Help omits aliases. The parser shows that it knows one by reporting its missing value.
       const alias = ALIASES[line];
       if (alias === undefined || flags?.includes(alias)) continue;
       const { output: response } = await run([resolve(bin.menagerie), words[0]!, alias], cwd);

@@ -3,8 +3,8 @@ import { build } from "esbuild";
 const source = (path: string): string => new URL(`../../../src/${path}`, import.meta.url).pathname;
 
 /**
- * Makes programs runnable by Node alone, with the sources as the package: `<outdir>/<name of the file>.mjs`. Syntax
- * that the oldest supported Node does not know is rewritten, unless they are to run `asWritten`.
+ * Bundles programs for plain Node, against the sources, as `<outdir>/<name of the file>.mjs`. Syntax that the oldest
+ * supported Node lacks is transpiled, unless `asWritten` is set.
  */
 export async function bundle(
   files: readonly string[],

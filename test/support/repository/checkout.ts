@@ -20,7 +20,7 @@ import { bundlePrograms } from "./programs.ts";
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..");
 
-/** What a program did. */
+/** A program's result. */
 export interface Outcome {
   readonly code: number;
   readonly stdout: string;
@@ -28,8 +28,8 @@ export interface Outcome {
 }
 
 /**
- * A built checkout of its own, in a temporary directory: the scripts and the sample configuration of this one, and the
- * programs bundled from its sources as they are now. Tests change it as they like.
+ * A separate built checkout in a temporary directory, with our scripts, the sample configuration, and programs bundled
+ * from the current sources. Tests may modify it.
  */
 export class Checkout {
   readonly root: string;
@@ -42,7 +42,7 @@ export class Checkout {
     const root = mkdtempSync(join(tmpdir(), "menagerie-checkout-"));
     for (const directory of ["bin", "conf"])
       cpSync(join(ROOT, directory), join(root, directory), { recursive: true });
-    // Set by test/support/suites/bundle-once.ts in the suites that make many checkouts.
+    // Set by test/support/suites/bundle-once.ts in the suites that create many checkouts.
     const bundled = process.env.BUNDLED_PROGRAMS;
     if (bundled === undefined) await bundlePrograms(join(root, "dist/bin"));
     else cpSync(bundled, join(root, "dist/bin"), { recursive: true });
@@ -77,10 +77,7 @@ export class Checkout {
     rmSync(this.path(name), { recursive: true, force: true });
   }
 
-  /**
-   * Runs a script or program to its end, by default in the checkout. Nothing of our own environment but PATH reaches
-   * it.
-   */
+  /** Runs a script or program to completion, by default in the checkout. It inherits only PATH from our environment. */
   run(
     program: string,
     words: readonly string[],

@@ -3,7 +3,7 @@ export type Undocumented = string;
 
 const DECLARATION = /^export (?:abstract )?(?:async )?(class|interface|function|type|const) (\w+)/;
 const MEMBER = /^ {2}(?:static |readonly |get |set |async |override |abstract )*(\w+)[?]?[(:<=;]/;
-/** Explained where they are declared once, or by the language. */
+/** Documented at their one declaration, or by the language. */
 const EXEMPT = new Set(["constructor", "name"]);
 
 /** Names that an entry point exports, by the file that they come from: `export { A, type B } from "./c.ts"`. */
@@ -18,7 +18,7 @@ export function exportsOf(entryPoint: string): Map<string, Set<string>> {
   return found;
 }
 
-/** What of the named symbols, and of the members of classes and interfaces among them, nobody has explained. */
+/** Returns the undocumented symbols among those named, including the members of classes and interfaces. */
 export function undocumented(path: string, source: string, names: ReadonlySet<string>): Undocumented[] {
   const lines = source.split("\n");
   const out: Undocumented[] = [];
@@ -28,7 +28,7 @@ export function undocumented(path: string, source: string, names: ReadonlySet<st
     const isDocumented = lines[at - 1]?.trimEnd().endsWith("*/") === true;
     const [, kind, symbol] = DECLARATION.exec(line) ?? [];
     if (symbol !== undefined) {
-      // Of a value and a type of one name the first one is explained.
+      // If a value and a type share a name, only the first needs a docstring.
       if (names.has(symbol) && !isDocumented && !documented.has(symbol))
         out.push(`${path}:${at + 1} ${symbol}`);
       documented.add(symbol);
@@ -38,7 +38,7 @@ export function undocumented(path: string, source: string, names: ReadonlySet<st
       const member = MEMBER.exec(line)?.[1];
       if (member === undefined || EXEMPT.has(member)) continue;
       const name = `${within}.${member}`;
-      // Of several overloads the first one is explained.
+      // Only the first of several overloads needs a docstring.
       if (!isDocumented && !documented.has(name)) out.push(`${path}:${at + 1} ${name}`);
       documented.add(name);
     }

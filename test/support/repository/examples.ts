@@ -19,7 +19,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "distributed-notification": ["distributed-notification.ts"],
 };
 
-/** Plays an example against a server; resolves with what it printed. */
+/** Runs an example against a server, and resolves with its output. */
 export async function playExample(name: string, servers: string): Promise<string> {
   const example = (await import(`../../../examples/${name}.ts`)) as {
     default: (stage: Stage) => Promise<void>;

@@ -13,7 +13,7 @@ const BELOW_SERVER = [
   "backup",
 ];
 
-/** Who may import whom: ARCHITECTURE.md. A layer may always import itself. */
+/** The import rules of ARCHITECTURE.md. A layer may always import itself. */
 const MAY_IMPORT: Record<string, readonly string[]> = {
   base: [],
   protocol: ["base"],
@@ -71,7 +71,7 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
   ],
 };
 
-/** The folders of storage: the log and the snapshots do not know each other, recovery reads both. */
+/** The folders of storage. The log and the snapshots do not import each other, and recovery reads both. */
 const MAY_IMPORT_IN_STORAGE: Record<string, readonly string[]> = {
   directory: [],
   log: ["directory"],
@@ -98,10 +98,7 @@ const NODE_MODULE_HOMES: readonly { readonly modules: RegExp; readonly homes: Re
   },
 ];
 
-/**
- * Files that are Node adapters: the simulator must not touch them. What a client connection does with its socket it
- * runs too.
- */
+/** The Node adapters, which the simulator must not import. It does run the socket logic of a client connection. */
 const NODE_ADAPTERS =
   /^src\/(base\/severed-link\.ts|storage\/node-|transport\/(?!client-connection\.ts)|server\/(start-server|startup\/check-start)\.ts|client\/connect\.ts|config\/load\.ts|admin\/http\/)/;
 
@@ -121,12 +118,12 @@ function layerOf(path: string): string {
   return path.startsWith("sim/") ? "sim" : path.split("/")[1]!;
 }
 
-/** `log` for `src/storage/log/…`; undefined for what lies in no folder of storage. */
+/** `log` for `src/storage/log/…`, or undefined for a file outside the folders of storage. */
 function storageFolderOf(path: string): string | undefined {
   return /^src\/storage\/([^/]+)\//.exec(path)?.[1];
 }
 
-/** Every breach of the import rules in these files, one line each. */
+/** Every violation of the import rules in these files, one line each. */
 export function breaches(files: readonly SourceFile[]): string[] {
   const out: string[] = [];
   for (const file of files) {

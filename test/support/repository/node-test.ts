@@ -6,15 +6,15 @@ import { promisify } from "node:util";
 import { bundle } from "./bundle.ts";
 
 /**
- * Runs a file of tests under `node --test`, with the sources as the package. Resolves with how many passed; rejects
- * with the report, as TAP, when one failed or did not end.
+ * Runs a test file under `node --test`, against the sources. Resolves with the number of passed tests, or rejects with
+ * the TAP report if one failed or hung.
  */
 export async function runNodeTest(path: string): Promise<number> {
   const directory = mkdtempSync(join(tmpdir(), "menagerie-node-test-"));
   try {
     await bundle([path], directory);
     const outfile = join(directory, basename(path));
-    // A test that leaves something open would keep its process for ever.
+    // A test that leaves a handle open would keep its process alive forever.
     const words = ["--test", "--test-reporter=tap", "--test-timeout=50000", outfile];
     const { stdout } = await promisify(execFile)(process.execPath, words, { timeout: 55_000 }).catch(
       (error: Error & { readonly stdout: string }) => {

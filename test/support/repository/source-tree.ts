@@ -19,12 +19,12 @@ export interface SourceFile {
   readonly imports: readonly Import[];
 }
 
-/** Whether a slash behind this code begins a regular expression rather than divides. */
+/** Whether a slash after this code starts a regular expression rather than a division. */
 function startsRegExp(before: string): boolean {
   return /(^|[=(,:;!&|?{}[>]|\breturn)\s*$/.test(before.slice(-20));
 }
 
-/** The offset behind the regular expression whose body starts at `i`; it never runs past its line. */
+/** The offset after the regular expression whose body starts at `i`. It never runs past its line. */
 function endOfRegExp(source: string, i: number): number {
   let inClass = false;
   while (i < source.length && source[i] !== "\n") {
@@ -39,8 +39,8 @@ function endOfRegExp(source: string, i: number): number {
 }
 
 /**
- * Blanks comments, and the contents of strings unless `keepStrings`. Enough of a lexer for our own formatted sources
- * (regular expressions that hold quotes are the one thing it guesses at: a slash after an operator starts one).
+ * Blanks comments, and the contents of strings unless `keepStrings`. This lexer suffices for our own formatted sources.
+ * Its only heuristic is that a slash after an operator starts a regular expression.
  */
 export function strip(source: string, keepStrings: boolean): string {
   let out = "";
@@ -88,7 +88,7 @@ export function strip(source: string, keepStrings: boolean): string {
       if (c === "}") {
         if (templateDepth.length > 0 && templateDepth.at(-1) === braces) {
           templateDepth.pop();
-          // Back inside the template: go on as if its opening quote had just been read.
+          // Back inside the template: continue as if its opening quote had just been read.
           i--;
           out += "}";
           i++;

@@ -10,19 +10,19 @@ export interface Built {
   readonly certificate: X509Certificate;
   /** The certificate alone: a trust store. */
   readonly pem: string;
-  /** The key, the certificate and its intermediate authorities: a key store. */
+  /** A key store: the key, the certificate and its intermediate CAs. */
   readonly store: string;
   readonly name: Asn1;
   readonly intermediates: string;
 }
 
 export interface CertificateSpec {
-  /** Self-signed without one. */
+  /** Default: self-signed. */
   readonly issuer?: Built;
   readonly days?: readonly [from: number, to: number];
   readonly extensions?: readonly Asn1[];
   readonly hash?: "sha1" | "sha256" | "md5";
-  /** An EC key without it. */
+  /** Default: an EC key. */
   readonly rsaBits?: number;
   readonly host?: string;
   /** Certifies the key of this certificate again. */

@@ -6,15 +6,13 @@ import { join } from "node:path";
 export interface Subject {
   /** As openssl takes it: `/CN=alice/O=Zoo`. By default the file's name. */
   readonly subject?: string;
-  /** `subjectAltName` and other extensions, one a line. */
+  /** `subjectAltName` and other extensions, one per line. */
   readonly extensions?: readonly string[];
   /** Options of `openssl x509 -req`, for validity. */
   readonly validity?: readonly string[];
 }
 
-/**
- * An authority of a test and the certificates that it issues, as PEM files in a directory of its own; made by openssl.
- */
+/** A test CA and the certificates that it issues, created by openssl as PEM files in a separate directory. */
 export class Certificates {
   readonly directory: string = mkdtempSync(join(tmpdir(), "certificates-"));
 
@@ -33,7 +31,7 @@ export class Certificates {
     return readFileSync(this.path(name), "utf8");
   }
 
-  /** Makes `<name>.key`, `<name>.pem` and `<name>-store.pem`, which holds both. */
+  /** Creates `<name>.key`, `<name>.pem` and `<name>-store.pem`, which holds both. */
   issue(
     name: string,
     { subject = `/CN=${name}`, extensions = [], validity = ["-days", "2"] }: Subject = {},
@@ -55,7 +53,7 @@ export class Certificates {
     this.issue(name, { extensions: ["subjectAltName=DNS:localhost,IP:127.0.0.1"] });
   }
 
-  /** What our client takes as `tls`: the authority, and the certificate of `name`. */
+  /** Our client's `tls` option, with the CA and the certificate of `name`. */
   client(name?: string): { ca: string; cert?: string; key?: string } {
     const ca = this.read("ca.pem");
     return name === undefined

@@ -1,6 +1,6 @@
 /**
- * The secrets that the tests use. Give every new password the text `s3cr3t`, and it is searched for without more ado.
- * The other entries are passwords of recorded vectors, of kazoo's tests and of tests that share them.
+ * The secrets that the tests use. Include `s3cr3t` in every new password, and it is searched for automatically. The
+ * other entries are passwords of recorded vectors, of kazoo's tests and of tests that share them.
  */
 const SECRETS = new RegExp(
   [
@@ -14,7 +14,7 @@ const SECRETS = new RegExp(
   ].join("|"),
 );
 
-/** A match is never longer, so this much of the previous chunk finds a secret that a stream has cut in two. */
+/** The maximum match length. Keeping this much of the previous chunk finds a secret that spans two chunks. */
 const OVERLAP_CHARS = 64;
 
 const leaks: string[] = [];
@@ -36,7 +36,7 @@ export function streamSearch(where: string): (chunk: string | Buffer) => void {
   };
 }
 
-/** Returns the findings so far and forgets them. A test in which a secret is shown on purpose calls this itself. */
+/** Returns and clears the findings so far. A test that deliberately shows a secret calls this itself. */
 export function takeLeaks(): string[] {
   return leaks.splice(0);
 }

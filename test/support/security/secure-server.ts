@@ -11,7 +11,7 @@ import { TestCa } from "./test-ca.ts";
 
 const TIMEOUT_MS = 20_000;
 
-/** The authority that {@link secureServer} and {@link tlsAs} trust. */
+/** The CA that {@link secureServer} and {@link tlsAs} trust. */
 export const testCa = new TestCa();
 
 /** The TLS options of a client with this key store, or without a certificate. */
@@ -20,7 +20,7 @@ export function tlsAs(keyStore?: string): TlsOptions {
 }
 
 /**
- * Starts a server in this process with a plain and a secure port. It ends with the test.
+ * Starts an in-process server with a plain and a secure port. It is stopped after the test.
  * @param files the contents of the files that keys of the configuration name, by key
  */
 export async function secureServer(

@@ -8,12 +8,12 @@ import { newRevocationList } from "../../../src/cli/certs/revocation-list.ts";
 
 const DAY_MS = 86_400_000;
 
-/** A validity from so many days after now to so many days after now. */
+/** A validity period, with both ends in days from now. */
 export function validDays(from: number, to: number): { validFromMs: number; validToMs: number } {
   return { validFromMs: Date.now() + from * DAY_MS, validToMs: Date.now() + to * DAY_MS };
 }
 
-/** An authority in memory that issues good and bad certificates, as PEM. It needs no openssl. */
+/** An in-memory CA that issues valid and invalid certificates as PEM. It needs no openssl. */
 export class TestCa {
   readonly #issuer: Required<Issuer>;
 
@@ -21,7 +21,7 @@ export class TestCa {
     this.#issuer = make({ name, use: "authority", hosts: [], ...validDays(-30, 30) });
   }
 
-  /** The authority's certificate: a trust store. */
+  /** The CA's certificate, as a trust store. */
   get pem(): string {
     return this.#issuer.certificate.toString();
   }
@@ -51,7 +51,7 @@ function make(
   };
 }
 
-/** One key store for each way in which a certificate can be bad, with the words that must name the reason. */
+/** One key store for each way in which a certificate can be invalid, with the expected error text. */
 export function badKeyStores(ca: TestCa) {
   return {
     expired: { pem: ca.issue("old", validDays(-3, -1)), words: "has expired" },

@@ -75,7 +75,7 @@ export async function startWithAdmin(
       });
       return { status: response.status, ...JSON.parse(await response.text()) };
     },
-    /** Sends a request to the plugin, and returns what the plugin has got. */
+    /** Sends a request to the plugin, and returns what the plugin received. */
     async visit(headers: Record<string, string> = {}) {
       await (await http("/", { headers })).text();
       return visits.at(-1)!;

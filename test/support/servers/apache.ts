@@ -8,19 +8,19 @@ import { freePort } from "../free-port.ts";
 import { REPOSITORY } from "../repository/root.ts";
 import { searchForSecrets } from "../security/secret-search.ts";
 
-/** Which server a suite talks to: ours, or a real Apache ZooKeeper of that line. */
+/** The server that a suite runs against: ours, or a real Apache ZooKeeper of that version. */
 export type SubjectKind = "menagerie" | "apache-3.8" | "apache-3.9";
 
 export interface SubjectOptions {
-  /** Keys of zoo.cfg beside dataDir and clientPort; they win over the defaults below. */
+  /** The keys of zoo.cfg other than dataDir and clientPort. They override the defaults below. */
   readonly config?: Readonly<Record<string, string | number | boolean>>;
   /** Java system properties (`jute.maxbuffer`, `zookeeper.*`): -D for Apache, SERVER_JVMFLAGS for ours. */
   readonly systemProperties?: Readonly<Record<string, string>>;
   /** Default: a fresh temporary directory, removed by {@link Subject.dispose}. */
   readonly dataDir?: string;
   /**
-   * Where zoo.cfg and the log are; default: a fresh temporary directory, removed by {@link Subject.dispose}. A zoo.cfg
-   * that is there already is kept: the server that ran before may have written it (reconfig).
+   * The directory of zoo.cfg and the log. Default: a fresh temporary directory, removed by {@link Subject.dispose}. An
+   * existing zoo.cfg is kept, because the previous server may have rewritten it in a reconfig.
    */
   readonly directory?: string;
   /** Our server program (for kind "menagerie"); default: the one that is built, or what INTEROP_SERVER names. */
@@ -29,7 +29,7 @@ export interface SubjectOptions {
   readonly launcher?: readonly string[] | undefined;
   /** The address at which clients reach the server; default 127.0.0.1. */
   readonly host?: string | undefined;
-  /** Default: one that is free right now. */
+  /** Default: a free port. */
   readonly port?: number;
   /** How long the server may take until it answers `srvr`, in milliseconds. */
   readonly readyTimeoutMs?: number;
@@ -42,14 +42,14 @@ const STOP_TIMEOUT_MS = 15_000;
 
 const CONFIG_DEFAULTS = { tickTime: 2000, "admin.enableServer": false, "4lw.commands.whitelist": "*" };
 
-/** Where scripts/interop.mjs put the peers; absent before its first run. */
+/** Where scripts/interop.mjs installed the peers. Absent before its first run. */
 function peersFile(): { apache38ClassPath?: string; apache39ClassPath?: string } {
   const file = join(REPOSITORY, ".cache/interop/peers.json");
   return existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : {};
 }
 
 export function classPath(kind: "apache-3.8" | "apache-3.9"): string {
-  // Netty's parts beyond those that the first one's manifest names are for TLS.
+  // TLS needs these Netty jars, which the first jar's manifest does not name.
   const debian = ["zookeeper", "slf4j-simple", "netty-codec", "netty-resolver"].map(
     (name) => `/usr/share/java/${name}.jar`,
   );
@@ -74,18 +74,18 @@ function javaCommand(kind: "apache-3.8" | "apache-3.9", configFile: string, flag
 
 export { freePort };
 
-/** A test run that is killed takes its servers along, where the system can do that. */
+/** Kills the servers if the test run is killed, on systems that support this. */
 const WITH_ITS_PARENT = existsSync("/usr/bin/setpriv") ? ["/usr/bin/setpriv", "--pdeathsig", "KILL"] : [];
 
-/** Servers that still run; a test run that is cut short must not leave them behind. */
+/** The running servers, which an interrupted test run must not leave behind. */
 const running = new Set<ChildProcess>();
 process.once("exit", () => {
   for (const child of running) child.kill("SIGKILL");
 });
 
 /**
- * Sends a four-letter word and returns the whole answer; rejects when nobody listens or the server says nothing for
- * `timeoutMs` (Apache forgets a connection that arrives while it is starting).
+ * Sends a four-letter word and returns the whole response. Rejects if nothing listens or the server is silent for
+ * `timeoutMs`, because Apache never responds on a connection that arrives during startup.
  */
 export function fourLetterWord(
   port: number,
@@ -161,7 +161,7 @@ export class Subject {
     await this.#awaitReady();
   }
 
-  /** Starts the process and waits for nothing: a member of an ensemble serves when a quorum runs. */
+  /** Starts the process without waiting, because an ensemble member serves only once it has a quorum. */
   launch(): void {
     if (this.#process !== undefined) throw new Error(`${this.kind} runs already`);
     const flags = Object.entries(this.#options.systemProperties ?? {}).map(([k, v]) => `-D${k}=${v}`);
@@ -207,17 +207,17 @@ export class Subject {
     this.#process = undefined;
   }
 
-  /** Orderly end: SIGTERM, and SIGKILL after 15 s. */
+  /** A graceful stop: SIGTERM, then SIGKILL after 15 s. */
   stop(): Promise<void> {
     return this.#end("SIGTERM");
   }
 
-  /** As a crash: SIGKILL. */
+  /** Simulates a crash with SIGKILL. */
   kill(): Promise<void> {
     return this.#end("SIGKILL");
   }
 
-  /** The process stands still, as in a long pause of its machine; its connections stay. */
+  /** Pauses the process, as a long stall of its machine would. Its connections stay open. */
   pause(): void {
     process.kill(this.pid, "SIGSTOP");
   }
@@ -226,7 +226,7 @@ export class Subject {
     process.kill(this.pid, "SIGCONT");
   }
 
-  /** Kills what still runs and removes the temporary files (not a dataDir or directory that was given). */
+  /** Kills the process and removes the temporary files, but not a dataDir or directory that the caller provided. */
   async dispose(): Promise<void> {
     await this.kill();
     if (this.kind === "menagerie" && existsSync(this.logFile))

@@ -5,7 +5,7 @@ import { configFromEntries } from "../../../src/config/load.ts";
 import type { RunningServer } from "../../../src/server/running-server.ts";
 import { startServer } from "../../../src/server/start-server.ts";
 
-/** One of our servers in this process, on a port of the system's choice, which a restart keeps. */
+/** One of our servers in this process, on an ephemeral port that a restart keeps. */
 export class ClientTestServer {
   readonly #directory = mkdtempSync(join(tmpdir(), "client-test-"));
   readonly #entries: Readonly<Record<string, string>>;

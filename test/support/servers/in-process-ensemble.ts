@@ -20,7 +20,7 @@ const DEFAULTS = {
   tickTime: "500",
   initLimit: "20",
   syncLimit: "10",
-  // A warning of a slow disk tells of the machine that the tests run on.
+  // A slow-disk warning reflects the test machine, not the server.
   "fsync.warningthresholdms": "1000000",
   "admin.enableServer": "false",
   "4lw.commands.whitelist": "*",
@@ -39,7 +39,7 @@ export class InProcessEnsemble {
     this.#entries = entries;
   }
 
-  /** Chooses ports and directories; nobody is started. */
+  /** Chooses ports and directories, but starts nothing. */
   static async create(
     size: number,
     entries: Readonly<Record<string, string>> = {},
@@ -71,7 +71,7 @@ export class InProcessEnsemble {
     member.server = undefined;
   }
 
-  /** A stopped one loses its disk, but for `myid`. */
+  /** Wipes a stopped member's disk, except for `myid`. */
   wipe(id: number): void {
     rmSync(join(this.member(id).dataDir, "version-2"), { recursive: true });
   }
@@ -95,7 +95,7 @@ export class InProcessEnsemble {
     return server;
   }
 
-  /** What each running server is, by id: a role while it serves, else `looking`. */
+  /** Each running server's role by id, or `looking` if it is not serving. */
   roles(): Record<number, string> {
     const roles: Record<number, string> = {};
     for (const [id, { server }] of this.#members) {
@@ -104,13 +104,13 @@ export class InProcessEnsemble {
     return roles;
   }
 
-  /** Looks whenever a server has logged a line or changed a file; a failure shows what is there instead. */
+  /** Rechecks whenever a server logs a line or changes a file. A failure shows the actual state. */
   async until(what: string, condition: () => boolean, deadlineMs = 20_000): Promise<void> {
     const failure = (): string => `not within ${deadlineMs} ms: ${what}; ${this.describe()}`;
     await this.#changes.until(condition, deadlineMs, failure);
   }
 
-  /** Until every running server serves, one of them as leader; resolves with its id. */
+  /** Waits until every running server is serving, and resolves with the leader's id. */
   async untilServing(): Promise<number> {
     await this.until("all serve", () => {
       const roles = Object.values(this.roles());
@@ -129,7 +129,7 @@ export class InProcessEnsemble {
     return `${JSON.stringify(this.roles())}\n${logs.join("\n")}`;
   }
 
-  /** Starts one, perhaps with other parts of the operating system or other keys. */
+  /** Starts a member, optionally with other operating system adapters or configuration keys. */
   async startWith(
     id: number,
     ports: ServerPorts = {},
@@ -141,7 +141,7 @@ export class InProcessEnsemble {
     member.server = await startServer(config, { log: member.log, ...ports });
   }
 
-  /** With reconfig the configuration is in files, which the server changes: they are written once. */
+  /** With reconfig the server modifies its configuration files, so they are written only once. */
   #configOf({ dataDir }: Member, more: Readonly<Record<string, string>>): Config {
     const lines = Object.fromEntries([...this.#members].map(([sid, { line }]) => [`server.${sid}`, line]));
     const entries = { ...DEFAULTS, ...lines, ...this.#entries, ...more, dataDir };

@@ -6,7 +6,7 @@ import {
   type TestServer,
 } from "../../../src/testing/index.ts";
 
-/** A server in memory, a fault proxy before it, and any number of clients on either side of the proxy. */
+/** An in-memory server, a fault proxy in front of it, and any number of direct or proxied clients. */
 export class RecipeWorld implements AsyncDisposable {
   readonly server: TestServer;
   readonly proxy: FaultProxy;
@@ -22,7 +22,7 @@ export class RecipeWorld implements AsyncDisposable {
     return new RecipeWorld(server, await startFaultProxy({ target: server.connectString }));
   }
 
-  /** A client that is connected to the server itself. */
+  /** A client that connects directly to the server. */
   client(options: ConnectOptions = {}): Promise<Client> {
     return this.#open(this.server.connectString, options);
   }
@@ -53,12 +53,12 @@ export class RecipeWorld implements AsyncDisposable {
   }
 }
 
-/** Resolves when `isTrue` is, looking after every turn of the event loop; the test's own timeout is the deadline. */
+/** Resolves when `isTrue` holds, checking after every event-loop turn. The test's own timeout is the deadline. */
 export async function eventually(isTrue: () => boolean | Promise<boolean>): Promise<void> {
   while (!(await isTrue())) await new Promise((resolve) => setImmediate(resolve));
 }
 
-/** How many children the znode has; 0 when there is none. */
+/** The znode's number of children, or 0 if it does not exist. */
 export async function childCount(client: Client, path: string): Promise<number> {
   return (await client.exists(path))?.numChildren ?? 0;
 }

@@ -7,7 +7,7 @@ const MAIN_CLASS = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
 
 let checkout: Promise<Checkout> | undefined;
 
-/** The sources as they are now, bundled for child processes; once per test file. */
+/** The current sources, bundled for child processes once per test file. */
 export async function serverProgram(): Promise<string> {
   checkout ??= Checkout.create();
   return (await checkout).path("dist/bin/zk-server.js");
@@ -20,13 +20,13 @@ export async function removeServerProgram(): Promise<void> {
 }
 
 export interface ServerProcessOptions {
-  /** Words of JVMFLAGS. */
+  /** The args in JVMFLAGS. */
   readonly flags?: readonly string[];
   /** Shell commands to run in the process before it becomes the server (`ulimit …`). */
   readonly prelude?: string;
 }
 
-/** A server in a process of its own, as `zkServer.sh start-foreground` runs it. */
+/** A server in its own process, as `zkServer.sh start-foreground` runs it. */
 export class ServerProcess {
   readonly child: ChildProcess;
   output = "";
@@ -85,7 +85,7 @@ function accepts(port: number): Promise<boolean> {
     const socket = createConnection({ port, host: "127.0.0.1" });
     const done = (isAccepted: boolean): void => {
       socket.destroy();
-      // A turn between two attempts is all the waiting there is: the attempt itself is a round trip to the kernel.
+      // One event-loop turn between attempts is enough, because each attempt is itself a round trip to the kernel.
       setImmediate(() => resolve(isAccepted));
     };
     socket.once("connect", () => done(true));

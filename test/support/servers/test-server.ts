@@ -14,7 +14,7 @@ export interface LogLine {
   readonly message: string;
 }
 
-/** A log that keeps its lines. */
+/** A log that records its lines. */
 export class RecordedLog implements Log {
   readonly lines: LogLine[] = [];
   readonly #onLine: () => void;
@@ -52,7 +52,7 @@ export interface InProcessServer {
   readonly port: number;
   readonly dataDir: string;
   readonly log: RecordedLog;
-  /** Stops it and starts another on the same data; this one is not usable any more. */
+  /** Stops this server, which is then unusable, and starts another on the same data. */
   restart(entries?: Readonly<Record<string, string>>): Promise<InProcessServer>;
 }
 
@@ -60,7 +60,7 @@ const DEFAULTS = {
   clientPort: "0",
   clientPortAddress: "127.0.0.1",
   tickTime: "2000",
-  // A warning of a slow disk tells of the machine that the tests run on.
+  // A slow-disk warning reflects the test machine, not the server.
   "fsync.warningthresholdms": "1000000",
   "4lw.commands.whitelist": "*",
 };
@@ -68,7 +68,7 @@ const DEFAULTS = {
 const running = new Set<RunningServer>();
 const directories = new Set<string>();
 
-/** A server in this process on a port of the system's choice; {@link stopInProcessServers} ends and removes everything. */
+/** An in-process server on an ephemeral port. {@link stopInProcessServers} stops and removes everything. */
 export async function startInProcessServer(
   entries: Readonly<Record<string, string>> = {},
   ports: ServerPorts = {},
