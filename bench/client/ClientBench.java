@@ -16,7 +16,7 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 
-/** The twin of measure.ts for Apache's Java client. Only the lock goes through Curator. */
+/** The counterpart of measure.ts for Apache's Java client. Only the lock goes through Curator. */
 public final class ClientBench {
   private static final byte[] DATA = new byte[100];
   private final AtomicLong made = new AtomicLong();

@@ -12,7 +12,7 @@ type model func(state, name string, args []string) (result, next string)
 
 var models = map[string]model{"register": register, "set": set, "counter": counter, "lock": lock, "queue": queue}
 
-// No answer has this result, so an answered write cannot be placed in such a state.
+// No reply has this result, so a completed write cannot be placed in such a state.
 const impossible = "impossible"
 
 func register(value, name string, args []string) (string, string) {

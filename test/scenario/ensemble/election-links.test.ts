@@ -37,7 +37,7 @@ async function elected(made: readonly ElectionMember[]) {
   return Promise.all([early[0], ...later, early[1]]);
 }
 
-it("three servers elect a leader over real sockets, and a later start joins them", async () => {
+it("three servers elect a leader over real sockets, and a restarted one rejoins", async () => {
   const { made, membership } = await ensemble(3);
   await Promise.all(made.map((member) => member.listen()));
   const results = await elected(made);

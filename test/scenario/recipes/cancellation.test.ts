@@ -243,31 +243,34 @@ async function ephemerals(zk: Client): Promise<number> {
 }
 
 describe("a release without a connection", () => {
-  it.each(ENDS)("%s: blocks no longer than the session timeout, and completes after it", async (_, begin) => {
-    using time = new StandingTime();
-    await using world = await RecipeWorld.start();
-    const zk = await world.faulty({ sessionTimeoutMs: 10_000 });
-    const end = await begin(zk);
-    expect(await ephemerals(zk)).toBeGreaterThan(0);
-    world.proxy.refuse();
-    world.proxy.cut();
-    await zk.when("suspended");
-    let isEnded = false;
-    void end().then(() => {
-      isEnded = true;
-    });
-    let passedMs = 0;
-    await eventually(() => {
-      time.pass(100);
-      passedMs += 100;
-      return isEnded || passedMs > 100_000;
-    });
-    expect(passedMs).toBeLessThan(12_000);
-    world.proxy.heal();
-    await eventually(() => {
-      time.pass(10);
-      return zk.state === "connected";
-    });
-    await eventually(async () => (await ephemerals(zk)) === 0);
-  });
+  it.each(ENDS)(
+    "%s: blocks no longer than the session timeout, and completes after the reconnect",
+    async (_, begin) => {
+      using time = new StandingTime();
+      await using world = await RecipeWorld.start();
+      const zk = await world.faulty({ sessionTimeoutMs: 10_000 });
+      const end = await begin(zk);
+      expect(await ephemerals(zk)).toBeGreaterThan(0);
+      world.proxy.refuse();
+      world.proxy.cut();
+      await zk.when("suspended");
+      let isEnded = false;
+      void end().then(() => {
+        isEnded = true;
+      });
+      let passedMs = 0;
+      await eventually(() => {
+        time.pass(100);
+        passedMs += 100;
+        return isEnded || passedMs > 100_000;
+      });
+      expect(passedMs).toBeLessThan(12_000);
+      world.proxy.heal();
+      await eventually(() => {
+        time.pass(10);
+        return zk.state === "connected";
+      });
+      await eventually(async () => (await ephemerals(zk)) === 0);
+    },
+  );
 });

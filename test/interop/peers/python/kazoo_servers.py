@@ -24,7 +24,7 @@ NEED_AN_ENSEMBLE = ("::test_update_host_list", "::TestReadOnlyMode::", "::TestRe
 
 
 def start_server(args):
-    """Takes Java's command line: properties, a class, and the configuration file as the last word."""
+    """Takes Java's command line: properties, a class, and the configuration file as the last argument."""
     path = args[-1]
     with open(path, "a") as file:
         file.writelines(f"{key}=127.0.0.1\n" for key in LOOPBACK_KEYS)

@@ -1,4 +1,4 @@
-"""Sends writes that are too large for a request or for the tree, with a policy that retries for ever."""
+"""Sends writes that are too large for a request or for the tree, with a policy that retries forever."""
 import sys
 
 from kazoo.client import KazooClient

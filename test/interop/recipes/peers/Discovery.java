@@ -57,7 +57,7 @@ public final class Discovery {
             Thread.sleep(5);
         }
         zk.create().forPath(BASE + "/seen");
-        // The other side changes its port; the provider, which caches, hears of it.
+        // The other side changes its port; the caching provider is notified.
         while (provider.getInstance() == null || provider.getInstance().getPort() != 81) {
             Thread.sleep(5);
         }

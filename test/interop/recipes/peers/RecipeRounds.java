@@ -89,7 +89,7 @@ public final class RecipeRounds {
         return zk.checkExists().forPath(BASE + "/" + name) != null;
     }
 
-    /** Exclusive, or it fails: one at a time inside, and a tally without a version check. */
+    /** Fails unless exclusive: it allows one holder, and updates a counter without a version check. */
     private void section() throws Exception {
         zk.create().withMode(CreateMode.EPHEMERAL).forPath(BASE + "/inside");
         String tally = new String(zk.getData().forPath(BASE + "/count"), StandardCharsets.UTF_8);
@@ -194,8 +194,8 @@ public final class RecipeRounds {
     }
 
     /**
-     * Returns when the event thread is through with all that was told before. Curator's double barrier takes a late event of enter
-     * (ready was created, by itself) for one of leave, finds its own znode gone by then, and leaves alone.
+     * Returns when the event thread has handled all earlier events. Curator's double barrier mistakes a late enter event
+     * (its own creation of ready) for a leave event, finds its own znode gone by then, and leaves alone.
      */
     private void awaitEvents() throws Exception {
         CountDownLatch told = new CountDownLatch(1);

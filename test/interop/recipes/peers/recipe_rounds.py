@@ -13,7 +13,7 @@ BASE = "/shared"
 
 
 def section():
-    """Exclusive, or it fails: one at a time inside, and a tally without a version check."""
+    """Fails unless exclusive: it allows one holder, and updates a counter without a version check."""
     zk.create(BASE + "/inside", ephemeral=True)
     data, _ = zk.get(BASE + "/count")
     zk.set(BASE + "/count", data + b"k")
