@@ -40,7 +40,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "write-error-ignored",
     source: "ZOOKEEPER-4882, F36",
     detectedBy: ["proposal-ack", "commit-quorum"],
-    seed: 7,
+    seed: 6,
     wrapDisk: (disk) => lyingDisk(disk, { failure: (path) => path.includes("/log.") }),
   },
   {
@@ -61,7 +61,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "configuration-not-synced",
     source: "S23, quorum-protocol 5.2",
     detectedBy: ["membership"],
-    seed: 5,
+    seed: 9,
     wrapDisk: (disk) => lyingDisk(disk, { sync: (path) => path.endsWith("zoo.cfg.tmp") }),
   },
   {
@@ -76,14 +76,14 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "stopped-role-appends",
     source: "ZOOKEEPER-4712, -4541, -4502",
     detectedBy: ["votes", "ack-epoch", "alive"],
-    seed: 5,
+    seed: 2,
     mutate: stoppedRoleAppends,
   },
   {
     name: "session-missing-in-snapshot",
     source: "ZOOKEEPER-3144",
     detectedBy: ["same-trees"],
-    seed: 1,
+    seed: 11,
     mutate: sessionMissingInSnapshot,
   },
   {
@@ -97,7 +97,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "replay-skips-what-is-there",
     source: "ZOOKEEPER-3125, -3249",
     detectedBy: ["digest", "same-trees"],
-    seed: 27,
+    seed: 62,
     patch: replaySkipsWhatIsThere,
   },
 ];
