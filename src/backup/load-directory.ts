@@ -26,7 +26,7 @@ export interface LoadedDirectory {
 /**
  * Loads the newest readable snapshot and as much of the log as is readable. A server may be writing meanwhile.
  *
- * @param warn is told of defects that lose nothing
+ * @param warn called for defects that lose nothing
  * @throws BackupRejectedError if no snapshot is readable, StartRejectedError for a newer format, DiskError
  */
 export async function loadDirectory(
@@ -112,7 +112,7 @@ async function replayDamage(
 
 /**
  * A running server can overtake the reader, which then sees zeros and later records in the newest file. Unlike damage,
- * such a hole is filled at the second look. The txns before it include all that were logged when the backup began.
+ * such a hole is filled on a second read. The txns before it include all that were logged when the backup began.
  */
 async function wasBeingWritten(
   { disk, directory, files }: ReplayOptions,
@@ -149,7 +149,7 @@ function missingEnd(
   const end = `the log in ${logDir} ends at ${zxidText(last)}`;
   if (skipped !== undefined && isLater(skipped.zxid))
     return `${end}, and the later ${skipped.file} cannot be read (${skipped.reason}).`;
-  // A snapshot can hold parts of later txns. Only the log makes it the data of one moment.
+  // A snapshot can hold parts of later txns. Only the log makes it consistent at one point in time.
   const { fuzzyUntil } = tree.digests;
   if (isLater(fuzzyUntil)) return `${end}, but a snapshot has reached ${zxidText(fuzzyUntil)}.`;
   if (newestLog !== undefined && isLater(newestLog.zxid) && !follows(last, newestLog.zxid))

@@ -43,7 +43,7 @@ export interface GuardedServer {
 }
 
 /**
- * Keeps the tree within the memory of every member. Only a server that makes txns rejects writes. Committed txns and
+ * Keeps the tree within the memory of every member. Only a server that creates txns rejects writes. Committed txns and
  * stored data are never subject to it.
  */
 export class MemoryGuard {
