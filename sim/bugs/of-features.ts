@@ -84,7 +84,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
   {
     ...OF_REPAIR,
     name: "damaged-files-deleted",
-    seed: 7,
+    seed: 1,
     patch: replacing(DamagedFiles.prototype, "moveReplacedAside", () => async () => {}),
   },
   {
@@ -122,7 +122,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     source: "S20",
     mode: "restore",
     detectedBy: ["digest", "same-trees"],
-    seed: 1,
+    seed: 3,
     mutate: () => ({
       step: (input, { database }) => {
         if (input.kind === "restoreOffered") {
