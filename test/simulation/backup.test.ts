@@ -35,5 +35,5 @@ test("the checks detect a file that is not synced", async () => {
     const create = disk.create.bind(disk);
     disk.create = async (path) => Object.assign(await create(path), { sync: async () => {} });
   };
-  await expect(simulate(1, 12, bug)).rejects.toThrow(/is (damaged|lost|cut|foreign)/);
+  await expect(simulate(1, 12, bug)).rejects.toThrow(/is (damaged|lost|cut)|does not belong here/);
 });

@@ -22,7 +22,17 @@ export const SUITES = {
   unit: { folders: ["unit", "repo"], script: "test" },
   components: { folders: ["golden", "property", ...UNITS_WITH_IO], script: "test" },
   integration: { folders: ["scenario", "fault", "docs"], script: "test" },
-  processes: { folders: ["scenario/ensemble", "scenario/server", "docs/commands"], script: "test:processes" },
+  processes: {
+    folders: [
+      "scenario/cli",
+      "scenario/data",
+      "scenario/ensemble",
+      "scenario/security",
+      "scenario/server",
+      "docs/commands",
+    ],
+    script: "test:processes",
+  },
   simulation: { folders: ["simulation"], script: "test:simulation" },
   package: { folders: ["package"], script: "test:package" },
   releases: { folders: ["releases"], script: "test:releases" },

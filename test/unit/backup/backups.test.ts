@@ -192,7 +192,9 @@ describe("damage", () => {
       disk.put(path, whole.subarray(0, at));
       await expect(restoreBackup(archive)).rejects.toMatchObject(rejection("cut", `${path} is cut`));
       disk.put(path, whole.with(at, whole[at]! ^ 1));
-      await expect(restoreBackup(archive)).rejects.toThrow(new RegExp(`${path}.* is (broken|cut|foreign)`));
+      await expect(restoreBackup(archive)).rejects.toThrow(
+        new RegExp(`${path}.* (is broken|is cut|does not belong here)`),
+      );
     }
   });
 

@@ -88,7 +88,7 @@ describe("rejects what a server rejects at startup", () => {
       "Missing data directory",
     ],
     ["a data directory in a file", () => `dataDir=${directory}/zoo.cfg/d\nclientPort=2181`, 3, "ENOTDIR"],
-    ["logs among the snapshots", () => `${misplaced()}clientPort=2181`, 1, "where dataLogDir wants it"],
+    ["logs among the snapshots", () => `${misplaced()}clientPort=2181`, 1, "where dataLogDir expects it"],
   ])("%s", async (_what, text, exitCode, message) => {
     const result = await checked(text());
     expect(result.err).toContain(message);

@@ -176,7 +176,12 @@ describe("fault scenarios (quorum-protocol 8.3): sessions while servers fail and
       const header = { clientId: sessionId, cxid, zxid, time: 1, type: body.type };
       leader.send(PacketType.PROPOSAL, zxid, encodeTxn({ header, body, digest: undefined }));
     };
-    const [first, second, third] = [1, 2, 3].map((counter) => makeZxid(9, counter)) as [Zxid, Zxid, Zxid];
+    const [first, second, third, fourth] = [1, 2, 3, 4].map((counter) => makeZxid(9, counter)) as [
+      Zxid,
+      Zxid,
+      Zxid,
+      Zxid,
+    ];
     propose(first, 0, { type: OpCode.createSession, timeOut: TIMEOUT_MS });
     leader.send(PacketType.COMMIT, first);
     propose(second, 1, { ...CREATE, path: "/before" });
@@ -189,9 +194,13 @@ describe("fault scenarios (quorum-protocol 8.3): sessions while servers fail and
     leader.send(PacketType.COMMIT, second);
     expect(hasNode(cluster, 1, "/before")).toBe(true);
     expect(after.frames).toEqual([]);
-    propose(third, 1, { ...CREATE, path: "/after" });
+    // The follower has sent the txn that records the reconnect before the client's write.
+    propose(third, -1001, { type: OpCode.multi, txns: [{ type: OpCode.check, path: "/", version: -1 }] });
+    propose(fourth, 1, { ...CREATE, path: "/after" });
     leader.send(PacketType.COMMIT, third);
-    expect(after.reply()).toMatchObject({ xid: 1, zxid: third, err: 0 });
+    expect(after.frames).toEqual([]);
+    leader.send(PacketType.COMMIT, fourth);
+    expect(after.reply()).toMatchObject({ xid: 1, zxid: fourth, err: 0 });
   });
 
   describe("F43: a closeSession that races with ephemeral creates of the same session", () => {
