@@ -4,8 +4,24 @@ import type { GivenSetting } from "../../config/config-operator.ts";
 import type { Option, OptionSection } from "../../config/option.ts";
 import { schema } from "../../config/schema.ts";
 
-/** Lists every option with its value, its source and its default. Secrets are hidden. */
-export function settingsInEffect(config: Config): SettingInfo[] {
+/**
+ * Lists every option with its value, its source and its default. Secrets are hidden.
+ *
+ * @param membership the lines of the committed configuration, which a reconfig may have changed since the start
+ */
+export function settingsInEffect(config: Config, membership: readonly string[] = []): SettingInfo[] {
+  return [...optionSettings(config), ...membership.flatMap(membershipSetting)];
+}
+
+function membershipSetting(line: string): SettingInfo[] {
+  const [, key, value] = /^((?:server|group|weight)\.\d+)=(.*)$/.exec(line) ?? [];
+  if (key === undefined || value === undefined) return [];
+  return [
+    { key, section: "membership", value, default: null, source: "file", origin: "membership", range: "" },
+  ];
+}
+
+function optionSettings(config: Config): SettingInfo[] {
   const sections = config as unknown as Record<string, Record<string, unknown> | undefined>;
   return Object.entries<OptionSection>(schema).flatMap(([section, options]) =>
     Object.entries(options).map(([field, option]) => {

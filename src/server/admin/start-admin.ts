@@ -82,7 +82,7 @@ function startInsights(
     disks: () => disks.disks(),
     history: () => history.samples,
     topTraffic: (limit) => traffic.top(limit),
-    settings: () => settingsInEffect(config),
+    settings: () => settingsInEffect(config, view.quorum()?.membership),
     // The list of ignored JVM flags is left out, because the arguments of a Java agent can hold a secret.
     notices: () =>
       config.notices

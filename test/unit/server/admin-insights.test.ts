@@ -153,6 +153,14 @@ describe("the settings", () => {
     expect(JSON.stringify(settings)).not.toMatch(/s3cr3t|\[object|NaN|undefined/);
   });
 
+  test("include the committed membership", () => {
+    const membership = ["server.1=a:2888:3888:participant;0.0.0.0:2181", "version=100000000"];
+    expect(settingsInEffect(configFromEntries({ dataDir: "/none" }), membership).at(-1)).toMatchObject({
+      key: "server.1",
+      value: "a:2888:3888:participant;0.0.0.0:2181",
+    });
+  });
+
   test("the text of the file is shown without any secret", () => {
     for (const { key } of allOptions().filter(({ type }) => type.isSecret)) {
       for (const line of [
