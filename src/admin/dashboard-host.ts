@@ -86,8 +86,14 @@ export interface LocalAccess {
    * Ends the session `target`, which needs all permissions on `/`, and writes an audit line.
    *
    * @param session the caller's own session, as for {@link changes}
+   * @param isLocal whether the browser runs on this machine. Otherwise the permissions of `world:anyone` do not count.
    */
-  endSession(caller: HttpCaller, session: string, target: string): Promise<EndSessionOutcome>;
+  endSession(
+    caller: HttpCaller,
+    session: string,
+    target: string,
+    isLocal: boolean,
+  ): Promise<EndSessionOutcome>;
 }
 
 /** `unknown` is also a local session of another server. After `unconfirmed` the session may still end. */

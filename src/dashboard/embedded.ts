@@ -1,6 +1,7 @@
 import { hostname } from "node:os";
 import type { DashboardHost } from "../admin/dashboard-host.ts";
 import type { DashboardPlugin } from "../admin/dashboard-plugin.ts";
+import { isLocalBrowser } from "../admin/http/request-origin.ts";
 import type { MemberLocation } from "../admin/insights.ts";
 import { shared } from "../base/pacing.ts";
 import { formatAddress } from "../client/index.ts";
@@ -42,7 +43,8 @@ function siteOf(host: DashboardHost): Site {
         rejection: host.rejection(caller),
         transferLeadership: (client, successor) =>
           host.transferLeadership(caller, String(client.session?.id), successor),
-        endSession: (client, target) => host.endSession(caller, String(client.session?.id), target),
+        endSession: (client, target) =>
+          host.endSession(caller, String(client.session?.id), target, isLocalBrowser(request)),
         connect: (options) =>
           localClient(() => host.connect(caller), { ...options, requestBytesMax: host.requestBytesMax }),
       };

@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from "fastify";
-import { isLocal, SECURITY_HEADERS } from "../admin/http/request-origin.ts";
+import { isLocalBrowser, SECURITY_HEADERS } from "../admin/http/request-origin.ts";
 import type { Client } from "../client/index.ts";
 import { guardCall } from "./access/request-guard.ts";
 import { connected } from "./access/visitors.ts";
@@ -79,7 +79,7 @@ function callOf(name: string, request: FastifyRequest, services: Services): Page
     caller,
     token,
     operator: visitors.signedIn(caller, token)?.operator ?? null,
-    isLocal: isLocal(request.raw),
+    isLocal: isLocalBrowser(request.raw),
     given: (table) => table.read((request.body ?? {}) as never, name),
     async client() {
       checkAdmitted();

@@ -11,7 +11,10 @@ import { readable } from "./tree/reads.ts";
 const NOT_ENDED: Readonly<
   Record<Exclude<EndSessionOutcome, "ended">, readonly [code: string, message: string]>
 > = {
-  denied: ["NOAUTH", "Sign in as a user who has all permissions on /."],
+  denied: [
+    "NOAUTH",
+    "Sign in as a user who has all permissions on /. From another machine, world:anyone is not enough.",
+  ],
   unknown: [
     "NOSESSION",
     "This server has no such session. It has already ended, or it is local to another server: use that server's dashboard.",

@@ -23,7 +23,7 @@ export const SECURITY_HEADERS = {
 
 const IP_ADDRESS = /^(\d+\.\d+\.\d+\.\d+|\[[0-9a-f:.]+\])$/;
 const LOOPBACK = /^(localhost|(::ffff:)?127\.\d+\.\d+\.\d+|::1|\[::1\])$/;
-const PROXY_HEADERS = ["forwarded", "x-forwarded-for", "x-real-ip", "via"];
+const PROXY_HEADERS = /^(forwarded|x-forwarded-.*|x-real-ip|via)$/;
 
 /** Whether the request names this server in a way that another site cannot have arranged by DNS rebinding. */
 export function hasKnownHost(request: IncomingMessage, allowedHosts: readonly string[]): boolean {
@@ -37,8 +37,18 @@ export function isLocal(request: IncomingMessage): boolean {
   return (
     LOOPBACK.test(request.socket.remoteAddress ?? "") &&
     LOOPBACK.test(hostNameOf(request)) &&
-    PROXY_HEADERS.every((name) => request.headers[name] === undefined)
+    !Object.keys(request.headers).some((name) => PROXY_HEADERS.test(name))
   );
+}
+
+/**
+ * Like {@link isLocal}, for the dashboard's pages. No browser speaks HTTP/1.0, but nginx does by default. A proxy that
+ * rewrites `Host` still passes on the page's `Origin`, which some browsers send as `null`.
+ */
+export function isLocalBrowser(request: IncomingMessage): boolean {
+  const { origin = "null" } = request.headers;
+  const isLocalPage = origin === "null" || LOOPBACK.test(origin.replace(/^https?:\/\/|\.?(:\d+)?$/g, ""));
+  return isLocal(request) && isLocalPage && request.httpVersion !== "1.0";
 }
 
 /**
@@ -48,10 +58,7 @@ export function isLocal(request: IncomingMessage): boolean {
  */
 export function isLocalProgram(request: IncomingMessage): boolean {
   const { origin, "sec-fetch-site": site } = request.headers;
-  const isProxy =
-    request.httpVersion === "1.0" ||
-    Object.keys(request.headers).some((name) => name.startsWith("x-forwarded-"));
-  return isLocal(request) && !isProxy && origin === undefined && site === undefined;
+  return isLocal(request) && request.httpVersion !== "1.0" && origin === undefined && site === undefined;
 }
 
 /** The name in the Host header, in lower case and without the port. */

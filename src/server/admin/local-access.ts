@@ -27,9 +27,12 @@ export function localAccess(context: AdminContext, feed: RecentChanges): LocalAc
       view.auditAs("transferLeadership", caller, ids ?? [], isSuccess);
       return result;
     },
-    async endSession(caller, session, target) {
+    async endSession(caller, session, target, isLocal) {
       const [ids, id] = [idsOf(session), Int64.fromHex(target)];
-      const isAllowed = ids !== undefined && hasPermissions(ids, Perms.ALL, "/", machine());
+      // This deletes ephemerals regardless of their ACLs, so the default ACL of `/` must not grant it to every user.
+      const isAllowed =
+        ids !== undefined &&
+        hasPermissions(ids, Perms.ALL, "/", machine(), (entry) => isLocal || entry.id.scheme !== "world");
       const outcome = isAllowed ? await endSession(context, id) : "denied";
       view.auditAs("endSession", caller, ids ?? [], outcome === "ended", String(id));
       if (isAllowed)

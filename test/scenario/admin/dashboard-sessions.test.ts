@@ -133,3 +133,14 @@ test("changes carry each version's value on request, and traffic hides paths bel
   expect(await values({})).toEqual([undefined, undefined]);
   expect(JSON.stringify((await api.call("traffic")).paths)).not.toContain("/vault/");
 });
+
+test("the open ACL of the root lets only a local browser end a session", async () => {
+  const { server, api, secret, ids } = await start();
+  const remote = new ApiCaller(server.adminPort!, { "x-forwarded-for": "192.0.2.1" });
+  await remote.signIn({ ...ANN, path: "/brokers/ids/2" });
+  await expect(remote.call("endSession", { id: ids[0] })).rejects.toThrow("NOAUTH");
+  await api.signIn({ scheme: "none" });
+  await api.call("endSession", { id: ids[0] });
+  await secret.setAcl("/", [...CREATOR_ACL, ...READ_ACL]);
+  await expect(remote.call("endSession", { id: ids[1] })).resolves.toBeNull();
+});

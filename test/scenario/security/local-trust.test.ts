@@ -5,8 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
+import { TOKEN_HEADER } from "../../../src/dashboard/shared/api.ts";
 import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { startWithDashboard } from "../../support/dashboard/in-process.ts";
 import { startWithAdmin } from "../../support/servers/admin-server.ts";
 
 const TRUST = { "admin.trustLocalCallers": "true" };
@@ -57,4 +59,20 @@ test.each([
     `GET /commands/backup HTTP/${version}\r\nHost: 127.0.0.1\r\nAuthorization: ip\r\nConnection: close\r\n${header}\r\n`,
   );
   expect((await text(socket)).split(" ")[1]).toBe(`${status}`);
+});
+
+test.each([
+  ["a local browser", true, "1.1", "Origin: http://localhost:8080\r\n"],
+  ["nginx with its defaults", false, "1.0", ""],
+  ["a proxy that names only the host", false, "1.1", "X-Forwarded-Host: zk.example\r\n"],
+  ["a page that a proxy has served", false, "1.1", "Origin: https://zk.example\r\n"],
+])("editing without a password is allowed for %s: %s", async (_, isAllowed, version, header) => {
+  await using server = await startWithDashboard();
+  const socket = connect(server.port, "127.0.0.1");
+  const body = '{"scheme":"none"}';
+  socket.write(
+    `POST /api/signIn HTTP/${version}\r\nHost: 127.0.0.1\r\n${TOKEN_HEADER}: -\r\nConnection: close\r\n${header}` +
+      `Content-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n${body}`,
+  );
+  expect(await text(socket)).toContain(isAllowed ? '"token"' : "UNPROVEN");
 });
