@@ -52,7 +52,9 @@ async function releaseInGroups({ gateway }: ShutdownContext, timer: Timer): Prom
   const groupSize = Math.ceil(connections.length / RELEASE_GROUPS_MAX);
   for (const [at, connection] of connections.entries()) {
     if (at > 0 && at % groupSize === 0) await pause(timer);
-    connection.release();
+    // The connections of an embedder's own `listen` port may lack this method.
+    if (connection.release === undefined) connection.close();
+    else connection.release();
   }
 }
 

@@ -140,7 +140,7 @@ export function clientHandlers(
   };
   return {
     send: (output) => gateway.send(output),
-    whenReleased: (connection, callback) => gateway.get(connection)?.whenReleased(callback),
+    whenReleased: (connection, callback) => gateway.get(connection)?.whenReleased?.(callback),
     pauseReading: (connection) => gateway.pauseReading(connection),
     resumeReading: (connection) => gateway.resumeReading(connection),
     reportTaken: (connection) => gateway.reportTaken(connection),

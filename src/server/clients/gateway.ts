@@ -70,7 +70,8 @@ export class Gateway implements ClientHandler {
     frame.bytes = bytes;
     this.#options.step(frame);
     // The pause itself comes at the end of the turn. Until then, thousands of connections could add 64 writes each.
-    if (this.#options.isPausing?.(connection.id)) connection.waitForTurn();
+    // The connections of an embedder's own `listen` port may lack the methods that are newer than 0.1.0.
+    if (this.#options.isPausing?.(connection.id)) connection.waitForTurn?.();
   }
 
   command(connection: ClientConnection, word: string, argument: Buffer): void {

@@ -178,6 +178,12 @@ export const EXCEPTIONS: readonly Exception[] = [
     why: "ends with 1, because the bug is found",
     instead: "! npm run sim -- --bug stale-vote --seed 1",
   },
+  {
+    page: "docs/simulation.md",
+    command: "npm run sim -- --seeds 100 --memory",
+    why: "takes minutes",
+    instead: "npm run sim -- --seeds 2 --memory",
+  },
   { page: "docs/benchmarks.md", command: "npm run bench", why: APACHE },
   {
     page: "docs/benchmarks.md",
@@ -202,6 +208,12 @@ export const EXCEPTIONS: readonly Exception[] = [
       "npm run bench -- set-8x32 --subject menagerie --cpu-prof /tmp/profiles --seconds 1 --warmup 1 --rounds 1",
   },
   { page: "docs/benchmarks.md", command: "npm run bench -- ensemble", why: APACHE },
+  { page: "docs/benchmarks.md", command: "npm run bench -- ensemble leader", why: APACHE },
+  {
+    page: "docs/benchmarks.md",
+    command: "npm run bench -- ensemble leader-kill --changes 10 --apache-changes 3",
+    why: APACHE,
+  },
   {
     page: "docs/benchmarks.md",
     command: "npm run bench -- ensemble set-8x32 failover --rounds 7 --kills 15",

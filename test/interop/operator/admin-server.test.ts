@@ -118,14 +118,17 @@ describe("AdminServer: the GET commands respond as in Apache 3.9", () => {
           for (const port of ports) expect((await call(port, "POST")).ok, name).toBe(false);
       }
     }
-    expect([...unknown]).toEqual([
+    expect([...unknown].sort()).toEqual([
       "backup",
+      "client_limits",
       "history",
       "load_samples",
       "members",
+      "set_client_limits",
       "settings",
       "shed_connections",
       "timeline",
+      "top_traffic",
       "transfer_leadership",
     ]);
   });
