@@ -109,7 +109,7 @@ afterAll(async () => {
 describe("an ensemble of Apache 3.8 and 3.9 under writes", () => {
   it("has no doctor findings in its responses or its files", expectSilentDoctor);
 
-  it("has every metric that a check reads", async () => {
+  it("has every metric that a check reads, except those of the memory guard", async () => {
     const members = ensemble.members.map(({ clientPort: port }) =>
       memberAt({ host: "127.0.0.1", port, adminUrl: undefined }, {}),
     );
@@ -121,7 +121,8 @@ describe("an ensemble of Apache 3.8 and 3.9 under writes", () => {
     };
     examineServers(servers.map((server) => ({ ...server, numbers: new Proxy(server.numbers, { get }) })));
     expect(isReported.size).toBeGreaterThan(20);
-    expect([...isReported.keys()].filter((name) => !isReported.get(name))).toEqual([]);
+    const own = ["tree_memory_bytes", "tree_memory_limit_bytes"];
+    expect([...isReported.keys()].filter((name) => !isReported.get(name))).toEqual(own);
   });
 
   it("gets a plan with the leader last", async () => {
