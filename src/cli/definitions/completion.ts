@@ -1,3 +1,4 @@
+import { completeLine } from "../completion/complete-line.ts";
 import { type CommandDefinition, defineCommand } from "../frame/definition.ts";
 
 /** Declares `menagerie completion`. It takes the program lazily, because it is one of that program's commands. */
@@ -22,7 +23,6 @@ export function completionCommand(program: () => CommandDefinition): CommandDefi
     examples: ["menagerie completion bash"],
     async run({ args, flags, variables, output }) {
       if (flags.complete) {
-        const { completeLine } = await import("../completion/complete-line.ts");
         output.out(await completeLine(program(), args[0]!, variables));
       } else output.out((await import("../completion/scripts.ts")).COMPLETION_SCRIPTS[args[0]!]!);
       return 0;

@@ -19,7 +19,7 @@ const DEPTH = 16;
 /**
  * Sets `path` repeatedly, `DEPTH` requests at a time, until the connection closes. Returns how many were acknowledged.
  */
-async function writeUntilTheEnd(port: number, path: string): Promise<number> {
+async function writeUntilTheEnd(port: number, path: string, onProgress: () => void): Promise<number> {
   const session = await WireSession.open(port);
   await session.ask(create(path, { data: "0" }));
   let acknowledged = 0;
@@ -29,6 +29,7 @@ async function writeUntilTheEnd(port: number, path: string): Promise<number> {
         Array.from({ length: DEPTH }, () => setData(path, "x".repeat(100))),
       );
       acknowledged += replies.filter((reply) => reply.err === 0).length;
+      if (acknowledged > DEPTH) onProgress();
     }
   } catch {
     return acknowledged;
@@ -54,7 +55,13 @@ describe("kill -9 under load loses no acknowledged write", () => {
     for (let round = 0; round < 3; round++) {
       const subject = await startSubject(SUBJECT, { config: CONFIG, dataDir });
       const paths = Array.from({ length: WRITERS }, (_, i) => `/r${round}-w${i}`);
-      const counts = paths.map((path) => writeUntilTheEnd(subject.port, path));
+      const counts: Promise<number>[] = [];
+      // On a busy machine the writers may need longer than the pause to begin.
+      await Promise.all(
+        paths.map(
+          (path) => new Promise<void>((begun) => counts.push(writeUntilTheEnd(subject.port, path, begun))),
+        ),
+      );
       await new Promise((next) => setTimeout(next, 700 + 150 * round));
       await subject.kill();
       for (const [index, count] of (await Promise.all(counts)).entries())
