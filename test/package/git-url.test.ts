@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { transform } from "esbuild";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { Project } from "./support/project.ts";
 import { environment, run } from "./support/run.ts";
@@ -65,8 +66,9 @@ test("its programs serve, and the first example of the manual and the shell talk
   expect(address, String(ready)).toBeDefined();
 
   const page = await readFile(join(cwd, "node_modules/menagerie/docs/getting-started.md"), "utf8");
-  const [, example] = /```js\n(.*?)```/s.exec(page) ?? [];
-  await project.write("hello.mjs", example!.replace("127.0.0.1:2181", address!));
+  const [, example] = /```ts\n(.*?)```/s.exec(page) ?? [];
+  const { code } = await transform(example!, { loader: "ts" });
+  await project.write("hello.mjs", code.replace("127.0.0.1:2181", address!));
   for (const node of [nodes.oldest, nodes.newest]) {
     const output = await run(node, ["hello.mjs"], { cwd, node });
     expect(output).toContain("postgres://old");
