@@ -184,6 +184,12 @@ export const EXCEPTIONS: readonly Exception[] = [
     why: "takes minutes",
     instead: "npm run sim -- --seeds 2 --memory",
   },
+  {
+    page: "docs/simulation.md",
+    command: "npm run sim -- --seeds 500 --log-dir",
+    why: "takes minutes",
+    instead: "npm run sim -- --seeds 10 --log-dir",
+  },
   { page: "docs/benchmarks.md", command: "npm run bench", why: APACHE },
   {
     page: "docs/benchmarks.md",
