@@ -34,7 +34,7 @@ export class ModeCounts implements Checker {
   }
 
   #said(message: string): void {
-    if (message.startsWith("repaired the log")) this.count("holes mended");
+    if (message.startsWith("repaired the log")) this.count("holes repaired");
     else if (message.includes("has taken the leader's data")) this.count("repairs by a leader's snapshot");
     else if (message.startsWith("leading without server")) this.count("leaders without their partner");
     else if (message.startsWith("kept "))

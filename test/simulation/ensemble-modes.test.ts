@@ -28,8 +28,8 @@ describe("an ensemble in its rarer modes", { timeout: 120_000 }, () => {
   });
 
   it.each([
-    ["damage", "holes mended"],
-    ["sasl", "holes mended"],
+    ["damage", "holes repaired"],
+    ["sasl", "holes repaired"],
     ["restore", "restores"],
     ["oracle", "leaders without their partner"],
   ] as const)("mode %s has %s", async (mode, what) => {

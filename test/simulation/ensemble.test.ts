@@ -19,13 +19,13 @@ describe("an ensemble of production servers with and without faults", { timeout:
     const lines: string[] = [];
     const write = (line: string): void => void lines.push(line);
     // The seeds that damage a record change whenever the traces change.
-    let mended = 0;
-    for (let seed = 1; seed <= 12 && mended === 0; seed++) {
+    let repaired = 0;
+    for (let seed = 1; seed <= 12 && repaired === 0; seed++) {
       const { modeCounts } = await expectQuiet({ seed, mode: "damage", hasLogDirectory: true, write });
-      mended = modeCounts.get("holes mended") ?? 0;
+      repaired = modeCounts.get("holes repaired") ?? 0;
     }
     expect(lines.some((line) => line.includes("/logs/version-2/log."))).toBe(true);
-    expect(mended).toBeGreaterThan(0);
+    expect(repaired).toBeGreaterThan(0);
   });
 
   it("servers that defer snapshots write fewer of them", async () => {
