@@ -56,7 +56,9 @@ function commandOf(suite: SuiteName): Command {
     .option("--dir <path>", "where the servers keep their data; default .cache/bench")
     .option("--cpu-prof <dir>", "write CPU profiles of our servers and our client into this directory")
     .addOption(
-      new Option("--store", "store each result and update docs/performance.md").conflicts(notComparable),
+      new Option("--store", "store each result and update docs/reference/performance.md").conflicts(
+        notComparable,
+      ),
     )
     .addOption(
       new Option("--check", "fail if a stored ratio has lost more than 15 %").conflicts([
@@ -64,7 +66,7 @@ function commandOf(suite: SuiteName): Command {
         "store",
       ]),
     )
-    .option("--render", "only update docs/performance.md from the stored results");
+    .option("--render", "only update docs/reference/performance.md from the stored results");
 }
 
 function select(command: Command, suite: SuiteName): string[] {

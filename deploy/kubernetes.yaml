@@ -1,4 +1,4 @@
-# An ensemble of three for Kubernetes 1.28 or later. Clients connect to zookeeper:2181. See docs/production.md.
+# An ensemble of three for Kubernetes 1.28 or later. Clients connect to zookeeper:2181. See docs/guides/install.md.
 apiVersion: v1
 kind: Service
 metadata:

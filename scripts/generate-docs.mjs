@@ -1,4 +1,4 @@
-// Generates the tables of docs/configuration.md from the options in src/config/schema.ts, where the comment above each
+// Generates the tables of docs/reference/configuration.md from the options in src/config/schema.ts, where the comment above each
 // row describes the option, and those of docs/compatibility.md from src/tools/differences/table.ts. The text around the
 // tables is not generated.
 //
@@ -204,7 +204,7 @@ function fill(path, page, found) {
 
 const sources = await loadSources();
 const pages = {
-  "docs/configuration.md": tables(sources),
+  "docs/reference/configuration.md": tables(sources),
   "docs/compatibility.md": differenceTables(sources),
 };
 for (const [path, found] of Object.entries(pages)) {

@@ -1,4 +1,4 @@
-// Bundles and runs bench/history. It measures the program in dist/, so build that first (docs/history.md).
+// Bundles and runs bench/history. It measures the program in dist/, so build that first (docs/guides/history.md).
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "esbuild";

@@ -1,4 +1,4 @@
-// Runs the proofs in reliability/, which docs/reliability.md describes.
+// Runs the proofs in reliability/, which docs/internals/reliability/README.md describes.
 //
 //   npm run prove                     a short run of the simulator and of every proof
 //   npm run prove -- --full           all of them at full size, which takes many hours

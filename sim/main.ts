@@ -18,7 +18,7 @@ import { SeedRange } from "./run/seed-range.ts";
 import { runInThreads, serveSeeds } from "./run/seed-threads.ts";
 import { Tally } from "./run/tally.ts";
 
-/** scripts/sim.mjs bundles and runs this file. See docs/simulation.md. */
+/** scripts/sim.mjs bundles and runs this file. See docs/internals/simulation.md. */
 
 /** The command that runs these seeds with the current options. */
 function commandOf(seeds: string): string {

@@ -1,4 +1,4 @@
-# Publishes the version that a tag names. docs/releasing.md has the steps and the one-time setup.
+# Publishes the version that a tag names. docs/internals/releasing.md has the steps and the one-time setup.
 name: Release
 
 on:

@@ -18,7 +18,7 @@ import { growthChart } from "./chart.ts";
 import { readStored, type StoredResult } from "./stored-results.ts";
 import { quotientOf, targetOf } from "./targets.ts";
 
-const PAGE = "docs/performance.md";
+const PAGE = "docs/reference/performance.md";
 const BARE_NAMES: Record<string, string> = {
   standalone: "bare server",
   ensemble: "bare servers",
@@ -114,7 +114,7 @@ function sectionOf({ suite, name }: StoredResult): string {
 export function pageFiles(repository: string): Map<string, string> {
   const stored = readStored(repository);
   let page = readFileSync(join(repository, PAGE), "utf8");
-  const chartLink = (result: StoredResult): string => `![${result.title}](${chartFile(result)})\n`;
+  const chartLink = (result: StoredResult): string => `![${result.title}](../${chartFile(result)})\n`;
   for (const [section, results] of groupBy(stored, sectionOf)) {
     page = withSection(
       page,
@@ -130,7 +130,7 @@ export function pageFiles(repository: string): Map<string, string> {
   );
 }
 
-/** Updates docs/performance.md and its charts from the stored results. */
+/** Updates docs/reference/performance.md and its charts from the stored results. */
 export function writePage(repository: string): void {
   for (const [path, text] of pageFiles(repository)) {
     mkdirSync(dirname(join(repository, path)), { recursive: true });

@@ -1,4 +1,4 @@
-// Compares Menagerie with Apache ZooKeeper 3.9 on random request streams: docs/reliability/differential.md.
+// Compares Menagerie with Apache ZooKeeper 3.9 on random request streams: docs/internals/reliability/differential.md.
 import { Command, Option } from "commander";
 import { wholeNumber } from "../reports/command.ts";
 import { PLANTED_SETTING, search } from "./search.ts";

@@ -1,4 +1,4 @@
-// Overloads a server process in several ways, one at a time. See docs/reliability/limits.md.
+// Overloads a server process in several ways, one at a time. See docs/internals/reliability/limits.md.
 import { Option } from "commander";
 import { inParallel } from "../../bench/load/populate.ts";
 import { proofCommand } from "../reports/command.ts";

@@ -4,7 +4,7 @@ import type { PlantedBug } from "../run/ensemble-run.ts";
 export interface KnownBug extends PlantedBug {
   readonly name: string;
   /**
-   * An Apache ZooKeeper issue, or the rule that the bug breaks: a section of docs/protocol or a number from
+   * An Apache ZooKeeper issue, or the rule that the bug breaks: a section of docs/internals/protocol or a number from
    * quorum-protocol 8.
    */
   readonly source: string;

@@ -4,7 +4,7 @@ import { runEnsemble } from "../run/ensemble-run.ts";
 import type { KnownBug } from "./known-bug.ts";
 
 const SEEDS_MAX = 1000;
-const MANUAL = "docs/simulation.md";
+const MANUAL = "docs/internals/simulation.md";
 
 /** The command that replaces stale seeds. */
 export const UPDATE_COMMAND = "npm run sim -- --update-seeds";

@@ -7,7 +7,7 @@ export const ORACLE_FILE = "/conf/oracle";
 
 /**
  * The oracle of a two-server ensemble. It knows nothing about failures and authorizes any server at any time, but it
- * follows the rule of docs/two-servers.md: it switches servers only after a write has succeeded while neither was
+ * follows the rule of docs/guides/ensemble.md: it switches servers only after a write has succeeded while neither was
  * authorized.
  */
 export class OracleOperator implements Feature {

@@ -217,7 +217,7 @@ export class MemberOperator {
     return sid;
   }
 
-  /** Writes a configuration that lists this server and the current members, as docs/ensemble.md describes. */
+  /** Writes a configuration that lists this server and the current members, as docs/guides/ensemble.md describes. */
   #configure(member: VirtualMember): void {
     const { lines, text } = this.#seen!;
     const { sid } = member;

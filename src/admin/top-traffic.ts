@@ -1,4 +1,4 @@
-/** The response of the admin command `top_traffic`, which is why the fields are in snake case (docs/overload.md). */
+/** The response of the admin command `top_traffic`, which is why the fields are in snake case (docs/guides/overload.md). */
 
 /** What lists are ranked by. */
 export const TRAFFIC_MEASURES = ["requests", "bytes", "time_ms"] as const;

@@ -5,7 +5,7 @@ const PROCESSORS_FEW = 2;
 
 /**
  * A request passes through many small functions. V8 stops inlining them after 920 bytes of bytecode in all, and a
- * larger budget makes writes faster (docs/decisions/0031).
+ * larger budget makes writes faster (docs/internals/decisions/0031).
  */
 export const COMPILER_FLAGS: readonly string[] = ["--max-inlined-bytecode-size-cumulative=3000"];
 

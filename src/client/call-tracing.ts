@@ -29,7 +29,7 @@ export interface CallEvent {
 const calls = channel("menagerie:client:call");
 let lastId = 0;
 
-/** Reports the calls of one client to the diagnostics channel and to OpenTelemetry (docs/tracing.md). */
+/** Reports the calls of one client to the diagnostics channel and to OpenTelemetry (docs/reference/logs-and-traces.md). */
 export class CallTracing {
   readonly #tracer = registeredTracer();
   readonly #session: () => SessionId | undefined;

@@ -1,4 +1,4 @@
-/** `menagerie`: a client for Menagerie and Apache ZooKeeper servers. See docs/client.md. */
+/** `menagerie`: a client for Menagerie and Apache ZooKeeper servers. See docs/guides/client.md. */
 
 export type { Data } from "../protocol/argument-schemas.ts";
 export { ErrorCode, type ErrorName } from "../protocol/error-code.ts";

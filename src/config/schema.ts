@@ -21,7 +21,7 @@ import { treeOptions } from "./schema/tree-options.ts";
 
 /**
  * The one table of options. Each section lists, for every field of a section of {@link import("./config.ts").Config},
- * the key that fills it; `docs/configuration.md` is generated from it. Keys that are taken without effect are in
+ * the key that fills it; `docs/reference/configuration.md` is generated from it. Keys that are taken without effect are in
  * `schema/no-effect-options.ts`.
  */
 export const schema = {

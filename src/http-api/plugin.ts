@@ -36,7 +36,7 @@ export const ROUTES: readonly (readonly [HTTPMethods, string, (call: ApiCall) =>
 const VERIFIED_SCHEMES = ["sasl", "x509", "super"];
 const CONDITION_HEADERS = ["If-Match", "If-None-Match", "If-Unmodified-Since"];
 
-/** The HTTP API below `/v1` of the AdminServer (docs/http-api.md). */
+/** The HTTP API below `/v1` of the AdminServer (docs/reference/http-api.md). */
 export const apiPlugin: ApiPlugin = async (app, { host }) => {
   const sessions = new SharedSessions(host);
   const leases = new Leases(host);

@@ -13,7 +13,7 @@ export type MetricFeeder = "machine" | "host" | "transport" | "admin" | "ensembl
 /** One line of a metric table. */
 export interface MetricRow {
   readonly fedBy: MetricFeeder;
-  /** The human-readable meaning of one unit, shown by docs/metrics.md and by exporters. */
+  /** The human-readable meaning of one unit, shown by docs/reference/metrics.md and by exporters. */
   readonly help: string;
 }
 

@@ -10,7 +10,7 @@ const PACKETS =
 
 /**
  * Apache's metrics that this server does not have, and why. A number that is never updated would look healthy, so they
- * are omitted instead of printed as zero; docs/metrics.md shows this table.
+ * are omitted instead of printed as zero; docs/reference/metrics.md shows this table.
  */
 export const OMITTED_METRICS = {
   netty_queued_buffer_capacity:

@@ -1,4 +1,4 @@
-// multi and multiRead with the further operations that ClickHouse Keeper allows in them (docs/bulk-operations.md).
+// multi and multiRead with the further operations that ClickHouse Keeper allows in them (docs/reference/bulk-operations.md).
 import type { JuteReader } from "./jute-reader.ts";
 import type { JuteWriter } from "./jute-writer.ts";
 import {

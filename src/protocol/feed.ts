@@ -1,4 +1,4 @@
-// The types of the change feed, which is our own addition to ZooKeeper (docs/change-feed.md).
+// The types of the change feed, which is our own addition to ZooKeeper (docs/guides/change-feed.md).
 import type { Stat } from "./records/data.ts";
 import { isExactZxid, type Zxid, zxidText } from "./zxid.ts";
 

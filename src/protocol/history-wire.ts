@@ -1,4 +1,4 @@
-// History queries on the client port (docs/history.md). As in the change feed, the frames have a reserved xid, because
+// History queries on the client port (docs/guides/history.md). As in the change feed, the frames have a reserved xid, because
 // replies do not keep the order of requests. A client numbers its queries, and requests one page of each at a time.
 
 import { buffer, int, record, ustring, type ValueOf } from "./record.ts";

@@ -1,4 +1,4 @@
-// History queries and their results, as JSON (docs/history.md). They are our own addition to ZooKeeper.
+// History queries and their results, as JSON (docs/guides/history.md). They are our own addition to ZooKeeper.
 
 /** A history query. Its points in time are zxids or times, as text. */
 export interface HistoryQuery {

@@ -1,6 +1,6 @@
 /**
  * `menagerie/recipes`: locks, elections, queues and other coordination tools built on znodes. If Curator or kazoo has
- * the same recipe, its znode layout is used, so Java, Python and Node processes can interoperate. See docs/recipes/.
+ * the same recipe, its znode layout is used, so Java, Python and Node processes can interoperate. See docs/reference/recipes/.
  */
 
 export { AtomicLong, type AtomicLongOptions } from "./atomic-long.ts";

@@ -1,4 +1,4 @@
-// Raises sequence counters for undo and import. See docs/undo.md.
+// Raises sequence counters for undo and import. See docs/guides/history.md.
 
 import { type Client, KeeperError, type Stat, type WriteOp } from "../client/index.ts";
 import { counterMarker, counterOf } from "../protocol/counter-marker.ts";

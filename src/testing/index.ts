@@ -1,6 +1,6 @@
 /**
  * `menagerie/testing`: an in-process server or ensemble for testing programs that use ZooKeeper, and a proxy that
- * injects network faults. See docs/testing.md.
+ * injects network faults. See docs/guides/testing.md.
  */
 export type { Duration } from "./duration.ts";
 export { type Direction, FaultProxy, type FaultProxyOptions, startFaultProxy } from "./fault-proxy.ts";

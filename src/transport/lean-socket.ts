@@ -9,7 +9,7 @@ import type { TcpHandle } from "./tcp-handle.ts";
 
 /**
  * An accepted TCP connection without Node's stream, which takes memory for each idle client and time for each
- * reset (docs/decisions/0030). It gets a stream only when the operating system does not take a write at once.
+ * reset (docs/internals/decisions/0030). It gets a stream only when the operating system does not take a write at once.
  */
 export class LeanSocket extends EventEmitter implements ClientSocket {
   /** Undefined if the peer left while the connection waited to be accepted. */

@@ -1,4 +1,4 @@
-/** Pages of docs/protocol whose sections are cited by number. */
+/** Pages of docs/internals/protocol whose sections are cited by number. */
 export const CITED_PAGES = [
   "client-protocol",
   "quorum-protocol",

@@ -16,7 +16,9 @@ const files = FOLDERS.flatMap((folder) =>
     .filter((name) => OURS.test(name) && !LEFT_OUT.test(name))
     .map((name) => ({ name, source: readFileSync(new URL(name, ROOT), "utf8") })),
 );
-const pages = new Map(CITED_PAGES.map((page) => [page as string, placesOf(readDocs(`protocol/${page}.md`))]));
+const pages = new Map(
+  CITED_PAGES.map((page) => [page as string, placesOf(readDocs(`internals/protocol/${page}.md`))]),
+);
 
 /** Citations whose target does not exist. */
 const lostIn = (source: string): string[] =>
@@ -24,7 +26,7 @@ const lostIn = (source: string): string[] =>
     places.filter((place) => !pages.get(page)!.has(place)).map((place) => `${line}: ${page} ${place}`),
   );
 
-describe("citations of docs/protocol", () => {
+describe("citations of docs/internals/protocol", () => {
   it("refer to a heading, a numbered row or a numbered line", () => {
     expect(files.flatMap(({ source }) => citationsIn(source)).length).toBeGreaterThan(400);
     expect(files.flatMap(({ name, source }) => lostIn(source).map((lost) => `${name}:${lost}`))).toEqual([]);

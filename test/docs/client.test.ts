@@ -10,8 +10,8 @@ const SECTIONS: Record<string, string> = {
   "create options": optionTable("client/call-options.ts", "CREATE", CREATE),
 };
 
-it("docs/client.md has a row for every option (regenerate with: npx vitest run test/docs -u)", async () => {
-  let document = readDocs("client.md");
+it("docs/guides/client.md has a row for every option (regenerate with: npx vitest run test/docs -u)", async () => {
+  let document = readDocs("guides/client.md");
   for (const [name, table] of Object.entries(SECTIONS)) document = withSection(document, name, table);
-  await expect(document).toMatchFileSnapshot(docsPath("client.md"));
+  await expect(document).toMatchFileSnapshot(docsPath("guides/client.md"));
 });

@@ -9,9 +9,9 @@ import { allOptions } from "../../src/config/schema.ts";
 import { parseJvmFlags, readSettings } from "../../src/config/settings.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
-const page = readFileSync(join(ROOT, "docs/configuration.md"), "utf8");
+const page = readFileSync(join(ROOT, "docs/reference/configuration.md"), "utf8");
 
-describe("docs/configuration.md", () => {
+describe("docs/reference/configuration.md", () => {
   test("has the tables generated from the schema, and docs/compatibility.md those from the differences", async () => {
     await promisify(execFile)(process.execPath, ["scripts/generate-docs.mjs", "--check"], { cwd: ROOT });
   });

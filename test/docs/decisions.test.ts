@@ -2,13 +2,13 @@ import { readdirSync } from "node:fs";
 import { expect, it } from "vitest";
 import { docsPath, readDocs } from "./generated-section.ts";
 
-const records = readdirSync(docsPath("decisions"))
+const records = readdirSync(docsPath("internals/decisions"))
   .filter((name) => name !== "README.md")
   .sort()
   .map((name) => ({
     name,
     number: name.slice(0, 4),
-    heading: readDocs(`decisions/${name}`).split("\n")[0]!,
+    heading: readDocs(`internals/decisions/${name}`).split("\n")[0]!,
   }));
 
 it("every decision record has a unique number, and the heading `# NNNN: Title`", () => {
@@ -21,7 +21,7 @@ it("every decision record has a unique number, and the heading `# NNNN: Title`",
 });
 
 it("the index lists every decision record with its title, in order", () => {
-  const rows = readDocs("decisions/README.md").match(/^\| \[.*$/gm);
+  const rows = readDocs("internals/decisions/README.md").match(/^\| \[.*$/gm);
   expect(rows).toEqual(
     records.map(
       ({ name, number, heading }) => `| [${number}](${name}) | ${heading.replace(/^# \d+: /, "")} |`,

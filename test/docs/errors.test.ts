@@ -7,14 +7,14 @@ import { readDocs, tableRows } from "./generated-section.ts";
 
 const CORE = new URL("../../src/core/", import.meta.url);
 
-const rows = tableRows(readDocs("errors.md")).map(([code, name, cause, advice]) => ({
+const rows = tableRows(readDocs("reference/errors.md")).map(([code, name, cause, advice]) => ({
   code: Number(code),
   name: name!.replaceAll("`", ""),
   cause: cause!,
   advice: advice!,
 }));
 
-describe("docs/errors.md", () => {
+describe("docs/reference/errors.md", () => {
   it("has one row for every error code, in order", () => {
     expect(rows.map(({ name, code }) => [name, code])).toEqual(Object.entries(ErrorCode));
   });

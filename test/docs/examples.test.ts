@@ -19,7 +19,7 @@ async function outputOf(name: string): Promise<string> {
 // `npx vitest run test/docs/examples.test.ts -u` regenerates the sections.
 describe("each example's page shows its current source and output", () => {
   it.each(Object.entries(EXAMPLES))("%s", async (name, files) => {
-    const page = `examples/${name}.md`;
+    const page = `guides/examples/${name}.md`;
     const program = files.map((file) => `\`examples/${file}\`\n\n${fenced("ts", source(file))}`).join("\n");
     const withProgram = withSection(readDocs(page), "program", program);
     const whole = withSection(withProgram, "output", fenced("", await outputOf(name)));
@@ -42,7 +42,7 @@ it("every example file belongs to a page, and every page to an example", () => {
   expect(files.filter((file) => file.endsWith(".ts") && file !== "stage.ts").sort()).toEqual(
     [...shown].sort(),
   );
-  expect(readdirSync(docsPath("examples")).sort()).toEqual(
+  expect(readdirSync(docsPath("guides/examples")).sort()).toEqual(
     Object.keys(EXAMPLES)
       .map((name) => `${name}.md`)
       .sort(),
@@ -51,7 +51,9 @@ it("every example file belongs to a page, and every page to an example", () => {
 
 it("the recipes that the pages name exist", () => {
   for (const name of Object.keys(EXAMPLES)) {
-    const [beforeProgram] = readDocs(`examples/${name}.md`).split("<!-- begin program -->") as [string];
+    const [beforeProgram] = readDocs(`guides/examples/${name}.md`).split("<!-- begin program -->") as [
+      string,
+    ];
     const introduction = beforeProgram.slice(0, beforeProgram.lastIndexOf("\n## "));
     const paragraph = introduction.trim().split("\n\n").at(-1)!;
     const recipeNames = [...paragraph.matchAll(/`([A-Z][A-Za-z]+)`/g)].map(([, recipe]) => recipe);

@@ -11,7 +11,7 @@ const TITLE = /(?:\b(?:it|test|describe)|\))\(\s*(["`])(.*?)\1\s*,/gs;
 /** Faults, liveness properties, requirements of Apache's peers, and the conversation of quorum-protocol 9.1. */
 const ID = /\b[FLC]\d+\b|^9\.1(?=:)/g;
 
-const rows = tableRows(readDocs("fault-scenarios.md")).map((cells) => ({
+const rows = tableRows(readDocs("internals/fault-scenarios.md")).map((cells) => ({
   id: cells[0]!,
   files: [...cells.at(-1)!.matchAll(/`([^`]+)`/g)].map(([, name]) => name!),
 }));
@@ -24,7 +24,7 @@ const tagged = readdirSync(TESTS, { recursive: true, encoding: "utf8" })
       .map((id) => ({ id, file })),
   );
 
-describe("docs/fault-scenarios.md", () => {
+describe("docs/internals/fault-scenarios.md", () => {
   it.each(["F", "L", "C"])("numbers the rows of kind %s without a gap or a duplicate", (kind) => {
     const numbers = rows.filter(({ id }) => id.startsWith(kind)).map(({ id }) => Number(id.slice(1)));
 

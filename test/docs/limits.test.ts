@@ -37,9 +37,9 @@ const LIMITS = {
   requestTimeoutMs: requestTimeoutMs / 1000,
 };
 
-const rows = tableRows(readDocs("limits.md"));
+const rows = tableRows(readDocs("reference/limits.md"));
 
-it.each(Object.entries(LIMITS))("docs/limits.md states the value of %s", (name, limit) => {
+it.each(Object.entries(LIMITS))("docs/reference/limits.md states the value of %s", (name, limit) => {
   const row = rows.find(([what]) => what!.includes(`<!-- ${name} -->`));
   expect(Number(/\d[\d,]*/.exec(row?.[1] ?? "")?.[0].replaceAll(",", ""))).toBe(limit);
 });

@@ -45,8 +45,8 @@ function setRows(kind: string, rows: Rows): string[][] {
   return Object.entries(rows).map(([name, row]) => [`\`<key>_${name}\``, kind, row.fedBy, row.help]);
 }
 
-it("docs/metrics.md has a row for every metric (regenerate with: npx vitest run test/docs -u)", async () => {
-  let document = readDocs("metrics.md");
+it("docs/reference/metrics.md has a row for every metric (regenerate with: npx vitest run test/docs -u)", async () => {
+  let document = readDocs("reference/metrics.md");
   for (const [name, table] of Object.entries(SECTIONS)) document = withSection(document, name, table);
-  await expect(document).toMatchFileSnapshot(docsPath("metrics.md"));
+  await expect(document).toMatchFileSnapshot(docsPath("reference/metrics.md"));
 });

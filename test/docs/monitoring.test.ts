@@ -4,9 +4,9 @@ import { FOUR_LETTER_WORDS } from "../../src/admin/four-letter-words/word-table.
 import { ADMIN_COMMANDS } from "../../src/admin/http/command-table.ts";
 import { readDocs, tableWith } from "./generated-section.ts";
 
-const page = readDocs("monitoring.md");
+const page = readDocs("guides/monitoring.md");
 
-describe("docs/monitoring.md", () => {
+describe("docs/guides/monitoring.md", () => {
   it("has a row for every four-letter word, with its requirements", () => {
     const rows = tableWith(page, "`wchp`").map(([word, needs]) => [word, needs]);
     const words = Object.entries<FourLetterWord>(FOUR_LETTER_WORDS);

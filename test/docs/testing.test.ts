@@ -11,16 +11,16 @@ const code = (language: string, file: string): string =>
   `\`\`\`${language}\n${readFileSync(guidePath(file), "utf8").replace(/\n\n$/, "\n")}\`\`\`\n`;
 
 // registration.test.ts and failover.test.ts run as separate tests.
-it("docs/testing.md shows the current options and example tests", async () => {
+it("docs/guides/testing.md shows the current options and example tests", async () => {
   const server = optionTable("testing/test-server-options.ts", "TEST_SERVER", TEST_SERVER);
-  const withServer = withSection(readDocs("testing.md"), "server options", server);
+  const withServer = withSection(readDocs("guides/testing.md"), "server options", server);
   const members = optionTable("testing/test-ensemble-options.ts", "TEST_ENSEMBLE", TEST_ENSEMBLE);
   const withOptions = withSection(withServer, "ensemble options", members);
   const subject = withSection(withOptions, "subject", code("ts", "registration.ts"));
   const vitest = withSection(subject, "vitest", code("ts", "registration.test.ts"));
   const ensemble = withSection(vitest, "ensemble", code("ts", "failover.test.ts"));
   const nodeTest = withSection(ensemble, "node-test", code("js", "registration.node-test.mjs"));
-  await expect(nodeTest).toMatchFileSnapshot(docsPath("testing.md"));
+  await expect(nodeTest).toMatchFileSnapshot(docsPath("guides/testing.md"));
 });
 
 it("the node:test example passes under node --test", async () => {

@@ -15,9 +15,9 @@ function printedTexts(): string {
     .replace(/["'`] \+\s*["'`]/g, "");
 }
 
-it("docs/troubleshooting.md quotes only messages that the product prints", () => {
+it("docs/guides/troubleshooting.md quotes only messages that the product prints", () => {
   // Only the tables of messages have three columns: message, cause and advice.
-  const messages = tableRows(readDocs("troubleshooting.md")).filter((cells) => cells.length === 3);
+  const messages = tableRows(readDocs("guides/troubleshooting.md")).filter((cells) => cells.length === 3);
   const quoted = messages.flatMap(([cell]) => [...cell!.matchAll(/`([^`]+)`/g)].map(([, text]) => text!));
   expect(quoted.length).toBeGreaterThan(40);
   const printed = printedTexts();

@@ -11,9 +11,9 @@ function filesBelow(directory: string): Set<string> {
   return new Set(names.flatMap((name) => [`${directory}/${name}`, name.slice(name.lastIndexOf("/") + 1)]));
 }
 
-it("docs/zab.md names what enforces each invariant, and everything that it names exists", () => {
-  const rows = tableWith(readDocs("zab.md"), "S1");
-  const specified = tableWith(readDocs("protocol/quorum-protocol.md"), "S1");
+it("docs/internals/zab.md names what enforces each invariant, and everything that it names exists", () => {
+  const rows = tableWith(readDocs("internals/zab.md"), "S1");
+  const specified = tableWith(readDocs("internals/protocol/quorum-protocol.md"), "S1");
   expect(specified).not.toEqual([]);
   const ids = rows.map(([id]) => id);
   expect(ids).toEqual(ids.map((_, at) => `S${at + 1}`));

@@ -65,7 +65,7 @@ test("its programs serve, and the first example of the manual and the shell talk
   const [address] = /127\.0\.0\.1:\d+/.exec(String(ready)) ?? [];
   expect(address, String(ready)).toBeDefined();
 
-  const page = await readFile(join(cwd, "node_modules/menagerie/docs/getting-started.md"), "utf8");
+  const page = await readFile(join(cwd, "node_modules/menagerie/docs/getting-started/quickstart.md"), "utf8");
   const [, example] = /```ts\n(.*?)```/s.exec(page) ?? [];
   const { code } = await transform(example!, { loader: "ts" });
   await project.write("hello.mjs", code.replace("127.0.0.1:2181", address!));

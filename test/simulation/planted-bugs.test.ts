@@ -15,9 +15,12 @@ describe("a checker detects the planted bug at its recorded seed", () => {
 it("--update-seeds rewrites a stale seed in the source and the manual, and no other", async () => {
   const root = mkdtempSync(join(tmpdir(), "menagerie-seeds-"));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const [source, manual] = [join(root, "sim/bugs/of-messages.ts"), join(root, "docs/simulation.md")];
+  const [source, manual] = [
+    join(root, "sim/bugs/of-messages.ts"),
+    join(root, "docs/internals/simulation.md"),
+  ];
   cpSync(new URL("../../sim/bugs/of-messages.ts", import.meta.url), source);
-  cpSync(new URL("../../docs/simulation.md", import.meta.url), manual);
+  cpSync(new URL("../../docs/internals/simulation.md", import.meta.url), manual);
   const before = [source, manual].map((file) => readFileSync(file, "utf8"));
   const bug = PLANTED_BUGS.get("ack-before-fsync")!;
   writeFileSync(source, before[0]!.replace(/("ack-before-fsync",[^}]*?seed: )\d+/, "$1777"));

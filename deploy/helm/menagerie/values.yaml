@@ -1,4 +1,4 @@
-# See docs/kubernetes.md.
+# See docs/guides/kubernetes.md.
 
 # The number of voters: 1, 3, 5 or 7. Change it with `helm upgrade`.
 replicas: 3

@@ -114,7 +114,7 @@ const recover = defineCommand<WithDataDir<RecoverCommandOptions>>({
   name: "recover",
   group: "operate",
   summary: "recover an ensemble that cannot start, and show what each choice would lose",
-  details: "Old files are renamed, never deleted. docs/recovery.md has the procedures.",
+  details: "Old files are renamed, never deleted. docs/guides/recovery.md has the procedures.",
   args: [
     {
       syntax: "[sources...]",

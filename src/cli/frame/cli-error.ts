@@ -1,4 +1,4 @@
-/** The exit codes that all commands share. docs/cli.md lists them, with those of single commands. */
+/** The exit codes that all commands share. docs/guides/command-line.md lists them, with those of single commands. */
 export const CliExit = {
   ok: 0,
   /** The command failed, or its command line is invalid. */

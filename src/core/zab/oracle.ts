@@ -29,7 +29,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 /**
  * The failure detector of an ensemble with two voters (`oraclePath`, quorum-protocol 2.9). While the other voter, the
  * partner, is absent, a grant of the oracle substitutes for its vote. The host reads the file; this class decides when
- * to query it and whether a result counts. `docs/two-servers.md` explains the rules and the risks that remain.
+ * to query it and whether a result counts. `docs/guides/ensemble.md` explains the rules and the risks that remain.
  */
 export class Oracle {
   readonly #member: OracleMember;

@@ -1,6 +1,6 @@
 const MIB = 1024 * 1024;
 
-/** The limits of the change feed. Those on memory hold for all readers together; docs/change-feed.md lists them. */
+/** The limits of the change feed. Those on memory hold for all readers together; docs/guides/change-feed.md lists them. */
 export const FEED_LIMITS = {
   /** The newest changes, which are served without the disk. */
   recentBytesMax: 32 * MIB,

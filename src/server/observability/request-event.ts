@@ -1,4 +1,4 @@
-/** The stages of a request that a server reports. docs/tracing.md says which server reports which. */
+/** The stages of a request that a server reports. docs/reference/logs-and-traces.md says which server reports which. */
 export type RequestStage =
   | "receive"
   | "forward"

@@ -9,7 +9,7 @@ import { DiskError, type DiskLock, type Log } from "../../base/ports.ts";
  * start at the same time, at least one sees the other, and the one with the smaller file name has priority.
  *
  * To show that it is alive, a process listens on a socket next to its lock file. No other process can take that socket
- * over, and the kernel closes it when the process dies. `docs/decisions/0042` explains this choice and its limits.
+ * over, and the kernel closes it when the process dies. `docs/internals/decisions/0042` explains this choice and its limits.
  */
 
 /** What a lock file records about the process that created it. */

@@ -14,7 +14,7 @@ export interface RejectionContext {
 const NOTHING_CHANGED = "Nothing on disk was changed.";
 const FROM_THE_LEADER =
   "In an ensemble: do not delete, cut or move files. Run menagerie recover, which shows what each member holds and " +
-  "what each choice would lose (docs/recovery.md).";
+  "what each choice would lose (docs/guides/recovery.md).";
 const BEGIN_EMPTY =
   "A single server without a backup: move version-2 (in dataDir and dataLogDir) aside, and start. Then the server " +
   "begins empty: everything is lost permanently.";

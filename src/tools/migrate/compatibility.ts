@@ -31,7 +31,10 @@ const FEATURES: readonly (readonly [RegExp, string])[] = [
   ],
   [/^jute\.maxbuffer=(?!1048575$)/, "jute.maxbuffer is changed. Pass the same value in SERVER_JVMFLAGS."],
   [/^metricsProvider\.className=.*Prometheus/, "Prometheus is in use. Panels about the JVM will stay empty."],
-  [/^audit\.enable=true/, "The audit log is on. Menagerie does not read logback.xml; see docs/logs.md."],
+  [
+    /^audit\.enable=true/,
+    "The audit log is on. Menagerie does not read logback.xml; see docs/reference/logs-and-traces.md.",
+  ],
 ];
 
 /**

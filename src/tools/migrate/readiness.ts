@@ -56,7 +56,7 @@ function serverProblem(plan: Plan, id: number, state: ServerReport): string | un
   const { name, role, problem, serverId, membership, numbers } = state;
   if (!isServing(state)) return `${name} is not serving (${problem ?? role}).`;
   if (role === "standalone")
-    return `${name} is standalone, so it cannot be replaced without downtime. See "One server" in docs/migration.md.`;
+    return `${name} is standalone, so it cannot be replaced without downtime. See "One server" in docs/guides/migration.md.`;
   if (isApache(state, "3.5.0"))
     return `${name} is too old to share an ensemble with Menagerie. Upgrade it to 3.5 or later.`;
   if (serverId === undefined || membership === undefined || !("watch_count" in numbers))

@@ -134,7 +134,7 @@ function overview(members: readonly MemberReport[]): string {
       ? [`Not compared: ${servers(missing)}. Add the output of --json from there.`]
       : []),
     "",
-    "Nothing was changed. Choose with --keep ID or --discard ID; see docs/recovery.md.",
+    "Nothing was changed. Choose with --keep ID or --discard ID; see docs/guides/recovery.md.",
   ];
   return `${lines.join("\n")}\n`;
 }

@@ -22,7 +22,7 @@ zkServer start /etc/${name}/zoo.cfg
 
 /** The pages that need more than the installed package. */
 export const BEFORE: Readonly<Record<string, Before>> = {
-  "docs/migration.md": {
+  "docs/guides/migration.md": {
     text: `
 Save this as \`/etc/zookeeper/zoo.cfg\`:
 
@@ -36,35 +36,36 @@ ln -s . menagerie
 \`\`\`
 `,
   },
-  "docs/history.md": { text: serverOf("zookeeper", 2181, "admin.enableServer=true\nadmin.serverPort=8080") },
-  "docs/monitoring.md": {
+  "docs/guides/history.md": {
+    text: serverOf("zookeeper", 2181, "admin.enableServer=true\nadmin.serverPort=8080"),
+  },
+  "docs/guides/monitoring.md": {
     text: serverOf(
       "zookeeper",
       2181,
       "4lw.commands.whitelist=*\nadmin.enableServer=true\nadmin.serverPort=8080",
     ),
   },
-  "docs/backup.md": {
+  "docs/guides/backup.md": {
     text: serverOf(
       "zookeeper",
       2181,
       "admin.enableServer=true\nadmin.serverPort=8080\nDigestAuthenticationProvider.superDigest=root:wCq26OHV37wIZ8dn+ub6CQ8WIRg=",
     ),
   },
-  "docs/operations.md": {
+  "docs/guides/maintenance.md": {
     text: serverOf(
       "zookeeper",
       2181,
       "admin.enableServer=true\nadmin.serverPort=8080\nDigestAuthenticationProvider.superDigest=root:wCq26OHV37wIZ8dn+ub6CQ8WIRg=",
     ),
   },
-  "docs/cli.md": {
+  "docs/guides/command-line.md": {
     hosts: { "prod:2181": "localhost:2181", "staging:2181": "localhost:2182" },
     text: `${serverOf("prod", 2181)}${serverOf("staging", 2182)}`,
   },
-  "docs/recovery.md": { text: serverOf("zookeeper", 2181) },
-  "docs/tools.md": { text: serverOf("zookeeper", 2181) },
-  "docs/shell.md": {
+  "docs/guides/recovery.md": { text: serverOf("zookeeper", 2181) },
+  "docs/reference/shell.md": {
     hosts: { "old:2181": "localhost:2181", "new:2181": "localhost:2182" },
     text: `${serverOf("old", 2181)}${serverOf("new", 2182)}
 \`\`\`sh

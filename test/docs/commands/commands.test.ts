@@ -24,7 +24,7 @@ it("every exception is a command that appears on its page, and is listed once", 
   expect(Object.keys(BEFORE).filter((page) => !PAGES.includes(page))).toEqual([]);
 });
 
-// docs/protocol/ describes Apache's programs, and the example tests generate the output on their pages.
+// docs/internals/protocol/ describes Apache's programs, and the example tests generate the output on their pages.
 it("every command is in a block marked sh or console", () => {
   const pages = PAGES.filter((page) => !/^docs\/(protocol|examples)\//.test(page));
   const COMMAND =

@@ -7,11 +7,11 @@ const ROOT = join(import.meta.dirname, "../../..");
 
 /** Pages with slow commands. test/package runs them, with the others, on the oldest and the newest Node. */
 const SLOW = new Set([
-  "docs/backup.md",
-  "docs/benchmarks.md",
-  "docs/ensemble.md",
-  "docs/security.md",
-  "docs/simulation.md",
+  "docs/guides/backup.md",
+  "docs/internals/benchmarks.md",
+  "docs/guides/ensemble.md",
+  "docs/guides/security.md",
+  "docs/internals/simulation.md",
 ]);
 
 /** The README and the manual, relative to the repository root. */

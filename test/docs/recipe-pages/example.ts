@@ -48,5 +48,5 @@ export function blockOf(page: string, language: string): string {
 }
 
 export function readPage(name: string): string {
-  return readFileSync(new URL(`../../../docs/recipes/${name}.md`, import.meta.url), "utf8");
+  return readFileSync(new URL(`../../../docs/reference/recipes/${name}.md`, import.meta.url), "utf8");
 }

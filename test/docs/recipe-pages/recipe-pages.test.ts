@@ -19,7 +19,7 @@ it("the pages have five sections in common", () => {
 });
 
 it("every page has its tables, and is listed", () => {
-  const files = readdirSync(docsPath("recipes")).map((file) => file.replace(/\.md$/, ""));
+  const files = readdirSync(docsPath("reference/recipes")).map((file) => file.replace(/\.md$/, ""));
   expect(files.sort()).toEqual(Object.keys(TABLES).sort());
   const listed = [...readPage("README").matchAll(/\]\(([\w-]+)\.md\)/g)].map(([, page]) => page);
   expect([...new Set(listed)].sort()).toEqual([...PAGES].sort());
@@ -34,7 +34,7 @@ it.each(Object.entries(TABLES))("%s: the option tables match the schemas", async
     })
     .join("\n");
   const whole = tables.length === 0 ? readPage(page) : withSection(readPage(page), "options", text);
-  await expect(whole).toMatchFileSnapshot(docsPath(`recipes/${page}.md`));
+  await expect(whole).toMatchFileSnapshot(docsPath(`reference/recipes/${page}.md`));
 });
 
 /** Converts a znode in a page's notation, `<path>/<uuid>-<seq>`, to a pattern. `paths` are those of the program. */

@@ -151,7 +151,7 @@ describe("four-letter words", () => {
     });
   }
 
-  test("mntr has each of Apache's keys with the same value type, except those that docs/metrics.md excludes", async () => {
+  test("mntr has each of Apache's keys with the same value type, except those that docs/reference/metrics.md excludes", async () => {
     const [ours, ...others] = await monitors();
     const kindOf = (value: string | undefined): string => (Number.isNaN(Number(value)) ? "text" : "number");
     for (const [index, theirs] of others.entries()) {

@@ -5,8 +5,8 @@ import { expect, test } from "vitest";
 import { startTestServer } from "../../../src/testing/index.ts";
 import { peers } from "../support/peers.ts";
 
-test("the Python program in docs/getting-started.md runs with kazoo", async () => {
-  const page = readFileSync(new URL("../../../docs/getting-started.md", import.meta.url), "utf8");
+test("the Python program in docs/getting-started/quickstart.md runs with kazoo", async () => {
+  const page = readFileSync(new URL("../../../docs/getting-started/quickstart.md", import.meta.url), "utf8");
   const [, program] = /```python\n(.*?)```/s.exec(page) ?? [];
   await using server = await startTestServer();
   const { stdout } = await promisify(execFile)(

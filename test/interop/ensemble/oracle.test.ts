@@ -17,7 +17,7 @@ function setOracle(member: Member, value: 0 | 1): void {
   renameSync(`${oracleOf(member)}.new`, oracleOf(member));
 }
 
-/** Kills the other server, lets `survivor` run alone, and restarts the other, as docs/two-servers.md describes. */
+/** Kills the other server, lets `survivor` run alone, and restarts the other, as docs/guides/ensemble.md describes. */
 async function workAlone(ensemble: EnsembleProcesses, workload: Workload, survivor: Member): Promise<void> {
   await ensemble.kill(3 - survivor.sid);
   await until("it stops serving without a grant", async () => (await survivor.standing()) === "none", 20_000);

@@ -6,7 +6,7 @@ import { type Subject, startSubject } from "../../support/servers/apache.ts";
 
 /** The output that the page shows for the example, which was recorded on our server. */
 function documentedOutput(name: string): string {
-  const page = readFileSync(new URL(`../../../docs/examples/${name}.md`, import.meta.url), "utf8");
+  const page = readFileSync(new URL(`../../../docs/guides/examples/${name}.md`, import.meta.url), "utf8");
   return /<!-- begin output -->\n```\n([\s\S]*)```\n<!-- end output -->/.exec(page)![1]!;
 }
 

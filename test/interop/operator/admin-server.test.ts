@@ -79,7 +79,7 @@ describe("AdminServer: the GET commands respond as in Apache 3.9", () => {
     expect([named.command, named.error]).toEqual([wanted.command, wanted.error]);
   });
 
-  test("monitor has each of Apache's keys, except those that docs/metrics.md excludes", async () => {
+  test("monitor has each of Apache's keys, except those that docs/reference/metrics.md excludes", async () => {
     const [ours, theirs] = await both("/monitor");
     const metricOf = (key: string): string => key.replace(/^(?:avg|min|max|cnt|sum|p50|p95|p99|p999)_/, "");
     const keys = Object.keys(theirs.body as object);

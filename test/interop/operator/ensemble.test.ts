@@ -106,7 +106,7 @@ describe.each(ROLES)("a %s responds as Apache's does", (role) => {
     expect(heads(mine)).toEqual(heads(apaches));
   });
 
-  test("mntr has each of Apache's keys, except those that docs/metrics.md excludes", async () => {
+  test("mntr has each of Apache's keys, except those that docs/reference/metrics.md excludes", async () => {
     const [mine, apaches] = await both("mntr");
     const metricOf = (key: string): string =>
       key

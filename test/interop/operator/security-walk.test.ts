@@ -34,9 +34,9 @@ async function keepWriting(servers: string, path: string, tls?: TlsOptions): Pro
   };
 }
 
-test("docs/security.md secures an open ensemble without losing a session or a write", async () => {
+test("docs/guides/security.md secures an open ensemble without losing a session or a write", async () => {
   await using reader = await Reader.create({}, process.execPath);
-  const steps = stepsToFollow("docs/security.md");
+  const steps = stepsToFollow("docs/guides/security.md");
   const followUpTo = (text: string) => {
     const at = steps.findIndex((step) => step.kind === "command" && step.command.includes(text));
     expect(at).toBeGreaterThan(0);

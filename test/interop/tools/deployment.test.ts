@@ -178,7 +178,7 @@ test("a member without a quorum reports readiness to systemd, and its status fol
 
 test("the systemd unit is that of the manual and passes systemd-analyze, and a misspelled one does not", () => {
   const unit = read("deploy/zookeeper.service");
-  expect(read("docs/production.md")).toContain(unit);
+  expect(read("docs/guides/install.md")).toContain(unit);
   const verify = (text: string) => {
     const file = join(image.root, "menagerie-test.service");
     writeFileSync(file, text.replaceAll("/opt/menagerie", image.home));

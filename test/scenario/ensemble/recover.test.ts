@@ -8,7 +8,7 @@ import { Checkout, freePort } from "../../support/repository/checkout.ts";
 import { Subject } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 
-/** The procedures of docs/recovery.md, with the real command and real server processes. */
+/** The procedures of docs/guides/recovery.md, with the real command and real server processes. */
 
 let checkout: Checkout;
 beforeAll(async () => {

@@ -7,7 +7,7 @@ import { EnsembleProcesses, type Member } from "../../support/ensemble/ensemble.
 import { Checkout } from "../../support/repository/checkout.ts";
 import { until } from "../../support/until.ts";
 
-/** What real server processes do by themselves when several members have lost data (docs/recovery.md). */
+/** What real server processes do by themselves when several members have lost data (docs/guides/recovery.md). */
 
 const HALTED = "stopped serving to protect data";
 const COUNT = 20;

@@ -15,11 +15,11 @@ import { freePort } from "../../support/free-port.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 
-// Walks the table of docs/entrances.md on an ensemble that has the settings of that page. Server 2 leads and server 1
+// Walks the table of docs/guides/security.md on an ensemble that has the settings of that page. Server 2 leads and server 1
 // follows. Server 3 is not started, so that a caller can claim its id.
 
 const HOST = "127.0.0.1";
-const PAGE = readDocs("entrances.md");
+const PAGE = readDocs("guides/security.md");
 const secrets = new QuorumSecrets();
 const trusted = secrets.testCa.issue("server");
 const foreign = new TestCa("Other").issue("stranger");

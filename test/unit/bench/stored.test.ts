@@ -10,7 +10,7 @@ import { pageFiles } from "../../../bench/stored/page.ts";
 import { readStored, type StoredResult, store } from "../../../bench/stored/stored-results.ts";
 import { CPU_COST, cost, P99, PEAK, RATE } from "../../../bench/workloads.ts";
 
-const PAGE = "docs/performance.md";
+const PAGE = "docs/reference/performance.md";
 
 /** A result in which Apache has 100 for the rate, the p99 and the CPU time. */
 function multi(ours: number[], others: Figures = {}): StoredResult {
@@ -121,7 +121,7 @@ describe("bench --store", () => {
     expect(chart).toContain(">12.3K<");
   });
 
-  it("agrees with docs/performance.md; if not, run `npm run bench -- --render`", () => {
+  it("agrees with docs/reference/performance.md; if not, run `npm run bench -- --render`", () => {
     for (const [path, text] of pageFiles(REPOSITORY))
       expect(readFileSync(join(REPOSITORY, path), "utf8")).toBe(text);
   });

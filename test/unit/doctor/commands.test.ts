@@ -70,8 +70,8 @@ describe("menagerie doctor", () => {
       return `### ${title}\n\n${tableOf(["check", "level", "when it is reported", "what it means"], rows)}\n`;
     });
     const list = `\nThere are ${ALL_CHECKS.length} checks.\n\n${sections.join("")}`;
-    await expect(withSection(readDocs("doctor.md"), "checks", list)).toMatchFileSnapshot(
-      docsPath("doctor.md"),
+    await expect(withSection(readDocs("reference/doctor.md"), "checks", list)).toMatchFileSnapshot(
+      docsPath("reference/doctor.md"),
     );
   });
 });

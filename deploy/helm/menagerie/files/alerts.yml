@@ -1,4 +1,4 @@
-# Alert rules for Menagerie. They expect the scrape job "zookeeper": see docs/prometheus.md.
+# Alert rules for Menagerie. They expect the scrape job "zookeeper": see docs/guides/monitoring.md.
 groups:
   - name: menagerie
     rules:
@@ -38,7 +38,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The data of {{ $labels.instance }} differs from what its transactions should have made"
-          description: Stop this server and copy its data directory. Then see docs/troubleshooting.md.
+          description: Stop this server and copy its data directory. Then see docs/guides/troubleshooting.md.
 
       - alert: MenagerieSlowDisk
         expr: >-

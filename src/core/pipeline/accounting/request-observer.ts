@@ -2,7 +2,7 @@ import type { Zxid } from "../../../protocol/zxid.ts";
 import type { LogEntry } from "../../ready.ts";
 import type { Request } from "../connections/connection.ts";
 
-/** The points of the pipeline at which a request is reported (docs/tracing.md). */
+/** The points of the pipeline at which a request is reported (docs/reference/logs-and-traces.md). */
 export type PipelinePoint = "receive" | "forward" | "order" | "commit" | "apply" | "reply";
 
 /**

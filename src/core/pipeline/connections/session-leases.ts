@@ -5,7 +5,7 @@ import type { Connections } from "./connections.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-// All of these are fractions of the session's timeout. docs/session-leases.md has the timing argument.
+// All of these are fractions of the session's timeout. docs/internals/session-leases.md has the timing argument.
 /** How long a connection may stay open after its last confirmed request. The rest is for the client to notice. */
 export const LEASE: number = 5 / 6;
 /** The least time that a confirmation may take, for a client whose own silence has used up the lease. */

@@ -35,7 +35,7 @@ export interface FairShareDeps {
 }
 
 /**
- * Shares the server's time among connections by deficit round robin (docs/overload.md). Each may use one slice of cost
+ * Shares the server's time among connections by deficit round robin (docs/guides/overload.md). Each may use one slice of cost
  * in each turn of the host. One that has used more waits until later turns have paid that off, or until nobody else has
  * work. Between turns the host reads all sockets, so pings and quorum packets wait for at most one turn.
  *

@@ -7,7 +7,7 @@ const SCOPES = ["identity", "address", "subtree"] as const;
 const RESOURCES = ["requests", "bytes", "watches", "ephemerals"] as const;
 export type LimitedResource = (typeof RESOURCES)[number];
 
-/** One rule of `clientLimits` (docs/overload.md). */
+/** One rule of `clientLimits` (docs/guides/overload.md). */
 export interface LimitRule {
   readonly scope: (typeof SCOPES)[number];
   /** `scheme:name`, an address with optional `/bits`, or a path. `*` is each identity or address separately. */

@@ -194,7 +194,7 @@ export class OutstandingChanges {
   /**
    * Replaces the map by a copy, to keep it in V8's young generation. An old Map whose entries come and go leaves
    * discarded hash tables behind. They keep every record and its request alive until a full collection
-   * (docs/decisions/0031).
+   * (docs/internals/decisions/0031).
    */
   #renewRecords(): void {
     this.#records = new Map(this.#records);

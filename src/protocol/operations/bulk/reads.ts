@@ -1,5 +1,5 @@
 // The reads that ClickHouse Keeper adds to the protocol, and the paged children of LinkedIn's ZooKeeper
-// (docs/bulk-operations.md). They are counted together with the ordinary operations that they extend.
+// (docs/reference/bulk-operations.md). They are counted together with the ordinary operations that they extend.
 import { Buffer } from "node:buffer";
 import { JuteError, type JuteReader } from "../../jute-reader.ts";
 import {

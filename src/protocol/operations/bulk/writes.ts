@@ -1,4 +1,4 @@
-// The writes that ClickHouse Keeper adds to the protocol (docs/bulk-operations.md). None has a txn of its own: they are
+// The writes that ClickHouse Keeper adds to the protocol (docs/reference/bulk-operations.md). None has a txn of its own: they are
 // logged as Apache's creates and deletes.
 import { CreateRequest, CreateResponse, create, create2 } from "../create.ts";
 import { DeleteRequest, delete as deleteOperation } from "../delete.ts";

@@ -22,7 +22,7 @@ import type { ExchangeLinks, RepairContext } from "./repair-context.ts";
 import type { SuspectedLoss } from "./resume-rule.ts";
 
 const REPAIRED = "repaired the log with txns from other servers";
-const MANUAL = "See docs/recovery.md";
+const MANUAL = "See docs/guides/recovery.md";
 /** If at most this many bytes follow zeroed sectors, a write cache that ignores flushes can explain them. */
 const LOST_FLUSH_BYTES_MAX = 32 * 1024;
 

@@ -10,7 +10,8 @@ import type { ExchangeLinks, RepairContext } from "../repair/repair-context.ts";
 import { encodeStandalone, type RepairMessage, withRepairMessage } from "../repair/repair-wire.ts";
 
 const REMINDER_MS = 60_000;
-const RECOVER = "Run `menagerie recover` to compare the members and choose a history. See docs/recovery.md";
+const RECOVER =
+  "Run `menagerie recover` to compare the members and choose a history. See docs/guides/recovery.md";
 
 /**
  * Stops service while two running members have histories of which neither contains the other (decision 44). The member

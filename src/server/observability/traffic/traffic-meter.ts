@@ -31,7 +31,7 @@ interface MeterPorts {
   readonly log: Log;
 }
 
-/** Finds the clients and paths that cause the most load, and logs slow requests (docs/overload.md). */
+/** Finds the clients and paths that cause the most load, and logs slow requests (docs/guides/overload.md). */
 export class TrafficMeter implements UsageObserver {
   readonly #ports: MeterPorts;
   readonly #pathOptions: Config["metrics"]["pathStats"];

@@ -2,7 +2,7 @@ import { type Detector, type DifferenceEvidence, detector, matching } from "../d
 import type { Setup } from "../setup.ts";
 
 const USE_PROMETHEUS =
-  "Set up the Prometheus provider (docs/prometheus.md), and adapt your queries to its names.";
+  "Set up the Prometheus provider (docs/guides/monitoring.md), and adapt your queries to its names.";
 const EXPORTER = /jmx[\w-]*(prometheus|exporter)|jolokia|jmxtrans/i;
 
 /** Settings that name a Java class other than Apache's own. The patterns match `key=value`. */
@@ -12,7 +12,10 @@ const CLASSES: readonly (readonly [RegExp, string])[] = [
     "Move its clients to sasl, x509 or digest first.",
   ],
   [/^ssl\.(quorum\.)?context\.supplier\.class=./, "Use a key store and a trust store instead."],
-  [/^audit\.impl\.class=(?!$|org\.apache\.zookeeper\.)/, "Collect the audit log instead (docs/logs.md)."],
+  [
+    /^audit\.impl\.class=(?!$|org\.apache\.zookeeper\.)/,
+    "Collect the audit log instead (docs/reference/logs-and-traces.md).",
+  ],
   [/^(serverCnxnFactory|watchManagerName)=(?!$|org\.apache\.zookeeper\.)/, "Remove the setting."],
 ];
 

@@ -7,7 +7,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     case: "a client with ADMIN on the parent creates `.menagerie-counter-N`",
     apache: "an ordinary create",
     menagerie: "also raises the parent's sequence counter to N",
-    why: "[undo](undo.md#sequence-counters) restores counters with it",
+    why: "[undo](guides/history.md#sequence-counters) restores counters with it",
     check: "requests",
   },
   {
@@ -84,7 +84,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     case: "the opcodes 0x66656564 and 0x68697374",
     apache: "UNIMPLEMENTED, connection closed",
     menagerie:
-      "a request for [the change feed](change-feed.md) or for [history](history.md#on-the-client-port)",
+      "a request for [the change feed](guides/change-feed.md) or for [history](guides/history.md#on-the-client-port)",
     why: "they then need no other port or login than the client has",
     check: "requests",
   },
@@ -155,7 +155,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     case: "`/zookeeper/redactions` and its children",
     apache: "ordinary znodes",
     menagerie: "cannot be deleted, have no data, and need ADMIN on `/`",
-    why: "they record [redactions](history.md#a-leaked-value)",
+    why: "they record [redactions](guides/history.md#a-leaked-value)",
     check: "requests",
   },
   {
@@ -264,7 +264,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     case: "a write that grows a tree which fills the memory",
     apache: "accepted, until the servers run out of heap",
     menagerie: "fails with `APIERROR`, above `treeMemoryLimit`",
-    why: "[one client must not end all servers](memory.md)",
+    why: "[one client must not end all servers](guides/overload.md#memory-and-oversize-requests)",
     check: "requests",
   },
   {
@@ -284,7 +284,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
   {
     case: "the opcodes 71 and 500 to 507",
     apache: "UNIMPLEMENTED, and closes the connection",
-    menagerie: "serves them as [bulk operations](bulk-operations.md)",
+    menagerie: "serves them as [bulk operations](reference/bulk-operations.md)",
     why: "large subtrees need pages and recursive deletes",
     check: "requests",
   },

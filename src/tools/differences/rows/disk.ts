@@ -14,7 +14,7 @@ export const DISK_ROWS: readonly Difference[] = [
     case: "damaged log or snapshots on a member of an ensemble",
     apache: "as on a standalone server",
     menagerie:
-      "does not refuse as the other rows say, but [repairs the data](recovery.md#what-the-members-do-by-themselves) from its peers; until then `currentEpoch` ends with `damaged`, which Apache refuses",
+      "does not refuse as the other rows say, but [repairs the data](guides/recovery.md#what-the-members-do-by-themselves) from its peers; until then `currentEpoch` ends with `damaged`, which Apache refuses",
     why: "the peers have what is lost, so nobody has to act",
     check: "data",
   },
@@ -63,7 +63,7 @@ export const DISK_ROWS: readonly Difference[] = [
     case: "when a snapshot is taken",
     apache: "with every roll of the log by `snapCount`",
     menagerie:
-      "the log rolls as often, but the snapshot [may wait](storage-format.md#snapshots) for a minute. It does not if `snapCount` or `snapSizeLimitInKb` is set",
+      "the log rolls as often, but the snapshot [may wait](internals/storage-format.md#snapshots) for a minute. It does not if `snapCount` or `snapSizeLimitInKb` is set",
     why: "a burst of small writes would rewrite a large tree every second",
     check: "always",
   },
@@ -126,7 +126,7 @@ export const DISK_ROWS: readonly Difference[] = [
     case: "epochs above 2,097,151",
     apache: "allowed",
     menagerie: "refused with an explicit error",
-    why: "[decisions/0002](decisions/0002-64-bit-values.md)",
+    why: "[decisions/0002](internals/decisions/0002-64-bit-values.md)",
     check: epochLimit,
   },
   {

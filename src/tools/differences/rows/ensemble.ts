@@ -8,7 +8,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     case: "a member loses its leader",
     apache: "closes all client connections, ends its local sessions, and rejects new clients",
     menagerie:
-      "[keeps its clients](leader-changes.md) for up to 2 s, and answers them under the next leader. `leaderChange.holdTime=0` restores Apache's behaviour",
+      "[keeps its clients](guides/maintenance.md#leader-changes) for up to 2 s, and answers them under the next leader. `leaderChange.holdTime=0` restores Apache's behaviour",
     why: "applications give up locks and leadership when a connection closes",
     check: "failure",
   },
@@ -30,7 +30,8 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
   {
     case: "a member holds acknowledged txns that the leader lacks, because other members lost data",
     apache: "truncates them, or serves different data under the same zxids",
-    menagerie: "keeps them, and [all Menagerie members halt](recovery.md#the-safety-halt) while it runs",
+    menagerie:
+      "keeps them, and [all Menagerie members halt](guides/recovery.md#the-safety-halt) while it runs",
     why: "no acknowledged write is discarded without an operator",
     check: "failure",
   },
@@ -45,21 +46,22 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     case: "a follower reconnects before the commit of a txn that it has acknowledged",
     apache: "the leader still counts that ACK, but makes the follower cut the txn and log it again",
     menagerie:
-      "a leader forgets the ACK. A follower of an Apache leader keeps the txn, and joins after the commit ([0044](decisions/0044-a-damaged-member-repairs-itself.md#an-apache-leader-counts-old-acks))",
+      "a leader forgets the ACK. A follower of an Apache leader keeps the txn, and joins after the commit ([0044](internals/decisions/0044-a-damaged-member-repairs-itself.md#an-apache-leader-counts-old-acks))",
     why: "a crash after the cut would leave a committed txn on less than a quorum",
     check: "failure",
   },
   {
     case: "`sync` while the leader has lost its quorum and has not noticed",
     apache: "is answered, so the next read can be stale",
-    menagerie: "waits until a quorum has [confirmed the leader](linearizable-reads.md)",
+    menagerie: "waits until a quorum has [confirmed the leader](guides/client.md#linearizable-reads)",
     why: "`sync` and a read are linearizable",
     check: "failure",
   },
   {
     case: "a server is stopped with SIGTERM",
     apache: "drops the requests in flight; for a leader, an election follows",
-    menagerie: "answers them, and [a leader hands over](planned-changes.md) first",
+    menagerie:
+      "answers them, and [a leader hands over](guides/maintenance.md#stopping-servers-and-moving-the-leader) first",
     why: "a planned stop leaves no write with an unknown outcome",
     check: "always",
   },
@@ -146,7 +148,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     apache:
       "sends TRUNC, which fails to remove them if the learner received the target zxid in a snapshot (F64); or sends SNAP, which leaves them in the log to be replayed at the next start",
     menagerie:
-      "sends a Menagerie learner TRUNC, which it applies exactly. Sends an Apache learner SNAP at (epoch, 0), above all such txns, and uses TRUNC only within the current epoch ([0040](decisions/0040-who-is-told-to-cut.md))",
+      "sends a Menagerie learner TRUNC, which it applies exactly. Sends an Apache learner SNAP at (epoch, 0), above all such txns, and uses TRUNC only within the current epoch ([0040](internals/decisions/0040-who-is-told-to-cut.md))",
     why: "uncommitted txns must stay removed, even after a restart (F28)",
     check: "failure",
   },
@@ -188,7 +190,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
   {
     case: "a learner that has accepted an epoch more than 65,536 above the leader's",
     apache: "a new leader accepts it and chooses an even higher epoch",
-    menagerie: "the leader refuses it and logs why ([0041](decisions/0041-leaps-of-epochs.md))",
+    menagerie: "the leader refuses it and logs why ([0041](internals/decisions/0041-leaps-of-epochs.md))",
     why: "one packet could use up all epochs",
     check: "failure",
   },
@@ -211,7 +213,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     case: "clients of a member that is cut off, or whose leader stalls",
     apache: "are answered until `syncLimit` passes, even after their sessions have expired",
     menagerie:
-      "are [disconnected](session-leases.md) before their sessions can expire; learners send extra PING and REVALIDATE packets for this",
+      "are [disconnected](internals/session-leases.md) before their sessions can expire; learners send extra PING and REVALIDATE packets for this",
     why: "otherwise two clients can hold one lock",
     check: "failure",
   },
@@ -340,7 +342,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     case: "a learner stops reading from its connection",
     apache: "its queue grows without limit",
     menagerie:
-      "closes the connection when 256 MiB are queued; see [limits](limits.md#limits-between-servers)",
+      "closes the connection when 256 MiB are queued; see [limits](reference/limits.md#limits-between-servers)",
     why: "memory use must be bounded",
     check: "failure",
   },

@@ -136,7 +136,8 @@ export const OPERATOR_ROWS: readonly Difference[] = [
   {
     case: "`snapshot` on a read-only server",
     apache: "is taken",
-    menagerie: "status 503; [copy the directories](operations.md#copy-the-directories-instead) instead",
+    menagerie:
+      "status 503; [copy the directories](guides/maintenance.md#copy-the-directories-instead) instead",
     why: "the tree can hold txns that are never committed",
     check: whenSet("read-only-mode", /^readonlymode\.enabled=true$/i),
   },
@@ -158,7 +159,7 @@ export const OPERATOR_ROWS: readonly Difference[] = [
     case: "`restore` in an ensemble",
     apache: "is sent to each member",
     menagerie: "is sent once to the leader; 409 on other members, or while an Apache member follows",
-    why: "[members must not differ](decisions/0043-a-restore-is-a-proposal.md)",
+    why: "[members must not differ](internals/decisions/0043-a-restore-is-a-proposal.md)",
     check: "callers",
   },
   {
@@ -191,7 +192,8 @@ export const OPERATOR_ROWS: readonly Difference[] = [
   {
     case: "a JMX exporter (`-javaagent:jmx_prometheus_javaagent.jar`, Jolokia)",
     apache: "serves the JMX beans over HTTP",
-    menagerie: "does not load it; [its own exporter](prometheus.md) has other metric names",
+    menagerie:
+      "does not load it; [its own exporter](guides/monitoring.md#prometheus-and-grafana) has other metric names",
     why: "there is no JVM",
     check: jmxExporter,
   },

@@ -101,7 +101,7 @@ export const SHELL_ROWS: readonly Difference[] = [
   {
     case: "`history /path`",
     apache: "ignores the path",
-    menagerie: "lists [the changes of that znode](history.md)",
+    menagerie: "lists [the changes of that znode](guides/history.md)",
     why: "without a path it still lists commands",
     check: "shell",
   },
@@ -121,7 +121,7 @@ export const SHELL_ROWS: readonly Difference[] = [
   {
     case: "key and trust stores",
     apache: "JKS, PKCS#12, PEM, BCFKS",
-    menagerie: "all but BCFKS ([0035](decisions/0035-java-key-stores.md))",
+    menagerie: "all but BCFKS ([0035](internals/decisions/0035-java-key-stores.md))",
     why: "FIPS providers are specific to Java",
     check: "shell",
   },

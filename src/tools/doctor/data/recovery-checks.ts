@@ -6,10 +6,10 @@ import type { DataFacts } from "./data-facts.ts";
 /** How to replace the data of one member with that of the leader. */
 export const RESYNC =
   "Stop this member, and compare it with the others by menagerie recover. Use its --discard only while the others " +
-  "serve without this one; see docs/recovery.md.";
+  "serve without this one; see docs/guides/recovery.md.";
 const REPAIR =
   "Do not delete or cut files. Start all members: a Menagerie member repairs this from its peers. If it stays " +
-  "damaged, or is standalone or Apache's, run menagerie recover; see docs/recovery.md.";
+  "damaged, or is standalone or Apache's, run menagerie recover; see docs/guides/recovery.md.";
 
 /** The checks of whether a server can start from its files, and with all of its data. */
 export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [

@@ -3,9 +3,9 @@ import { describe, expect, it } from "vitest";
 import { COMMANDS } from "../../../../src/cli/shell/command-table.ts";
 import { helpText } from "../../../../src/cli/shell/output/help-text.ts";
 
-const manual = readFileSync(new URL("../../../../docs/shell.md", import.meta.url), "utf8");
+const manual = readFileSync(new URL("../../../../docs/reference/shell.md", import.meta.url), "utf8");
 
-describe("docs/shell.md", () => {
+describe("docs/reference/shell.md", () => {
   it.each(COMMANDS.map(({ name }) => name))("documents %s", (name) => {
     expect(manual).toMatch(new RegExp(`\`${name}[ \`]`));
   });

@@ -215,7 +215,7 @@ describe("an oracle that grants the wrong server", () => {
   });
 });
 
-/** Random faults, with a failure detector that follows the rule of docs/two-servers.md. */
+/** Random faults, with a failure detector that follows the rule of docs/guides/ensemble.md. */
 class FaultRun {
   readonly cluster = pair({ ensemble: { counterMax: 20 } });
   readonly #writes = new Map<string, Client>();
