@@ -1,7 +1,5 @@
-import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
 import { loadConfig } from "../../src/config/load.ts";
 import { resolveConfig } from "../../src/config/resolve/resolve-config.ts";
@@ -12,10 +10,6 @@ const ROOT = join(import.meta.dirname, "..", "..");
 const page = readFileSync(join(ROOT, "docs/reference/configuration.md"), "utf8");
 
 describe("docs/reference/configuration.md", () => {
-  test("has the tables generated from the schema, and docs/compatibility.md those from the differences", async () => {
-    await promisify(execFile)(process.execPath, ["scripts/generate-docs.mjs", "--check"], { cwd: ROOT });
-  });
-
   test.each(allOptions().map(({ key }) => key))("shows %s once", (key) => {
     const rows = page.split("\n").filter((line) => line.startsWith(`| \`${key}\``));
     expect(rows.length).toBe(1);

@@ -13,9 +13,8 @@ import { nonEmpty, repeated, wholeNumber } from "../frame/values.ts";
 import type { HistoryFlags } from "../history/run-history-command.ts";
 import type { HistoryCommandName } from "../history/usage.ts";
 
-const SOURCE_FLAGS: readonly FlagDefinition[] = [
-  JSON_FLAG,
-  ...CONNECTION_FLAGS,
+/** For reading history from a server's files. */
+export const HISTORY_FILE_FLAGS: readonly FlagDefinition[] = [
   { ...DATA_DIR_FLAG, parse: nonEmpty },
   { ...DATA_LOG_DIR_FLAG, parse: nonEmpty },
   {
@@ -41,7 +40,7 @@ export function historyCommand(
   return defineCommand<HistoryFlags>({
     ...own,
     name,
-    flags: [...(own.flags ?? []), ...SOURCE_FLAGS],
+    flags: [...(own.flags ?? []), JSON_FLAG, ...CONNECTION_FLAGS, ...HISTORY_FILE_FLAGS],
     async run(invocation) {
       const { runHistoryCommand } = await import("../history/run-history-command.ts");
       const args = invocation.args.length === 0 && /^(ls|tree)$/.test(name) ? ["/"] : invocation.args;

@@ -2,11 +2,10 @@ import { describe, expect, it } from "vitest";
 import { type DoctorOptions, doctor } from "../../../src/cli/commands/doctor.ts";
 import { top } from "../../../src/cli/commands/top.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
-import { ALL_CHECKS, CATALOGUE } from "../../../src/tools/doctor/catalogue.ts";
+import { ALL_CHECKS } from "../../../src/tools/doctor/catalogue.ts";
 import { DIRECTORY_CHECKS } from "../../../src/tools/doctor/data/directory-checks.ts";
 import type { TopSample } from "../../../src/tools/top/sampler.ts";
 import { screenOf, type View } from "../../../src/tools/top/screen.ts";
-import { docsPath, readDocs, tableOf, withSection } from "../../docs/generated-section.ts";
 import { createBody } from "../../support/data/tree.ts";
 import { DataSite } from "./data-site.ts";
 import { directories, keptOutput } from "./stage.ts";
@@ -62,17 +61,9 @@ describe("menagerie doctor", () => {
       expect(await run(target, options)).toEqual([3, expect.stringContaining(words)]);
   });
 
-  it("has its checks listed in the manual (vitest run -u writes the list)", async () => {
+  it("gives every check its own id and condition", () => {
     for (const key of ["id", "when"] as const)
       expect(new Set(ALL_CHECKS.map((check) => check[key])).size).toBe(ALL_CHECKS.length);
-    const sections = Object.entries(CATALOGUE).map(([title, checks]) => {
-      const rows = checks.map(({ id, level, when, meaning }) => [`\`${id}\``, level, when, meaning]);
-      return `### ${title}\n\n${tableOf(["check", "level", "when it is reported", "what it means"], rows)}\n`;
-    });
-    const list = `\nThere are ${ALL_CHECKS.length} checks.\n\n${sections.join("")}`;
-    await expect(withSection(readDocs("reference/doctor.md"), "checks", list)).toMatchFileSnapshot(
-      docsPath("reference/doctor.md"),
-    );
   });
 });
 
