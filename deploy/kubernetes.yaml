@@ -1,4 +1,4 @@
-# An ensemble of three for Kubernetes 1.28 or later. Clients connect to zookeeper:2181. See docs/guides/install.md.
+# Three servers for Kubernetes 1.28 or later. Clients connect to zookeeper:2181. See docs/guides/kubernetes.md.
 apiVersion: v1
 kind: Service
 metadata:

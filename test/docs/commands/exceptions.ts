@@ -111,7 +111,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     instead: "/opt/menagerie/bin/zkServer restart /etc/zookeeper/zoo.cfg",
   },
   {
-    page: "docs/guides/install.md",
+    page: "docs/guides/kubernetes.md",
     command: "kubectl apply --filename deploy/kubernetes.yaml",
     why: "needs a cluster; test/interop/tools checks the file against the schemas",
   },
