@@ -42,9 +42,7 @@ function defaultCell(option) {
 
 function effectNote(effect) {
   if (effect.kind === "now") return "";
-  return effect.kind === "later"
-    ? ` **Not implemented:** ${effect.feature}.`
-    : ` **No effect:** ${effect.reason}.`;
+  return effect.kind === "later" ? " **Not implemented.**" : ` **No effect:** ${effect.reason}.`;
 }
 
 function meaningOf({ key, meaning = "" }) {
