@@ -10,9 +10,7 @@ import {
 import { ANY_VERSION } from "../protocol/any-version.ts";
 import { aclEntries, type Data, znodeData, znodePath } from "../protocol/argument-schemas.ts";
 import type { ChangeEvent } from "../protocol/feed.ts";
-import type { MultiResult } from "../protocol/multi.ts";
 import { OpCode } from "../protocol/opcode.ts";
-import { CONFIG_PATH } from "../protocol/path.ts";
 import type { ACL, Stat } from "../protocol/records/data.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { BulkCalls } from "./bulk/bulk-calls.ts";
@@ -33,24 +31,20 @@ import {
   CLOSE,
   type CloseOptions,
   type CreateOptions,
-  ENSURE,
   type EnsureOptions,
   READ,
-  RECONFIG,
   type ReadOptions,
   type ReconfigOptions,
   type VersionOptions,
-  WATCHABLE,
   type WatchableOptions,
   type WatchOptions,
 } from "./call-options.ts";
-import { asCall, attributeError } from "./call-site.ts";
 import { CallTracing } from "./call-tracing.ts";
 import { dataBytes, ownBytes, withChroot } from "./client-paths.ts";
 import type { ClientPorts } from "./client-ports.ts";
 import { type ConnectString, formatAddress, type ServerAddress, serverAddresses } from "./connect-string.ts";
-import { createCall, creationOptions, withOwnData } from "./create-call.ts";
-import { type EnsembleConfig, parseEnsembleConfig } from "./ensemble-config.ts";
+import { CreationCalls } from "./creation-calls.ts";
+import type { EnsembleConfig } from "./ensemble-config.ts";
 import { type ConnectionError, KeeperError, MisuseError } from "./errors.ts";
 import { CHANGES, type ChangesOptions } from "./feed/changes-options.ts";
 import { ClientFeeds } from "./feed/client-feeds.ts";
@@ -59,26 +53,16 @@ import { HISTORY_PAGES } from "./feed/history-pages.ts";
 import { Host } from "./host.ts";
 import { Call } from "./machine/call.ts";
 import { ClientMachine } from "./machine/client-machine.ts";
-import type { Watcher } from "./machine/watch-registry.ts";
 import { machineOptionsOf } from "./machine-options-of.ts";
-import {
-  type ReadResult,
-  type ReadResults,
-  readResults,
-  type WriteResults,
-  wireOp,
-  writeResults,
-} from "./multi-op.ts";
+import { multi, multiRead } from "./multi-calls.ts";
+import type { ReadResult, ReadResults, WriteResults } from "./multi-op.ts";
 import { operationBatches } from "./operation-batches.ts";
-import { type GetOp, READS, type ReadOp, WRITES, type WriteOp } from "./operations.ts";
+import { type GetOp, type ReadOp, WRITES, type WriteOp } from "./operations.ts";
 import type { ResolvedOptions } from "./options.ts";
 import * as requests from "./path-request.ts";
-import { PersistentWatches } from "./persistent-watches.ts";
-import { createProtected, randomGuid } from "./protected-create.ts";
-import { reconfigRequest } from "./reconfig.ts";
+import { getConfig, reconfig } from "./reconfig.ts";
 import { SessionNotifier } from "./session-notifier.ts";
 import { StateTracker } from "./state-tracker.ts";
-import { createAll, ensureServerPath } from "./subtrees.ts";
 import type {
   AclResult,
   ChildrenResult,
@@ -90,11 +74,10 @@ import type {
   WatchCallback,
   WatchKind,
 } from "./types.ts";
-import { encodeJson } from "./values/codecs.ts";
 import { type Updater, ValueCalls, type ValueResult } from "./values/value-calls.ts";
 import type { GetJsonOptions, UpdateJsonOptions, UpdateOptions } from "./values/value-options.ts";
 import type { Watch } from "./watch.ts";
-import { WATCH_KINDS, watchKind } from "./watch-kinds.ts";
+import { WatchCalls } from "./watch-calls.ts";
 
 /**
  * A client for a ZooKeeper ensemble. It has one session and one connection at a time, and reconnects automatically.
@@ -115,8 +98,9 @@ export class Client implements AsyncDisposable {
   readonly #options: ResolvedOptions;
   readonly #states: StateTracker;
   readonly #sessions: SessionNotifier;
-  readonly #watches: PersistentWatches;
+  readonly #watches: WatchCalls;
   readonly #bulk: BulkCalls;
+  readonly #creates: CreationCalls;
   readonly #feeds: ClientFeeds;
   readonly #values: ValueCalls;
 
@@ -135,11 +119,8 @@ export class Client implements AsyncDisposable {
     this.#dispatcher = new CallDispatcher(this.#host, where.chroot, options.requestDeadlineMs, tracing);
     this.#values = new ValueCalls(this, this.#dispatcher, ports, options.requestDeadlineMs);
     this.#bulk = new BulkCalls(this, this.#dispatcher, () => this.#machine.sendingLink, options);
-    this.#watches = new PersistentWatches(
-      this.#dispatcher,
-      this.#host,
-      () => this.#machine.endError !== undefined,
-    );
+    this.#creates = new CreationCalls(this, this.#dispatcher, this.#bulk, ports.rng);
+    this.#watches = new WatchCalls(this.#dispatcher, this.#host, () => this.#machine.endError !== undefined);
     this.#feeds = new ClientFeeds(this.#machine, this.#dispatcher, () => this.#connectFeeds());
     for (const { scheme, auth } of options.auth ?? []) this.addAuth(scheme, auth, FOR_EVER).catch(ignore);
     this.#host.step({ kind: "tick" });
@@ -220,36 +201,17 @@ export class Client implements AsyncDisposable {
    * ```
    */
   create(path: string, options?: CreateOptions): Promise<CreateResult> {
-    return this.#create("create", path, options);
+    return this.#creates.create("create", path, options);
   }
 
   /** Like {@link create}, with `value` as the data, written as JSON. */
   createJson(path: string, value: unknown, options?: Omit<CreateOptions, "data">): Promise<CreateResult> {
-    try {
-      const given = creationOptions(path, options, "createJson");
-      return this.#create("createJson", path, { ...given, data: encodeJson(value, "createJson") });
-    } catch (error) {
-      return Promise.reject(error);
-    }
-  }
-
-  #create(method: string, path: string, options: CreateOptions | undefined): Promise<CreateResult> {
-    try {
-      const given = creationOptions(path, options, method);
-      if (given.protection !== undefined)
-        return createProtected(this, randomGuid(this.#ports.rng), path, withOwnData(given));
-      const call = createCall(withChroot(this.chroot, path), given);
-      call.method = method;
-      return this.#dispatcher.submit(call, given);
-    } catch (error) {
-      return Promise.reject(error);
-    }
+    return this.#creates.createJson(path, value, options);
   }
 
   /** Like {@link create}, but also creates missing ancestors, as empty persistent znodes with the same ACL. */
-  async createAll(path: string, options?: CreateOptions): Promise<CreateResult> {
-    const given = withOwnData(creationOptions(path, options, "createAll"));
-    return asCall("createAll", path, createAll(this, path, given));
+  createAll(path: string, options?: CreateOptions): Promise<CreateResult> {
+    return this.#creates.createAll(path, options);
   }
 
   /**
@@ -262,11 +224,8 @@ export class Client implements AsyncDisposable {
   }
 
   /** Creates the znode and its ancestors if they do not exist. `ensurePath("/")` creates the chroot itself. */
-  async ensurePath(path: string, options?: EnsureOptions): Promise<void> {
-    znodePath.check(path, "ensurePath", "path");
-    const { acl, signal, deadlineMs } = ENSURE.given(options, "ensurePath");
-    const create = (at: string): Promise<void> => this.#bulk.ensure(at, { acl, signal, deadlineMs });
-    await asCall("ensurePath", path, ensureServerPath(withChroot(this.chroot, path), create));
+  ensurePath(path: string, options?: EnsureOptions): Promise<void> {
+    return this.#creates.ensurePath(path, options);
   }
 
   /** Deletes a znode without children. @throws KeeperError NONODE, NOTEMPTY, BADVERSION, NOAUTH */
@@ -445,21 +404,8 @@ export class Client implements AsyncDisposable {
    * await zk.multi([op.check("/config", { version: 3 }), op.set("/config/db", "postgres://new")]);
    * ```
    */
-  async multi<const T extends readonly WriteOp[]>(
-    operations: T,
-    options?: CallOptions,
-  ): Promise<WriteResults<T>> {
-    WRITES.check(operations, "multi", "operations");
-    const given = CALL.given(options, "multi");
-    const extra = operations.map((operation) => wireOp(operation, this.chroot));
-    const call = new Call(OpCode.multi, null, { extra });
-    const results = await this.#dispatcher.submit<readonly MultiResult[]>(call, given);
-    try {
-      return writeResults(operations, results, this.chroot, call.zxid) as WriteResults<T>;
-    } catch (error) {
-      attributeError(error, "multi", undefined);
-      throw error;
-    }
+  multi<const T extends readonly WriteOp[]>(operations: T, options?: CallOptions): Promise<WriteResults<T>> {
+    return multi(this.#dispatcher, operations, options);
   }
 
   /**
@@ -479,16 +425,11 @@ export class Client implements AsyncDisposable {
    * Performs several reads against the same state of one server, and resolves with one result per read. Each read
    * succeeds or fails independently. Requires ZooKeeper 3.6 or later.
    */
-  async multiRead<const T extends readonly ReadOp[]>(
+  multiRead<const T extends readonly ReadOp[]>(
     operations: T,
     options?: ReadOptions,
   ): Promise<ReadResults<T>> {
-    READS.check(operations, "multiRead", "operations");
-    const given = READ.given(options, "multiRead");
-    const extra = operations.map((operation) => wireOp(operation, this.chroot));
-    const call = new Call(OpCode.multiRead, null, { extra });
-    const results = await this.#dispatcher.submit<readonly MultiResult[]>(call, given);
-    return readResults(operations, results, call.zxid) as ReadResults<T>;
+    return multiRead(this.#dispatcher, operations, options);
   }
 
   /**
@@ -531,11 +472,7 @@ export class Client implements AsyncDisposable {
    * @throws MisuseError if `path` is invalid
    */
   unwatch(path: string, watch: WatchCallback): void {
-    znodePath.check(path, "unwatch", "path");
-    aListener.check(watch, "unwatch", "watch");
-    const at = withChroot(this.chroot, path);
-    for (const table of ONE_SHOT_TABLES)
-      this.#host.step({ kind: "unwatched", table, path: at, watcher: watch as Watcher });
+    this.#watches.unwatch(path, watch);
   }
 
   /**
@@ -543,29 +480,13 @@ export class Client implements AsyncDisposable {
    * {@link Watch.close}.
    * @throws KeeperError NOWATCHER if there is no such watch
    */
-  async removeWatches(path: string, kind: WatchKind = "any", options?: CallOptions): Promise<void> {
-    znodePath.check(path, "removeWatches", "path");
-    watchKind.check(kind, "removeWatches", "kind");
-    const given = CALL.given(options, "removeWatches");
-    const { type, tables } = WATCH_KINDS[kind];
-    const fields = { number: type, extra: tables };
-    await this.#dispatcher.submit(
-      new Call(OpCode.removeWatches, withChroot(this.chroot, path), fields),
-      given,
-    );
-    this.#watches.removed(path, tables);
+  removeWatches(path: string, kind: WatchKind = "any", options?: CallOptions): Promise<void> {
+    return this.#watches.remove(path, kind, options);
   }
 
   /** Resolves with true if this connection has a watch of the given kind on the path, according to the server. */
-  async checkWatches(path: string, kind: WatchKind = "any", options?: CallOptions): Promise<boolean> {
-    watchKind.check(kind, "checkWatches", "kind");
-    try {
-      await this.#dispatcher.request(requests.CHECK_WATCHES, path, options, WATCH_KINDS[kind].type);
-      return true;
-    } catch (error) {
-      if (error instanceof KeeperError && error.code === "NOWATCHER") return false;
-      throw error;
-    }
+  checkWatches(path: string, kind: WatchKind = "any", options?: CallOptions): Promise<boolean> {
+    return this.#watches.check(path, kind, options);
   }
 
   /**
@@ -605,26 +526,16 @@ export class Client implements AsyncDisposable {
   }
 
   /** Resolves with the ensemble's current configuration. A `watch` fires when the configuration changes. */
-  async config(options?: WatchableOptions): Promise<EnsembleConfig> {
-    const given = WATCHABLE.given(options, "config");
-    const call = new Call(OpCode.getData, CONFIG_PATH);
-    call.method = "config";
-    if (given.watch !== undefined) {
-      call.watch(given.watch as Watcher, "data");
-    }
-    return configOf(await this.#dispatcher.submit<GetResult>(call, given));
+  config(options?: WatchableOptions): Promise<EnsembleConfig> {
+    return getConfig(this.#dispatcher, options);
   }
 
   /**
    * Changes the ensemble's membership and resolves with the new configuration. Requires write permission on
    * /zookeeper/config, and `reconfigEnabled` on the servers.
    */
-  async reconfig(options: ReconfigOptions): Promise<EnsembleConfig> {
-    const given = RECONFIG.given(options, "reconfig");
-    const extra = reconfigRequest(given);
-    return configOf(
-      await this.#dispatcher.submit<GetResult>(new Call(OpCode.reconfig, null, { extra }), given),
-    );
+  reconfig(options: ReconfigOptions): Promise<EnsembleConfig> {
+    return reconfig(this.#dispatcher, options);
   }
 
   /**
@@ -682,7 +593,6 @@ export class Client implements AsyncDisposable {
 
 /** Credentials from the `auth` option have no deadline: the client keeps sending them for as long as it is open. */
 const FOR_EVER: CallOptions = { deadlineMs: Number.POSITIVE_INFINITY };
-const ONE_SHOT_TABLES = ["data", "exist", "child"] as const;
 const FINAL_STATES: readonly ClientState[] = ["closed", "authFailed"];
 
 const anEvent: Schema<"state" | "session"> = oneOf("state", "session");
@@ -691,7 +601,3 @@ const aListener: Schema<(...args: never[]) => unknown> = callable();
 const credential: Schema<string | Uint8Array | null> = string.or(bytes).orNull().secret();
 
 function ignore(): void {}
-
-function configOf({ data, stat }: GetResult): EnsembleConfig {
-  return parseEnsembleConfig(new TextDecoder().decode(data ?? new Uint8Array(0)), stat);
-}

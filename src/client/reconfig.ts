@@ -1,15 +1,48 @@
+import { OpCode } from "../protocol/opcode.ts";
+import { CONFIG_PATH } from "../protocol/path.ts";
 import type { ValueOf } from "../protocol/record.ts";
 import type { ReconfigRequest } from "../protocol/records/proto.ts";
-import type { ReconfigOptions } from "./call-options.ts";
+import type { CallDispatcher } from "./call-dispatcher.ts";
+import { RECONFIG, type ReconfigOptions, WATCHABLE, type WatchableOptions } from "./call-options.ts";
+import { type EnsembleConfig, parseEnsembleConfig } from "./ensemble-config.ts";
 import { MisuseError } from "./errors.ts";
+import { Call } from "./machine/call.ts";
+import type { Watcher } from "./machine/watch-registry.ts";
+import type { GetResult } from "./types.ts";
 
 const ANY_CONFIG = -1;
+
+export async function getConfig(
+  dispatcher: CallDispatcher,
+  options?: WatchableOptions,
+): Promise<EnsembleConfig> {
+  const given = WATCHABLE.given(options, "config");
+  const call = new Call(OpCode.getData, CONFIG_PATH);
+  call.method = "config";
+  if (given.watch !== undefined) {
+    call.watch(given.watch as Watcher, "data");
+  }
+  return configOf(await dispatcher.submit<GetResult>(call, given));
+}
+
+export async function reconfig(
+  dispatcher: CallDispatcher,
+  options: ReconfigOptions,
+): Promise<EnsembleConfig> {
+  const given = RECONFIG.given(options, "reconfig");
+  const extra = reconfigRequest(given);
+  return configOf(await dispatcher.submit<GetResult>(new Call(OpCode.reconfig, null, { extra }), given));
+}
+
+function configOf({ data, stat }: GetResult): EnsembleConfig {
+  return parseEnsembleConfig(new TextDecoder().decode(data ?? new Uint8Array(0)), stat);
+}
 
 /**
  * Builds the wire request for a reconfig.
  * @throws MisuseError if `members` is combined with `joining` or `leaving`, or if all three are empty
  */
-export function reconfigRequest(options: ReconfigOptions): ValueOf<typeof ReconfigRequest> {
+function reconfigRequest(options: ReconfigOptions): ValueOf<typeof ReconfigRequest> {
   const { joining = "", leaving = "", members = "" } = options;
   const isChange = joining.length + leaving.length > 0;
   if (members.length > 0 && isChange)

@@ -1,16 +1,23 @@
+import { callable, type Schema } from "../base/arguments/index.ts";
 import { znodePath } from "../protocol/argument-schemas.ts";
 import { OpCode } from "../protocol/opcode.ts";
 import type { CallDispatcher } from "./call-dispatcher.ts";
-import { WATCH, type WatchOptions } from "./call-options.ts";
+import { CALL, type CallOptions, WATCH, type WatchOptions } from "./call-options.ts";
 import { withChroot } from "./client-paths.ts";
-import { ConnectionError } from "./errors.ts";
+import { ConnectionError, KeeperError } from "./errors.ts";
 import type { Host } from "./host.ts";
 import { Call } from "./machine/call.ts";
 import type { Watcher, WatchTableName } from "./machine/watch-registry.ts";
+import { CHECK_WATCHES } from "./path-request.ts";
+import type { WatchCallback, WatchKind } from "./types.ts";
 import { Watch } from "./watch.ts";
+import { WATCH_KINDS, watchKind } from "./watch-kinds.ts";
 
-/** Adds persistent watches and tracks them until they are closed. */
-export class PersistentWatches {
+const ONE_SHOT_TABLES = ["data", "exist", "child"] as const;
+const aCallback: Schema<(...args: never[]) => unknown> = callable();
+
+/** The client's calls that add, check and remove watches. It tracks persistent watches until they are closed. */
+export class WatchCalls {
   readonly #dispatcher: CallDispatcher;
   readonly #host: Host;
   readonly #hasEnded: () => boolean;
@@ -60,10 +67,38 @@ export class PersistentWatches {
     if (signal?.aborted === true || this.#hasEnded()) end();
   }
 
-  /** Closes the watches that `removeWatches` has removed, so that their iterators do not wait forever. */
-  removed(path: string, tables: readonly WatchTableName[]): void {
+  unwatch(path: string, watch: WatchCallback): void {
+    znodePath.check(path, "unwatch", "path");
+    aCallback.check(watch, "unwatch", "watch");
+    const at = withChroot(this.#dispatcher.chroot, path);
+    for (const table of ONE_SHOT_TABLES)
+      this.#host.step({ kind: "unwatched", table, path: at, watcher: watch as Watcher });
+  }
+
+  async remove(path: string, kind: WatchKind, options?: CallOptions): Promise<void> {
+    znodePath.check(path, "removeWatches", "path");
+    watchKind.check(kind, "removeWatches", "kind");
+    const given = CALL.given(options, "removeWatches");
+    const { type, tables } = WATCH_KINDS[kind];
+    const fields = { number: type, extra: tables };
+    await this.#dispatcher.submit(
+      new Call(OpCode.removeWatches, withChroot(this.#dispatcher.chroot, path), fields),
+      given,
+    );
+    // Otherwise the iterators of the removed persistent watches would wait forever.
     for (const [watch, table] of this.#watches)
       if (watch.path === path && tables.includes(table)) watch.end();
+  }
+
+  async check(path: string, kind: WatchKind, options?: CallOptions): Promise<boolean> {
+    watchKind.check(kind, "checkWatches", "kind");
+    try {
+      await this.#dispatcher.request(CHECK_WATCHES, path, options, WATCH_KINDS[kind].type);
+      return true;
+    } catch (error) {
+      if (error instanceof KeeperError && error.code === "NOWATCHER") return false;
+      throw error;
+    }
   }
 
   endAll(): void {

@@ -1,0 +1,63 @@
+import type { Rng } from "../base/ports.ts";
+import { znodePath } from "../protocol/argument-schemas.ts";
+import type { BasicCalls } from "./basic-calls.ts";
+import type { BulkCalls } from "./bulk/bulk-calls.ts";
+import type { CallDispatcher } from "./call-dispatcher.ts";
+import { type CreateOptions, ENSURE, type EnsureOptions } from "./call-options.ts";
+import { asCall } from "./call-site.ts";
+import { withChroot } from "./client-paths.ts";
+import { createCall, creationOptions, withOwnData } from "./create-call.ts";
+import { createProtected, randomGuid } from "./protected-create.ts";
+import { createAll, ensureServerPath } from "./subtrees.ts";
+import type { CreateResult } from "./types.ts";
+import { encodeJson } from "./values/codecs.ts";
+
+/** The client's calls that create znodes. */
+export class CreationCalls {
+  readonly #client: BasicCalls;
+  readonly #dispatcher: CallDispatcher;
+  readonly #bulk: BulkCalls;
+  readonly #rng: Rng;
+
+  constructor(client: BasicCalls, dispatcher: CallDispatcher, bulk: BulkCalls, rng: Rng) {
+    this.#client = client;
+    this.#dispatcher = dispatcher;
+    this.#bulk = bulk;
+    this.#rng = rng;
+  }
+
+  /** @param method the client's method that errors name */
+  create(method: string, path: string, options: CreateOptions | undefined): Promise<CreateResult> {
+    try {
+      const given = creationOptions(path, options, method);
+      if (given.protection !== undefined)
+        return createProtected(this.#client, randomGuid(this.#rng), path, withOwnData(given));
+      const call = createCall(withChroot(this.#dispatcher.chroot, path), given);
+      call.method = method;
+      return this.#dispatcher.submit(call, given);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  createJson(path: string, value: unknown, options?: Omit<CreateOptions, "data">): Promise<CreateResult> {
+    try {
+      const given = creationOptions(path, options, "createJson");
+      return this.create("createJson", path, { ...given, data: encodeJson(value, "createJson") });
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  async createAll(path: string, options?: CreateOptions): Promise<CreateResult> {
+    const given = withOwnData(creationOptions(path, options, "createAll"));
+    return asCall("createAll", path, createAll(this.#client, path, given));
+  }
+
+  async ensurePath(path: string, options?: EnsureOptions): Promise<void> {
+    znodePath.check(path, "ensurePath", "path");
+    const { acl, signal, deadlineMs } = ENSURE.given(options, "ensurePath");
+    const create = (at: string): Promise<void> => this.#bulk.ensure(at, { acl, signal, deadlineMs });
+    await asCall("ensurePath", path, ensureServerPath(withChroot(this.#dispatcher.chroot, path), create));
+  }
+}
