@@ -4,8 +4,8 @@ import type { MetricRow } from "./metric-row.ts";
 /** Counters: they only grow, until `srst` sets them to zero (operations 3.3). */
 export const COUNTERS = {
   connection_request_count: { fedBy: "machine", help: "session requests (handshakes)" },
-  connection_rejected: { fedBy: "transport", help: "connections refused by a limit or by the throttle" },
-  connection_drop_count: { fedBy: "transport", help: "connections whose client went away" },
+  connection_rejected: { fedBy: "transport", help: "connections rejected by a limit or by the throttle" },
+  connection_drop_count: { fedBy: "transport", help: "connections dropped by the client" },
   connection_revalidate_count: { fedBy: "machine", help: "handshakes that renew a session" },
   cnxn_closed_without_zk_server_running: {
     fedBy: "transport",
@@ -13,13 +13,16 @@ export const COUNTERS = {
   },
   sessionless_connections_expired: {
     fedBy: "machine",
-    help: "connections closed because they were silent too long",
+    help: "connections closed because they stayed idle without a session",
   },
   stale_sessions_expired: { fedBy: "machine", help: "sessions expired" },
-  bytes_received_count: { fedBy: "machine", help: "bytes of packets from clients, lengths included" },
+  bytes_received_count: {
+    fedBy: "machine",
+    help: "bytes of packets from clients, including length prefixes",
+  },
   response_bytes: { fedBy: "machine", help: "bytes of responses" },
   watch_bytes: { fedBy: "machine", help: "bytes of watch events" },
-  unrecoverable_error_count: { fedBy: "host", help: "errors that end the process" },
+  unrecoverable_error_count: { fedBy: "host", help: "errors that terminate the process" },
 
   prep_processor_request_queued: { fedBy: "machine", help: "requests that reached the pipeline" },
   outstanding_changes_queued: { fedBy: "machine", help: "changes recorded between prep and apply" },
@@ -30,36 +33,39 @@ export const COUNTERS = {
     help: "writes rejected because the tree is full (leader)",
   },
   throttled_ops: { fedBy: "machine", help: "requests answered with THROTTLEDOP" },
-  fair_share_waits: { fedBy: "machine", help: "turns that connections waited because others came first" },
-  client_limit_delays: { fedBy: "machine", help: "requests that waited for a rule of clientLimits" },
-  client_limit_rejections: { fedBy: "machine", help: "requests rejected by a rule of clientLimits" },
+  fair_share_waits: {
+    fedBy: "machine",
+    help: "event loop iterations in which a connection waited for its fair share",
+  },
+  client_limit_delays: { fedBy: "machine", help: "requests that waited because of a clientLimits rule" },
+  client_limit_rejections: { fedBy: "machine", help: "requests rejected by a clientLimits rule" },
   request_throttle_wait_count: { fedBy: "machine", help: "times a request waited in the throttler" },
   stale_requests: { fedBy: "machine", help: "requests found stale in the throttler" },
   stale_requests_dropped: { fedBy: "machine", help: "stale requests dropped" },
-  stale_replies: { fedBy: "machine", help: "replies for connections that are gone" },
-  large_requests_rejected: { fedBy: "machine", help: "requests refused by the limit of large requests" },
+  stale_replies: { fedBy: "machine", help: "replies for closed connections" },
+  large_requests_rejected: { fedBy: "machine", help: "requests rejected by the limit on large requests" },
   digest_mismatches_count: {
     fedBy: "machine",
-    help: "txns after which the tree's digest was not the expected one",
+    help: "transactions after which the tree's digest was not the expected one",
   },
   ttl_node_created_count: { fedBy: "machine", help: "TTL znodes created" },
   ttl_node_deleted_count: { fedBy: "machine", help: "TTL znodes deleted" },
 
-  ensemble_auth_success: { fedBy: "machine", help: "scheme ensemble: name matched" },
-  ensemble_auth_fail: { fedBy: "machine", help: "scheme ensemble: name did not match" },
-  ensemble_auth_skip: { fedBy: "machine", help: "scheme ensemble: nothing to compare" },
+  ensemble_auth_success: { fedBy: "machine", help: "ensemble authentications with a matching name" },
+  ensemble_auth_fail: { fedBy: "machine", help: "ensemble authentications with a wrong name" },
+  ensemble_auth_skip: { fedBy: "machine", help: "ensemble authentications with no name to compare" },
 
   unsuccessful_handshake: { fedBy: "transport", help: "TLS handshakes that failed" },
-  tls_handshake_exceeded: { fedBy: "transport", help: "TLS connections refused by the handshake limit" },
+  tls_handshake_exceeded: { fedBy: "transport", help: "TLS connections rejected by the handshake limit" },
   insecure_admin_count: { fedBy: "admin", help: "plain connections on a unified admin port" },
-  snapshot_error_count: { fedBy: "admin", help: "admin command snapshot: failures" },
-  snapshot_rate_limited_count: { fedBy: "admin", help: "admin command snapshot: refused by the rate limit" },
-  restore_error_count: { fedBy: "admin", help: "admin command restore: failures" },
-  restore_rate_limited_count: { fedBy: "admin", help: "admin command restore: refused by the rate limit" },
+  snapshot_error_count: { fedBy: "admin", help: "failed snapshot commands" },
+  snapshot_rate_limited_count: { fedBy: "admin", help: "snapshot commands rejected by the rate limit" },
+  restore_error_count: { fedBy: "admin", help: "failed restore commands" },
+  restore_rate_limited_count: { fedBy: "admin", help: "restore commands rejected by the rate limit" },
 
   op_count_total: {
     fedBy: "machine",
-    help: "requests processed, all types; a refused write is none, a read that finds nothing is one",
+    help: "requests of all types, excluding rejected writes but including reads of missing znodes",
   },
   ...operationCounters((help) => ({ fedBy: "machine", help }) as const),
 
@@ -74,7 +80,7 @@ export const COUNTERS = {
   learner_commit_received_count: { fedBy: "ensemble", help: "commits received as learner" },
   quit_leading_due_to_disloyal_voter: {
     fedBy: "ensemble",
-    help: "times leading ended because a voter went away",
+    help: "times the leader stepped down because a voter left",
   },
 } as const satisfies Record<string, MetricRow>;
 
@@ -82,7 +88,7 @@ export const COUNTERS = {
 export const COUNTER_SETS = {
   quota_exceeded_error_per_namespace: {
     fedBy: "machine",
-    help: "requests refused by a hard quota, by first path component",
+    help: "requests rejected by a hard quota, by first path component",
   },
 } as const satisfies Record<string, MetricRow>;
 

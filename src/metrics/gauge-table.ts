@@ -8,7 +8,7 @@ export const SERVER_GAUGES = {
   packets_received: { fedBy: "machine", help: "packets from clients since the last srst" },
   packets_sent: { fedBy: "machine", help: "packets to clients since the last srst" },
   num_alive_connections: { fedBy: "transport", help: "open client connections" },
-  outstanding_requests: { fedBy: "machine", help: "requests accepted and not answered" },
+  outstanding_requests: { fedBy: "machine", help: "requests in progress" },
   uptime: { fedBy: "host", help: "ms since the server began to serve" },
   znode_count: { fedBy: "machine", help: "znodes in the tree" },
   watch_count: { fedBy: "machine", help: "data and child watches" },
@@ -33,18 +33,18 @@ export const SERVER_GAUGES = {
     help: "connections from other hosts without a certificate",
   },
   non_mtls_local_conn_count: { fedBy: "transport", help: "connections from this host without a certificate" },
-  tree_memory_bytes: { fedBy: "machine", help: "bytes of memory that the tree takes" },
-  tree_memory_limit_bytes: { fedBy: "machine", help: "the size at which the tree stops growing; 0 = none" },
+  tree_memory_bytes: { fedBy: "machine", help: "bytes of memory that the tree uses" },
+  tree_memory_limit_bytes: { fedBy: "machine", help: "memory limit of the tree in bytes; 0 means no limit" },
 } as const satisfies Record<string, GaugeRow>;
 
 /** Gauges that only a quorum member has; registered when its role begins. */
 export const QUORUM_GAUGES = {
-  quorum_size: { fedBy: "ensemble", help: "voters of the configuration" },
+  quorum_size: { fedBy: "ensemble", help: "voters in the configuration" },
   synced_observers: { fedBy: "ensemble", help: "observers in sync (leader, follower as observer master)" },
   learners: { fedBy: "ensemble", help: "connected learners (leader)" },
   synced_followers: { fedBy: "ensemble", help: "voting followers in sync (leader)" },
   synced_non_voting_followers: { fedBy: "ensemble", help: "non-voting followers in sync (leader)" },
-  pending_syncs: { fedBy: "ensemble", help: "sync requests that wait (leader)" },
+  pending_syncs: { fedBy: "ensemble", help: "pending sync requests (leader)" },
   leader_uptime: { fedBy: "ensemble", help: "ms since this leader was established" },
   last_proposal_size: { fedBy: "ensemble", help: "bytes of the last proposal, -1 before the first (leader)" },
   max_proposal_size: {
@@ -67,7 +67,10 @@ export const GAUGE_SETS = {
 
 /** Gauges that only a server with `backup.to` has. */
 export const BACKUP_GAUGES = {
-  backup_last_success_time: { fedBy: "host", help: "Unix time in s of the last scheduled backup, or 0" },
+  backup_last_success_time: {
+    fedBy: "host",
+    help: "Unix time in seconds of the last scheduled backup, or 0",
+  },
   backup_failures: { fedBy: "host", help: "scheduled backups that failed since the last success" },
 } as const satisfies Record<string, GaugeRow>;
 

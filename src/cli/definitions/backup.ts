@@ -50,12 +50,12 @@ function backupCommand(name: BackupVerb, own: Omit<CommandDefinition, "name">): 
 
 const backup = backupCommand("backup", {
   group: "operate",
-  summary: "back up a server: everything at first, then only what is new",
+  summary: "take a full or incremental backup of a server",
   flags: [
-    { syntax: "--full", description: "take a full backup, even if the older ones could be continued" },
+    { syntax: "--full", description: "take a full backup, even if an incremental one is possible" },
     {
       syntax: "--keep <count>",
-      description: "keep this many full backups, each with its incremental ones",
+      description: "keep this many full backups, each with its incremental backups",
       parse: wholeNumber(1),
     },
     {

@@ -9,7 +9,7 @@ const COMMAND: ArgumentDefinition = {
   complete: "file",
 };
 const DETAILS =
-  "The command gets MENAGERIE_FENCING_TOKEN, and signals and its exit code pass through. If the connection is lost or the znode is deleted, the command is stopped, and the exit code is 76.";
+  "The command receives MENAGERIE_FENCING_TOKEN. Signals are forwarded to it, and its exit code is returned. If the connection is lost or the znode is deleted, the command is stopped, and the exit code is 76.";
 
 const HOLD_FLAGS: readonly FlagDefinition[] = [
   {
@@ -30,7 +30,7 @@ const HOLD_FLAGS: readonly FlagDefinition[] = [
   {
     syntax: "--kill-after <duration>",
     description:
-      "after a loss, the time between SIGTERM and SIGKILL (default: a sixth of the session timeout)",
+      "when the lock or leadership is lost, the time between SIGTERM and SIGKILL (default: a sixth of the session timeout)",
     parse: seconds(0, 3600),
   },
 ];
@@ -53,8 +53,8 @@ const lock = defineCommand<HoldFlags>({
 const elect = defineCommand<HoldFlags>({
   name: "elect",
   group: "coordination",
-  summary: "run a command while being the leader, or show who leads",
-  details: `Without a command, it prints its id once it leads, and leads until a signal arrives. ${DETAILS}`,
+  summary: "run a command as the elected leader, or list the candidates",
+  details: `Without a command, elect prints its id when it is elected, and remains leader until it receives a signal. ${DETAILS}`,
   args: [
     { syntax: "<path>", description: "the znode of the election; created if missing", complete: "znode" },
   ],

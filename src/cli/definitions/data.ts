@@ -17,7 +17,7 @@ const AT_FLAG: FlagDefinition = {
 const STAT_FLAG: FlagDefinition = { syntax: "-s, --stat", description: "also print the Stat" };
 const LINEARIZABLE_FLAG: FlagDefinition = {
   syntax: "--linearizable",
-  description: "include every write that was acknowledged before, on any server",
+  description: "include every write that any server has already acknowledged",
   conflicts: ["at"],
 };
 const RELEASED_WATCH_FLAG: FlagDefinition = {
@@ -87,7 +87,10 @@ const exportTree = historyCommand(
   {
     group: "data",
     summary: "write a subtree as JSON, without its ephemeral znodes",
-    args: [PATH, { syntax: "[file]", description: "default: standard output", complete: "file" }],
+    args: [
+      PATH,
+      { syntax: "[file]", description: "the output file (default: standard output)", complete: "file" },
+    ],
     allowsSurplusArgs: true,
     flags: [AT_FLAG],
     examples: ["menagerie export /config config.json"],
@@ -115,7 +118,7 @@ const watch = defineCommand<SessionFlags & { recursive?: boolean; data?: boolean
   summary: "print the changes of a znode as they happen, until Ctrl-C",
   args: [PATH],
   flags: [
-    { syntax: "-R, --recursive", description: "include the znodes below it" },
+    { syntax: "-R, --recursive", description: "include all descendants" },
     { syntax: "-d, --data", description: "also print the data, as read just after the change" },
     {
       syntax: "-n, --count <count>",

@@ -123,7 +123,7 @@ const recover = defineCommand<WithDataDir<RecoverCommandOptions>>({
     },
   ],
   flags: [
-    { syntax: "--json", description: "print a report that other machines can take as a source" },
+    { syntax: "--json", description: "print a report that can be used as a source on another machine" },
     {
       syntax: "--keep <id>",
       description: "continue with this member's readable data, and copy it to the other named members",
@@ -141,12 +141,12 @@ const recover = defineCommand<WithDataDir<RecoverCommandOptions>>({
     },
     {
       syntax: "--without <ids>",
-      description: "--keep: the files of these members are lost",
+      description: "with --keep, the members whose files are lost",
       parse: serverIds,
     },
     {
       syntax: "--force-new-cluster",
-      description: "--keep: make that member the only one in its configuration",
+      description: "with --keep, make that member the only one in its configuration",
     },
     DATA_DIR,
     DATA_LOG_DIR_FLAG,
@@ -171,7 +171,7 @@ const initialize = defineCommand({
       complete: "file",
     },
     { syntax: "--myid <id>", description: "write this server id to myid" },
-    { syntax: "--force", description: "delete the data that is there" },
+    { syntax: "--force", description: "delete existing data" },
   ],
   examples: ["menagerie initialize --configfile conf/zoo.cfg --myid 1"],
   run: async ({ args, variables, output }) =>

@@ -19,13 +19,13 @@ export const HISTORY_FILE_FLAGS: readonly FlagDefinition[] = [
   { ...DATA_LOG_DIR_FLAG, parse: nonEmpty },
   {
     syntax: "--audit-log <file>",
-    description: "--data-dir: an audit log that names users and addresses; may be repeated",
+    description: "with --data-dir, an audit log that identifies users and addresses; may be repeated",
     parse: repeated,
     complete: "file",
   },
   {
     syntax: "--index-dir <directory>",
-    description: "--data-dir: keep an index there, for faster queries",
+    description: "with --data-dir, a directory for an index that speeds up queries",
     parse: nonEmpty,
     complete: "directory",
   },
@@ -65,7 +65,7 @@ const history = historyCommand(
     summary: "list who changed a znode, when and how",
     args: [{ syntax: "<path>", description: "the znode", complete: "znode" }],
     flags: [
-      { syntax: "-R, --recursive", description: "include the znodes below it" },
+      { syntax: "-R, --recursive", description: "include all descendants" },
       ...RANGE_FLAGS,
       { syntax: "--last <count>", description: "only the newest changes", parse: wholeNumber(0) },
       {

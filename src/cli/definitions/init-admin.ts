@@ -10,8 +10,8 @@ export const initAdminCommand = defineCommand<SessionFlags>({
   summary: "create the first administrator, who may back up and restore",
   details:
     "The user gets all permissions on /. Other clients lose only the permission to change the ACL of /. " +
-    "It fails if there is an administrator already. The password is read from the terminal, or from the first line " +
-    "of standard input.",
+    "The command fails if an administrator already exists. The password is read from the terminal, or " +
+    "from the first line of standard input.",
   args: [{ syntax: "<user>", description: "the name of a digest user" }],
   flags: [...SERVER_FLAGS, JSON_FLAG],
   examples: ["menagerie init-admin root", "menagerie init-admin root --server zk1:2181"],

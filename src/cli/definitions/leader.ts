@@ -5,8 +5,8 @@ const transfer = defineCommand<AdminFlags & { readonly json?: boolean }>({
   name: "transfer",
   summary: "move the leadership to another server without an election",
   details:
-    "Any voter takes the request. It needs all permissions on /. The exit code is 1 unless the requested server, or " +
-    "any other one if none was named, leads afterwards.",
+    "Any voter accepts the request, which requires all permissions on /. The exit code is 1 if the leadership " +
+    "did not move to the requested server or, without an id, to any other server.",
   args: [
     { syntax: "[id]", description: "the successor's server id (default: the first follower that is ready)" },
   ],

@@ -34,7 +34,7 @@ const add = defineCommand<MemberFlags>({
 
 const promote = defineCommand<MemberFlags>({
   name: "promote",
-  summary: "make an observer that has caught up a voter",
+  summary: "promote an up-to-date observer to a voter",
   args: [{ syntax: "<id>", description: "the id of the observer" }],
   flags: CHANGE_FLAGS,
   examples: ["menagerie member promote 4 --dry-run"],

@@ -22,7 +22,7 @@ const plan = defineCommand<Omit<PlanOptions, "config"> & { configFile: string[] 
     ACCEPT_FLAG,
     {
       syntax: "--stop-apache <command>",
-      description: "stops Apache on one server, and returns when it has ended",
+      description: "stops Apache on one server, and waits until it has exited",
     },
     {
       syntax: "--start-menagerie <command>",
@@ -33,7 +33,7 @@ const plan = defineCommand<Omit<PlanOptions, "config"> & { configFile: string[] 
     { syntax: "--check <command>", description: "must succeed for every server before the first is stopped" },
     {
       syntax: "--out <directory>",
-      description: "save the plan there, for migrate run",
+      description: "save the plan in this directory, for migrate run",
       complete: "directory",
     },
     JSON_FLAG,
@@ -64,7 +64,11 @@ const run = defineCommand<RunFlags>({
   name: "run",
   summary: "run a plan and stop at a failed check; run it again to resume",
   args: [
-    { syntax: "<directory>", description: "the directory of migrate plan --out", complete: "directory" },
+    {
+      syntax: "<directory>",
+      description: "the directory that migrate plan --out created",
+      complete: "directory",
+    },
   ],
   flags: [
     { syntax: "--back", description: "return the servers to Apache ZooKeeper" },
@@ -75,7 +79,7 @@ const run = defineCommand<RunFlags>({
     },
     {
       syntax: "--timeout <duration>",
-      description: "the time limit of each command and each check",
+      description: "the timeout for each command and each check",
       parse: seconds(1, 86_400),
       default: 300,
     },

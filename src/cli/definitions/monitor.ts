@@ -30,7 +30,7 @@ const doctor = defineCommand<DoctorOptions & { dataDir?: string }>({
   group: "monitor",
   summary: "find problems in running servers, a zoo.cfg or a data directory",
   details:
-    "It changes nothing. Exit codes: 0 healthy, 1 warnings, 2 errors, 3 the target could not be examined.",
+    "The doctor changes nothing. Exit codes: 0 healthy, 1 warnings, 2 errors, 3 the target could not be examined.",
   usageExitCode: NOT_EXAMINED,
   args: [
     {
@@ -42,11 +42,11 @@ const doctor = defineCommand<DoctorOptions & { dataDir?: string }>({
   flags: [
     {
       syntax: "--seconds <duration>",
-      description: "running servers: the time between the two readings",
+      description: "for running servers, the time between the two samples",
       parse: seconds(1, 3600),
       default: 3,
     },
-    { syntax: "--no-data", description: "a zoo.cfg: do not read the data directories" },
+    { syntax: "--no-data", description: "for a zoo.cfg, skip the data directories" },
     { syntax: "--advice", description: "also show suggestions, which do not affect the exit code" },
     {
       syntax: "--ignore <checks>",
@@ -82,7 +82,7 @@ const doctor = defineCommand<DoctorOptions & { dataDir?: string }>({
 const status = defineCommand<AdminFlags & { json?: boolean }>({
   name: "status",
   group: "monitor",
-  summary: "show the role and progress of each server; fails unless all of them serve",
+  summary: "show the role and progress of each server; fails unless all are serving",
   usageExitCode: NOT_EXAMINED,
   flags: [JSON_FLAG, ...MEMBER_FLAGS],
   examples: ["menagerie status --server zk1:2181,zk2:2181,zk3:2181"],
@@ -133,12 +133,12 @@ const dashboard = defineCommand<DashboardOptions>({
     { syntax: "--port <port>", description: "the port to listen on; 0 for any free port", default: "8180" },
     {
       syntax: "--address <address>",
-      description: "the address to listen on; 0.0.0.0 admits other machines",
+      description: "the address to listen on; 0.0.0.0 allows remote connections",
       default: "127.0.0.1",
     },
     {
       syntax: "--allow-host <name>",
-      description: "a further host name that browsers may use; may be repeated",
+      description: "an additional host name that browsers may use; may be repeated",
       parse: repeated,
       default: [],
     },

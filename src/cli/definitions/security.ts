@@ -6,7 +6,7 @@ import { initAdminCommand } from "./init-admin.ts";
 
 const AT_FLAG: FlagDefinition = {
   syntax: "--at <directory>",
-  description: "where the files will be on their machine, for the printed settings",
+  description: "the directory on the target machine, used in the printed settings",
 };
 
 function daysFlag(fallback: string): FlagDefinition {
@@ -67,13 +67,18 @@ const certs = defineCommand({
     }),
     certsCommand("renew", {
       summary: "renew certificates",
-      args: [{ syntax: "[names...]", description: "default: all that are due" }],
-      flags: [daysFlag("as long as before")],
+      args: [{ syntax: "[names...]", description: "the certificates to renew (default: all that are due)" }],
+      flags: [daysFlag("the previous period")],
       examples: ["menagerie certs renew"],
     }),
     certsCommand("revoke", {
       summary: "revoke certificates, and write the revocation list",
-      args: [{ syntax: "[names...]", description: "without names, only the list is written" }],
+      args: [
+        {
+          syntax: "[names...]",
+          description: "the certificates to revoke; without names, only the list is written",
+        },
+      ],
       examples: ["menagerie certs revoke billing"],
     }),
     certsCommand("list", {
@@ -93,7 +98,7 @@ const passwd = defineCommand<PasswdOptions>({
   args: [
     {
       syntax: "<file>",
-      description: "the file of sasl.passwordFile in zoo.cfg; created if missing",
+      description: "the file that sasl.passwordFile names in zoo.cfg; created if missing",
       complete: "file",
     },
     { syntax: "<user>", description: "the user's name" },

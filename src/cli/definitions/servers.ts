@@ -26,20 +26,22 @@ const server = defineCommand<Omit<ServerFlags, "data"> & { dataDir?: string }>({
   ],
   flags: [
     { syntax: "--quickstart", description: "run a server for experiments, without a configuration file" },
-    { syntax: "--port <port>", description: "quickstart: the client port (default: 2181)" },
+    { syntax: "--port <port>", description: "with --quickstart, the client port (default: 2181)" },
     {
       syntax: "--address <address>",
-      description: "quickstart: the address to listen on; 0.0.0.0 admits other machines (default: localhost)",
+      description:
+        "with --quickstart, the address to listen on; 0.0.0.0 allows remote connections (default: localhost)",
     },
     {
       syntax: "--data-dir <directory>",
-      description: "quickstart: the data directory (default: ./data)",
+      description: "with --quickstart, the data directory (default: ./data)",
       aliases: ["--data"],
       complete: "directory",
     },
     {
       syntax: "--admin-port <port>",
-      description: "quickstart: the port of the AdminServer (default: 8080, or a free one if that is in use)",
+      description:
+        "with --quickstart, the port of the AdminServer (default: 8080, or a free one if that is in use)",
     },
     {
       syntax: "-D, --define <property=value>",
@@ -67,7 +69,7 @@ const ensemble = defineCommand<Omit<EnsembleFlags, "dir"> & { dataDir: string }>
   flags: [
     {
       syntax: "--data-dir <directory>",
-      description: "holds the servers' directories; created at the first start",
+      description: "the parent of the servers' directories; created at the first start",
       default: "./data-ensemble",
       aliases: ["--dir"],
       complete: "directory",
@@ -75,7 +77,7 @@ const ensemble = defineCommand<Omit<EnsembleFlags, "dir"> & { dataDir: string }>
     {
       syntax: "--base-port <port>",
       description:
-        "first start: the client port of server 1; quorum and election ports are 707 and 1707 higher (default: 2181 if free)",
+        "the client port of server 1, at the first start; quorum and election ports are 707 and 1707 higher (default: 2181 if free)",
     },
   ],
   examples: ["menagerie ensemble 3", "menagerie ensemble 5 --data-dir ./five --base-port 3181"],
@@ -89,7 +91,11 @@ const check = defineCommand<{ configDir?: string; accept: string[]; json?: boole
   group: "run",
   summary: "validate a configuration without starting a server",
   args: [
-    { syntax: "[file]", description: "default: zoo.cfg in the configuration directory", complete: "file" },
+    {
+      syntax: "[file]",
+      description: "the file to check (default: zoo.cfg in the configuration directory)",
+      complete: "file",
+    },
   ],
   flags: [
     {

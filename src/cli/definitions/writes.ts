@@ -17,12 +17,12 @@ const DATA: ArgumentDefinition = {
 const ACL_SYNTAX = "scheme:id:perms, separated by commas, with perms from cdrwa";
 const FILE_FLAG: FlagDefinition = {
   syntax: "-f, --file <file>",
-  description: "take the data from this file, byte for byte; - is standard input",
+  description: "read the data from this file, byte for byte; - is standard input",
   complete: "file",
 };
 const OVERWRITE_FLAG: FlagDefinition = {
   syntax: "--overwrite",
-  description: "replace the data of znodes that exist; their ACLs never change",
+  description: "replace the data of existing znodes; their ACLs never change",
 };
 
 function versionFlag(what: string): FlagDefinition {
@@ -58,12 +58,12 @@ export const create = defineCommand<CreateFlags>({
     { syntax: "-s, --sequential", description: "append a sequence number to the name" },
     {
       syntax: "-c, --container",
-      description: "let the server delete it once its last child is gone",
+      description: "create a container, which is deleted after its last child",
       conflicts: ["sequential", "ttl"],
     },
     {
       syntax: "--ttl <duration>",
-      description: "let the server delete it once it is childless and unchanged for this long",
+      description: "delete the znode when it has no children and has been unchanged for this long",
       parse: seconds(0.001, 1_000_000_000),
     },
     { syntax: "--acl <acl>", description: `${ACL_SYNTAX} (default: world:anyone:cdrwa)` },
@@ -81,7 +81,7 @@ export const remove = defineCommand<DeleteFlags>({
   flags: [
     {
       syntax: "-R, --recursive",
-      description: "also delete everything below it",
+      description: "also delete all descendants",
       aliases: ["-r"],
       conflicts: ["ifVersion"],
     },
@@ -115,7 +115,11 @@ export const acl = defineCommand({
       summary: "replace the ACL",
       args: [PATH, { syntax: "<acl>", description: ACL_SYNTAX }],
       flags: [
-        { syntax: "-R, --recursive", description: "also on everything below it", conflicts: ["ifVersion"] },
+        {
+          syntax: "-R, --recursive",
+          description: "also set the ACL of all descendants",
+          conflicts: ["ifVersion"],
+        },
         versionFlag("the ACL"),
         ...SESSION_FLAGS,
       ],
@@ -138,7 +142,7 @@ export const importTree = defineCommand<ImportFlags>({
     },
     {
       syntax: "[path]",
-      description: "where the root of the export goes (default: where it was)",
+      description: "the destination of the exported root (default: its original path)",
       complete: "znode",
     },
   ],
@@ -157,7 +161,7 @@ const DESTINATION_FLAGS = [...SERVER_FLAGS, ...AUTH_FLAGS].map(({ syntax, aliase
 export const copy = defineCommand<CopyFlags>({
   name: "copy",
   group: "data",
-  summary: "copy a subtree with its ACLs, also to another ensemble",
+  summary: "copy a subtree with its ACLs, within an ensemble or to another one",
   details:
     "Ephemeral znodes are skipped, and existing znodes are kept. The source's credentials are never sent to --to-server.",
   args: [

@@ -4,7 +4,7 @@ import { bool, offUnlessYes } from "../value-type.ts";
 
 /** The options for authentication and authorization. Settings that combine several keys are in `authSwitches`. */
 export const authOptions = {
-  /** `yes` turns off all ACL checks, so every client may do everything. */
+  /** `yes` disables all ACL checks, which gives every client full access. */
   skipsAcl: passThrough({
     key: "skipACL",
     type: offUnlessYes(),
@@ -38,7 +38,7 @@ export const authOptions = {
     importance: "should",
     since: "3.5",
   }),
-  /** Password of the DIGEST-MD5 user `super`. */
+  /** The password of the DIGEST-MD5 user `super`. */
   saslSuperPassword: passThrough({
     key: "SASLAuthenticationProvider.superPassword",
     type: orNull(secret()),
@@ -64,7 +64,7 @@ export const authOptions = {
     importance: "rarely",
     since: "3.4",
   }),
-  /** Names that the scheme `ensemble` accepts. */
+  /** The ensemble names that the `ensemble` authentication scheme accepts. */
   ensembleNames: passThrough<readonly string[] | null>({
     key: "ensembleAuthName",
     type: list(),
@@ -73,7 +73,7 @@ export const authOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-  /** Admin requests: take the client's address from X-Forwarded-For. */
+  /** Read the client's address from X-Forwarded-For in AdminServer requests. */
   trustsForwardedFor: passThrough({
     key: "IPAuthenticationProvider.usexforwardedfor",
     type: bool(),
@@ -99,7 +99,7 @@ export const authOptions = {
     importance: "should",
     since: "3.4",
   }),
-  /** A file of SASL users, made by `menagerie passwd`. They are added to the users of the JAAS file. */
+  /** A file of SASL users, created by `menagerie passwd`. They are added to the users of the JAAS file. */
   saslPasswordFile: passThrough({
     key: "sasl.passwordFile",
     type: orNull(text("path")),
@@ -141,7 +141,7 @@ export const authOptions = {
     defaultText: "the client's",
     importance: "rarely",
     since: "3.5",
-    effect: { kind: "none", reason: "as in Apache, krb5.conf decides in which realm a server's host is" },
+    effect: { kind: "none", reason: "as in Apache, krb5.conf determines the realm of a server's host" },
   }),
   /** The krb5.conf to use. */
   kerberosConfigFile: passThrough({
@@ -170,7 +170,7 @@ export const authOptions = {
 
 /** The keys that `resolve-auth.ts` combines into lists of schemes and super users. */
 export const authSwitches = {
-  /** `false` switches the scheme digest off. */
+  /** `false` disables the `digest` authentication scheme. */
   digestEnabled: passThrough({
     key: "DigestAuthenticationProvider.enabled",
     type: bool(),
@@ -187,7 +187,7 @@ export const authSwitches = {
     importance: "should",
     since: "3.4.14",
   }),
-  /** A session must have authenticated with one of `enforce.auth.schemes` before it may do anything. */
+  /** A session must have authenticated with one of `enforce.auth.schemes` before it can send requests. */
   enforced: passThrough({
     key: "enforce.auth.enabled",
     type: bool(),
@@ -195,7 +195,7 @@ export const authSwitches = {
     importance: "should",
     since: "3.7",
   }),
-  /** The schemes that count for `enforce.auth.enabled`. */
+  /** The authentication schemes that satisfy `enforce.auth.enabled`. */
   enforcedSchemes: passThrough({
     key: "enforce.auth.schemes",
     type: list(),
@@ -223,14 +223,15 @@ export const authFamilies = [
     key: `${AUTH_PROVIDER_PREFIX}<any>`,
     importance: "must",
     since: "3.0",
-    meaning: "Another authentication scheme, by the class name of Apache's provider; the suffix is ignored.",
+    meaning:
+      "An additional authentication scheme, named by the class of Apache's provider; the suffix is ignored.",
     effect: NOW,
   },
   {
     key: "superUser.<any>",
     importance: "should",
     since: "3.6",
-    meaning: "Further SASL principals that may do everything.",
+    meaning: "Additional SASL principals that bypass all ACLs.",
     effect: NOW,
   },
 ] as const;

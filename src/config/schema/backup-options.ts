@@ -19,7 +19,7 @@ export const backupOptions = {
     defaultText: "1h",
     ...OURS,
   }),
-  /** The time between two full backups. The others hold only the new txns. */
+  /** The time between two full backups. The backups in between are incremental. */
   fullIntervalMs: passThrough({
     key: "backup.fullInterval",
     type: hoursOrDuration(FULL_INTERVAL_MAX_MS),

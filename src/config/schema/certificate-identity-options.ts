@@ -33,7 +33,7 @@ export const certificateIdentityOptions = {
     default: 6,
     ...ROW,
   }),
-  /** With `SAN`, which name of that kind: exactly one must match, otherwise the subject counts. */
+  /** With `SAN`, a pattern that selects the name. Unless exactly one name matches, the subject is used. */
   pick: row({
     key: "clientCertIdSanMatchRegex",
     type: javaPattern(),
@@ -41,7 +41,7 @@ export const certificateIdentityOptions = {
     defaultText: ".*",
     ...ROW,
   }),
-  /** With `SAN`, the part of that name that is the identity. */
+  /** With `SAN`, a pattern that extracts the identity from the selected name. */
   extract: row({
     key: "clientCertIdSanExtractRegex",
     type: javaPattern(),
@@ -49,7 +49,7 @@ export const certificateIdentityOptions = {
     defaultText: ".*",
     ...ROW,
   }),
-  /** The group of that expression that is taken; 0 is all that it matches. */
+  /** The capture group of the extraction pattern that holds the identity; 0 is the whole match. */
   group: row({
     key: "clientCertIdSanExtractMatcherGroupIndex",
     type: integer("", { min: 0 }),

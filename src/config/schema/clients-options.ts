@@ -13,7 +13,7 @@ export const clientsOptions = {
     importance: "must",
     since: "3.0",
   }),
-  /** The address `clientPort` is bound to. */
+  /** The address on which `clientPort` listens. */
   address: named({
     key: "clientPortAddress",
     type: bindAddress(),
@@ -31,7 +31,7 @@ export const clientsOptions = {
     importance: "must",
     since: "3.5.1",
   }),
-  /** The address `secureClientPort` is bound to. */
+  /** The address on which `secureClientPort` listens. */
   secureAddress: named({
     key: "secureClientPortAddress",
     type: bindAddress(),
@@ -40,7 +40,7 @@ export const clientsOptions = {
     importance: "should",
     since: "3.5.1",
   }),
-  /** Connections the system may queue before they are accepted. */
+  /** The number of connections that the operating system may queue before the server accepts them. */
   listenBacklog: named({
     key: "clientPortListenBacklog",
     type: integer("connections", { floor: -1 }),
@@ -49,7 +49,7 @@ export const clientsOptions = {
     importance: "rarely",
     since: "3.4.14",
   }),
-  /** Connections per client address and listener; 0 means no limit. */
+  /** The maximum number of connections per client address and listener; 0 means no limit. */
   cnxnsPerAddressMax: named({
     key: "maxClientCnxns",
     type: integer("connections", { floor: 0 }),
@@ -57,7 +57,7 @@ export const clientsOptions = {
     importance: "must",
     since: "3.1",
   }),
-  /** All connections per listener; 0 means no limit. */
+  /** The maximum number of connections per listener; 0 means no limit. */
   cnxnsMax: passThrough({
     key: "maxCnxns",
     type: integer("connections", { floor: 0 }),
@@ -65,7 +65,7 @@ export const clientsOptions = {
     importance: "should",
     since: "3.6",
   }),
-  /** The sum of unread replies and incomplete requests at which the slowest clients are closed; 0 means no limit. */
+  /** The total size of unread replies and partial requests at which slow clients are disconnected; 0: no limit. */
   backlogBytesMax: passThrough<number | null>({
     key: "maxClientBacklogBytes",
     type: integer("bytes", { min: 0, bits: 64 }),
@@ -74,7 +74,7 @@ export const clientsOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
-  /** Skips a request above `jute.maxbuffer` and answers it with BADARGUMENTS, instead of closing the connection. */
+  /** Reject a request larger than `jute.maxbuffer` with BADARGUMENTS instead of closing the connection. */
   answersOversizeRequests: passThrough({
     key: "answerOversizeRequests",
     type: bool(),
@@ -82,7 +82,7 @@ export const clientsOptions = {
     importance: "should",
     since: "Menagerie 0.2",
   }),
-  /** TCP keep-alive on client sockets. */
+  /** Enable TCP keep-alive on client sockets. */
   hasTcpKeepAlive: passThrough({
     key: "clientTcpKeepAlive",
     type: bool(),
@@ -116,7 +116,7 @@ export const clientsOptions = {
     importance: "rarely",
     since: "3.7.1",
   }),
-  /** The plain client port takes TLS connections too. */
+  /** Also accept TLS connections on the plain client port. */
   isPortUnified: passThrough({
     key: "client.portUnification",
     type: bool(),
@@ -138,7 +138,7 @@ export const clientsOptions = {
 
 /** The token bucket in front of new sessions. */
 export const throttleOptions = {
-  /** Size of the token bucket that new sessions draw from; 0 switches it off. */
+  /** The size of the token bucket that limits new sessions; 0 disables the throttle. */
   tokensMax: passThrough({
     key: "connection_throttle_tokens",
     aliases: ["connectionMaxTokens"],
@@ -147,7 +147,7 @@ export const throttleOptions = {
     importance: "should",
     since: "3.6",
   }),
-  /** The bucket is refilled this often. */
+  /** The interval at which the token bucket is refilled. */
   fillTimeMs: passThrough({
     key: "connection_throttle_fill_time",
     aliases: ["connectionTokenFillTime"],
@@ -156,7 +156,7 @@ export const throttleOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-  /** Tokens added per refill. */
+  /** The number of tokens added per refill. */
   fillCount: passThrough({
     key: "connection_throttle_fill_count",
     aliases: ["connectionTokenFillCount"],
@@ -175,7 +175,7 @@ export const throttleOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-  /** Added to the probability when the bucket was empty. */
+  /** The increase in the drop probability when the token bucket is empty. */
   dropIncrease: passThrough({
     key: "connection_throttle_drop_increase",
     aliases: ["connectionDropIncrease"],
@@ -184,7 +184,7 @@ export const throttleOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-  /** Taken from the probability when the bucket was full enough. */
+  /** The decrease in the drop probability when the token bucket is sufficiently full. */
   dropDecrease: passThrough({
     key: "connection_throttle_drop_decrease",
     aliases: ["connectionDropDecrease"],
@@ -193,7 +193,7 @@ export const throttleOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-  /** How full the bucket must be for the probability to fall. */
+  /** How full the token bucket must be for the drop probability to decrease. */
   decreaseRatio: passThrough({
     key: "connection_throttle_decrease_ratio",
     aliases: ["connectionDecreaseRatio"],

@@ -5,7 +5,7 @@ import { quorumNamed, quorumPassThrough } from "./ensemble-options.ts";
 
 /** Two keys for the same setting. `observer.syncEnabled` overrides `syncEnabled`. */
 export const observersPersistOptions = {
-  /** Observers write logs and snapshots. */
+  /** Whether observers write logs and snapshots. */
   syncEnabled: quorumNamed({
     key: "syncEnabled",
     type: bool(),
@@ -28,7 +28,7 @@ const multiAddress = { importance: "rarely", since: "3.6" } as const;
 
 /** Several addresses for one server. */
 export const multiAddressOptions = {
-  /** A server line may list several addresses; changes the quorum handshake. */
+  /** Allow several addresses in a `server.N` line. This changes the quorum handshake. */
   isEnabled: quorumNamed({
     key: "multiAddress.enabled",
     properties: ["zookeeper.multiAddress.enabled"],
@@ -74,7 +74,7 @@ export const quorumSaslOptions = {
     default: false,
     ...sasl,
   }),
-  /** Log in by SASL when connecting to another server. */
+  /** Log in with SASL when connecting to another server. */
   learnerRequires: named({
     key: "quorum.auth.learnerRequireSasl",
     type: bool(),
@@ -95,7 +95,7 @@ export const quorumSaslOptions = {
     default: "QuorumServer",
     ...sasl,
   }),
-  /** The Kerberos principal of the other servers. `_HOST` stands for the host that is dialed. */
+  /** The Kerberos principal of the other servers. `_HOST` stands for the peer's host name. */
   kerberosServicePrincipal: named({
     key: "quorum.auth.kerberos.servicePrincipal",
     type: text("principal"),

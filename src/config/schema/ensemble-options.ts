@@ -63,7 +63,7 @@ export const ensembleOptions = {
     importance: "must",
     since: "3.0",
   }),
-  /** A learner may be silent or behind for this long. */
+  /** How long a learner may be unresponsive or behind before it is disconnected. */
   syncLimitTicks: quorumNamed({
     key: "syncLimit",
     type: integer("ticks", { min: 0 }),
@@ -81,14 +81,14 @@ export const ensembleOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-  /** The election algorithm; there is only one. */
+  /** The election algorithm. */
   electionAlgorithm: quorumNamed({
     key: "electionAlg",
     type: choice({ "3": 3 }, "Invalid electionAlg value. Only 3 is supported."),
     default: 3,
     importance: "should",
     since: "3.0",
-    effect: { kind: "none", reason: "there is only one" },
+    effect: { kind: "none", reason: "there is only one algorithm" },
   }),
   /** Bind the quorum and election ports on all addresses. */
   listensOnAllAddresses: quorumNamed({
@@ -98,7 +98,7 @@ export const ensembleOptions = {
     importance: "should",
     since: "3.4",
   }),
-  /** Followers serve observers on this port. */
+  /** The port on which followers serve observers. */
   observerMasterPort: quorumNamed({
     key: "observerMasterPort",
     type: port(),
@@ -107,7 +107,7 @@ export const ensembleOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-  /** In an ensemble of two voters, this server may work alone while this file begins with `1`. */
+  /** In an ensemble of two voters, a file that lets this server continue alone while it begins with `1`. */
   oraclePath: quorumNamed({
     key: "oraclePath",
     type: orNull(text("path")),
@@ -116,7 +116,7 @@ export const ensembleOptions = {
     importance: "rarely",
     since: "3.7",
   }),
-  /** `no`: the leader accepts no clients. */
+  /** With `no`, the leader does not accept client connections. */
   leaderServes: quorumPassThrough({
     key: "leaderServes",
     type: onUnlessNo(),
@@ -132,7 +132,7 @@ export const ensembleOptions = {
     importance: "should",
     since: "Menagerie 0.2",
   }),
-  /** Limit for opening an election connection. */
+  /** The timeout for opening an election connection. */
   electionConnectTimeoutMs: quorumPassThrough({
     key: "cnxTimeout",
     type: integer("ms", { min: 1 }),
@@ -140,7 +140,7 @@ export const ensembleOptions = {
     importance: "should",
     since: "3.3",
   }),
-  /** Limit for reading from an election connection. */
+  /** The timeout for reading from an election connection. */
   electionReadTimeoutMs: quorumPassThrough({
     key: "quorumCnxnTimeoutMs",
     type: integer("ms", { floor: -1 }),
@@ -149,7 +149,7 @@ export const ensembleOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-  /** How often binding the election port is tried before exit code 14; 0 means no limit. */
+  /** The number of attempts to bind the election port before the server exits with code 14; 0 means no limit. */
   bindRetries: quorumPassThrough({
     key: "electionPortBindRetry",
     type: integer("times", { min: 0 }),
@@ -157,7 +157,7 @@ export const ensembleOptions = {
     importance: "must",
     since: "3.6",
   }),
-  /** The first interval at which a vote is repeated. */
+  /** The initial interval for resending a vote. */
   notificationIntervalMinMs: quorumPassThrough({
     key: "fastleader.minNotificationInterval",
     type: integer("ms", { min: 1 }),
@@ -165,7 +165,7 @@ export const ensembleOptions = {
     importance: "should",
     since: "3.6",
   }),
-  /** The longest interval at which a vote is repeated. */
+  /** The maximum interval for resending a vote. */
   notificationIntervalMaxMs: quorumPassThrough({
     key: "fastleader.maxNotificationInterval",
     type: integer("ms", { min: 1 }),
@@ -183,7 +183,7 @@ export const ensembleOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-  /** Learners that may be sent a snapshot at the same time. */
+  /** The maximum number of learners that synchronise from a snapshot concurrently. */
   snapSyncsMax: quorumPassThrough({
     key: "leader.maxConcurrentSnapSyncs",
     aliases: ["maxConcurrentSnapSyncs"],
@@ -192,7 +192,7 @@ export const ensembleOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-  /** Learners that may be sent txns at the same time. */
+  /** The maximum number of learners that synchronise from the log concurrently. */
   diffSyncsMax: quorumPassThrough({
     key: "leader.maxConcurrentDiffSyncs",
     aliases: ["maxConcurrentDiffSyncs"],
@@ -252,7 +252,7 @@ export const ensembleOptions = {
     since: "3.6",
     effect: ENSEMBLE_LATER,
   }),
-  /** TCP keep-alive on election sockets. */
+  /** Enable TCP keep-alive on election sockets. */
   hasTcpKeepAlive: quorumPassThrough({
     key: "tcpKeepAlive",
     type: bool(),
@@ -260,7 +260,7 @@ export const ensembleOptions = {
     importance: "should",
     since: "3.5.4",
   }),
-  /** TCP_NODELAY of a leader's sockets. */
+  /** Enable TCP_NODELAY on a leader's sockets. */
   leaderHasNoDelay: quorumPassThrough({
     key: "leader.nodelay",
     properties: ["leader.nodelay"],
@@ -270,7 +270,7 @@ export const ensembleOptions = {
     since: "3.3",
     effect: { kind: "none", reason: "it is always on" },
   }),
-  /** TCP_NODELAY of a follower's sockets. */
+  /** Enable TCP_NODELAY on a follower's sockets. */
   followerHasNoDelay: quorumPassThrough({
     key: "follower.nodelay",
     properties: ["follower.nodelay"],

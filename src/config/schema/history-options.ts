@@ -47,7 +47,7 @@ export const keepLimits: ValueType<HistoryKeep | null> = {
 
 /** The history of znodes. */
 export const historyOptions = {
-  /** How far back history reaches. Older snapshots and logs are purged, unless recovery needs them. */
+  /** How long history is retained. Older snapshots and logs are purged, unless recovery needs them. */
   historyKeep: passThrough({
     key: "history.keep",
     type: keepLimits,

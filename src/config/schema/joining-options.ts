@@ -21,11 +21,11 @@ function pointInTime(): ValueType<number> {
 
 /** How a server joins its ensemble by itself. */
 export const joiningOptions = {
-  /** Client addresses of the first servers. With them, the server joins by itself and needs no `server.N` lines. */
+  /** The client addresses of the seed servers. The server then joins automatically and needs no `server.N` lines. */
   seeds: passThrough({ key: "member.seeds", type: list(), default: [], ...OURS }),
   /** This server's address, written like the value of a `server.N` line: `zk4:2888:3888;2181`. */
   address: passThrough({ key: "member.address", type: orNull(text("address")), default: null, ...OURS }),
-  /** A number, or `host` or `host+N` for the number that ends the first label of the host in `member.address`. */
+  /** The server id. `host` uses the number that ends the short host name in `member.address`; `host+N` adds N. */
   id: passThrough({
     key: "member.id",
     type: orNull(text("id")),
@@ -49,7 +49,7 @@ export const joiningOptions = {
   }),
   /** A file whose first line is `user:password`, for a user that may reconfigure the ensemble. */
   authFile: passThrough({ key: "member.authFile", type: orNull(text("path")), default: null, ...OURS }),
-  /** How that user logs in. `sasl` is DIGEST-MD5. */
+  /** The authentication scheme for `member.authFile`. `sasl` is DIGEST-MD5. */
   authScheme: passThrough({
     key: "member.authScheme",
     type: choice<"digest" | "sasl">({ digest: "digest", sasl: "sasl" }),

@@ -27,7 +27,7 @@ const metricsSecret = (key: string): Option<Secret> =>
 
 /** Where numbers go besides `mntr` and the admin commands. */
 export const metricsOptions = {
-  /** Keep the numbers for `mntr` only, or export them to Prometheus too. */
+  /** Selects whether metrics are available only through `mntr`, or also exported to Prometheus. */
   provider: named<"default" | "prometheus" | "null">({
     key: "metricsProvider.className",
     type: className(
@@ -77,7 +77,7 @@ export const metricsOptions = {
     importance: "should",
     since: "3.6",
   }),
-  /** Exported quantiles cover the last one to two of these intervals. */
+  /** The rotation interval of exported quantiles, which cover between one and two intervals. */
   summaryRotateIntervalMs: named({
     key: "metricsProvider.prometheusMetricsSummaryRotateIntervalSeconds",
     type: integer("s", { min: 1, scale: 1000 }),
@@ -86,17 +86,17 @@ export const metricsOptions = {
     importance: "should",
     since: "3.10",
   }),
-  /** Key and certificate of the exporter. */
+  /** The key store with the exporter's key and certificate. */
   keyStoreLocation: metricsPath("keyStore.location"),
-  /** Password of the key store. */
+  /** The password of the key store. */
   keyStorePassword: metricsSecret("keyStore.password"),
-  /** Format of the key store. */
+  /** The format of the key store. */
   keyStoreType: { ...metricsPath("keyStore.type"), effect: BY_CONTENTS },
-  /** Issuers the exporter accepts. */
+  /** The trust store with the CAs that the exporter accepts. */
   trustStoreLocation: metricsPath("trustStore.location"),
-  /** Password of the trust store. */
+  /** The password of the trust store. */
   trustStorePassword: metricsSecret("trustStore.password"),
-  /** Format of the trust store. */
+  /** The format of the trust store. */
   trustStoreType: { ...metricsPath("trustStore.type"), effect: BY_CONTENTS },
   /** Scrapers must present a certificate. */
   needsClientAuth: named({
@@ -106,7 +106,7 @@ export const metricsOptions = {
     importance: "should",
     since: "3.10",
   }),
-  /** Scrapers are asked for a certificate. */
+  /** Request a certificate from scrapers. */
   wantsClientAuth: named({
     key: "metricsProvider.ssl.want.client.auth",
     type: bool(),
@@ -114,7 +114,7 @@ export const metricsOptions = {
     importance: "should",
     since: "3.10",
   }),
-  /** Protocols of the exporter. */
+  /** The TLS protocols that the exporter accepts. */
   enabledProtocols: named({
     key: "metricsProvider.ssl.enabledProtocols",
     type: list(),
@@ -123,7 +123,7 @@ export const metricsOptions = {
     importance: "rarely",
     since: "3.10",
   }),
-  /** Cipher suites of the exporter. */
+  /** The cipher suites that the exporter accepts. */
   cipherSuites: named({
     key: "metricsProvider.ssl.ciphersuites",
     type: list(),
@@ -147,20 +147,20 @@ function pathStat<T>(key: string, type: ValueType<T>, value: NoInfer<T>, default
 
 /** Statistics of the most requested paths. */
 export const pathStatsOptions = {
-  /** Logs the paths that are read and written most, and gives Prometheus whole paths instead of their first level. */
+  /** Log the most frequently used paths, and export full paths to Prometheus instead of their first component. */
   isEnabled: pathStat("enabled", bool(), false),
   /** How many time slots are kept. */
   slotCapacity: pathStat("slotCapacity", integer("slots", { min: 1 }), 60),
-  /** Length of a slot. */
+  /** The length of a time slot. */
   slotDurationMs: pathStat("slotDuration", integer("s", { min: 1, scale: 1000 }), 15_000, "15"),
-  /** Paths are cut at this depth, also in `top_traffic`. */
+  /** The depth at which paths are truncated, here and in `top_traffic`. */
   depthMax: pathStat("maxDepth", integer("levels", { min: 1 }), 6),
-  /** Share of requests that are counted. */
+  /** The fraction of requests that are sampled. */
   sampleRate: pathStat("sampleRate", ratio(0, 1), 0.1),
   /** The delay before the first report. */
   initialDelayMs: pathStat("initialDelay", integer("min", { min: 0, scale: 60_000 }), 300_000, "5"),
-  /** Pause between reports. */
+  /** The interval between reports. */
   delayMs: pathStat("delay", integer("min", { min: 1, scale: 60_000 }), 300_000, "5"),
-  /** Paths per report. */
+  /** The number of paths in each report. */
   topPathsMax: pathStat("topPathMax", integer("paths", { min: 1 }), 20),
 } satisfies OptionSection;

@@ -13,13 +13,13 @@ export interface NoEffectOption {
   readonly reason: string;
 }
 
-const THREADS = "one thread does this work here";
+const THREADS = "Menagerie does this work on one thread";
 const JAVA = "it applies only to the JVM";
-const NETTY = "there is one kind of connection here";
-const TEST_HOOK = "a test hook of Apache's own tests";
+const NETTY = "Menagerie has only one connection implementation";
+const TEST_HOOK = "only Apache's own tests use it";
 const KERBEROS = "it applies only to Java's Kerberos login";
-const WATCHES = "there is one watch manager here, and it needs no tuning";
-const PIPELINE = "the request pipeline here has no such stage";
+const WATCHES = "Menagerie has one watch manager, which needs no tuning";
+const PIPELINE = "Menagerie's request pipeline has no such stage";
 
 function row(
   importance: Importance,
@@ -42,11 +42,11 @@ const jvm = (
 
 /** Keys without effect; the start lists those that are set in one line. */
 export const noEffectOptions: readonly NoEffectOption[] = [
-  row("should", "3.4", "serverCnxnFactory", "The class that listens: NIO or Netty.", NETTY),
+  row("should", "3.4", "serverCnxnFactory", "The connection implementation: NIO or Netty.", NETTY),
   jvm("3.5", "nio.numSelectorThreads", "Selector threads.", THREADS),
   jvm("3.5", "nio.numWorkerThreads", "Worker threads.", THREADS),
   jvm("3.5", "nio.directBufferBytes", "Size of direct buffers.", THREADS),
-  jvm("3.5", "nio.shutdownTimeout", "Limit for ending worker threads.", THREADS),
+  jvm("3.5", "nio.shutdownTimeout", "Timeout for stopping worker threads.", THREADS),
   jvm(
     "3.6",
     "netty.advancedFlowControl.enabled",
@@ -57,45 +57,45 @@ export const noEffectOptions: readonly NoEffectOption[] = [
   jvm("3.5", "commitProcessor.numWorkerThreads", "Worker threads of the commit processor.", THREADS),
   jvm("3.6", "commitProcessor.maxReadBatchSize", "Reads between two commits.", PIPELINE),
   jvm("3.6", "commitProcessor.maxCommitBatchSize", "Commits between two reads.", PIPELINE),
-  jvm("3.5", "commitProcessor.shutdownTimeout", "Limit for ending the commit processor.", THREADS),
+  jvm("3.5", "commitProcessor.shutdownTimeout", "Timeout for stopping the commit processor.", THREADS),
   jvm("3.6", "watchManagerName", "The class that keeps watches.", WATCHES),
   jvm("3.6", "watcherCleanThreadsNum", "Threads that clean up dead watchers.", WATCHES),
-  jvm("3.6", "watcherCleanThreshold", "Dead watchers per cleaning.", WATCHES),
-  jvm("3.6", "watcherCleanIntervalInSeconds", "Pause between cleanings.", WATCHES),
-  jvm("3.6", "maxInProcessingDeadWatchers", "Bound of the cleaning backlog.", WATCHES),
+  jvm("3.6", "watcherCleanThreshold", "Dead watchers per cleanup.", WATCHES),
+  jvm("3.6", "watcherCleanIntervalInSeconds", "Interval between cleanups.", WATCHES),
+  jvm("3.6", "maxInProcessingDeadWatchers", "Limit of the cleanup backlog.", WATCHES),
   jvm("3.6", "bitHashCacheSize", "Cache of the optimized watch manager.", WATCHES),
-  jvm("3.6", "intBufferStartingSizeBytes", "First size of the serializer's buffer.", JAVA),
+  jvm("3.6", "intBufferStartingSizeBytes", "Initial size of the serializer's buffer.", JAVA),
   jvm("3.6", "audit.impl.class", "The class that writes the audit log.", JAVA),
   jvm("3.4", "jmx.log4j.disable", "Do not register log4j with JMX.", JAVA),
-  jvm("3.4", "jmx.log4j.mbean", "Name of that bean.", JAVA),
+  jvm("3.4", "jmx.log4j.mbean", "Name of the log4j JMX bean.", JAVA),
   jvm("3.0", "log.maxfilesize", "Size at which Java's logger rolls its file.", JAVA),
-  jvm("3.0", "log.maxbackupindex", "Files Java's logger keeps.", JAVA),
+  jvm("3.0", "log.maxbackupindex", "Number of files that Java's logger keeps.", JAVA),
   jvm("3.0", "root.logger", "Level and appenders of Java's logger.", JAVA),
   jvm("3.6", "controllerPort", "Port of the fault-injection controller.", TEST_HOOK),
-  jvm("3.7", "leader.closeSocketAsync", "Close sockets in a thread of its own.", THREADS),
-  jvm("3.7", "learner.closeSocketAsync", "Close sockets in a thread of its own.", THREADS),
-  jvm("3.7", "learner.asyncSending", "Send in a thread of its own.", THREADS),
+  jvm("3.7", "leader.closeSocketAsync", "Close sockets in a separate thread.", THREADS),
+  jvm("3.7", "learner.closeSocketAsync", "Close sockets in a separate thread.", THREADS),
+  jvm("3.7", "learner.asyncSending", "Send in a separate thread.", THREADS),
   jvm(
     "3.7",
     "forward_learner_requests_to_commit_processor_disabled",
-    "Keep less in memory on a learner.",
+    "Reduce memory use on a learner.",
     PIPELINE,
   ),
   jvm(
     "3.7",
     "follower.skipLearnerRequestToNextProcessor",
-    "Keep less in memory with observer masters.",
+    "Reduce memory use with observer masters.",
     PIPELINE,
   ),
   row("rarely", "3.4", "testingonly.initialZxid", "First zxid.", TEST_HOOK),
   row("rarely", "3.7", "test.allowDiscontinuousProposals", "Allow gaps between zxids.", TEST_HOOK),
   row("rarely", "3.7", "kerberos.canonicalizeHostNames", "Canonicalise the hosts of server lines.", KERBEROS),
-  jvm("3.9", "kerberos.minReLoginTimeMs", "Pause between two logins.", KERBEROS),
+  jvm("3.9", "kerberos.minReLoginTimeMs", "Minimum time between logins.", KERBEROS),
   jvm("3.4", "requireKerberosConfig", "Fail without krb5.conf.", KERBEROS),
   jvm("3.4", "kinit", "Program that renews tickets.", KERBEROS),
   jvm("3.9", "ssl.sslProvider", "TLS library of the Netty factory.", NETTY),
-  jvm("3.5.5", "ssl.context.supplier.class", "A class that makes the TLS context.", JAVA),
-  jvm("3.5.5", "ssl.quorum.context.supplier.class", "A class that makes the TLS context.", JAVA),
+  jvm("3.5.5", "ssl.context.supplier.class", "A class that creates the TLS context.", JAVA),
+  jvm("3.5.5", "ssl.quorum.context.supplier.class", "A class that creates the TLS context.", JAVA),
   jvm("3.6", "admin.httpVersion", "Version number of Jetty's HTTP.", "the admin server speaks HTTP/1.1"),
   row("jvm-only", "3.4.10", "quorum.cnxn.threads.size", "Threads for quorum connections.", THREADS, {
     isNamed: true,
@@ -104,7 +104,7 @@ export const noEffectOptions: readonly NoEffectOption[] = [
     "jvm-only",
     "3.7.1",
     "metricsProvider.workerShutdownTimeoutMs",
-    "Limit for ending the exporter.",
+    "Timeout for stopping the exporter.",
     THREADS,
     {
       isNamed: true,

@@ -6,7 +6,7 @@ import { bool, integer, port } from "../value-type.ts";
 
 /** Four-letter words and the HTTP admin server. */
 export const adminOptions = {
-  /** The four-letter words that may run; `*` is all of them, `srvr` is always allowed. */
+  /** The enabled four-letter commands. `*` enables all of them, and `srvr` is always enabled. */
   fourLetterWords: passThrough<readonly string[]>({
     key: "4lw.commands.whitelist",
     type: list(),
@@ -15,7 +15,7 @@ export const adminOptions = {
     importance: "must",
     since: "3.4.10",
   }),
-  /** Enables the AdminServer. It is on by default up to Apache 3.9, and off in 3.10 and here. */
+  /** Enables the AdminServer. Apache enables it by default up to 3.9, but 3.10 and Menagerie do not. */
   isEnabled: passThrough({
     key: "admin.enableServer",
     type: bool(),
@@ -103,7 +103,7 @@ export const adminOptions = {
     importance: "must",
     since: "3.9",
   }),
-  /** The largest snapshot that `restore` accepts, after decompression. It is held in memory beside the current tree. */
+  /** The largest snapshot that `restore` accepts, after decompression. It must fit in memory with the current tree. */
   restoreBytesMax: passThrough({
     key: "admin.restore.maxBytes",
     type: integer("bytes", { min: 1, bits: 64 }),
@@ -111,7 +111,7 @@ export const adminOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
-  /** The dashboard at `/`. With `readOnly`, nobody can change data through it. */
+  /** Enables the dashboard at `/`. With `readOnly`, nobody can change data through it. */
   dashboardMode: passThrough<"on" | "readOnly" | "off">({
     key: "admin.dashboard",
     type: choice({ on: "on", readonly: "readOnly", off: "off" }),
@@ -119,7 +119,7 @@ export const adminOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
-  /** The API at `/v1`. `auto` follows `admin.dashboard`, and a write from another machine needs a verified identity. */
+  /** Enables the API at `/v1`. `auto` follows `admin.dashboard`, and requires a verified identity for remote writes. */
   httpApiMode: passThrough<"auto" | "on" | "readOnly" | "off">({
     key: "admin.httpApi",
     type: choice({ auto: "auto", on: "on", readonly: "readOnly", off: "off" }),
@@ -127,7 +127,7 @@ export const adminOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
-  /** The sites whose pages may use the HTTP API, such as `https://app.example.com`. */
+  /** The origins whose pages may use the HTTP API, such as `https://app.example.com`. */
   httpApiOrigins: passThrough<readonly string[]>({
     key: "admin.httpApiOrigins",
     type: list(),
@@ -136,7 +136,7 @@ export const adminOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
-  /** The most readers of the change feed, over HTTP and the client ports together. 0 turns feed and history off. */
+  /** The maximum number of change feed readers on all ports. 0 disables the change feed and history queries. */
   feedReadersMax: passThrough({
     key: "changeFeed.maxReaders",
     type: integer("readers", { min: 0 }),
@@ -144,7 +144,7 @@ export const adminOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
-  /** Further host names under which the dashboard and the HTTP API may be used over plain HTTP. */
+  /** Additional host names under which the dashboard and the HTTP API may be used over plain HTTP. */
   dashboardHosts: passThrough<readonly string[]>({
     key: "admin.dashboardHosts",
     type: list(),
@@ -223,7 +223,7 @@ export const logOptions = {
       reason: "the server logs to its standard output, which zkServer.sh sends to the .out file",
     },
   }),
-  /** Log lines for people, or one JSON object per line. */
+  /** The log format: plain text, or one JSON object per line. */
   format: passThrough<"text" | "json">({
     key: "log.format",
     type: choice({ text: "text", json: "json" }),
@@ -247,7 +247,7 @@ export const logOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-  /** A longer stall is logged at level info. */
+  /** Event loop stalls longer than this are logged at the info level. */
   stallInfoMs: named({
     key: "jvm.pause.info-threshold.ms",
     type: integer("ms", { min: 0, bits: 64 }),
@@ -255,7 +255,7 @@ export const logOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-  /** A longer stall is logged as a warning. */
+  /** Event loop stalls longer than this are logged as warnings. */
   stallWarnMs: named({
     key: "jvm.pause.warn-threshold.ms",
     type: integer("ms", { min: 0, bits: 64 }),

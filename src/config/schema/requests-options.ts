@@ -33,7 +33,7 @@ export const requestsOptions = {
     importance: "should",
     since: "3.0",
   }),
-  /** The work that one client may cause before the others get their turn. 0 serves requests as they arrive. */
+  /** The processing time that one client may use before others are served. 0 serves requests in arrival order. */
   sliceMicros: passThrough({
     key: "fairness.sliceMicros",
     type: integer("µs", { min: 0 }),
@@ -50,7 +50,7 @@ export const requestsOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
-  /** A request that takes at least this long from its arrival to its reply is logged. 0 turns that off. */
+  /** A request that takes at least this long from its arrival to its reply is logged. 0 disables this log. */
   slowRequestThresholdMs: passThrough({
     key: "slowRequestThresholdMs",
     type: integer("ms", { min: 0 }),
@@ -156,7 +156,7 @@ export const requestsOptions = {
     since: "3.6",
     effect: {
       kind: "none",
-      reason: "replies are written straight from the tree's columns, there is nothing to cache",
+      reason: "replies are written directly from the tree, so no cache is needed",
     },
   }),
   /** Entries in the cache of serialized getChildren replies. */

@@ -15,7 +15,7 @@ function tickTime(): ValueType<number> {
 
 /** The tick time, session timeouts and local sessions. */
 export const sessionsOptions = {
-  /** The unit of time: session limits, session expiry and the ensemble's limits are counted in ticks. */
+  /** The basic unit of time, in which session timeouts and the ensemble's timeouts are measured. */
   tickTimeMs: named({
     key: "tickTime",
     type: tickTime(),
@@ -59,7 +59,7 @@ export const sessionsOptions = {
     since: "3.5",
     effect: ENSEMBLE,
   }),
-  /** A closeSession txn lists the ephemeral znodes it deletes. */
+  /** List the deleted ephemeral znodes in each closeSession transaction. */
   listsEphemeralsInCloseSession: passThrough({
     key: "closeSessionTxn.enabled",
     type: bool(),

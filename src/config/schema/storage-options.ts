@@ -6,7 +6,7 @@ import { historyOptions } from "./history-options.ts";
 
 /** Transaction logs and snapshots. */
 export const storageOptions = {
-  /** A snapshot is taken, and the log rolled, after a random number of txns between half of this and all of it. */
+  /** The number of transactions between snapshots and log rolls, randomised between 50% and 100% of this value. */
   snapCount: passThrough({
     key: "snapCount",
     type: integer("txns", { raiseTo: 2 }),
@@ -23,7 +23,7 @@ export const storageOptions = {
     importance: "should",
     since: "3.6",
   }),
-  /** A snapshot that is due waits until the last one is this old, unless the log since then has grown to its size. */
+  /** The minimum time between snapshots. It is ignored once the log has grown by the size of the last snapshot. */
   snapshotMinIntervalMs: passThrough({
     key: "snapshot.minInterval",
     aliases: ["snapshot.restTime"],
@@ -43,7 +43,7 @@ export const storageOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-  /** A log file grows in steps of this size; 0 switches preallocation off. */
+  /** A log file grows in steps of this size; 0 disables preallocation. */
   preallocateBytes: passThrough({
     key: "preAllocSize",
     type: integer("KB", { min: 0, max: 4_194_304, scale: 1024 }),
@@ -69,7 +69,7 @@ export const storageOptions = {
     importance: "should",
     since: "3.3.4",
   }),
-  /** Wait this long for more txns before a sync; 0 syncs as soon as the device is free. */
+  /** How long to wait for more transactions before a sync; 0 syncs as soon as the device is free. */
   flushDelayMs: passThrough({
     key: "flushDelay",
     type: integer("ms", { bits: 64, floor: 0 }),
@@ -94,7 +94,7 @@ export const storageOptions = {
     importance: "should",
     since: "3.6",
   }),
-  /** Committed proposals kept in memory, for learners that lag a little. */
+  /** The number of committed proposals kept in memory to synchronise learners that are slightly behind. */
   commitLogCount: passThrough({
     key: "commitLogCount",
     type: integer("txns", { raiseTo: 500 }),
@@ -112,7 +112,7 @@ export const storageOptions = {
     since: "3.5",
     effect: ENSEMBLE,
   }),
-  /** The compression of new snapshots, which their file suffix shows. Snapshots of every kind can be read. */
+  /** The compression method for new snapshots. Existing snapshots are readable with any setting. */
   snapshotCompression: passThrough<"none" | "gz" | "snappy">({
     key: "snapshot.compression.method",
     type: choice({ "": "none", gz: "gz", snappy: "snappy" }),

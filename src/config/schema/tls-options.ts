@@ -34,21 +34,21 @@ function tlsStoresOptions(prefix: string, verifiesClientName: boolean) {
   const flag = (key: string, value: boolean, since: string, importance: "must" | "should" | "rarely") =>
     row({ key, type: bool(), default: value, since, importance });
   return {
-    /** The key and its certificate. */
+    /** The key store with the server's key and certificate. */
     keyStoreLocation: path("keyStore.location"),
-    /** Password of the key store. */
+    /** The password of the key store. */
     keyStorePassword: password("keyStore.password"),
-    /** A file with that password, in UTF-8; one line end is dropped. It takes precedence over the password key. */
+    /** A UTF-8 file with the store's password; a trailing newline is ignored. It overrides the password option. */
     keyStorePasswordPath: { ...path("keyStore.passwordPath"), importance: "should", since: "3.8" },
-    /** Format of the store. */
+    /** The format of the store. */
     keyStoreType: storeType("keyStore.type"),
     /** The CAs to trust. If unset, the public CAs that come with Node are trusted. */
     trustStoreLocation: path("trustStore.location"),
-    /** Password of the trust store. */
+    /** The password of the trust store. */
     trustStorePassword: password("trustStore.password"),
-    /** A file with that password, in UTF-8; one line end is dropped. It takes precedence over the password key. */
+    /** A UTF-8 file with the store's password; a trailing newline is ignored. It overrides the password option. */
     trustStorePasswordPath: { ...path("trustStore.passwordPath"), importance: "should", since: "3.8" },
-    /** Format of the store. */
+    /** The format of the store. */
     trustStoreType: storeType("trustStore.type"),
     /** The newest protocol to use: `TLSv1.2` or `TLSv1.3`. `enabledProtocols` takes precedence. */
     protocol: row({
@@ -84,22 +84,19 @@ function tlsStoresOptions(prefix: string, verifiesClientName: boolean) {
       importance: "must",
       since: "3.5.7",
     }),
-    /** Require that a dialed server's certificate names the dialed host. `false` also turns off the next key. */
+    /** Verify the host name in a server's certificate. `false` also disables `clientHostnameVerification`. */
     verifiesServerName: flag("hostnameVerification", true, "3.5.5", "must"),
     /** Require that a connecting peer's certificate has its address, or a name that resolves to its address. */
     verifiesClientName: flag("clientHostnameVerification", verifiesClientName, "3.9.4", "should"),
-    /**
-     * Also accept a dialed server whose certificate has its address, or a name that resolves to it. No PTR record is
-     * read.
-     */
+    /** Also accept a certificate for the server's address, or for a name that resolves to it (without PTR lookups). */
     allowsReverseDns: flag("allowReverseDnsLookup", false, "3.9.5", "should"),
     /**
      * Reject revoked certificates. The lists come from `crl.location` or a PEM trust store; they are not downloaded.
      */
     checksCrl: flag("crl", false, "3.5.5", "rarely"),
-    /** A file with a revocation list for each CA, as PEM or DER. Setting it turns the check on. */
+    /** A file with a revocation list for each CA, as PEM or DER. Setting it enables the revocation check. */
     crlLocation: { ...path("crl.location"), importance: "rarely", since: "Menagerie 0.1" },
-    /** Node cannot verify OCSP responses, so `true` stops the start with a message. Use `crl.location`. */
+    /** Node cannot verify OCSP responses, so the server refuses to start with `true`. Use `crl.location`. */
     checksOcsp: flag("ocsp", false, "3.5.5", "rarely"),
     /** Also accept certificates with SHA-1 signatures or RSA keys of 1024 bits, as Java does. Meant for a migration. */
     allowsWeakCertificates: flag("allowWeakCertificates", false, "Menagerie 0.1", "rarely"),
@@ -119,7 +116,7 @@ export const quorumTlsOptions = tlsStoresOptions("ssl.quorum.", true);
 
 /** What both kinds of TLS share. */
 export const tlsOptions = {
-  /** The scheme that maps certificates to ids. Any other than `x509` is a Java class, and stops the start. */
+  /** The scheme that maps certificates to ids. The server refuses to start with any value other than `x509`. */
   authProvider: passThrough({
     key: "ssl.authProvider",
     type: text("scheme"),

@@ -3,7 +3,7 @@ import { bool, integer } from "../value-type.ts";
 
 /** The data tree. */
 export const treeOptions = {
-  /** Keep a digest of the tree in txns and snapshots, and compare it. */
+  /** Store a digest of the tree in transactions and snapshots, and verify it. */
   hasDigest: passThrough({
     key: "digest.enabled",
     type: bool(),
@@ -62,7 +62,7 @@ export const treeOptions = {
     importance: "should",
     since: "3.7",
   }),
-  /** The memory of the tree at which writes that grow it fail; 0 means no limit. */
+  /** The maximum memory for the tree. Beyond it, writes that grow the tree fail; 0 means no limit. */
   memoryBytesMax: passThrough<number | null>({
     key: "treeMemoryLimit",
     type: integer("bytes", { min: 0, bits: 64 }),

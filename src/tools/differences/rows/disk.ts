@@ -14,8 +14,8 @@ export const DISK_ROWS: readonly Difference[] = [
     case: "damaged log or snapshots on a member of an ensemble",
     apache: "as on a standalone server",
     menagerie:
-      "does not refuse as the other rows say, but [repairs the data](guides/recovery.md#what-the-members-do-by-themselves) from its peers; until then `currentEpoch` ends with `damaged`, which Apache refuses",
-    why: "the peers have what is lost, so nobody has to act",
+      "starts despite the damage, and [repairs the data](guides/recovery.md#what-the-members-do-by-themselves) from its peers; until then `currentEpoch` ends with `damaged`, which Apache refuses",
+    why: "the peers have the lost data, so no operator action is needed",
     check: "data",
   },
   {
@@ -61,9 +61,9 @@ export const DISK_ROWS: readonly Difference[] = [
   },
   {
     case: "when a snapshot is taken",
-    apache: "with every roll of the log by `snapCount`",
+    apache: "whenever `snapCount` rolls the log",
     menagerie:
-      "the log rolls as often, but the snapshot [may wait](internals/storage-format.md#snapshots) for a minute. It does not if `snapCount` or `snapSizeLimitInKb` is set",
+      "the log rolls as often, but the snapshot [may wait](internals/storage-format.md#snapshots) for a minute. It does not wait if `snapCount` or `snapSizeLimitInKb` is set",
     why: "a burst of small writes would rewrite a large tree every second",
     check: "always",
   },
@@ -125,12 +125,12 @@ export const DISK_ROWS: readonly Difference[] = [
   {
     case: "epochs above 2,097,151",
     apache: "allowed",
-    menagerie: "refused with an explicit error",
+    menagerie: "rejected with an explicit error",
     why: "[decisions/0002](internals/decisions/0002-64-bit-values.md)",
     check: epochLimit,
   },
   {
-    case: "a snapshot holds a znode larger than `jute.maxbuffer`",
+    case: "a snapshot contains a znode larger than `jute.maxbuffer`",
     apache: "refuses to start",
     menagerie: "starts",
     why: "a lowered limit must not make stored data unreadable",

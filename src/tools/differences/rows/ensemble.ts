@@ -14,9 +14,9 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
   },
   {
     case: "a session reconnects to a member, and syncs before it writes or restarts its xids",
-    apache: "spends no zxid",
+    apache: "consumes no zxid",
     menagerie: "commits a multi that only checks `/`, unless `leaderChange.holdTime=0`",
-    why: "it keeps the previous server from submitting the session's old writes to a new leader",
+    why: "this prevents the previous server from submitting the session's old writes to a new leader",
     check: "requests",
   },
   {
@@ -28,7 +28,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: "always",
   },
   {
-    case: "a member holds acknowledged txns that the leader lacks, because other members lost data",
+    case: "a member holds acknowledged transactions that the leader lacks, because other members lost data",
     apache: "truncates them, or serves different data under the same zxids",
     menagerie:
       "keeps them, and [all Menagerie members halt](guides/recovery.md#the-safety-halt) while it runs",
@@ -39,29 +39,30 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     case: "a quorum needs a member whose directory was emptied",
     apache: "serves at once",
     menagerie: "waits two ticks for the absent voters",
-    why: "one of them may have txns that the others lack",
+    why: "one of them may have transactions that the others lack",
     check: "failure",
   },
   {
-    case: "a follower reconnects before the commit of a txn that it has acknowledged",
-    apache: "the leader still counts that ACK, but makes the follower cut the txn and log it again",
+    case: "a follower reconnects before the commit of a transaction that it has acknowledged",
+    apache:
+      "the leader still counts that ACK, but makes the follower truncate the transaction and log it again",
     menagerie:
-      "a leader forgets the ACK. A follower of an Apache leader keeps the txn, and joins after the commit ([0044](internals/decisions/0044-a-damaged-member-repairs-itself.md#an-apache-leader-counts-old-acks))",
-    why: "a crash after the cut would leave a committed txn on less than a quorum",
+      "a leader discards the ACK. A follower of an Apache leader keeps the transaction, and joins after the commit ([0044](internals/decisions/0044-a-damaged-member-repairs-itself.md#an-apache-leader-counts-old-acks))",
+    why: "a crash after the truncation would leave a committed transaction on less than a quorum",
     check: "failure",
   },
   {
     case: "`sync` while the leader has lost its quorum and has not noticed",
     apache: "is answered, so the next read can be stale",
     menagerie: "waits until a quorum has [confirmed the leader](guides/client.md#linearizable-reads)",
-    why: "`sync` and a read are linearizable",
+    why: "a read after `sync` must be linearizable",
     check: "failure",
   },
   {
     case: "a server is stopped with SIGTERM",
     apache: "drops the requests in flight; for a leader, an election follows",
     menagerie:
-      "answers them, and [a leader hands over](guides/maintenance.md#stopping-servers-and-moving-the-leader) first",
+      "answers them, and [a leader transfers leadership](guides/maintenance.md#stopping-servers-and-moving-the-leader) first",
     why: "a planned stop leaves no write with an unknown outcome",
     check: "always",
   },
@@ -76,7 +77,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     case: "the server id of an authenticated peer",
     apache: "any id",
     menagerie:
-      "only an id whose host fits its certificate, or its principal if the service principal has `_HOST`",
+      "only an id whose host matches its certificate, or its principal if the service principal has `_HOST`",
     why: "a credential for one machine must not cast the votes of the others",
     check: peerIdentity,
   },
@@ -89,7 +90,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
   },
   {
     case: "`quorum.auth.enableSasl` alone, without its JAAS section",
-    apache: "the start fails",
+    apache: "fails to start",
     menagerie: "a warning",
     why: "no login is required yet, and 0.1.0 started with this setting",
     check: quorumLoginMissing,
@@ -97,7 +98,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
   {
     case: "`sslQuorum` without a key store",
     apache: "starts, and every handshake fails",
-    menagerie: "the start is refused",
+    menagerie: "refuses to start",
     why: "the server could never join",
     check: whenRejected("quorum-key-missing", /TLS between servers needs a key/),
   },
@@ -109,7 +110,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: whenSet("oracle", /^oraclePath=./i),
   },
   {
-    case: "the oracle allows a server that has just started or lost the other",
+    case: "the oracle allows a server that has just started or has lost its peer",
     apache: "it leads almost at once",
     menagerie: "it waits `syncLimit` after a start, otherwise one tick",
     why: "the other server may have newer data",
@@ -131,29 +132,29 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
   },
   {
     case: "a server becomes leader",
-    apache: "takes a snapshot, uncommitted txns included (ZOOKEEPER-4837, -1549)",
+    apache: "takes a snapshot, uncommitted transactions included (ZOOKEEPER-4837, -1549)",
     menagerie: "takes no snapshot",
-    why: "a snapshot must not bring back txns that are truncated later",
+    why: "a snapshot must not bring back transactions that are truncated later",
     check: "always",
   },
   {
     case: "zxid of a new leader in `srvr`, `zabstate`",
     apache: "epoch << 32",
-    menagerie: "the zxid of the last txn",
-    why: "no txn has the zxid epoch << 32",
+    menagerie: "the zxid of the last transaction",
+    why: "no transaction has the zxid epoch << 32",
     check: "always",
   },
   {
-    case: "a learner has txns that were never committed",
+    case: "a learner has transactions that were never committed",
     apache:
       "sends TRUNC, which fails to remove them if the learner received the target zxid in a snapshot (F64); or sends SNAP, which leaves them in the log to be replayed at the next start",
     menagerie:
-      "sends a Menagerie learner TRUNC, which it applies exactly. Sends an Apache learner SNAP at (epoch, 0), above all such txns, and uses TRUNC only within the current epoch ([0040](internals/decisions/0040-who-is-told-to-cut.md))",
-    why: "uncommitted txns must stay removed, even after a restart (F28)",
+      "sends a Menagerie learner TRUNC, which it applies exactly. Sends an Apache learner SNAP at (epoch, 0), above all such transactions, and uses TRUNC only within the current epoch ([0040](internals/decisions/0040-who-is-told-to-cut.md))",
+    why: "uncommitted transactions must stay removed, even after a restart (F28)",
     check: "failure",
   },
   {
-    case: "a txn is missing from a learner's sync",
+    case: "a transaction is missing from a learner's sync",
     apache: "logs a warning (before 3.9.4)",
     menagerie: "closes the connection",
     why: "a log must have no gaps",
@@ -163,7 +164,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     case: "NEWLEADER in a SNAP sync",
     apache: "sent when the snapshot begins",
     menagerie: "sent after the whole tree has been serialized (ZOOKEEPER-3104)",
-    why: "NEWLEADER must cover every txn that the fuzzy snapshot may contain",
+    why: "NEWLEADER must cover every transaction that the fuzzy snapshot may contain",
     check: "always",
   },
   {
@@ -198,14 +199,14 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     case: "two servers with the same id",
     apache: "both are accepted as learners, and count as one",
     menagerie:
-      "the first stays connected as long as it responds; the second is refused, and the log shows both addresses",
+      "the first stays connected as long as it responds; the second is rejected, and the log shows both addresses",
     why: "otherwise they would keep displacing each other",
     check: "peers",
   },
   {
     case: "ephemerals whose sessions do not exist",
     apache: "each server removes them locally at startup",
-    menagerie: "the leader closes their sessions with txns",
+    menagerie: "the leader closes their sessions with transactions",
     why: "all servers must make the same change",
     check: "data",
   },
@@ -227,12 +228,12 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     case: "reply to REVALIDATE",
     apache: "sent immediately",
     menagerie:
-      "sent after all earlier proposals; a learner also matches a txn to a client's request only if the txn was proposed after that request",
+      "sent after all earlier proposals; a learner also matches a transaction to a client's request only if the transaction was proposed after that request",
     why: "a process that resumes a session numbers its requests from 1 again, and could receive replies meant for the previous process",
     check: "failure",
   },
   {
-    case: "a proposed configuration whose txn is not in the log (an interrupted sync, a TRUNC, an old `.next` file, a setData on `/zookeeper/config`)",
+    case: "a proposed configuration whose transaction is not in the log (an interrupted sync, a TRUNC, an old `.next` file, a setData on `/zookeeper/config`)",
     apache: "is treated as pending, and a server that becomes leader completes it",
     menagerie: "is ignored",
     why: "that reconfig never took effect",
@@ -261,9 +262,9 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
   },
   {
     case: "a client has seen a zxid on a read-only server that was never committed",
-    apache: "every server except the leader refuses the client until the new epoch has a txn",
+    apache: "every server except the leader refuses the client until the new epoch has a transaction",
     menagerie:
-      "accepts the client, because a txn of an earlier epoch that a synced server lacks will never be committed",
+      "accepts the client, because a transaction of an earlier epoch that a synced server lacks will never be committed",
     why: "if all clients were in this state, none could make the write that lets them connect",
     check: whenSet("read-only-mode", /^readonlymode\.enabled=true$/i),
   },
@@ -275,11 +276,11 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: "failure",
   },
   {
-    case: "a server asks for the leader before one is elected",
+    case: "a server looks for the leader before one is elected",
     apache:
-      "the server asks again after a backoff that doubles up to 60 s (`fastleader.maxNotificationInterval`)",
-    menagerie: "the same, and the servers that it asked notify it as soon as a leader is serving",
-    why: "an observer learns an election's result only by asking, so it could join up to a minute late",
+      "the server retries after a backoff that doubles up to 60 s (`fastleader.maxNotificationInterval`)",
+    menagerie: "the same, and the servers that it queried notify it as soon as a leader is serving",
+    why: "an observer learns an election's result only by polling, so it could join up to a minute late",
     check: "failure",
   },
   {
@@ -299,7 +300,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
   {
     case: "learners older than 3.4 (no Zab 1.0), learners without an id",
     apache: "accepted",
-    menagerie: "refused",
+    menagerie: "rejected",
     why: "their synchronisation can lose writes",
     check: "peers",
   },
@@ -312,7 +313,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: "peers",
   },
   {
-    case: "data written by a standalone server, whose txns the leader does not have",
+    case: "data written by a standalone server, whose transactions the leader does not have",
     apache: "replaced",
     menagerie: "kept: the server does not join, and logs the operator's options",
     why: "data is never discarded without the operator's consent",

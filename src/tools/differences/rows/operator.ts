@@ -20,14 +20,14 @@ export const OPERATOR_ROWS: readonly Difference[] = [
   {
     case: "`server.1` and `server.01` in one configuration",
     apache: "uses an arbitrary one of the two",
-    menagerie: "refused",
+    menagerie: "rejected",
     why: "both lines define the same server",
     check: whenRejected("server-line-repeated", /is the same as server\./),
   },
   {
     case: "unknown key",
     apache: "silently accepted",
-    menagerie: "accepted, one log line with the nearest known key",
+    menagerie: "accepted, and logged with the closest known key",
     check: "logging",
   },
   {
@@ -45,7 +45,7 @@ export const OPERATOR_ROWS: readonly Difference[] = [
   {
     case: "`admin.enableServer`",
     apache: "true in 3.8/3.9, false in 3.10",
-    menagerie: "false; `npm start` turns it on for 127.0.0.1",
+    menagerie: "false; `npm start` enables it on 127.0.0.1",
     why: "secure by default",
     check: adminServerOff,
   },
@@ -82,7 +82,7 @@ export const OPERATOR_ROWS: readonly Difference[] = [
     check: "callers",
   },
   {
-    case: "exit code of a server ended by SIGTERM",
+    case: "exit code of a server stopped by SIGTERM",
     apache: "143",
     menagerie: "0",
     why: "the shutdown was clean",
@@ -91,7 +91,7 @@ export const OPERATOR_ROWS: readonly Difference[] = [
   {
     case: "`zkServer-initialize.sh --force` while a server runs",
     apache: "destroys its data",
-    menagerie: "refused",
+    menagerie: "rejected",
     check: "callers",
   },
   {
@@ -129,7 +129,7 @@ export const OPERATOR_ROWS: readonly Difference[] = [
   {
     case: "`snapshot` during writes",
     apache: "the file is fuzzy",
-    menagerie: "it holds exactly one zxid",
+    menagerie: "the file contains the state at exactly one zxid",
     why: "a backup has no log that would complete it",
     check: adminCommand("snapshot"),
   },
@@ -138,7 +138,7 @@ export const OPERATOR_ROWS: readonly Difference[] = [
     apache: "is taken",
     menagerie:
       "status 503; [copy the directories](guides/maintenance.md#copy-the-directories-instead) instead",
-    why: "the tree can hold txns that are never committed",
+    why: "the tree can hold transactions that are never committed",
     check: whenSet("read-only-mode", /^readonlymode\.enabled=true$/i),
   },
   {

@@ -23,15 +23,15 @@ export const SECURITY_ROWS: readonly Difference[] = [
   {
     case: "a pattern in `security.auth_to_local` that has [no exact translation](guides/sasl.md#names-in-acls)",
     apache: "used",
-    menagerie: "stops the start",
+    menagerie: "refuses to start",
     why: "a rule must not fail to match silently",
     check: principalRules,
   },
   {
     case: "a JAAS file named by a URL other than `file:`, or `~/.java.login.config`",
     apache: "read",
-    menagerie: "the URL stops the start; that file is not read",
-    why: "name a local file",
+    menagerie: "refuses to start with such a URL, and ignores `~/.java.login.config`",
+    why: "only local files that are named explicitly are supported",
     check: jaasUrl,
   },
   {
@@ -50,7 +50,7 @@ export const SECURITY_ROWS: readonly Difference[] = [
     check: weakCertificate,
   },
   {
-    case: "an authority with name or policy constraints that has expired, or has issued weak certificates",
+    case: "a CA with name or policy constraints that has expired, or has issued weak certificates",
     apache: "trusted",
     menagerie: "[its certificates are rejected](guides/tls.md#which-certificates-are-accepted)",
     why: "only OpenSSL checks the constraints, and it has stricter rules",
@@ -58,7 +58,7 @@ export const SECURITY_ROWS: readonly Difference[] = [
   },
   {
     case: "`ssl.ocsp=true`, or `ssl.crl=true` without a list",
-    apache: "asks the responder, or downloads the list",
+    apache: "queries the responder, or downloads the list",
     menagerie: "refuses to start, and names `ssl.crl.location`",
     why: "Node does neither, and ignoring the key would admit revoked certificates",
     check: onlineRevocation,
@@ -71,10 +71,10 @@ export const SECURITY_ROWS: readonly Difference[] = [
     check: nameOnlyCertificate,
   },
   {
-    case: "a certificate with addresses only, for a server dialed by name",
+    case: "a certificate with addresses only, for a server contacted by name",
     apache: "accepted unless `fips-mode` is on",
     menagerie: "accepted with `allowReverseDnsLookup=true`",
-    why: "otherwise the name service decides who is trusted",
+    why: "otherwise DNS decides who is trusted",
     check: addressOnlyCertificate,
   },
   {
@@ -87,14 +87,14 @@ export const SECURITY_ROWS: readonly Difference[] = [
   {
     case: "BCFKS stores; an `ssl.authProvider` other than `x509`",
     apache: "loads Java classes",
-    menagerie: "refuses to start, and says what to do",
+    menagerie: "refuses to start, and reports the alternative",
     why: "there is no JVM",
     check: javaProvider,
   },
   {
-    case: "a refused client certificate",
+    case: "a rejected client certificate",
     apache: "a TLS alert",
-    menagerie: "closes after a note that only Menagerie's client reads",
+    menagerie: "closes the connection after a message that only Menagerie's client understands",
     why: "Node verifies after the handshake, and cannot send the alert",
     check: "requests",
   },
@@ -115,7 +115,8 @@ export const SECURITY_ROWS: readonly Difference[] = [
   {
     case: "who may run `snapshot` and `restore`",
     apache: "`world:anyone` on `/` is enough",
-    menagerie: "a super user, or a caller named in that ACL; `admin.admitAllCallers=true` lifts this",
+    menagerie:
+      "a super user, or a caller named in that ACL; `admin.admitAllCallers=true` removes this restriction",
     why: "a made-up password must not download or replace all data",
     check: adminCallers,
   },
@@ -137,7 +138,7 @@ export const SECURITY_ROWS: readonly Difference[] = [
     case: "`initial_configuration`",
     apache: "shows passwords",
     menagerie: "hides them",
-    why: "anybody may call it",
+    why: "the command requires no authentication",
     check: "callers",
   },
   {
@@ -148,7 +149,7 @@ export const SECURITY_ROWS: readonly Difference[] = [
     check: whenSet("forwarded-for", /^IPAuthenticationProvider\.usexforwardedfor=true$/i),
   },
   {
-    case: "a class of your own: `authProvider.*`, `ssl.context.supplier.class`, `audit.impl.class`, `serverCnxnFactory`, `watchManagerName`",
+    case: "a custom Java class: `authProvider.*`, `ssl.context.supplier.class`, `audit.impl.class`, `serverCnxnFactory`, `watchManagerName`",
     apache: "is loaded",
     menagerie: "is ignored",
     why: "there is no JVM",

@@ -51,7 +51,7 @@ export const SHELL_ROWS: readonly Difference[] = [
   {
     case: "a wrong value or a misspelt name in the client properties",
     apache: "silently treated as false, or ignored",
-    menagerie: "refused, with file and line",
+    menagerie: "rejected, with file and line",
     why: "a typo must not turn off encryption",
     check: "shell",
   },
