@@ -31,8 +31,8 @@ export function endings(cluster: PeerCluster, sid: number): string {
 
 /** S16: each record follows the previous one, and the first follows the snapshot. */
 function expectNoHole(cluster: PeerCluster, sid: number): void {
-  const { snapshot, log } = cluster.store(sid);
-  let last = snapshot?.zxid ?? (0 as Zxid);
+  const { snapshots, log } = cluster.store(sid);
+  let last = snapshots.at(-1)?.zxid ?? (0 as Zxid);
   for (const { zxid } of log) {
     expect(follows(last, zxid), `server ${sid}: ${zxid.toString(16)} behind ${last.toString(16)}`).toBe(true);
     last = zxid;

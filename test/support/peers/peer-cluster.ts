@@ -1,4 +1,4 @@
-import type { Instant } from "../../../src/base/ports.ts";
+import type { Instant, Rng } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import type { MachineEvent } from "../../../src/core/machine-event.ts";
 import type { ServerOptions } from "../../../src/core/pipeline/server-options.ts";
@@ -15,7 +15,15 @@ import { ENSEMBLE_OPTIONS, TICK_MS, WALL_MS } from "./ensemble-defaults.ts";
 import type { Impostor } from "./impostor.ts";
 import { PeerDisks } from "./peer-disks.ts";
 import { PeerNetwork } from "./peer-network.ts";
-import { newNode, type PeerNode, type PeerStore, type PeerWorld, type ServerStep } from "./peer-node.ts";
+import {
+  emptyStore,
+  newNode,
+  type PeerNode,
+  type PeerStore,
+  type PeerWorld,
+  type ServerStep,
+} from "./peer-node.ts";
+import { Schedule } from "./schedule.ts";
 
 export interface ClusterOptions {
   readonly ensemble?: Partial<EnsembleOptions>;
@@ -26,11 +34,13 @@ export interface ClusterOptions {
   readonly survivesMismatches?: boolean;
   /** How many txns are kept in memory for learners. Default: 500. */
   readonly commitLogCount?: number;
+  /** Picks the order of all I/O, which then advances only through `schedule.runNext`. */
+  readonly rng?: Rng;
 }
 
 /**
- * Ensemble members without a host. Their requests are performed immediately, links deliver bytes in order, and time
- * advances only on request.
+ * Ensemble members without a host. Their requests are performed immediately or in a random order, links deliver bytes
+ * in order, and time advances only on request.
  */
 export class PeerCluster {
   readonly nodes = new Map<number, PeerNode>();
@@ -45,15 +55,17 @@ export class PeerCluster {
   crashes: (sid: number, step: ServerStep) => boolean = () => false;
   /** Called when a packet between two servers has been delivered and processed. */
   arrived: (packet: QuorumPacket, from: number, to: number) => void = () => {};
+  /** Called after each step of a server. */
+  stepped: (node: PeerNode, ready: PeerReady) => void = () => {};
   /** The content of a server's oracle file. Undefined means that the read never returns. */
   oracle: (sid: number) => boolean | undefined = () => false;
   readonly #membership: Membership;
   readonly #options: ClusterOptions;
   readonly #server: ServerOptions;
-  readonly #network: PeerNetwork;
-  readonly #disks: PeerDisks;
-  readonly #clients = new Map<number, Client>();
-  #queue: (() => void)[] = [];
+  readonly schedule: Schedule;
+  readonly network: PeerNetwork;
+  readonly disks: PeerDisks;
+  readonly #clients = new Map<number, { readonly client: Client; readonly sid: number }>();
   #elapsedMs = 1000;
   #stalled: number | undefined;
   /** The inputs queued for the stalled server. */
@@ -63,18 +75,20 @@ export class PeerCluster {
     this.#membership = membership;
     this.#options = options;
     this.#server = serverOptions({ tickTimeMs: TICK_MS, ...options.server });
+    this.schedule = new Schedule(options.rng);
     const world: PeerWorld = {
       nodes: this.nodes,
       createDatabase: (sid) => this.#createDatabase(sid),
-      later: (callback) => this.#queue.push(callback),
+      schedule: this.schedule,
+      inputLater: (node, input) => this.#inputLater(node, input),
       input: (node, input) => this.#input(node, input),
     };
-    this.#network = new PeerNetwork({
+    this.network = new PeerNetwork({
       ...world,
       settle: () => this.settle(),
       arrived: (packet, from, to) => this.arrived(packet, from, to),
     });
-    this.#disks = new PeerDisks(world, this.#network);
+    this.disks = new PeerDisks(world, this.network);
     for (const { id } of membership.servers) this.nodes.set(id, newNode(id));
   }
 
@@ -114,7 +128,7 @@ export class PeerCluster {
   /** Adds a server of this configuration that was not in the cluster's initial one. */
   add(sid: number, membership: Membership): void {
     this.nodes.set(sid, newNode(sid));
-    this.#disks.memberships.set(sid, membership);
+    this.store(sid).view = { committed: membership, lastSeen: null };
     this.start(sid);
   }
 
@@ -123,7 +137,7 @@ export class PeerCluster {
     for (const sid of sids) {
       const node = this.nodes.get(sid)!;
       const { store } = node;
-      const { database, lastZxid } = this.#disks.recover(node);
+      const { database, lastZxid } = this.disks.recover(node);
       // storage/directory/epoch-rules.ts
       if (epochOf(lastZxid) > store.accepted)
         throw new Error(`server ${sid} has data of an epoch that it has not accepted`);
@@ -131,7 +145,7 @@ export class PeerCluster {
       node.peer = new Peer({
         server: this.#optionsOf(sid),
         ensemble: { ...ENSEMBLE_OPTIONS, ...this.#options.ensemble, sid },
-        view: { committed: this.#disks.memberships.get(sid) ?? this.#membership, lastSeen: null },
+        view: store.view ?? { committed: this.#membership, lastSeen: null },
         database,
         createDatabase: () => this.#createDatabase(sid),
         mayVote: store.mayVote && !store.isDamaged,
@@ -139,7 +153,7 @@ export class PeerCluster {
         acceptedEpoch: store.accepted,
         currentEpoch: store.current,
         lastZxid,
-        rng: createPrng(sid),
+        rng: createPrng(this.#options.rng?.uint32() ?? sid),
         startedAt: this.now,
       });
       this.step(sid, { kind: "tick" });
@@ -178,7 +192,7 @@ export class PeerCluster {
     const frame = (connection: number, payload: Uint8Array): void =>
       this.step(sid, { kind: "frame", connection, bytes: Uint8Array.from(payload) });
     const client = new Client({ frame } as unknown as CoreHarness, id);
-    this.#clients.set(id, client);
+    this.#clients.set(id, { client, sid });
     const peer = { peerAddress: "127.0.0.1", peerPort: id, isSecure: false };
     this.step(sid, { kind: "connectionOpened", connection: id, ...peer });
     return client;
@@ -200,88 +214,89 @@ export class PeerCluster {
 
   /** A scripted learner, which sends the leader `sid` whatever the test wants. */
   intrude(sid: number): Impostor {
-    const impostor = this.#network.intrude(this.nodes.get(sid)!);
+    const impostor = this.network.intrude(this.nodes.get(sid)!);
     this.settle();
     return impostor;
   }
 
   /** Impersonates the server `sid`. From now on, the test answers whoever dials its quorum port. */
   impersonate(sid: number): readonly Impostor[] {
-    return this.#network.impersonate(sid);
+    return this.network.impersonate(sid);
   }
 
   // Disks
 
   /** Servers whose disk writes are not durable until {@link persist}. */
   get slowDisks(): Set<number> {
-    return this.#disks.slow;
+    return this.disks.slow;
   }
 
   /** Servers that learn that their epochs are stored only through {@link reportStored}. */
   get slowEpochs(): Set<number> {
-    return this.#disks.slowEpochs;
+    return this.disks.slowEpochs;
   }
 
   /** Makes the pending writes of the server's slow disk durable. */
   persist(sid: number): void {
-    this.#disks.persist(this.nodes.get(sid)!);
+    this.disks.persist(this.nodes.get(sid)!);
     this.settle();
   }
 
   /** Reports all stored epochs, and does so immediately from now on. */
   reportStored(): void {
-    this.#disks.reportStored();
+    this.disks.reportStored();
     this.settle();
   }
 
   /** The disk is replaced by an empty one. */
   wipe(sid: number): void {
-    this.#disks.wipe(this.nodes.get(sid)!);
+    const store = this.store(sid);
+    Object.assign(store, emptyStore(), { view: store.view });
   }
 
   // Network
 
   /** Servers whose snapshots for learners complete only through {@link finishSnapshots}. */
   get slowSnapshots(): Set<number> {
-    return this.#network.slowSnapshots;
+    return this.network.slowSnapshots;
   }
 
   /** Completes the snapshots that the server is sending. */
   finishSnapshots(sid: number): void {
-    this.#network.finishSnapshots(this.nodes.get(sid)!);
+    this.network.finishSnapshots(this.nodes.get(sid)!);
     this.settle();
   }
 
   /** Holds what `from` sends to `to` until {@link release}. It is lost if its link breaks. */
   hold(from: number, ...to: readonly number[]): void {
-    for (const sid of to) this.#network.links.hold(from, sid);
+    for (const sid of to) this.network.links.hold(from, sid);
   }
 
   /** Delivers all held packets, and stops holding. */
   release(): void {
-    this.#network.links.release();
+    this.network.links.release();
     this.settle();
   }
 
   /** Partitions the two servers, and breaks their links. */
   cut(a: number, b: number): void {
-    this.#network.links.cut(a, b);
+    this.network.links.cut(a, b);
     this.settle();
   }
 
   /** Drops the packets in flight between the two, and notifies both. They may reconnect. */
   breakLinks(a: number, b: number): void {
-    this.#network.links.breakBetween(a, b);
+    this.network.links.breakBetween(a, b);
   }
 
   /** Silently isolates the server. Its links stay open, but carry nothing. */
   mute(sid: number): void {
-    this.#network.links.mute(sid);
+    this.network.links.mute(sid);
   }
 
   /** The packets sent meanwhile are lost, and so are their links. */
   heal(): void {
-    this.#network.links.heal();
+    this.network.links.heal();
   }
 
   // Time
@@ -291,12 +306,11 @@ export class PeerCluster {
     this.settle();
   }
 
-  /** Runs everything that needs no time to pass. */
+  /** Runs everything that needs no time to pass, unless the order is random. */
   settle(): void {
-    for (let count = 0; this.#queue.length > 0; count++) {
-      if (count > 1_000_000) throw new Error("the network does not come to rest");
-      this.#queue.shift()!();
-    }
+    if (this.#options.rng !== undefined) return;
+    for (let count = 0; this.schedule.runNext(); count++)
+      if (count > 1_000_000) throw new Error("the servers exchange messages without end");
   }
 
   /** Advances time, deadline by deadline. */
@@ -304,18 +318,21 @@ export class PeerCluster {
     const until = this.#elapsedMs + ms;
     this.settle();
     for (let turn = 0; turn < 1_000_000; turn++) {
-      let next = until;
-      for (const { sid, peer } of this.nodes.values()) {
-        if (peer !== undefined && sid !== this.#stalled) next = Math.min(next, peer.nextDeadline);
-      }
-      if (next > this.#elapsedMs) this.#elapsedMs = Math.ceil(next);
-      for (const { sid, peer } of this.nodes.values()) {
-        if (peer === undefined || sid === this.#stalled || peer.nextDeadline > this.#elapsedMs) continue;
-        this.step(sid, { kind: "tick" });
-      }
+      this.tick(until - this.#elapsedMs);
       if (this.#elapsedMs >= until) return;
     }
     throw new Error(`time does not move on:\n${this.describe()}`);
+  }
+
+  /** Advances time to the next deadline, by at most `limitMs`. */
+  tick(limitMs: number): void {
+    const isDue = ({ sid, peer }: PeerNode, atMs: number) =>
+      peer !== undefined && sid !== this.#stalled && peer.nextDeadline <= atMs;
+    let next = this.#elapsedMs + limitMs;
+    for (const node of this.nodes.values()) if (isDue(node, next)) next = node.peer!.nextDeadline;
+    if (next > this.#elapsedMs) this.#elapsedMs = Math.ceil(next);
+    for (const node of this.nodes.values())
+      if (isDue(node, this.#elapsedMs)) this.step(node.sid, { kind: "tick" });
   }
 
   /** Advances time until `condition` holds, by at most `limitMs`. */
@@ -335,46 +352,53 @@ export class PeerCluster {
       return;
     }
     peer.step(input, this.now);
-    this.#perform(node, peer.takeReady());
+    const ready = peer.takeReady();
+    this.#perform(node, ready);
+    this.stepped(node, ready);
+  }
+
+  #inputLater(node: PeerNode, input: PeerInput): void {
+    const { peer } = node;
+    this.schedule.add(() => node.peer === peer && this.#input(node, input), `inputs ${node.sid}`);
   }
 
   #perform(node: PeerNode, ready: PeerReady): void {
     const { sid, peer } = node;
     for (const event of ready.events) this.events.push({ sid, event });
-    for (const send of ready.sendNow) this.#network.send(node, send);
-    for (const { to, payload } of ready.notify) this.#network.notify(sid, to, payload);
+    for (const send of ready.sendNow) this.network.send(node, send);
+    if (ready.forgetsNotifications) this.network.forgetNotifications(sid);
+    for (const { to, payload } of ready.notify) this.network.notify(node, to, payload);
     for (const ended of ready.endElectionLinks ?? []) this.endedElectionLinks.push({ sid, ...ended });
-    for (const dial of ready.dial) this.#network.dial(node, dial);
-    for (const link of ready.closeLinks) this.#network.close(node, link);
+    for (const dial of ready.dial) this.network.dial(node, dial);
+    for (const link of ready.closeLinks) this.network.close(node, link);
     if (ready.usesOracle) this.#queryOracle(node);
     if (ready.listen !== undefined) {
       node.isQuorumOpen = ready.listen.quorum;
       node.isMasterOpen = ready.listen.observerMaster;
     }
     for (const output of ready.output) {
-      this.#clients.get(output.connection)?.receive(Uint8Array.from(output.bytes), output.isClosing);
+      const { connection, bytes, isClosing } = output;
+      this.#clients.get(connection)?.client.receive(Uint8Array.from(bytes), isClosing);
+      if (isClosing) this.#inputLater(node, { kind: "connectionClosed", connection });
       node.peer?.reuse(output);
     }
-    this.#disks.perform(node, ready, (step) => {
+    this.disks.perform(node, ready, (step) => {
       if (this.crashes(sid, step)) this.#end(node);
       return node.peer !== peer;
     });
   }
 
   #queryOracle(node: PeerNode): void {
-    const { peer } = node;
     const isGranted = this.oracle(node.sid);
-    if (isGranted === undefined) return;
-    this.#queue.push(() => {
-      if (node.peer === peer) this.#input(node, { kind: "oracleAnswered", isGranted });
-    });
+    if (isGranted !== undefined) this.#inputLater(node, { kind: "oracleAnswered", isGranted });
   }
 
   #end(node: PeerNode): void {
     node.peer = undefined;
-    this.#disks.forget(node.sid);
+    this.disks.forget(node.sid);
     node.isQuorumOpen = node.isMasterOpen = false;
-    this.#network.links.breakAll(node.sid);
+    this.network.links.breakAll(node.sid);
+    for (const { client, sid } of this.#clients.values()) if (sid === node.sid) client.isClosed = true;
   }
 
   #optionsOf(sid: number): ServerOptions {

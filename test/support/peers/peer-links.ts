@@ -28,6 +28,15 @@ export class PeerLinks {
     this.#links.push({ ends, isOpen: true });
   }
 
+  get all(): readonly Link[] {
+    return this.#links.filter(({ isOpen }) => isOpen);
+  }
+
+  /** In a random order, the link silently carries nothing. */
+  stall(link: Link): void {
+    for (const { sid } of link.ends) this.#world.schedule.stalled.add(queueOf(link, sid));
+  }
+
   /** The open link that the server knows by this number. */
   find(sid: number, id: LinkId): Link | undefined {
     return this.#links.find(
@@ -41,9 +50,7 @@ export class PeerLinks {
     link.isOpen = false;
     for (const { sid, id } of link.ends) {
       if (sid !== by && !this.isMuted(sid))
-        this.#world.later(() =>
-          this.#world.input(this.#world.nodes.get(sid)!, { kind: "linkDown", link: id, reason }),
-        );
+        this.#world.inputLater(this.#world.nodes.get(sid)!, { kind: "linkDown", link: id, reason });
     }
   }
 
@@ -92,15 +99,20 @@ export class PeerLinks {
   release(): void {
     const held = [...this.#held.values()].flat();
     this.#held.clear();
-    for (const arrives of held) this.#world.later(arrives);
+    for (const arrives of held) this.#world.schedule.add(arrives);
   }
 
   /** Delivers one end's action to the other, now or when that direction is released. */
   underWay(from: number, link: Link, arrives: () => void): void {
     const held = this.#held.get(`${from}-${otherEnd(link, from)?.sid}`);
-    if (held === undefined) this.#world.later(arrives);
+    if (held === undefined) this.#world.schedule.add(arrives, queueOf(link, from));
     else held.push(arrives);
   }
+}
+
+/** Each direction of a link keeps its order. The accepting end's id is unique in the cluster. */
+export function queueOf({ ends: [, accepted] }: Link, from: number): string {
+  return `link ${accepted.id} from ${from}`;
 }
 
 export function otherEnd(link: Link | undefined, sid: number): LinkEnd | undefined {

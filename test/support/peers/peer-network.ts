@@ -1,19 +1,23 @@
 import { encodeCommit, encodeProposal, PacketType } from "../../../src/core/zab/packets.ts";
 import type { LinkId, LinkSend, PeerReady } from "../../../src/core/zab/peer-io.ts";
 import type { SnapshotWalk } from "../../../src/core/zab/snapshot-walk.ts";
+import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
 import type { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { loadStream, streamOf } from "../data/snapshot-stream.ts";
 import { QUORUM_PORT } from "./ensemble-defaults.ts";
 import { Impostor, STREAM } from "./impostor.ts";
-import { otherEnd, PeerLinks } from "./peer-links.ts";
+import { otherEnd, PeerLinks, queueOf } from "./peer-links.ts";
 import { follows, type PeerNode, type PeerWorld, packetOf } from "./peer-node.ts";
+
+const SLICE_BYTES = 60;
 
 /** A snapshot in flight, and what is queued after it. */
 interface Stream {
   readonly link: LinkId;
   readonly walk: SnapshotWalk;
   readonly zxid: Zxid;
+  readonly bytes: JuteWriter;
   readonly held: Uint8Array[];
 }
 
@@ -58,25 +62,30 @@ export class PeerNetwork {
     return accepted;
   }
 
-  notify(from: number, to: number, payload: Uint8Array): void {
+  /** In a random order, a notification replaces an undelivered one between the same two servers. */
+  notify(node: PeerNode, to: number, payload: Uint8Array): void {
+    const { sid: from, peer } = node;
     if (this.links.isMuted(from, to)) return;
-    if (this.links.isCut(from, to) || this.#world.nodes.get(to)?.peer === undefined) {
-      const node = this.#world.nodes.get(from);
-      if (node !== undefined)
-        this.#world.later(() => this.#world.input(node, { kind: "peerUnreachable", peer: to }));
-      return;
-    }
-    this.#world.later(() => {
-      const node = this.#world.nodes.get(to);
-      if (node?.peer !== undefined) this.#world.input(node, { kind: "notification", from, payload });
-      else this.#world.input(this.#world.nodes.get(from)!, { kind: "peerUnreachable", peer: to });
-    });
+    const target = this.#world.nodes.get(to);
+    const isReachable = (): boolean => target?.peer !== undefined && !this.links.isCut(from, to);
+    const wasReachable = isReachable();
+    this.#world.schedule.discard(`notify ${from} ${to}`);
+    this.#world.schedule.add(() => {
+      if (wasReachable && isReachable()) this.#world.input(target!, { kind: "notification", from, payload });
+      else if (node.peer === peer) this.#world.input(node, { kind: "peerUnreachable", peer: to });
+    }, `notify ${from} ${to}`);
+  }
+
+  forgetNotifications(from: number): void {
+    for (const to of this.#world.nodes.keys()) this.#world.schedule.discard(`notify ${from} ${to}`);
   }
 
   dial(node: PeerNode, { link: id, host, port }: PeerReady["dial"][number]): void {
+    const { peer } = node;
     const to = Number(host.slice(1));
     if (this.links.isMuted(node.sid, to)) return;
-    this.#world.later(() => {
+    this.#world.schedule.add(() => {
+      if (node.peer !== peer) return;
       const fakes = this.#fakes.get(to);
       if (fakes !== undefined) {
         fakes.push(this.#impostorOn(node, id));
@@ -94,11 +103,12 @@ export class PeerNetwork {
       this.links.open({ sid: node.sid, id }, accepted);
       this.#world.input(target, { kind: "linkAccepted", link: accepted.id, remote: `s${node.sid}:1` });
       this.#world.input(node, { kind: "linkUp", link: id });
-    });
+    }, `dial ${node.sid}/${id}`);
   }
 
   /** The server closes its end. The other end is notified after the data in flight. */
   close({ sid }: PeerNode, id: LinkId): void {
+    this.#world.schedule.discard(`dial ${sid}/${id}`);
     const impostor = this.#impostors.get(`${sid}/${id}`);
     if (impostor !== undefined) impostor.isClosed = true;
     const link = this.links.find(sid, id);
@@ -117,9 +127,10 @@ export class PeerNetwork {
       case "snapshot": {
         const { walk, link } = send;
         const key = `${node.sid}/${link}`;
-        const stream = { link, walk, zxid: this.#snapshotZxids.get(key)!, held: [] };
+        const stream = { link, walk, zxid: this.#snapshotZxids.get(key)!, bytes: new JuteWriter(), held: [] };
         this.#streams.set(key, stream);
-        if (!this.slowSnapshots.has(node.sid)) this.#finishSnapshot(node, stream);
+        if (this.#world.schedule.rng !== undefined) this.#writeSlice(node, stream);
+        else if (!this.slowSnapshots.has(node.sid)) this.#finishSnapshot(node, stream);
       }
     }
   }
@@ -170,14 +181,32 @@ export class PeerNetwork {
     if (last !== through && broken !== undefined) this.links.break(broken, "the own log has a gap");
   }
 
-  #finishSnapshot(node: PeerNode, { link: id, walk, zxid, held }: Stream): void {
+  /** Other tasks run between the slices, so the snapshot is fuzzy. */
+  #writeSlice(node: PeerNode, stream: Stream): void {
+    const key = `${node.sid}/${stream.link}`;
+    const link = this.links.find(node.sid, stream.link);
+    const write = (): void => {
+      if (link?.isOpen !== true) {
+        this.#streams.delete(key);
+        stream.walk.abandon();
+      } else if (stream.walk.writeNext(stream.bytes, SLICE_BYTES))
+        this.#sendSnapshot(node, stream, stream.bytes.take());
+      else this.#writeSlice(node, stream);
+    };
+    this.#world.schedule.add(write, link && queueOf(link, node.sid));
+  }
+
+  #finishSnapshot(node: PeerNode, stream: Stream): void {
+    this.#sendSnapshot(node, stream, streamOf(stream.walk));
+  }
+
+  #sendSnapshot(node: PeerNode, { link: id, zxid, held }: Stream, data: Uint8Array): void {
     this.#streams.delete(`${node.sid}/${id}`);
-    const data = streamOf(walk);
     const impostor = this.#impostors.get(`${node.sid}/${id}`);
     if (impostor !== undefined) {
       impostor.received.push({ type: STREAM, zxid, data, authinfo: null });
       for (const bytes of held) this.sendBytes(node, id, bytes);
-      this.#world.later(() => this.#world.input(node, { kind: "snapshotSent", link: id }));
+      this.#world.inputLater(node, { kind: "snapshotSent", link: id });
       return;
     }
     const link = this.links.find(node.sid, id);
@@ -186,11 +215,14 @@ export class PeerNetwork {
     const database = this.#world.createDatabase(other.sid);
     loadStream(data, database, zxid);
     const target = this.#world.nodes.get(other.sid)!;
-    this.#world.later(() => {
-      if (link.isOpen) this.#world.input(target, { kind: "snapshotReceived", link: other.id, database });
-    });
+    this.#world.schedule.add(
+      () => {
+        if (link.isOpen) this.#world.input(target, { kind: "snapshotReceived", link: other.id, database });
+      },
+      queueOf(link, node.sid),
+    );
     for (const bytes of held) this.sendBytes(node, id, bytes);
-    this.#world.later(() => {
+    this.#world.schedule.add(() => {
       if (link.isOpen) this.#world.input(node, { kind: "snapshotSent", link: id });
     });
   }

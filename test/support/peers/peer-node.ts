@@ -1,3 +1,4 @@
+import type { QuorumView } from "../../../src/core/quorum/quorum-view.ts";
 import type { LogEntry } from "../../../src/core/ready.ts";
 import type { Database } from "../../../src/core/tree/database.ts";
 import type { Peer } from "../../../src/core/zab/peer.ts";
@@ -5,11 +6,17 @@ import type { PeerInput, PeerReady } from "../../../src/core/zab/peer-io.ts";
 import { JuteReader } from "../../../src/protocol/jute-reader.ts";
 import { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
 import { counterOf, epochOf, type Zxid } from "../../../src/protocol/zxid.ts";
+import type { Schedule } from "./schedule.ts";
 
 /** What a server has on disk. */
 export interface PeerStore {
   log: LogEntry[];
-  snapshot: { zxid: Zxid; bytes: Uint8Array } | undefined;
+  /** Oldest first. */
+  snapshots: { readonly zxid: Zxid; readonly bytes: Uint8Array }[];
+  /** The log no longer begins with the empty tree. */
+  isPurged: boolean;
+  /** The stored configurations. Undefined: the cluster's initial one. */
+  view: QuorumView | undefined;
   accepted: number;
   current: number;
   /** False: the disk is empty, and was not marked as initialized (`db.autocreate=false`). */
@@ -19,7 +26,12 @@ export interface PeerStore {
 }
 
 export function emptyStore(): PeerStore {
-  return { log: [], snapshot: undefined, accepted: 0, current: 0, mayVote: true };
+  return { log: [], snapshots: [], isPurged: false, view: undefined, accepted: 0, current: 0, mayVote: true };
+}
+
+/** The last txn on the disk, or 0. */
+export function lastZxidOf({ log, snapshots }: PeerStore): Zxid {
+  return Math.max(log.at(-1)?.zxid ?? 0, snapshots.at(-1)?.zxid ?? 0) as Zxid;
 }
 
 export interface PeerNode {
@@ -48,8 +60,9 @@ export interface PeerWorld {
   readonly nodes: ReadonlyMap<number, PeerNode>;
   /** An empty tree as this server has it. */
   createDatabase(sid: number): Database;
-  /** Queued after everything that is already pending. */
-  later(callback: () => void): void;
+  readonly schedule: Schedule;
+  /** Queues an input for the server's current process. */
+  inputLater(node: PeerNode, input: PeerInput): void;
   /** Delivers an input to the server, if it is running, and performs its requests. */
   input(node: PeerNode, input: PeerInput): void;
 }

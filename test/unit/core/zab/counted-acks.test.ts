@@ -82,7 +82,7 @@ describe("a follower that returns before the commit of a txn that it has acknowl
     leader.send(PROPOSAL, LATER, createTxn(LATER, "/later"));
     expect(leader.types).not.toContain(ACK);
     leader.send(COMMIT, ACKED);
-    expect(cluster.store(1)).toMatchObject({ isDamaged: false, snapshot: { zxid: ACKED } });
+    expect(cluster.store(1)).toMatchObject({ isDamaged: false, snapshots: [{ zxid: ACKED }] });
     expect(leader.received.filter(({ type }) => type === ACK).map(({ zxid }) => zxid)).toEqual([
       START,
       LATER,

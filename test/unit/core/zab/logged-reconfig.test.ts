@@ -48,7 +48,7 @@ describe("a logged reconfig whose file was lost in a crash still needs a quorum 
     cluster.start(3);
     cluster.until(() => cluster.peer(3).server !== null);
     cluster.crashes = (sid, { kind }) =>
-      sid === 1 && kind === "sendAfterPersist" && cluster.store(1).snapshot?.zxid === ZXID;
+      sid === 1 && kind === "sendAfterPersist" && cluster.store(1).snapshots.at(-1)?.zxid === ZXID;
     cluster.start(1);
     cluster.until(() => cluster.nodes.get(1)!.peer === undefined);
     cluster.crashes = () => false;

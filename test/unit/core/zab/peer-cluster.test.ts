@@ -64,7 +64,7 @@ describe("an ensemble", () => {
       expect(zk.create(client, "/later")).toBe(0);
       cluster.advance(5_000);
       cluster.finishSnapshots(3);
-      expect(cluster.store(1).snapshot?.zxid).toBe(cluster.peer(3).lastZxid);
+      expect(cluster.store(1).snapshots.at(-1)?.zxid).toBe(cluster.peer(3).lastZxid);
       untilServing(cluster, 1, 2, 3);
       expect(zk.create(client, "/after")).toBe(0);
       expectAgreement(cluster);

@@ -56,7 +56,7 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
       untilServing(cluster, 4);
       expect(zk.create(cluster.connect(4), "/through-it")).toBe(0);
       for (const path of ["/a", "/c", "/f", "/through-it"]) expect(hasNode(cluster, 4, path)).toBe(true);
-      const { snapshot } = cluster.store(4);
+      const snapshot = cluster.store(4).snapshots.at(-1);
       const all = logOf(cluster, 3);
       expect(logOf(cluster, 4)).toEqual(all.filter((zxid) => zxid > (snapshot?.zxid ?? 0)));
       expectAgreement(cluster);
@@ -176,8 +176,8 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
       // The power fails as soon as it follows as a voter.
       cluster.until(() => cluster.peer(4).state === "following" && cluster.peer(4).isServing);
       cluster.kill(4);
-      const { log, snapshot, current } = cluster.store(4);
-      const onDisk = log.at(-1)?.zxid ?? snapshot?.zxid;
+      const { log, snapshots, current } = cluster.store(4);
+      const onDisk = log.at(-1)?.zxid ?? snapshots.at(-1)?.zxid;
       expect(current).toBe(1);
       expect(onDisk).toBe(cluster.peer(3).lastZxid);
       // No txn is lost in a quorum that has this server instead of an up-to-date one.
@@ -212,7 +212,7 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
       expect(leader.received.at(-1)).toMatchObject({ type: PacketType.ACK, zxid: makeZxid(9, 0) });
       // This acknowledgement lets the leader serve, and the power may fail at any time.
       cluster.kill(3);
-      expect(cluster.store(3)).toMatchObject({ snapshot: { zxid }, current: 9 });
+      expect(cluster.store(3)).toMatchObject({ snapshots: [{ zxid }], current: 9 });
     });
   });
 });

@@ -50,7 +50,8 @@ it.each([1, 4])(
 );
 
 function diskOf(cluster: PeerCluster) {
-  const { accepted, current, snapshot, log } = cluster.store(1);
+  const { accepted, current, snapshots, log } = cluster.store(1);
+  const snapshot = snapshots.at(-1);
   const bytes = Buffer.from(snapshot?.bytes ?? []).toString("hex");
   return { accepted, current, log: log.map(({ zxid }) => zxid), snapshot: snapshot?.zxid, bytes };
 }
@@ -70,7 +71,7 @@ it("F22: a complete snapshot does not count before its NEWLEADER: the next sync 
   leader().send(NEWLEADER, makeZxid(LED_EPOCH, 0)).send(UPTODATE, -1);
   expect(leader().received.at(-1)).toMatchObject({ type: ACK, zxid: makeZxid(LED_EPOCH, 0) });
   expect(logOf(cluster, 1).at(-1)).toBe(next);
-  expect(cluster.store(1).snapshot).toBeUndefined();
+  expect(cluster.store(1).snapshots.at(-1)).toBeUndefined();
 });
 
 describe("F24: a crash between storing the snapshot and currentEpoch", () => {
@@ -83,7 +84,7 @@ describe("F24: a crash between storing the snapshot and currentEpoch", () => {
     cluster.until(() => cluster.nodes.get(1)!.peer === undefined);
     cluster.crashes = () => false;
     expect(cluster.store(1)).toMatchObject({ accepted: 2, current: 1, log: [] });
-    expect(cluster.store(1).snapshot?.zxid).toBe(cluster.peer(3).lastZxid);
+    expect(cluster.store(1).snapshots.at(-1)?.zxid).toBe(cluster.peer(3).lastZxid);
     // With the lower currentEpoch and the same history it follows.
     cluster.kill(3);
     startServing(cluster, 1, 2);

@@ -117,7 +117,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
     expect(second.received.at(-1)).toMatchObject({ type: PacketType.ACKEPOCH, zxid: uncommitted });
     endSync(second.send(TRUNC, at), 10);
     expect(cluster.peer(1).isServing).toBe(true);
-    expect(cluster.store(1)).toMatchObject({ log: [], current: 10, snapshot: { zxid: at } });
+    expect(cluster.store(1)).toMatchObject({ log: [], current: 10, snapshots: [{ zxid: at }] });
     expect(cluster.peer(1).lastZxid).toBe(at);
     expect(hasNode(cluster, 1, "/ghost")).toBe(false);
     cluster.kill(1);

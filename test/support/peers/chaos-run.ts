@@ -1,3 +1,5 @@
+import type { Rng } from "../../../src/base/ports.ts";
+import { createPrng } from "../../../src/base/prng.ts";
 import { decodeConnectResponse } from "../../../src/protocol/handshake.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";
 import { JuteReader } from "../../../src/protocol/jute-reader.ts";
@@ -7,8 +9,10 @@ import type { SessionId } from "../../../src/protocol/session-id.ts";
 import { epochOf, type Zxid } from "../../../src/protocol/zxid.ts";
 import { zk } from "../core/core-client.ts";
 import { type Client, connectPayload } from "../core/core-harness.ts";
-import { membershipOf } from "../peers/ensemble-defaults.ts";
-import { ChaosCluster, type ChaosOptions } from "./chaos-cluster.ts";
+import { membershipOf } from "./ensemble-defaults.ts";
+import { Invariants } from "./invariants.ts";
+import { type ClusterOptions, PeerCluster } from "./peer-cluster.ts";
+import { lastZxidOf } from "./peer-node.ts";
 
 interface Pending {
   readonly xid: number;
@@ -32,7 +36,8 @@ class ChaosClient {
 }
 
 class ChaosRun {
-  readonly cluster: ChaosCluster;
+  readonly cluster: PeerCluster;
+  readonly rng: Rng;
   readonly voters: number[];
   readonly clients: ChaosClient[] = [];
   /** The paths that were acknowledged to a client, with the zxid of the reply. */
@@ -49,13 +54,18 @@ class ChaosRun {
     reconfigs: 0,
   };
 
-  constructor(seed: number, voters: number, observers: number, options: ChaosOptions) {
-    this.cluster = new ChaosCluster(membershipOf(voters, observers), seed, options);
+  constructor(seed: number, voters: number, observers: number, options: ClusterOptions) {
+    this.rng = createPrng(seed);
+    this.cluster = new PeerCluster(membershipOf(voters, observers), { ...options, rng: this.rng });
+    const invariants = new Invariants();
+    this.cluster.stepped = (node, ready) => {
+      invariants.check(node, ready);
+      this.#leaderHasAll(node.sid);
+    };
     this.hasReconfigs = options.server?.allowsReconfig === true;
     this.voters = Array.from({ length: voters }, (_, at) => at + 1);
     for (const sid of this.cluster.nodes.keys()) this.cluster.start(sid);
     for (let at = 0; at < 3; at++) this.clients.push(new ChaosClient());
-    this.cluster.afterStep = (sid) => this.#leaderHasAll(sid);
   }
 
   readonly hasReconfigs: boolean;
@@ -67,7 +77,7 @@ class ChaosRun {
    */
   #leaderHasAll(sid: number): void {
     const peer = this.cluster.peer(sid);
-    if (peer?.state !== "leading" || !peer.isServing) return;
+    if (peer.state !== "leading" || !peer.isServing) return;
     const key = `${sid}/${peer.currentEpoch}`;
     if (this.#knownLeaders.has(key)) return;
     this.#knownLeaders.add(key);
@@ -76,7 +86,7 @@ class ChaosRun {
   }
 
   #hasAll(sid: number, epoch = Number.POSITIVE_INFINITY): void {
-    const { tree } = this.cluster.peer(sid)!.database;
+    const { tree } = this.cluster.peer(sid).database;
     for (const [path, zxid] of this.acked)
       if (epochOf(zxid) < epoch && tree.lookup(path) < 0)
         throw new Error(`server ${sid} lacks ${path}, acknowledged at ${zxid.toString(16)}`);
@@ -85,17 +95,17 @@ class ChaosRun {
   /** The winner of an election in any quorum would have every txn that is durable on a quorum. */
   #survivesAnyCrash(zxid: Zxid): void {
     const stores = this.voters.map((sid) => this.cluster.nodes.get(sid)!.store);
-    const last = stores.map(({ log, snapshots }) => Math.max(log.at(-1)?.zxid ?? 0, snapshots.at(-1)!.zxid));
+    const last = stores.map(lastZxidOf);
     for (const raised of [false, true]) {
       const current = stores.map((store, at) =>
-        raised ? Math.max(store.current, epochOf(last[at]! as Zxid)) : store.current,
+        raised ? Math.max(store.current, epochOf(last[at]!)) : store.current,
       );
       for (let mask = 0; mask < 1 << stores.length; mask++) {
         const some = stores.map((_, at) => at).filter((at) => mask & (1 << at));
         if (some.length * 2 <= stores.length) continue;
         const best = some.reduce((a, b) => ((current[a]! - current[b]! || last[a]! - last[b]!) >= 0 ? a : b));
         const { log, snapshots } = stores[best]!;
-        if (snapshots.at(-1)!.zxid < zxid && !log.some((entry) => entry.zxid === zxid))
+        if ((snapshots.at(-1)?.zxid ?? 0) < zxid && !log.some((entry) => entry.zxid === zxid))
           throw new Error(
             `${zxid.toString(16)} was acknowledged, but of ${some.map((at) => at + 1)} server ${best + 1} wins, which lacks it (raised ${raised}: ${current}; ${last.map((z) => z.toString(16))})`,
           );
@@ -103,8 +113,8 @@ class ChaosRun {
     }
   }
 
-  get rng() {
-    return this.cluster.rng;
+  pick<T>(items: readonly T[]): T {
+    return items[this.rng.below(items.length)]!;
   }
 
   act(client: ChaosClient): void {
@@ -131,7 +141,7 @@ class ChaosRun {
       return;
     }
     if (roll < 6 && this.acked.size > 0) {
-      const path = this.cluster.pick([...this.acked.keys()].filter((_, at, all) => at >= all.length - 5));
+      const path = this.pick([...this.acked.keys()].filter((_, at, all) => at >= all.length - 5));
       client.pending.push({ xid, kind: "read", path });
       client.client.request(OpCode.exists, ExistsRequest.encode({ path, watch: false }), xid);
       return;
@@ -144,7 +154,7 @@ class ChaosRun {
 
   /** A server leaves, or joins, as a voter or as an observer. */
   #reconfig(): Uint8Array {
-    const sid = this.cluster.pick([...this.cluster.nodes.keys()]);
+    const sid = this.pick([...this.cluster.nodes.keys()]);
     const role = this.rng.below(3) === 0 ? "observer" : "participant";
     const isLeaving = this.rng.below(3) === 0;
     return ReconfigRequest.encode({
@@ -156,13 +166,13 @@ class ChaosRun {
   }
 
   connect(client: ChaosClient): void {
-    const serving = this.cluster.running.filter(({ process }) => process!.peer.isServing);
+    const serving = [...this.cluster.nodes.values()].filter(({ peer }) => peer?.isServing);
     if (serving.length === 0) return;
-    client.sid = this.cluster.pick(serving).sid;
+    client.sid = this.pick(serving).sid;
     this.#lost(client);
     client.client = this.cluster.open(client.sid);
     client.isConnected = false;
-    client.client?.send(
+    client.client.send(
       connectPayload({
         timeoutMs: 8000,
         session: client.session,
@@ -230,33 +240,38 @@ class ChaosRun {
     this.acked.set(pending.path, zxid as Zxid);
   }
 
+  heal(): void {
+    this.cluster.heal();
+    this.cluster.schedule.stalled.clear();
+  }
+
   /** All faults are healed, so all servers must converge. */
   finish(): void {
     const { cluster } = this;
-    cluster.heal();
-    for (const { sid, process } of cluster.nodes.values()) if (process === undefined) cluster.start(sid);
+    this.heal();
+    for (const { sid, peer } of cluster.nodes.values()) if (peer === undefined) cluster.start(sid);
     const isDone = (): boolean => {
-      const peers = [...cluster.nodes.values()].map(({ process }) => process!.peer);
+      const peers = [...cluster.nodes.values()].map(({ peer }) => peer!);
       const zxids = new Set(peers.map(({ database }) => database.lastProcessedZxid));
       return peers.every((peer) => peer.isServing) && zxids.size === 1;
     };
     const endMs = cluster.now.elapsedMs + 180_000;
     while (!isDone()) {
-      if (cluster.now.elapsedMs > endMs) throw new Error("the servers do not come together");
-      for (let at = 0; at < 2000 && cluster.happen(); at++) this.collect();
+      if (cluster.now.elapsedMs > endMs) throw new Error("the servers do not converge");
+      for (let at = 0; at < 2000 && cluster.schedule.runNext(); at++) this.collect();
       cluster.tick(100);
       this.collect();
     }
     let sessions: string | undefined;
-    for (const [sid, { process, store }] of cluster.nodes) {
+    for (const [sid, node] of cluster.nodes) {
       this.#hasAll(sid);
-      const { database } = process!.peer;
+      const { database } = node.peer!;
       const table = [...database.sessions.keys()].sort().join();
       sessions ??= table;
       if (table !== sessions) throw new Error(`server ${sid} has other sessions`);
       if (database.deadSessions().length > 0)
         throw new Error(`server ${sid} has ephemerals of dead sessions`);
-      const recovered = cluster.recover(store).database;
+      const recovered = cluster.disks.recover(node).database;
       if (
         !recovered.tree.digests.sum.equals(database.tree.digests.sum.toInt64()) &&
         recovered.lastProcessedZxid === database.lastProcessedZxid
@@ -288,26 +303,32 @@ export function chaosRun(seed: number, steps = 1500): ChaosRun {
     for (let step = 0; step < steps; step++) {
       const roll = rng.below(1000);
       if (roll < 700) {
-        if (!cluster.happen()) cluster.tick(50 + rng.below(200));
+        if (!cluster.schedule.runNext()) cluster.tick(50 + rng.below(200));
+        else if (rng.below(2) === 0) {
+          run.collect();
+          cluster.schedule.runNext();
+        }
       } else if (roll < 760) cluster.tick(rng.below(20) === 0 ? 4000 : 60);
-      else if (roll < 960)
-        for (let some = 1 + rng.below(3); some > 0; some--) run.act(cluster.pick(run.clients));
+      else if (roll < 960) for (let some = 1 + rng.below(3); some > 0; some--) run.act(run.pick(run.clients));
       else if (roll < 963) {
-        const sid = cluster.pick(sids);
-        if (cluster.peer(sid) !== undefined) {
+        const sid = run.pick(sids);
+        if (cluster.nodes.get(sid)!.peer !== undefined) {
           cluster.kill(sid);
           run.counts.kills++;
         }
       } else if (roll < 978) {
-        const sid = cluster.pick(sids);
-        if (cluster.peer(sid) === undefined) cluster.start(sid);
-      } else if (roll < 982) cluster.cut(cluster.pick(sids), cluster.pick(sids));
-      else if (roll < 986) cluster.heal();
-      else if (roll < 989) cluster.freezeSomeLink();
-      else if (roll < 992) cluster.breakSomeLink();
-      else if (roll < 995) cluster.nodes.get(cluster.pick(sids))!.isDiskFrozen = true;
-      else if (roll < 998) cluster.snapshot(cluster.pick(sids), rng.below(2) === 0);
-      else for (const node of cluster.nodes.values()) node.isDiskFrozen = false;
+        const sid = run.pick(sids);
+        if (cluster.nodes.get(sid)!.peer === undefined) cluster.start(sid);
+      } else if (roll < 982) cluster.cut(run.pick(sids), run.pick(sids));
+      else if (roll < 986) run.heal();
+      else if (roll < 992) {
+        const { links } = cluster.network;
+        if (links.all.length === 0) continue;
+        if (roll < 989) links.stall(run.pick(links.all));
+        else links.break(run.pick(links.all), "reset");
+      } else if (roll < 995) cluster.disks.stall(run.pick(sids));
+      else if (roll < 998) cluster.disks.snapshot(cluster.nodes.get(run.pick(sids))!, rng.below(2) === 0);
+      else cluster.schedule.stalled.clear();
       run.collect();
     }
     run.finish();

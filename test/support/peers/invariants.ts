@@ -1,16 +1,43 @@
 import { decodeNotification } from "../../../src/core/election/notification.ts";
-import type { Zxid } from "../../../src/protocol/zxid.ts";
-import type { ChaosNode } from "./chaos-node.ts";
+import type { PeerReady } from "../../../src/core/zab/peer-io.ts";
+import { ZXID_ZERO, type Zxid } from "../../../src/protocol/zxid.ts";
+import { follows, lastZxidOf, type PeerNode } from "./peer-node.ts";
 
 /** The invariants that must hold after every step. Throws on a violation. */
-export class ChaosOracle {
+export class Invariants {
   /** Every txn by its zxid, which must identify the same bytes everywhere. */
   readonly #txns = new Map<Zxid, Uint8Array>();
   readonly #leaders = new Map<number, number>();
   readonly #digests = new Map<Zxid, string>();
+  readonly #epochs = new Map<number, { readonly accepted: number; readonly current: number }>();
+
+  check(node: PeerNode, ready: PeerReady): void {
+    for (const { zxid, bytes } of ready.append) this.#appended(node.sid, zxid, bytes);
+    for (const { payload } of ready.notify) this.#notified(node, payload);
+    this.#stored(node);
+    this.#stepped(node);
+  }
+
+  /** A log has no gap above its last snapshot, and the stored epochs never decrease. */
+  #stored({ sid, store: { log, snapshots, accepted, current } }: PeerNode): void {
+    let last = snapshots.at(-1)?.zxid ?? ZXID_ZERO;
+    const snapshot = last;
+    for (const { zxid } of log) {
+      if (zxid <= snapshot && last === snapshot) continue;
+      if (!follows(last, zxid))
+        throw new Error(`the log of ${sid} has ${zxid.toString(16)} after ${last.toString(16)}`);
+      last = zxid;
+    }
+    const before = this.#epochs.get(sid) ?? { accepted, current };
+    if (accepted < before.accepted || current < before.current || current > accepted)
+      throw new Error(
+        `the epochs of ${sid} went from ${before.accepted}/${before.current} to ${accepted}/${current}`,
+      );
+    this.#epochs.set(sid, { accepted, current });
+  }
 
   /** S3: one zxid, one txn. */
-  appended(sid: number, zxid: Zxid, bytes: Uint8Array): void {
+  #appended(sid: number, zxid: Zxid, bytes: Uint8Array): void {
     const known = this.#txns.get(zxid);
     if (known === undefined) this.#txns.set(zxid, Uint8Array.from(bytes));
     else if (Buffer.compare(known, bytes) !== 0)
@@ -18,14 +45,14 @@ export class ChaosOracle {
   }
 
   /** S17, S18: a looking server's memory matches its disk, and it votes for that state or for another server's. */
-  notified({ sid, store, process }: ChaosNode, payload: Uint8Array): void {
+  #notified({ sid, store, peer }: PeerNode, payload: Uint8Array): void {
     const { state, leader, zxid } = decodeNotification(payload);
-    const isObserver = store.membership.servers.some(
+    const isObserver = peer!.view.committed.servers.some(
       ({ id, peerType }) => id === sid && peerType === "observer",
     );
     if (state !== "looking" || isObserver) return;
-    const { lastZxid, currentEpoch } = process!.peer;
-    const durable = Math.max(store.snapshots.at(-1)!.zxid, store.log.at(-1)?.zxid ?? 0);
+    const { lastZxid, currentEpoch } = peer!;
+    const durable = lastZxidOf(store);
     const isBelow = leader === sid && zxid < durable;
     if (lastZxid !== durable || currentEpoch !== store.current || isBelow)
       throw new Error(
@@ -34,8 +61,7 @@ export class ChaosOracle {
   }
 
   /** S1, S20: an epoch has one leader, and a zxid one tree. */
-  stepped({ sid, process }: ChaosNode): void {
-    const peer = process?.peer;
+  #stepped({ sid, peer }: PeerNode): void {
     if (peer === undefined) return;
     const { role, database } = peer;
     if (role?.state === "leading" && role.isServing && "epoch" in role) {
