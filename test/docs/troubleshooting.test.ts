@@ -16,8 +16,10 @@ function printedTexts(): string {
 }
 
 it("docs/guides/troubleshooting.md quotes only messages that the product prints", () => {
-  // Only the tables of messages have three columns: message, cause and advice.
-  const messages = tableRows(readDocs("guides/troubleshooting.md")).filter((cells) => cells.length === 3);
+  // Every table lists messages, except for the table of metrics.
+  const messages = tableRows(readDocs("guides/troubleshooting.md")).filter(
+    ([first]) => !first!.startsWith("`zk_"),
+  );
   const quoted = messages.flatMap(([cell]) => [...cell!.matchAll(/`([^`]+)`/g)].map(([, text]) => text!));
   expect(quoted.length).toBeGreaterThan(40);
   const printed = printedTexts();

@@ -39,6 +39,17 @@ ln -s . menagerie
   "docs/guides/history.md": {
     text: serverOf("zookeeper", 2181, "admin.enableServer=true\nadmin.serverPort=8080"),
   },
+  "docs/guides/security.md": {
+    hosts: { "zk1:2181": "localhost:2184" },
+    text: serverOf("zookeeper", 2184),
+  },
+  "docs/guides/overload.md": {
+    text: `${serverOf("zookeeper", 2181, "admin.enableServer=true\nadmin.serverPort=8080")}
+\`\`\`sh
+echo my-s3cr3t | menagerie init-admin root
+\`\`\`
+`,
+  },
   "docs/guides/monitoring.md": {
     text: serverOf(
       "zookeeper",

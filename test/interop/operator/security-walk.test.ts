@@ -36,7 +36,9 @@ async function keepWriting(servers: string, path: string, tls?: TlsOptions): Pro
 
 test("docs/guides/security.md secures an open ensemble without losing a session or a write", async () => {
   await using reader = await Reader.create({}, process.execPath);
-  const steps = stepsToFollow("docs/guides/security.md");
+  const all = stepsToFollow("docs/guides/security.md");
+  // The TLS procedure begins with its configuration file. The commands before it are for another server.
+  const steps = all.slice(all.findIndex((step) => step.kind === "file"));
   const followUpTo = (text: string) => {
     const at = steps.findIndex((step) => step.kind === "command" && step.command.includes(text));
     expect(at).toBeGreaterThan(0);

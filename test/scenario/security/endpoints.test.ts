@@ -7,7 +7,7 @@ import { encodeNotification } from "../../../src/core/election/notification.ts";
 import { encodeElectionFrame, encodeInitialMessage } from "../../../src/protocol/election-wire.ts";
 import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
 import { rejectionNote } from "../../../src/transport/tls/rejection-note.ts";
-import { readDocs, tableRows } from "../../docs/generated-section.ts";
+import { readDocs, tableWith } from "../../docs/generated-section.ts";
 import { frame } from "../../support/clients/wire-client.ts";
 import { connectPayload } from "../../support/core/core-harness.ts";
 import { QuorumSecrets } from "../../support/ensemble/quorum-secrets.ts";
@@ -28,8 +28,9 @@ let observerMasterPort: number;
 
 /** The page's settings, with this test's files and with free ports on the loopback interface. */
 function closedSettings(): Record<string, string> {
-  const block = /```properties\n(.*?)\n```/s
-    .exec(PAGE)![1]!
+  const block = [...PAGE.matchAll(/```properties\n(.*?)\n```/gs)]
+    .map(([, text]) => text!)
+    .find((text) => text.includes("admin.forceHttps"))!
     .replaceAll("/etc/zookeeper/tls/keystore.pem", secrets.write(trusted))
     .replaceAll("/etc/zookeeper/tls/truststore.pem", secrets.write(secrets.testCa.pem))
     .replace(/Port=\d+/g, "Port=0");
@@ -101,7 +102,7 @@ const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
     requests: [frame(connectPayload({ timeoutMs: 0x1_0203 }))],
     answer: "\0\x01\x02\x03",
   },
-  "four-letter words": {
+  "four-letter commands": {
     port: () => ensemble.server(2).secureClientPort,
     requests: ["srvr", ...Object.keys(FOUR_LETTER_WORDS)],
     answer: "Zookeeper version",
@@ -160,14 +161,14 @@ function state(): unknown {
 }
 
 it("the page lists every port that the server reports as open", () => {
-  const listed = tableRows(PAGE).map(([name]) => name);
+  const listed = tableWith(PAGE, "election").map(([name]) => name);
   expect(listed).toEqual(Object.keys(ENDPOINTS));
   const line = ensemble
     .member(2)
     .log.messages("info")
     .find((each) => each.startsWith("open ports:"))!;
   const opened = [...line.matchAll(/[:;] (?:secure )?([a-z ]+) \S+:\d+ \(/g)].map(([, name]) => name);
-  expect(opened).toEqual(listed.filter((name) => name !== "four-letter words"));
+  expect(opened).toEqual(listed.filter((name) => name !== "four-letter commands"));
 });
 
 describe.each(Object.entries(ENDPOINTS))("%s", (_, endpoint) => {

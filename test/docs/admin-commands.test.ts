@@ -4,10 +4,10 @@ import { FOUR_LETTER_WORDS } from "../../src/admin/four-letter-words/word-table.
 import { ADMIN_COMMANDS } from "../../src/admin/http/command-table.ts";
 import { readDocs, tableWith } from "./generated-section.ts";
 
-const page = readDocs("guides/monitoring.md");
+const page = readDocs("reference/admin-commands.md");
 
-describe("docs/guides/monitoring.md", () => {
-  it("has a row for every four-letter word, with its requirements", () => {
+describe("docs/reference/admin-commands.md", () => {
+  it("has a row for every four-letter command, with its requirements", () => {
     const rows = tableWith(page, "`wchp`").map(([word, needs]) => [word, needs]);
     const words = Object.entries<FourLetterWord>(FOUR_LETTER_WORDS);
     expect(rows).toEqual(
