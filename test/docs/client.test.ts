@@ -10,8 +10,8 @@ const SECTIONS: Record<string, string> = {
   "create options": optionTable("client/call-options.ts", "CREATE", CREATE),
 };
 
-it("docs/guides/client.md has a row for every option (regenerate with: npx vitest run test/docs -u)", async () => {
-  let document = readDocs("guides/client.md");
+it("docs/reference/client.md has a row for every option (regenerate with: npx vitest run test/docs -u)", async () => {
+  let document = readDocs("reference/client.md");
   for (const [name, table] of Object.entries(SECTIONS)) document = withSection(document, name, table);
-  await expect(document).toMatchFileSnapshot(docsPath("guides/client.md"));
+  await expect(document).toMatchFileSnapshot(docsPath("reference/client.md"));
 });

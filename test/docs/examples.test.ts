@@ -43,10 +43,13 @@ it("every example file belongs to a page, and every page to an example", () => {
     [...shown].sort(),
   );
   expect(readdirSync(docsPath("guides/examples")).sort()).toEqual(
-    Object.keys(EXAMPLES)
-      .map((name) => `${name}.md`)
-      .sort(),
+    ["README", ...Object.keys(EXAMPLES)].map((name) => `${name}.md`).sort(),
   );
+});
+
+it("the README lists every example", () => {
+  const links = readDocs("guides/examples/README.md").matchAll(/\]\(([\w-]+)\.md\)/g);
+  expect([...links].map(([, name]) => name)).toEqual(Object.keys(EXAMPLES));
 });
 
 it("the recipes that the pages name exist", () => {

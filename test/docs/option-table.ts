@@ -22,7 +22,7 @@ export function optionTable(file: string, name: string, description: Options<Fie
       cell(withoutDefault(text, row)),
     ];
   });
-  return tableOf(["option", "value", "default", "meaning"], rows);
+  return tableOf(["Option", "Value", "Default", "Description"], rows);
 }
 
 /**

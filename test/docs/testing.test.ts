@@ -10,13 +10,17 @@ const guidePath = (file: string): string => new URL(`testing-guide/${file}`, imp
 const code = (language: string, file: string): string =>
   `\`\`\`${language}\n${readFileSync(guidePath(file), "utf8").replace(/\n\n$/, "\n")}\`\`\`\n`;
 
-// registration.test.ts and failover.test.ts run as separate tests.
-it("docs/guides/testing.md shows the current options and example tests", async () => {
+it("docs/reference/testing.md shows the current options", async () => {
   const server = optionTable("testing/test-server-options.ts", "TEST_SERVER", TEST_SERVER);
-  const withServer = withSection(readDocs("guides/testing.md"), "server options", server);
+  const withServer = withSection(readDocs("reference/testing.md"), "server options", server);
   const members = optionTable("testing/test-ensemble-options.ts", "TEST_ENSEMBLE", TEST_ENSEMBLE);
   const withOptions = withSection(withServer, "ensemble options", members);
-  const subject = withSection(withOptions, "subject", code("ts", "registration.ts"));
+  await expect(withOptions).toMatchFileSnapshot(docsPath("reference/testing.md"));
+});
+
+// registration.test.ts and failover.test.ts run as separate tests.
+it("docs/guides/testing.md shows the current example tests", async () => {
+  const subject = withSection(readDocs("guides/testing.md"), "subject", code("ts", "registration.ts"));
   const vitest = withSection(subject, "vitest", code("ts", "registration.test.ts"));
   const ensemble = withSection(vitest, "ensemble", code("ts", "failover.test.ts"));
   const nodeTest = withSection(ensemble, "node-test", code("js", "registration.node-test.mjs"));

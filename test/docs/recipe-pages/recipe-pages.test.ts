@@ -1,39 +1,57 @@
 import { readdirSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Client } from "../../../src/client/index.ts";
+import { WAIT } from "../../../src/recipes/internal/deadline.ts";
 import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
 import { docsPath, tableRows, withSection } from "../generated-section.ts";
 import { optionTable } from "../option-table.ts";
 import { blockOf, Examples, readPage } from "./example.ts";
 import { TABLES } from "./tables.ts";
 
-const PAGES = Object.keys(TABLES).filter((page) => page !== "README");
-const headingsOf = (page: string): string[] => readPage(page).match(/^## .+$/gm) ?? [];
-/** Every page has these sections: guarantees, calls, options, connection loss and, last, the znodes that it creates. */
-const HEADINGS = headingsOf(PAGES[0]!).filter((heading) =>
-  PAGES.every((page) => headingsOf(page).includes(heading)),
+const PAGES = Object.keys(TABLES);
+
+/** The sections of a page, each of which describes one recipe or a family of recipes. */
+const sectionsOf = (page: string): { heading: string; text: string }[] =>
+  readPage(page)
+    .split(/^## /m)
+    .slice(1)
+    .map((text) => ({ heading: text.slice(0, text.indexOf("\n")), text }));
+const SECTIONS = PAGES.flatMap(sectionsOf);
+
+const labelsOf = (text: string): string[] => text.match(/^\*\*.+?\*\*/gm) ?? [];
+/** Every section has paragraphs with these labels: one on connection loss and, last, one on the znodes. */
+const LABELS = labelsOf(SECTIONS[0]!.text).filter((label) =>
+  SECTIONS.every(({ text }) => labelsOf(text).includes(label)),
 );
 
-it("the pages have five sections in common", () => {
-  expect(HEADINGS.length, HEADINGS.join(", ")).toBeGreaterThanOrEqual(5);
+it("the sections have two labelled paragraphs in common", () => {
+  expect(LABELS.length, LABELS.join(", ")).toBeGreaterThanOrEqual(2);
 });
 
-it("every page has its tables, and is listed", () => {
+it("every page and section has its tables, and every page is listed", () => {
   const files = readdirSync(docsPath("reference/recipes")).map((file) => file.replace(/\.md$/, ""));
-  expect(files.sort()).toEqual(Object.keys(TABLES).sort());
+  expect(files.sort()).toEqual(["README", ...PAGES].sort());
+  for (const page of PAGES)
+    expect(sectionsOf(page).map(({ heading }) => heading)).toEqual(Object.keys(TABLES[page]!));
   const listed = [...readPage("README").matchAll(/\]\(([\w-]+)\.md\)/g)].map(([, page]) => page);
   expect([...new Set(listed)].sort()).toEqual([...PAGES].sort());
 });
 
-// `npx vitest run test/docs/recipe-pages -u` regenerates them.
-it.each(Object.entries(TABLES))("%s: the option tables match the schemas", async (page, tables) => {
-  const text = tables
-    .map(([calls, file, name, description]) => {
-      const heading = calls === "" ? "" : `\`${calls}\`\n\n`;
-      return heading + optionTable(`recipes/${file}.ts`, name, description);
-    })
-    .join("\n");
-  const whole = tables.length === 0 ? readPage(page) : withSection(readPage(page), "options", text);
+// `npx vitest run test/docs/recipe-pages -u` regenerates the tables.
+it("README: the table of common options matches the schema", async () => {
+  const table = optionTable("recipes/internal/deadline.ts", "WAIT", WAIT);
+  const whole = withSection(readPage("README"), "options", table);
+  await expect(whole).toMatchFileSnapshot(docsPath("reference/recipes/README.md"));
+});
+
+it.each(Object.entries(TABLES))("%s: the option tables match the schemas", async (page, sections) => {
+  let whole = readPage(page);
+  for (const [heading, tables] of Object.entries(sections)) {
+    const texts = tables.map(
+      ([calls, file, name, schema]) => `\`${calls}\`\n\n${optionTable(`recipes/${file}.ts`, name, schema)}`,
+    );
+    if (texts.length > 0) whole = withSection(whole, `${heading} options`, texts.join("\n"));
+  }
   await expect(whole).toMatchFileSnapshot(docsPath(`reference/recipes/${page}.md`));
 });
 
@@ -50,7 +68,8 @@ function patternOf(words: string, paths: readonly string[]): RegExp {
   return new RegExp(`^${escaped.replace(/<([^>]+)>/g, (_, part) => parts[part] ?? "[^/]+")}$`);
 }
 
-describe("the example of each page", () => {
+describe("the example of each section", () => {
+  const programs = SECTIONS.map(({ heading, text }) => [heading.replaceAll(" ", "-"), text] as const);
   const examples = new Examples();
   let server: TestServer;
   let observer: Client;
@@ -58,40 +77,41 @@ describe("the example of each page", () => {
   beforeAll(async () => {
     server = await startTestServer();
     observer = await server.connect();
-    const programs = Object.fromEntries(PAGES.map((page) => [page, blockOf(readPage(page), "js")]));
-    await examples.build(programs, server.connectString);
+    const sources = Object.fromEntries(programs.map(([name, text]) => [name, blockOf(text, "js")]));
+    await examples.build(sources, server.connectString);
   });
   afterAll(async () => {
     await server.close();
     examples[Symbol.dispose]();
   });
 
-  it.each(PAGES)("%s: prints the documented output and creates the documented znodes", async (page) => {
-    const text = readPage(page);
+  it.each(programs)(
+    "%s: prints the documented output and creates the documented znodes",
+    async (name, text) => {
+      const created: string[] = [];
+      const watch = await observer.watch("/", { mode: "persistent-recursive" });
+      watch.on((event) => {
+        if (event.type === "created") created.push(event.path);
+      });
+      expect(await examples.run(name)).toBe(blockOf(text, ""));
+      // Every event sent before this reply has now been received.
+      await observer.sync("/");
+      await watch.close();
 
-    const created: string[] = [];
-    const watch = await observer.watch("/", { mode: "persistent-recursive" });
-    watch.on((event) => {
-      if (event.type === "created") created.push(event.path);
-    });
-    expect(await examples.run(page)).toBe(blockOf(text, ""));
-    // Every event sent before this reply has now been received.
-    await observer.sync("/");
-    await watch.close();
-
-    const paths = [...blockOf(text, "js").matchAll(/["`](\/[^"`]+)["`]/g)].map(([, path]) =>
-      path!.replace(/\$\{\w+\}/g, "[^/]+"),
-    );
-    const rows = tableRows(text.slice(text.indexOf(HEADINGS.at(-1)!)));
-    const patterns = rows.flatMap(([znodes]) =>
-      znodes!.split(", ").map((znode) => patternOf(znode.replaceAll("`", ""), paths)),
-    );
-    // The path's ancestors are created as needed.
-    const own = [...blockOf(text, "js").matchAll(/zk\.create\w*\("([^"]+)"/g)].map(([, path]) => path);
-    const isKnown = (path: string): boolean =>
-      own.includes(path) ||
-      patterns.some((pattern) => pattern.test(path)) ||
-      paths.some((other) => other.startsWith(`${path}/`));
-    expect(created.filter((path) => !isKnown(path))).toEqual([]);
-  });
+      const paths = [...blockOf(text, "js").matchAll(/["`](\/[^"`]+)["`]/g)].map(([, path]) =>
+        path!.replace(/\$\{\w+\}/g, "[^/]+"),
+      );
+      const rows = tableRows(text.slice(text.indexOf(LABELS.at(-1)!)));
+      const patterns = rows.flatMap(([znodes]) =>
+        znodes!.split(", ").map((znode) => patternOf(znode.replaceAll("`", ""), paths)),
+      );
+      // The path's ancestors are created as needed.
+      const own = [...blockOf(text, "js").matchAll(/zk\.create\w*\("([^"]+)"/g)].map(([, path]) => path);
+      const isKnown = (path: string): boolean =>
+        own.includes(path) ||
+        patterns.some((pattern) => pattern.test(path)) ||
+        paths.some((other) => other.startsWith(`${path}/`));
+      expect(created.filter((path) => !isKnown(path))).toEqual([]);
+    },
+  );
 });
