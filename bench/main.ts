@@ -10,7 +10,7 @@ import { describeRival } from "./servers/sides.ts";
 import { Stage } from "./stage.ts";
 import { confirmedLosses, resultsToCheck } from "./stored/check.ts";
 import { writePage } from "./stored/page.ts";
-import { readStored, store } from "./stored/stored-results.ts";
+import { isCompared, readStored, store } from "./stored/stored-results.ts";
 import { SUITES } from "./suites/index.ts";
 
 function fail(message: string): void {
@@ -63,7 +63,7 @@ async function check(options: BenchOptions): Promise<void> {
   await using stage = new Stage(options);
   for (const stored of results) {
     stage.options = {
-      ...parseOptions([stored.suite]),
+      ...parseOptions([stored.suite, "--subject", isCompared(stored) ? "both" : "menagerie"]),
       ...stored.sizes,
       ...givenSizes,
       directory,

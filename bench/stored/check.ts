@@ -1,7 +1,7 @@
 import type { BenchOptions } from "../options.ts";
 import { labelOf, type MetricReport, type WorkloadReport } from "../report.ts";
 import type { StoredResult } from "./stored-results.ts";
-import { targetOf } from "./targets.ts";
+import { meetsTarget } from "./targets.ts";
 
 const LOSS_MAX = 0.15;
 
@@ -29,7 +29,7 @@ function sameIn(report: WorkloadReport, { name, at }: MetricReport): MetricRepor
 function isLost(stored: StoredResult, was: MetricReport, now: MetricReport | undefined): boolean {
   if (now?.menagerie === undefined) return true;
   if (was.ratio !== undefined) return !((now.ratio ?? 0) >= was.ratio * (1 - LOSS_MAX));
-  return !targetOf(stored, now)?.isMet && scoreOf(now) > scoreOf(was) * (1 + LOSS_MAX);
+  return !meetsTarget(stored, now) && scoreOf(now) > scoreOf(was) * (1 + LOSS_MAX);
 }
 
 const scoreOf = (metric: MetricReport | undefined): number =>
@@ -46,7 +46,7 @@ export async function confirmedLosses(
   const lostIn = (report: WorkloadReport, metrics: readonly MetricReport[]): MetricReport[] =>
     metrics.filter((each) => isLost(stored, each, sameIn(report, each)));
   const checked = stored.metrics.filter(
-    (each) => each.name === stored.metrics[0]!.name || targetOf(stored, each),
+    (each) => each.name === stored.metrics[0]!.name || meetsTarget(stored, each) !== undefined,
   );
   const first = await measure(false);
   const suspects = lostIn(first, checked);

@@ -15,6 +15,10 @@ export interface StoredResult extends WorkloadReport {
   readonly machine: BenchReport["machine"];
 }
 
+/** Whether Apache was measured too. Only the suite `scale` may be stored without it. */
+export const isCompared = ({ metrics }: StoredResult): boolean =>
+  metrics.some(({ apache }) => apache !== undefined);
+
 /** Keeps the first result for each workload that still exists, in the order of the tables. */
 function inOrder(results: readonly StoredResult[]): StoredResult[] {
   return SUITE_NAMES.flatMap((suite) =>

@@ -43,22 +43,11 @@ const TARGETS: Record<string, Record<string, Record<string, number>>> = {
   },
 };
 
-/** Turns "times better" into our figure divided by the other side's. */
-export const quotientOf = ({ better }: MetricReport, ratio: number): number =>
-  better === "higher" ? ratio : 1 / ratio;
-
-/** Returns the target for a figure and whether it is met, or undefined if it has none. */
-export function targetOf(
-  { suite, name }: StoredResult,
-  metric: MetricReport,
-): { text: string; isMet: boolean } | undefined {
-  if (metric.name === "longest stall") {
-    return { text: `≤ ${STALL_MS_MAX} ms`, isMet: Math.max(...metric.menagerie!) <= STALL_MS_MAX };
-  }
-  if (COUNTS.some((each) => each === metric.name))
-    return { text: "0", isMet: Math.max(...metric.menagerie!) === 0 };
+/** Returns whether a figure meets its target, or undefined if it has none. */
+export function meetsTarget({ suite, name }: StoredResult, metric: MetricReport): boolean | undefined {
+  if (metric.name === "longest stall") return Math.max(...metric.menagerie!) <= STALL_MS_MAX;
+  if (COUNTS.some((each) => each === metric.name)) return Math.max(...metric.menagerie!) === 0;
   const target = suite === "client" ? 1 : TARGETS[suite]?.[name]?.[metric.name];
   if (target === undefined || metric.ratio === undefined) return undefined;
-  const text = `${metric.better === "higher" ? "≥" : "≤"} ${Number(target.toFixed(2))}`;
-  return { text, isMet: metric.ratio >= quotientOf(metric, target) };
+  return metric.ratio >= (metric.better === "higher" ? target : 1 / target);
 }

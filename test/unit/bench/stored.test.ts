@@ -8,9 +8,11 @@ import { type Figures, metricReports } from "../../../bench/report.ts";
 import { confirmedLosses, resultsToCheck } from "../../../bench/stored/check.ts";
 import { pageFiles } from "../../../bench/stored/page.ts";
 import { readStored, type StoredResult, store } from "../../../bench/stored/stored-results.ts";
+import { SUITE_NAMES, SUITES } from "../../../bench/suites/index.ts";
 import { CPU_COST, cost, P99, PEAK, RATE } from "../../../bench/workloads.ts";
 
 const PAGE = "docs/reference/performance.md";
+const METHOD_PAGE = "docs/internals/benchmarks.md";
 
 /** A result in which Apache has 100 for the rate, the p99 and the CPU time. */
 function multi(ours: number[], others: Figures = {}): StoredResult {
@@ -26,7 +28,7 @@ function checkoutWith(...results: StoredResult[]): string {
   const directory = mkdtempSync(join(tmpdir(), "bench-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   mkdirSync(join(directory, "bench/stored"), { recursive: true });
-  cpSync(join(REPOSITORY, PAGE), join(directory, PAGE));
+  for (const page of [PAGE, METHOD_PAGE]) cpSync(join(REPOSITORY, page), join(directory, page));
   for (const result of results) store(directory, result);
   return directory;
 }
@@ -83,24 +85,45 @@ describe("bench --store", () => {
     ]);
   });
 
-  it("shows targets, shares of the ceilings and the command", () => {
-    const page = pageFiles(checkoutWith(multi([200, 50, 70], { ceiling: [[250]], disk: [[800]] }))).get(PAGE);
-    expect(page).toContain("| a multi | rate /s | 100 | 200 | 2.00 | ≥ 1.5, met | 250 (80 %) | 800 (25 %) |");
-    expect(page).toContain("| CPU µs/op | 100 | 70.0 | 0.70 | ≤ 0.6, **missed** |");
-    expect(page).toContain("`npm run bench -- standalone multi --rounds 1`");
+  it("shows both products in one row, the shares of the ceilings and the command", () => {
+    const files = pageFiles(checkoutWith(multi([200, 50, 70], { ceiling: [[250]], disk: [[800]] })));
+    expect(files.get(PAGE)).toContain("| A multi | 200 vs 100 | 2.00 | 50.0 vs 100 | 70.0 vs 100 |");
+    expect(files.get(PAGE)).toContain("`npm run bench -- standalone multi --rounds 1`");
+    expect(files.get(METHOD_PAGE)).toContain("| 250 (80 %) | 800 (25 %) |");
   });
 
-  it("shows a count without a ratio, and misses its target unless it is 0", () => {
+  it("shows a count without a ratio", () => {
     const counts = ["disconnects", "missed events"].map((name) => ({
       ...cost(name, "in all"),
       isCount: true,
     }));
     const metrics = metricReports(counts, { apache: [[40, 0]], menagerie: [[0, 1]] });
     const result: StoredResult = { ...multi([]), suite: "ensemble", name: "leader-kill", metrics };
-    const page = pageFiles(checkoutWith(result)).get(PAGE);
     expect(metrics.map(({ ratio }) => ratio)).toEqual([undefined, undefined]);
-    expect(page).toMatch(/\| disconnects in all \| 40 \| 0 \|[ |]* 0, met \|/);
-    expect(page).toMatch(/\| missed events in all \| 0 \| 1 \|[ |]* 0, \*\*missed\*\* \|/);
+    expect(pageFiles(checkoutWith(result)).get(PAGE)).toContain("| A multi | 0 vs 40 | 1 vs 0 |");
+  });
+
+  it("discloses a noisy measurement", () => {
+    const page = pageFiles(checkoutWith({ ...multi([1, 1, 1]), otherCpuShare: 0.42 })).get(PAGE);
+    expect(page).toMatch(/\| A multi \(note 1\) .*\n\n- Note 1: .*42 %/);
+  });
+
+  it("has a section of the page for every workload", () => {
+    const all = SUITE_NAMES.filter((suite) => suite !== "growth").flatMap((suite) =>
+      SUITES[suite].map(({ name }) => ({ ...multi([1, 1, 1]), suite, name, title: `<${suite} ${name}>` })),
+    );
+    const page = pageFiles(checkoutWith(...all)).get(PAGE);
+    for (const { title } of all) expect(page).toContain(title);
+  });
+
+  it("stores the very large tree without Apache, and shows the growth next to each cost", () => {
+    expect(parseOptions(["scale", "--subject", "menagerie", "--store"]).subjects).toEqual(["menagerie"]);
+    const metrics = metricReports([cost("fill", "µs/znode"), cost("fill growth", "×")], {
+      menagerie: [[4, 1.25]],
+    });
+    const page = pageFiles(checkoutWith({ ...multi([]), suite: "scale", name: "life", metrics })).get(PAGE);
+    expect(page).toContain("| Fill (µs/znode) | 4.00 | 1.25 |");
+    expect(page).toContain("`npm run bench -- scale --rounds 1 --subject menagerie`");
   });
 
   it("compares the client with the best of its rivals", () => {
@@ -116,7 +139,7 @@ describe("bench --store", () => {
     });
     const files = pageFiles(checkoutWith({ ...multi([]), suite: "growth", name: "servers", metrics }));
     const chart = files.get("docs/images/growth-servers.svg")!;
-    expect(files.get(PAGE)).toContain("![a multi](images/growth-servers.svg)");
+    expect(files.get(PAGE)).toContain("![a multi](../images/growth-servers.svg)");
     expect(chart.match(/<circle cx="\d+" cy="\d+"/g)).toHaveLength(12);
     expect(chart).toContain(">12.3K<");
   });

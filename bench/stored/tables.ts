@@ -1,0 +1,119 @@
+import { tableOf } from "../../test/docs/generated-section.ts";
+import {
+  type Column,
+  ceilingShare,
+  cell,
+  figureOf,
+  figureText,
+  type MetricReport,
+  notesOf,
+  sideCell,
+} from "../report.ts";
+import type { StoredResult } from "./stored-results.ts";
+
+/** Cells by column heading. The first one names the row. */
+type Row = Record<string, string>;
+/** Turns a result into its rows of a table. */
+export type Layout = (result: StoredResult) => Row[];
+
+const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+const metricOf = ({ metrics }: StoredResult, name: string): MetricReport | undefined =>
+  metrics.find((each) => each.name === name);
+const measurementOf = ({ name, unit }: MetricReport): string => `${capitalised(name)} (${unit})`;
+
+function figure(metric: MetricReport | undefined, side: Column): string {
+  if (metric?.[side] === undefined) return "";
+  return metric.isCount ? sideCell(metric, side) : figureText(figureOf(metric, side));
+}
+
+function bothSides(metric: MetricReport | undefined): string {
+  return [figure(metric, "menagerie"), figure(metric, "apache")].filter((each) => each !== "").join(" vs ");
+}
+
+function ratioOf(metric: MetricReport | undefined): string {
+  return metric?.ratio === undefined ? "" : cell(metric.ratios, metric.ratio);
+}
+
+/**
+ * One row for each workload, with both products in each cell. The ratio follows the first metric.
+ * @param headings the metrics to show, by name
+ * @param sharedPrefix the start of every title, which the page states once
+ */
+export function rowPerWorkload(headings: Record<string, string>, sharedPrefix = /^/): Layout {
+  return (result) => {
+    const [first, ...others] = Object.entries(headings).map(
+      ([name, heading]) => [heading, metricOf(result, name)] as const,
+    );
+    return [
+      {
+        Workload: capitalised(result.title.replace(sharedPrefix, "")),
+        [first![0]]: bothSides(first![1]),
+        Ratio: ratioOf(first![1]),
+        ...Object.fromEntries(others.map(([heading, metric]) => [heading, bothSides(metric)])),
+      },
+    ];
+  };
+}
+
+/** One row for each metric, for workloads that have few metrics in common. */
+export const rowPerMetric: Layout = (result) =>
+  result.metrics
+    .filter(({ name }) => !name.endsWith(" growth"))
+    .map((metric, i) => ({
+      Workload: i === 0 ? capitalised(result.title) : "",
+      Measurement: measurementOf(metric),
+      Menagerie: figure(metric, "menagerie"),
+      Apache: figure(metric, "apache"),
+      Ratio: ratioOf(metric),
+      "Relative to the smaller tree": bothSides(metricOf(result, `${metric.name} growth`)),
+    }));
+
+/** One row with the figures of all four client libraries. */
+export const clientRow: Layout = (result) => {
+  const rate = metricOf(result, "on Menagerie: rate");
+  const metric = rate ?? result.metrics[0]!;
+  return [
+    {
+      Workload: rate ? capitalised(result.title) : `${measurementOf(metric)} ${result.title}`,
+      Menagerie: figure(metric, "menagerie"),
+      Java: figure(metric, "apache"),
+      Native: figure(metric, "native"),
+      JavaScript: figure(metric, "javascript"),
+      Ratio: ratioOf(metric),
+      "CPU ratio": ratioOf(metricOf(result, "on Menagerie: CPU")),
+      "Ratio on an Apache server": ratioOf(metricOf(result, "on Apache: rate")),
+    },
+  ];
+};
+
+/** One row with the upper bounds of a workload's first metric, and the share of each that Menagerie reaches. */
+export const ceilingRow: Layout = (result) => {
+  const metric = metricOf(result, "on Menagerie: rate") ?? result.metrics[0]!;
+  const bound = (side: "ceiling" | "disk"): string =>
+    metric[side] === undefined ? "" : `${figure(metric, side)} (${ceilingShare(metric, side)})`;
+  const row = {
+    Workload: `${capitalised(result.suite)}: ${result.title}`,
+    Measurement: metric.unit === "/s" ? "Requests/s" : `${metric.name} (${metric.unit})`,
+    "Bare program": bound("ceiling"),
+    "Disk alone": bound("disk"),
+  };
+  return metric.ceiling === undefined ? [] : [row];
+};
+
+/** Renders a table without its empty columns. The caveats of a measurement become a numbered note below it. */
+export function resultTable(results: readonly StoredResult[], layout: Layout): string {
+  const notes = [...new Set(results.map(notesOf))].filter((note) => note !== "");
+  const rows = results.flatMap((result) => {
+    const number = notes.indexOf(notesOf(result)) + 1;
+    return layout(result).map((row, i) =>
+      i === 0 && number > 0 ? { ...row, Workload: `${row.Workload} (note ${number})` } : row,
+    );
+  });
+  const head = Object.keys(rows[0]!).filter((heading) => rows.some((row) => row[heading] !== ""));
+  const table = tableOf(
+    head,
+    rows.map((row) => head.map((heading) => row[heading]!)),
+  );
+  const footer = notes.map((note, i) => `- Note ${i + 1}: ${note.replaceAll("noisy: ", "")}.\n`).join("");
+  return footer === "" ? table : `${table}\n${footer}`;
+}
