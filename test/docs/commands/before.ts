@@ -57,11 +57,12 @@ echo my-s3cr3t | menagerie init-admin root
       "4lw.commands.whitelist=*\nadmin.enableServer=true\nadmin.serverPort=8080",
     ),
   },
+  // The page shows two ways to restore, and by default a server accepts one restore in five minutes.
   "docs/guides/backup.md": {
     text: serverOf(
       "zookeeper",
       2181,
-      "admin.enableServer=true\nadmin.serverPort=8080\nDigestAuthenticationProvider.superDigest=root:wCq26OHV37wIZ8dn+ub6CQ8WIRg=",
+      "admin.enableServer=true\nadmin.serverPort=8080\nDigestAuthenticationProvider.superDigest=root:wCq26OHV37wIZ8dn+ub6CQ8WIRg=\nadmin.rateLimiterIntervalInMS=0",
     ),
   },
   "docs/guides/maintenance.md": {
