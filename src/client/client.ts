@@ -168,7 +168,14 @@ export class Client implements AsyncDisposable {
     return this.#machine.failures;
   }
 
-  /** Calls `listener` on every state change, or for every new session. Returns a function that removes the listener. */
+  /**
+   * Calls `listener` on every state change, or for every new session. Returns a function that removes the listener.
+   * @example
+   * ```ts
+   * const unsubscribe = zk.on("state", (state) => console.log(`the client is ${state}`));
+   * unsubscribe();
+   * ```
+   */
   on(event: "state", listener: (state: ClientState) => void): () => void;
   on(event: "session", listener: (session: Session) => void): () => void;
   on(
@@ -209,7 +216,13 @@ export class Client implements AsyncDisposable {
     return this.#creates.createJson(path, value, options);
   }
 
-  /** Like {@link create}, but also creates missing ancestors, as empty persistent znodes with the same ACL. */
+  /**
+   * Like {@link create}, but also creates missing ancestors, as empty persistent znodes with the same ACL.
+   * @example
+   * ```ts
+   * await zk.createAll("/config/db/url", { data: "postgres://db1" });
+   * ```
+   */
   createAll(path: string, options?: CreateOptions): Promise<CreateResult> {
     return this.#creates.createAll(path, options);
   }
@@ -228,7 +241,15 @@ export class Client implements AsyncDisposable {
     return this.#creates.ensurePath(path, options);
   }
 
-  /** Deletes a znode without children. @throws KeeperError NONODE, NOTEMPTY, BADVERSION, NOAUTH */
+  /**
+   * Deletes a znode without children.
+   * @throws KeeperError NONODE, NOTEMPTY, BADVERSION, NOAUTH
+   * @example
+   * ```ts
+   * const { stat } = await zk.get("/jobs/job-1");
+   * await zk.delete("/jobs/job-1", { version: stat.version });
+   * ```
+   */
   delete(path: string, options?: VersionOptions): Promise<void> {
     return this.#dispatcher.request(requests.DELETE, path, options, options?.version ?? ANY_VERSION);
   }
@@ -246,6 +267,11 @@ export class Client implements AsyncDisposable {
    * Resolves with the znode's Stat, or with null if the znode does not exist. A `watch` is set in both cases.
    * @throws KeeperError NOAUTH without READ permission, in which case no watch is set. Servers before 3.8.4 and 3.9.2
    *   do not check the permission.
+   * @example
+   * ```ts
+   * const stat = await zk.exists("/ready", { watch: (event) => console.log(event.type) });
+   * if (stat === null) console.log("not ready yet");
+   * ```
    */
   exists(path: string, options?: WatchableOptions): Promise<Stat | null> {
     return this.#dispatcher.request(requests.EXISTS, path, options);
@@ -254,6 +280,11 @@ export class Client implements AsyncDisposable {
   /**
    * Reads a znode and resolves with its data and Stat.
    * @throws KeeperError NONODE (no watch is set in that case), NOAUTH
+   * @example
+   * ```ts
+   * const { data, stat } = await zk.get("/images/logo");
+   * console.log(`${data?.length} bytes at version ${stat.version}`);
+   * ```
    */
   get(path: string, options?: WatchableOptions): Promise<GetResult> {
     return this.#dispatcher.request(requests.GET, path, options);
@@ -319,6 +350,12 @@ export class Client implements AsyncDisposable {
   /**
    * Replaces a znode's data and resolves with its new Stat.
    * @throws KeeperError NONODE, BADVERSION, NOAUTH, QUOTAEXCEEDED
+   * @example
+   * ```ts
+   * const { value, stat } = await zk.getText("/config/mode");
+   * // Fails with BADVERSION if another client has written in between.
+   * await zk.set("/config/mode", value.toUpperCase(), { version: stat.version });
+   * ```
    */
   set(path: string, data: Data, options?: VersionOptions): Promise<Stat> {
     const issue = znodeData.issueOf(data);
@@ -330,6 +367,11 @@ export class Client implements AsyncDisposable {
   /**
    * Resolves with the names of a znode's children, in no particular order, and the znode's Stat.
    * @throws KeeperError NONODE, NOAUTH
+   * @example
+   * ```ts
+   * const { children } = await zk.children("/workers");
+   * console.log(children.toSorted());
+   * ```
    */
   children(path: string, options?: WatchableOptions): Promise<ChildrenResult> {
     return this.#dispatcher.request(requests.CHILDREN, path, options);
@@ -381,6 +423,10 @@ export class Client implements AsyncDisposable {
   /**
    * Replaces a znode's ACL, which increments its `aversion`, and resolves with the new Stat.
    * @throws KeeperError NONODE, NOAUTH, BADVERSION, INVALIDACL
+   * @example
+   * ```ts
+   * await zk.setAcl("/db", [...digestAcl("alice", password), ...READ_ACL]);
+   * ```
    */
   setAcl(path: string, acl: readonly ACL[], options?: AclVersionOptions): Promise<Stat> {
     const issue = aclEntries.issueOf(acl);
@@ -450,6 +496,10 @@ export class Client implements AsyncDisposable {
    * closed. If the servers no longer have the changes, it yields a `reset` and the current state. Requires Menagerie
    * servers.
    * @throws MisuseError synchronously for an invalid argument; FeedError from the iteration
+   * @example
+   * ```ts
+   * for await (const change of zk.changes("/config")) console.log(change);
+   * ```
    */
   changes(path: string, options?: ChangesOptions): AsyncIterableIterator<ChangeEvent> {
     znodePath.check(path, "changes", "path");
@@ -495,6 +545,10 @@ export class Client implements AsyncDisposable {
    *
    * If the call times out or is aborted before that, the credentials are not sent again. A server that has already
    * received them keeps them until the connection closes.
+   * @example
+   * ```ts
+   * await zk.addAuth("digest", `alice:${password}`);
+   * ```
    */
   async addAuth(scheme: string, auth: string | Uint8Array | null, options?: CallOptions): Promise<void> {
     nonEmptyString.check(scheme, "addAuth", "scheme");

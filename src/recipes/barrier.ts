@@ -20,6 +20,11 @@ export interface BarrierCloseOptions extends OptionsOf<typeof BARRIER_CLOSE> {}
  *
  * Layout (Curator's DistributedBarrier, kazoo's Barrier): the persistent znode `<path>`. All waiters watch it, so
  * opening the barrier releases them all at once.
+ * @example
+ * ```ts
+ * const gate = new Barrier(zk, "/gates/migration");
+ * await gate.wait({ deadlineMs: 60_000 }); // Resolves when another client calls `open`.
+ * ```
  */
 export class Barrier {
   /** The path of the barrier's znode. */

@@ -75,6 +75,12 @@ function view(data: Uint8Array, length: number): DataView {
  * none is lost.
  *
  * Layout: the persistent znode `<path>` stores the number as decimal text or as 4 bytes.
+ * @example
+ * ```ts
+ * const visits = new Counter(zk, "/counters/visits");
+ * await visits.add(1);
+ * console.log(await visits.get());
+ * ```
  */
 export class Counter {
   /** The path of the znode that stores the counter. */

@@ -23,6 +23,11 @@ export interface GroupMemberOptions extends OptionsOf<typeof GROUP_MEMBER> {}
  * Group membership. This process is listed in the group while it is alive, and keeps a cached list of all members.
  *
  * Layout (Curator's GroupMember): one ephemeral znode `<path>/<id>` per member, with the payload as its data.
+ * @example
+ * ```ts
+ * const member = await new GroupMember(zk, "/servers", "host-1", { payload: "10.0.0.1" }).start();
+ * console.log([...member.members().keys()]);
+ * ```
  */
 export class GroupMember implements AsyncDisposable {
   /** The group's znode. */

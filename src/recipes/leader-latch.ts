@@ -33,6 +33,7 @@ const CANDIDATE = /latch-\d{10}$/;
  * Layout (Curator's LeaderLatch): ephemeral sequential znodes `<path>/_c_<uuid>-latch-<seq>`, with the id as data. The
  * candidate with the lowest number leads, and each other candidate watches its predecessor.
  *
+ * @example
  * ```ts
  * await using latch = new LeaderLatch(zk, "/election", { id: "host-7" }).start();
  * const hold = await latch.lead();

@@ -35,6 +35,7 @@ export interface LeaderSelectorRunOptions extends OptionsOf<typeof LEADER_SELECT
  *
  * Layout: the same as {@link Lock}, with the id as data.
  *
+ * @example
  * ```ts
  * const selector = new LeaderSelector(zk, "/election");
  * await selector.run(async (hold) => { await work(hold.signal); });   // until close()

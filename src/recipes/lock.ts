@@ -56,6 +56,7 @@ export function exclusiveRules(layout: Layout): ContentionRules {
  * if the path disappears, so create it beforehand if kazoo (with `extra_lock_patterns=["-lock-"]`) shares a lock that
  * uses Curator's layout.
  *
+ * @example
  * ```ts
  * await using hold = await new Lock(zk, "/locks/billing").acquire({ deadlineMs: 10_000 });
  * await work({ signal: hold.signal, token: hold.fencingToken });

@@ -32,6 +32,12 @@ export interface QueueOptions extends OptionsOf<typeof QUEUE> {}
  * so the item is lost if the consumer then dies. {@link LockingQueue} keeps items until they are processed.
  *
  * Layout: persistent sequential znodes `<path>/qn-<seq>`, `<path>/entry-100-<seq>` or `<path>/queue-<seq>`.
+ * @example
+ * ```ts
+ * const jobs = new Queue(zk, "/jobs");
+ * await jobs.put("resize image 7");
+ * console.log(new TextDecoder().decode(await jobs.take()));
+ * ```
  */
 export class Queue {
   /** The parent path of the items' znodes. */

@@ -31,6 +31,11 @@ const aHold: Schema<Hold> = new Schema(HELD, (value) =>
  * Layout: ephemeral sequential znodes `<path>/_c_<uuid>-__READ__<seq>` and `…-__WRIT__<seq>` (Curator's
  * InterProcessReadWriteLock), or `<path>/<32 hex>__rlock__<seq>` and `…__lock__<seq>` (kazoo's ReadLock and WriteLock).
  * A writer watches its predecessor, and a reader watches the nearest writer ahead of it.
+ * @example
+ * ```ts
+ * const lock = new ReadWriteLock(zk, "/locks/catalogue");
+ * await using hold = await lock.acquireRead();
+ * ```
  */
 export class ReadWriteLock {
   /** The parent path of the lock's znodes. */

@@ -34,6 +34,11 @@ interface Places {
  *
  * Layout (kazoo): ephemeral znodes `<path>-__lock__/<32 hex>__lock__<seq>` and `<path>/<32 hex>`. `<path>` stores
  * `maxLeases` as decimal text, and acquiring with a different number rejects with a MisuseError.
+ * @example
+ * ```ts
+ * const downloads = new Semaphore(zk, "/limits/downloads", { maxLeases: 2 });
+ * await using lease = await downloads.acquire({ deadlineMs: 10_000 });
+ * ```
  */
 export class Semaphore {
   /** The base path of the semaphore's znodes. */

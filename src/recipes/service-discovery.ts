@@ -168,6 +168,13 @@ function completed(given: ServiceDescription, now: number): ServiceInstance {
  *
  * Layout (Curator's ServiceDiscovery): one znode `<path>/<name>/<id>` per instance, ephemeral for DYNAMIC and
  * persistent for STATIC and PERMANENT. Its data is JSON; see {@link formatInstance}.
+ * @example
+ * ```ts
+ * const services = await new ServiceDiscovery(zk, "/services").start();
+ * await services.register({ name: "web", id: "web-1", address: "10.0.0.1", port: 80 });
+ * await services.settled();
+ * console.log(services.pick("web")?.address);
+ * ```
  */
 export class ServiceDiscovery implements AsyncDisposable {
   /** The base path of the registry. */

@@ -60,6 +60,12 @@ export interface TreeCacheOptions extends OptionsOf<typeof TREE_CACHE> {}
  * the data only if mzxid has changed, and the children only if pzxid has changed.
  *
  * The cache creates no znodes. It requires ZooKeeper 3.6 or later.
+ * @example
+ * ```ts
+ * const config = await new TreeCache(zk, "/config").start();
+ * config.on((event) => console.log(event.type));
+ * console.log(config.get("/config/db/url")?.data);
+ * ```
  */
 export class TreeCache implements AsyncDisposable {
   /** The root path of the cached subtree. */

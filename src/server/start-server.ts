@@ -46,6 +46,12 @@ export const SILENT_LOG: Log = { debug() {}, info() {}, warn() {}, error() {}, f
  * The server installs no signal handlers, never exits the process, and writes only to its log.
  *
  * @throws ServerFailure with the code that the process should exit with
+ * @example
+ * ```ts
+ * const server = await startServer(configFromEntries({ dataDir: "./data", clientPort: "0" }));
+ * console.log(`listening on port ${server.clientPort}`);
+ * await server.close();
+ * ```
  */
 export async function startServer(config: Config, ports: ServerPorts = {}): Promise<RunningServer> {
   const { clock = nodeClock, timer = nodeTimer, rng = nodeRng, log = SILENT_LOG } = ports;

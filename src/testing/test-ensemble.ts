@@ -302,6 +302,7 @@ export class TestEnsemble implements AsyncDisposable {
 /**
  * Starts an empty ensemble in this process, on free ports. Resolves once it has a leader and all servers are serving.
  *
+ * @example
  * ```ts
  * await using zk = await startTestEnsemble({ size: 3 });
  * const client = await zk.connect();

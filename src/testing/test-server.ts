@@ -198,6 +198,7 @@ export class TestServer implements AsyncDisposable {
  * Starts a server in this process and resolves once it is listening, which takes milliseconds. By default the server is
  * empty and uses a free port.
  *
+ * @example
  * ```ts
  * await using zk = await startTestServer();
  * const client = await zk.connect();
