@@ -41,4 +41,5 @@ export const STEPS = {
   },
   simulation: suite("test:simulation", ["newest"], HALF_THE_CORES),
   package: suite("test:package", ["simulation"], HALF_THE_CORES),
+  site: suite("test:site", ["package"], HALF_THE_CORES),
 };

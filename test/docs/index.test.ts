@@ -1,17 +1,25 @@
 import { readdirSync } from "node:fs";
+import { posix } from "node:path";
 import { expect, it } from "vitest";
 import { docsPath, readDocs } from "./generated-section.ts";
 
-it("docs/README.md lists every page of the manual, and one page of each folder", () => {
-  const links = [...readDocs("README.md").matchAll(/\]\(([^)#]+)/g)].map(([, target]) => target!);
-  const entries = readdirSync(docsPath(""), { withFileTypes: true }).filter(
-    ({ name }) => name !== "README.md",
+/** The pages of its folder that an index page lists, directly or through the index pages of subfolders. */
+function pagesListedBy(index: string): string[] {
+  // The site's sidebar takes only the table rows of the main index.
+  const link = index === "README.md" ? /^\| \[.+?\]\((?!\.\.)([^)#]+\.md)/gm : /\]\((?!\.\.)([^)#]+\.md)/g;
+  const pages = [...readDocs(index).matchAll(link)].map(([, path]) =>
+    posix.join(posix.dirname(index), path!),
   );
-  expect(entries.length).toBeGreaterThan(10);
-  const missing = entries.filter((entry) =>
-    entry.isDirectory()
-      ? !links.some((link) => link.startsWith(`${entry.name}/`))
-      : !links.includes(entry.name),
+  return pages.flatMap((page) =>
+    page !== index && page.endsWith("/README.md") ? [page, ...pagesListedBy(page)] : [page],
   );
-  expect(missing.map(({ name }) => name)).toEqual([]);
+}
+
+it("every page of the manual is listed in docs/README.md or in the README of a folder that it lists", () => {
+  const listed = new Set(["README.md", ...pagesListedBy("README.md")]);
+  const pages = readdirSync(docsPath(""), { recursive: true, encoding: "utf8" })
+    .map((name) => name.replaceAll("\\", "/"))
+    .filter((name) => name.endsWith(".md"));
+  expect(pages.length).toBeGreaterThan(50);
+  expect(pages.filter((page) => !listed.has(page))).toEqual([]);
 });

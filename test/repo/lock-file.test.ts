@@ -6,11 +6,15 @@ interface LockedPackage {
   readonly libc?: readonly string[];
 }
 
-const lockFile = readFileSync(new URL("../../package-lock.json", import.meta.url), "utf8");
-const packages = Object.entries(JSON.parse(lockFile).packages as Record<string, LockedPackage>);
-
 // Otherwise `npm install` changes the lock file of a clean clone.
-describe("package-lock.json", () => {
+describe.each(["package-lock.json", "site/package-lock.json"])("%s", (file) => {
+  const lockFile = readFileSync(new URL(`../../${file}`, import.meta.url), "utf8");
+  const packages = Object.entries(JSON.parse(lockFile).packages as Record<string, LockedPackage>);
+
+  it("names no registry", () => {
+    expect(lockFile).not.toContain('"resolved":');
+  });
+
   it("has the packages of every platform", () => {
     const names = new Set(packages.map(([path]) => path.replace(/^.*node_modules\//, "")));
     const optional = packages.flatMap(([, { optionalDependencies = {} }]) =>

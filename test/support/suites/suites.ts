@@ -35,6 +35,7 @@ export const SUITES = {
   },
   simulation: { folders: ["simulation"], script: "test:simulation" },
   package: { folders: ["package"], script: "test:package" },
+  site: { folders: ["site"], script: "test:site" },
   releases: { folders: ["releases"], script: "test:releases" },
   interop: { folders: ["interop"], script: "test:interop" },
   applications: { folders: ["applications"], script: "test:applications" },

@@ -1,0 +1,33 @@
+// Run by scripts/site.mjs, once the dependencies are installed.
+
+import { parseArgs } from "node:util";
+import { build } from "vitepress";
+import { writeApiPages } from "./api-pages.mjs";
+import { deadLinks } from "./dead-links.mjs";
+import { copyManual } from "./manual-pages.mjs";
+import { OUTPUT } from "./paths.mjs";
+import { serve } from "./serve.mjs";
+
+const { values: flags } = parseArgs({
+  options: {
+    base: { type: "string", default: "/" },
+    serve: { type: "boolean" },
+    port: { type: "string", default: "4173" },
+  },
+});
+const base = `/${flags.base}/`.replace(/\/+/g, "/");
+
+copyManual();
+await writeApiPages();
+await build(import.meta.dirname, { base });
+
+const dead = deadLinks(OUTPUT, base);
+if (dead.length > 0) {
+  console.error(`The site has dead links:\n${dead.join("\n")}`);
+  process.exitCode = 1;
+} else if (flags.serve) {
+  const server = await serve(Number(flags.port), base);
+  console.log(`The site is at http://127.0.0.1:${server.address().port}${base}. Press Ctrl-C to stop.`);
+} else {
+  console.log(`The site is in ${OUTPUT}. To read it, run \`npm run docs:site -- --serve\`.`);
+}

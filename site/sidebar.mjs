@@ -1,0 +1,55 @@
+// Derives the sidebar from the manual's index, docs/README.md.
+
+import { readFileSync } from "node:fs";
+import { join, posix } from "node:path";
+import { ENTRY_POINTS } from "./api-pages.mjs";
+import { API, PAGES } from "./paths.mjs";
+
+const read = (page) => readFileSync(join(PAGES, page), "utf8");
+const titleOf = (page) => /^# (.+)$/m.exec(read(page))[1].replaceAll("`", "");
+
+function apiItems() {
+  return ENTRY_POINTS.map(({ name, folder }) => ({ text: name, link: `/${API}/${folder}/index.md` }));
+}
+
+/** The pages of a folder, in the order in which its index page links to them. */
+function folderItems(index, listed) {
+  const folder = posix.dirname(index);
+  const pages = [...read(index).matchAll(/\]\((?!\.\.)([^)#]+\.md)/g)].map(([, path]) =>
+    posix.join(folder, path),
+  );
+  const items = [];
+  // A subfolder's own index page lists the pages in it.
+  const isListedBelow = (page) => {
+    const subindex = posix.join(posix.dirname(page), "index.md");
+    return subindex !== index && subindex !== page && pages.includes(subindex);
+  };
+  for (const page of pages) {
+    if (!listed.has(page) && !isListedBelow(page)) items.push(item(titleOf(page), page, listed));
+  }
+  return items;
+}
+
+function item(text, page, listed) {
+  listed.add(page);
+  const items =
+    page === `${API}.md` ? apiItems() : page.endsWith("/index.md") ? folderItems(page, listed) : [];
+  return { text, link: `/${page}`, ...(items.length > 0 && { items, collapsed: true }) };
+}
+
+/** Headings become groups, and table rows that start with a link become entries. */
+export function sidebar() {
+  const lines = [...read("docs/index.md").matchAll(/^(#{2,3}) (.+)$|^\| \[(.+?)\]\(([^)#]+\.md)\)/gm)];
+  const listed = new Set(lines.filter(([, hashes]) => !hashes).map((line) => posix.join("docs", line[4])));
+  const parts = [];
+  let group;
+  for (const [, hashes, heading, text, path] of lines) {
+    if (hashes === undefined) {
+      group.items.push(item(text.replaceAll("`", ""), posix.join("docs", path), listed));
+    } else {
+      group = { text: heading, items: [], collapsed: hashes === "##" && heading === "Internals" };
+      (hashes === "##" ? parts : parts.at(-1).items).push(group);
+    }
+  }
+  return parts.filter(({ items }) => items.length > 0);
+}
