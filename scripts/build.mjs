@@ -7,6 +7,7 @@ import { execFileSync } from "node:child_process";
 import { readFile, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { Command } from "commander";
 import { bundledPackages } from "./build/bundled-packages.mjs";
 import { buildCode } from "./build/code.mjs";
 import { buildDeclarations } from "./build/declarations.mjs";
@@ -19,6 +20,8 @@ const OUT = join(ROOT, "dist");
 /** The build is written here and then renamed to dist/, so that no program sees a half-written build. */
 const NEXT = join(ROOT, `dist.next.${process.pid}`);
 const OLD = join(ROOT, `dist.old.${process.pid}`);
+
+const { types } = new Command("build").option("--no-types", "skip the type declarations").parse().opts();
 
 async function bundle() {
   const files = await Promise.all([
@@ -62,10 +65,7 @@ async function replaceOutput() {
 }
 
 try {
-  await Promise.all([
-    bundle(),
-    process.argv.includes("--no-types") ? undefined : buildDeclarations(ROOT, NEXT),
-  ]);
+  await Promise.all([bundle(), types ? buildDeclarations(ROOT, NEXT) : undefined]);
   await replaceOutput();
 } catch (error) {
   await rm(NEXT, { recursive: true, force: true });

@@ -5,14 +5,15 @@
 //   node scripts/dashboard.mjs measure [ZNODES]    measures first views, scrolling, a search, and the delay for clients
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { Argument, Command } from "commander";
 import { build } from "esbuild";
 
 const root = join(import.meta.dirname, "..");
-const [task, argument] = process.argv.slice(2);
-if (!["pictures", "gallery", "measure"].includes(task)) {
-  console.error("usage: node scripts/dashboard.mjs pictures | gallery [FILTER] | measure [ZNODES]");
-  process.exit(2);
-}
+const [task, argument] = new Command("dashboard")
+  .addArgument(new Argument("<task>").choices(["pictures", "gallery", "measure"]))
+  .argument("[argument]", "the filter of `gallery`, or the number of znodes of `measure`")
+  .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
+  .parse().args;
 process.chdir(root);
 // The test support finds the repository two folders above its own file.
 const outfile = join(root, `.cache/dashboard/${task}.mjs`);

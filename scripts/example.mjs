@@ -7,6 +7,7 @@ import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { Command } from "commander";
 import { build } from "esbuild";
 import { NODE_BUNDLE } from "./bundle-options.mjs";
 
@@ -45,13 +46,16 @@ async function load(name) {
   }
 }
 
-function parse([name, ...rest]) {
-  const at = rest.indexOf("--servers");
-  if (at < 0) return { name, args: rest };
-  return { name, servers: rest[at + 1], args: rest.toSpliced(at, 2) };
-}
-
-const { name, servers, args } = parse(process.argv.slice(2));
+// Every other option, `--help` included, belongs to the example.
+const command = new Command("example")
+  .option("--servers <addresses>")
+  .argument("[name]")
+  .argument("[arguments...]")
+  .allowUnknownOption()
+  .helpOption(false)
+  .parse();
+const [name, args] = command.processedArgs;
+const { servers } = command.opts();
 if (name === undefined || !(await names()).includes(name)) {
   const known = (await names()).map((known) => `  ${known}`).join("\n");
   console.error(

@@ -6,6 +6,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { chmod, copyFile, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join, resolve, sep } from "node:path";
+import { Command } from "commander";
 import { inject } from "postject";
 
 const ROOT = dirname(import.meta.dirname);
@@ -48,17 +49,18 @@ async function buildIn(directory) {
   return file;
 }
 
-function refuse(message) {
+function fail(message) {
   console.error(message);
   process.exit(1);
 }
 
 const defaultName = process.platform === "win32" ? "menagerie.exe" : "menagerie";
-const target = resolve(process.argv[2] ?? join(ROOT, ".cache/executable", defaultName));
+const [given] = new Command("executable").argument("[file]", "where to write the executable").parse().args;
+const target = resolve(given ?? join(ROOT, ".cache/executable", defaultName));
 if (!existsSync(join(DIST, "bin/menagerie.js")))
-  refuse('There is no build in dist/. Run "npm run build" first.');
+  fail('There is no build in dist/. Run "npm run build" first.');
 if (process.config.variables.node_shared)
-  refuse("This Node.js needs a shared library, so it cannot be one file. Use an official build of Node.js.");
+  fail("This Node.js needs a shared library, so it cannot be one file. Use an official build of Node.js.");
 await mkdir(dirname(target), { recursive: true });
 const directory = await mkdtemp(`${target}.build-`);
 try {

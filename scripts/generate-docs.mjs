@@ -6,6 +6,7 @@
 
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { Command } from "commander";
 import { commandSections } from "./docs/commands.mjs";
 import { differenceSections } from "./docs/differences.mjs";
 import { errorSections } from "./docs/errors.mjs";
@@ -13,6 +14,8 @@ import { fillSections } from "./docs/markdown.mjs";
 import { metricSections } from "./docs/metrics.mjs";
 import { optionSections } from "./docs/options.mjs";
 import { loadSources, ROOT } from "./docs/sources.mjs";
+
+const { check } = new Command("generate-docs").option("--check", "compare instead of writing").parse().opts();
 
 const GENERATORS = {
   "docs/compatibility.md": differenceSections,
@@ -27,7 +30,7 @@ for (const [path, generate] of Object.entries(GENERATORS)) {
   const page = await readFile(join(ROOT, path), "utf8");
   const filled = fillSections(path, page, generate(sources));
   if (filled === page) continue;
-  if (process.argv.includes("--check")) {
+  if (check) {
     console.error(`${path} is out of date: run \`npm run docs\``);
     process.exitCode = 1;
   } else {

@@ -9,6 +9,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { Command } from "commander";
 import { totalsOf } from "../.ci/totals.mjs";
 import { installPeers } from "../test/interop/peers/install.mjs";
 import { PeerInstallError } from "../test/interop/peers/step.mjs";
@@ -16,17 +17,14 @@ import { PeerInstallError } from "../test/interop/peers/step.mjs";
 const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
 const CACHE = join(ROOT, ".cache/interop");
 
-function readArguments(args) {
-  const options = { isBuilding: true, isInstallOnly: false, report: join(CACHE, "report.json"), filters: [] };
-  for (let arg = args.shift(); arg !== undefined; arg = args.shift()) {
-    if (arg === "--no-build") options.isBuilding = false;
-    else if (arg === "--install-only") options.isInstallOnly = true;
-    else if (arg === "--json") options.report = args.shift();
-    else options.filters.push(arg);
-  }
-  if (options.report === undefined) fail("--json needs a file name");
-  return options;
-}
+const command = new Command("interop")
+  .option("--no-build", "test the existing dist/")
+  .option("--install-only", "install the peers and run no test")
+  .option("--json <file>", "where to write vitest's report", join(CACHE, "report.json"))
+  .argument("[vitest arguments...]")
+  .allowUnknownOption()
+  .parse();
+const options = command.opts();
 
 function fail(message) {
   console.error(`interop: ${message}`);
@@ -44,28 +42,27 @@ function install() {
   console.log("interop: every peer is installed");
 }
 
-function runTests(options) {
-  rmSync(options.report, { force: true });
+function runTests() {
+  rmSync(options.json, { force: true });
   const vitest = join(ROOT, "node_modules/vitest/vitest.mjs");
   const config = ["run", "--config", join(ROOT, "test/interop/vitest.interop.config.ts")];
-  const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${options.report}`];
-  const args = [vitest, ...config, ...reporters, ...options.filters];
+  const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${options.json}`];
+  const args = [vitest, ...config, ...reporters, ...command.args];
   return (
     spawnSync(process.execPath, args, { cwd: ROOT, stdio: ["ignore", "inherit", "inherit"] }).status ?? 1
   );
 }
 
-const options = readArguments(process.argv.slice(2));
 install();
-if (!options.isInstallOnly) {
-  if (options.isBuilding) {
+if (!options.installOnly) {
+  if (options.build) {
     const built = spawnSync("npm", ["run", "build"], { cwd: ROOT, stdio: ["ignore", "inherit", "inherit"] });
     if (built.status !== 0) fail("the build failed");
   }
-  const code = runTests(options);
-  const totals = totalsOf(options.report);
+  const code = runTests();
+  const totals = totalsOf(options.json);
   // Filters leave tests out on purpose; without them everything must have run.
-  const isComplete = options.filters.length > 0 || totals.skipped === 0;
+  const isComplete = command.args.length > 0 || totals.skipped === 0;
   if (!isComplete) console.error(`interop: ${totals.skipped} tests were skipped`);
   console.log(`interop: ${totals.passed} passed, ${totals.failed} failed`);
   process.exitCode = code === 0 && totals.failed === 0 && isComplete ? 0 : 1;

@@ -7,6 +7,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { Command } from "commander";
 import { build } from "esbuild";
 
 process.chdir(join(import.meta.dirname, ".."));
@@ -77,10 +78,17 @@ async function proveAll(isFull) {
   return verdicts.every(({ hasPassed }) => hasPassed) ? 0 : 1;
 }
 
-const [name, ...args] = process.argv.slice(2);
-if (PROOFS.includes(name)) process.exitCode = await prove(name, args);
-else if (args.length === 0 && [undefined, "--full"].includes(name))
-  process.exitCode = await proveAll(name === "--full");
+const command = new Command("prove")
+  .option("--full", "run everything at full size")
+  .argument("[name]", PROOFS.join(", "))
+  .argument("[options...]", "the options of that proof")
+  .passThroughOptions()
+  .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
+  .parse();
+const [name, args] = command.processedArgs;
+const { full = false } = command.opts();
+if (name === undefined) process.exitCode = await proveAll(full);
+else if (PROOFS.includes(name) && !full) process.exitCode = await prove(name, args);
 else {
   console.error(`Give no argument, --full, or one of the proofs: ${PROOFS.join(", ")}`);
   process.exitCode = 2;

@@ -5,18 +5,19 @@
 
 import { spawnSync } from "node:child_process";
 import { delimiter, dirname, join } from "node:path";
+import { Command } from "commander";
 import { installNode, NODE_VERSIONS } from "./install-cached.mjs";
 
-const args = process.argv.slice(2);
-const version =
-  args[0] === "--node"
-    ? NODE_VERSIONS.find((candidate) => candidate.split(".")[0] === args[1])
-    : NODE_VERSIONS.at(-1);
+const command = new Command("test-on-node")
+  .option("--node <major>", "the version of Node.js", NODE_VERSIONS.at(-1).split(".")[0])
+  .argument("[vitest arguments...]")
+  .allowUnknownOption()
+  .parse();
+const version = NODE_VERSIONS.find((candidate) => candidate.split(".")[0] === command.opts().node);
 if (version === undefined) {
   console.error(`--node takes the major version of one of ${NODE_VERSIONS.join(", ")}`);
   process.exit(2);
 }
-const vitestArgs = args[0] === "--node" ? args.slice(2) : args;
 const node = installNode(version);
 
 function succeeds(...nodeArgs) {
@@ -36,7 +37,7 @@ const results = [
     "unit",
     "--project",
     "components",
-    ...vitestArgs,
+    ...command.args,
   ),
 ];
 if (results.includes(false)) process.exitCode = 1;
