@@ -44,7 +44,8 @@ export function shakeHands(socket: Socket, tls: ClientPortTls, { opened, refused
   let isOutstanding = false;
   tls.acceptor.accept(socket, {
     plain: tls.isUnified ? opened : undefined,
-    closingBytes: rejectionNote,
+    // An embedder's `listen` port sees this observer, and may call or override the member by its released name.
+    farewell: rejectionNote,
     admit() {
       const rejection = limitRejection(tls);
       isOutstanding = rejection === undefined;

@@ -67,7 +67,7 @@ export class TlsHandshake {
     return true;
   }
 
-  /** Closes the socket, after sending `farewell` if there is one, and notifies the observer. */
+  /** Closes the socket, after sending `closingBytes` if there is one, and notifies the observer. */
   fail(rejection: Rejection, closingBytes?: Uint8Array): void {
     if (!this.finish()) return;
     if (closingBytes === undefined) this.#socket.destroy();
@@ -85,7 +85,7 @@ export class TlsHandshake {
 const LINGER_MS = 1_000;
 
 /**
- * Sends `farewell` and closes. Input is discarded meanwhile, because unread bytes would turn the close into a reset.
+ * Sends `closingBytes` and closes. Input is discarded meanwhile, because unread bytes would turn the close into a reset.
  */
 export function closeWith(socket: Socket, closingBytes: Uint8Array): void {
   const timeout = setTimeout(() => socket.destroy(), LINGER_MS);

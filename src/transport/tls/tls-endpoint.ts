@@ -64,7 +64,7 @@ export class TlsEndpoint implements TlsAcceptor {
       if (!socket.destroyed) this.#answer(socket, handshake, observer);
     };
     const putBack = holdFirstBytes(socket, (isTls) => {
-      if (!isTls) return withoutTls(NOT_TLS, observer.closingBytes);
+      if (!isTls) return withoutTls(NOT_TLS, observer.closingBytes ?? observer.farewell);
       handshake.whenClosed = CLOSED;
       // The time in the queue is not the peer's fault.
       handshake.clearDeadline();
@@ -151,7 +151,8 @@ export class TlsEndpoint implements TlsAcceptor {
     secure.on("_tlsError", destroyWith);
     secure.once("secure", async () => {
       const verdict = await peerVerdict(secure, { ...rules, resolve, nowMs: clock.now().wallMs });
-      if ("code" in verdict) handshake.fail(verdict, observer.closingBytes?.(verdict.code));
+      if ("code" in verdict)
+        handshake.fail(verdict, (observer.closingBytes ?? observer.farewell)?.call(observer, verdict.code));
       else if (!secure.destroyed && handshake.finish()) observer.succeeded(secure, verdict);
     });
   }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { connectLazily, type TlsOptions } from "../../../src/client/index.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
-import { startServer } from "../../../src/server/start-server.ts";
+import { type ServerPorts, startServer } from "../../../src/server/start-server.ts";
 import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
 import { until } from "../until.ts";
 import { TestCa } from "./test-ca.ts";
@@ -26,6 +26,7 @@ export function tlsAs(keyStore?: string): TlsOptions {
 export async function secureServer(
   entries: Record<string, string> = {},
   files: Record<string, string | Buffer> = {},
+  ports: ServerPorts = {},
 ) {
   const dataDir = mkdtempSync(join(tmpdir(), "secure-server-"));
   onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
@@ -57,6 +58,7 @@ export async function secureServer(
   const note = (_: object, line: string) => void lines.push(line);
   const server = await startServer(config, {
     log: { debug() {}, info: note, warn: note, error: note, fatal: note },
+    ...ports,
   });
   onTestFinished(() => server.close());
   const ask = (word: string) => sendFourLetterWord("127.0.0.1", server.clientPort!, word, TIMEOUT_MS);
