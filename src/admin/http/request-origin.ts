@@ -23,7 +23,7 @@ export const SECURITY_HEADERS = {
 
 const IP_ADDRESS = /^(\d+\.\d+\.\d+\.\d+|\[[0-9a-f:.]+\])$/;
 const LOOPBACK = /^(localhost|(::ffff:)?127\.\d+\.\d+\.\d+|::1|\[::1\])$/;
-const PROXY_HEADERS = /^(forwarded|x-forwarded-.*|x-real-ip|via)$/;
+const PROXY_HEADERS = ["forwarded", "x-forwarded-for", "x-real-ip", "via"];
 
 /** Whether the request names this server in a way that another site cannot have arranged by DNS rebinding. */
 export function hasKnownHost(request: IncomingMessage, allowedHosts: readonly string[]): boolean {
@@ -32,33 +32,44 @@ export function hasKnownHost(request: IncomingMessage, allowedHosts: readonly st
   return [hostname(), ...allowedHosts].some((known) => known.toLowerCase() === name);
 }
 
-/** Whether the browser runs on this machine or comes through a tunnel, with no sign of a proxy. */
+/**
+ * Whether the caller runs on this machine or comes through a tunnel, and no proxy has identified itself or its client.
+ * Released programs write to the HTTP API under this rule, so it must not become stricter.
+ */
 export function isLocal(request: IncomingMessage): boolean {
   return (
     LOOPBACK.test(request.socket.remoteAddress ?? "") &&
     LOOPBACK.test(hostNameOf(request)) &&
-    !Object.keys(request.headers).some((name) => PROXY_HEADERS.test(name))
+    PROXY_HEADERS.every((name) => request.headers[name] === undefined)
+  );
+}
+
+/** Like {@link isLocal}, with no weaker sign of a proxy either. By default nginx reveals itself only by HTTP/1.0. */
+function isDirect(request: IncomingMessage): boolean {
+  return (
+    isLocal(request) &&
+    request.httpVersion !== "1.0" &&
+    !Object.keys(request.headers).some((name) => name.startsWith("x-forwarded-"))
   );
 }
 
 /**
- * Like {@link isLocal}, for the dashboard's pages. No browser speaks HTTP/1.0, but nginx does by default. A proxy that
- * rewrites `Host` still passes on the page's `Origin`, which some browsers send as `null`.
+ * Like {@link isDirect}, for the dashboard's pages. A proxy that rewrites `Host` still passes on the page's `Origin`,
+ * which some browsers send as `null`.
  */
 export function isLocalBrowser(request: IncomingMessage): boolean {
   const { origin = "null" } = request.headers;
   const isLocalPage = origin === "null" || LOOPBACK.test(origin.replace(/^https?:\/\/|\.?(:\d+)?$/g, ""));
-  return isLocal(request) && isLocalPage && request.httpVersion !== "1.0";
+  return isDirect(request) && isLocalPage;
 }
 
 /**
  * Whether a program on this machine sent the request, and not a page in a browser. A page can send `Authorization` to
  * another origin only with `Origin`, and one that has rebound its own name to this machine fails {@link isLocal}.
- * By default nginx rewrites `Host` and adds no header of its own, so only its HTTP/1.0 reveals it.
  */
 export function isLocalProgram(request: IncomingMessage): boolean {
   const { origin, "sec-fetch-site": site } = request.headers;
-  return isLocal(request) && request.httpVersion !== "1.0" && origin === undefined && site === undefined;
+  return isDirect(request) && origin === undefined && site === undefined;
 }
 
 /** The name in the Host header, in lower case and without the port. */

@@ -62,6 +62,27 @@ test.each([
 });
 
 test.each([
+  ["X-Forwarded-Proto", "https", true],
+  ["X-Forwarded-Host", "zk.example", true],
+  ["X-Forwarded-For", "192.0.2.1", false],
+  ["Forwarded", "for=192.0.2.1", false],
+  ["X-Real-IP", "192.0.2.1", false],
+  ["Via", "1.1 proxy", false],
+])(
+  "as released, a local write to the HTTP API with %s: %s is allowed: %s",
+  async (name, value, isAllowed) => {
+    const { http, client } = await startWithAdmin();
+    const response = await http("/v1/znodes/a", {
+      method: "PUT",
+      headers: { [name]: value },
+      body: '{"data":""}',
+    });
+    expect(response.status).toBe(isAllowed ? 201 : 403);
+    expect((await (await client()).exists("/a")) !== null).toBe(isAllowed);
+  },
+);
+
+test.each([
   ["a local browser", true, "1.1", "Origin: http://localhost:8080\r\n"],
   ["nginx with its defaults", false, "1.0", ""],
   ["a proxy that names only the host", false, "1.1", "X-Forwarded-Host: zk.example\r\n"],
