@@ -11,7 +11,7 @@ export interface Difference {
 
 /** A deliberate difference that streams provoke, and the exact form that it may take. */
 export interface Allowance {
-  /** The first cell of its row in docs/compatibility.md. */
+  /** The `id` of its row in src/tools/differences/rows/. */
   readonly row: string;
   explains(difference: Difference): boolean;
 }
@@ -26,35 +26,31 @@ function sortExpandedEntries(line: string): string {
 /** Every difference that the comparison accepts. */
 export const ALLOWANCES: readonly Allowance[] = [
   {
-    row: "write whose body cannot be decoded",
+    row: "undecodable-write",
     explains: ({ action, ours, theirs }) =>
       action === "garbles" && ours === theirs.replace(/\d+(?= err=-5$)/, (zxid) => String(Number(zxid) + 1)),
   },
   {
-    row: "order of the entries that an `auth` ACL expands to",
+    row: "auth-acl-order",
     explains: ({ ours, theirs }) =>
       ours.startsWith("getACL ") && sortExpandedEntries(ours) === sortExpandedEntries(theirs),
   },
 ];
 
-/** The rows of docs/compatibility.md for differences that are normalized before the comparison. */
-export const NORMALIZED_ROWS: readonly string[] = [
-  "order of the results of getChildren, getEphemerals and whoAmI",
-  "order in which the end of a session deletes its ephemerals",
-  "ctime and mtime of a write",
-];
+/** The ids of the rows for differences that are normalized before the comparison. */
+export const NORMALIZED_ROWS: readonly string[] = ["result-order", "ephemeral-deletion-order", "write-times"];
 
-/** The rows for what the generator avoids, because Apache would stop or the two sides would diverge permanently. */
+/** The ids of the rows for what the generator avoids, because Apache would stop or the sides would diverge for good. */
 export const AVOIDED_ROWS: readonly string[] = [
-  "reconnect with a wrong password",
-  "createTTL with non-TTL flags and a negative ttl",
-  "quota on `/` (`/zookeeper/quota/zookeeper_limits`)",
-  "invalid data in a quota's limit znode",
-  "opcodes deleteContainer and createSession from a client",
-  "multi in which an operation has no path",
-  "setWatches with a null path in a list",
-  'getAllChildrenNumber on the path ""',
-  "ACL entry with a null id, after one with the same permissions and scheme",
-  "requests pipelined behind a setACL",
-  "addWatch, checkWatches, removeWatches with a null path",
+  "wrong-session-password",
+  "negative-ttl",
+  "root-quota",
+  "invalid-quota",
+  "internal-opcodes",
+  "multi-null-path",
+  "set-watches-null-path",
+  "count-empty-path",
+  "acl-null-id",
+  "pipelined-set-acl",
+  "watch-null-path",
 ];

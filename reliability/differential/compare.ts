@@ -8,7 +8,7 @@ import { transcribe } from "./transcribe.ts";
 export interface Comparison {
   /** The first difference that is not allowed. */
   readonly difference?: Difference;
-  /** The row of docs/compatibility.md for each allowed difference that occurred. */
+  /** The id of the row for each allowed difference that occurred. */
   readonly allowed: readonly string[];
 }
 

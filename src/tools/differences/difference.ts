@@ -35,6 +35,8 @@ export const UNDETECTABLE = {
 
 /** One row of docs/compatibility.md. The texts are Markdown. */
 export interface Difference {
+  /** A stable name, if code refers to the row. It is not printed. */
+  readonly id?: string;
   readonly case: string;
   readonly apache: string;
   readonly menagerie: string;

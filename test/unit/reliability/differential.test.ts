@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import {
   ALLOWANCES,
@@ -10,12 +9,13 @@ import { generateStream } from "../../../reliability/differential/generate.ts";
 import { multiOf } from "../../../reliability/differential/random-requests.ts";
 import { shrink } from "../../../reliability/differential/shrink.ts";
 import { formatStream, type Request, type Step } from "../../../reliability/differential/stream.ts";
+import { DIFFERENCES } from "../../../src/tools/differences/table.ts";
 import { check, sync } from "../../interop/support/requests.ts";
 
-test("everything that the differential proof accepts, normalizes or avoids has a row in the docs", () => {
-  const page = readFileSync(new URL("../../../docs/compatibility.md", import.meta.url), "utf8");
+test("everything that the differential proof accepts, normalizes or avoids has one row among the differences", () => {
+  const ids = Object.values(DIFFERENCES).flatMap((table) => table.map(({ id }) => id));
   const rows = [...ALLOWANCES.map(({ row }) => row), ...NORMALIZED_ROWS, ...AVOIDED_ROWS];
-  expect(rows.filter((row) => !page.includes(`\n| ${row} |`))).toEqual([]);
+  expect(rows.filter((row) => ids.filter((id) => id === row).length !== 1)).toEqual([]);
 });
 
 test.each<[Difference["action"], string, string, boolean]>([

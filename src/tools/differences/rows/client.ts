@@ -39,6 +39,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    id: "wrong-session-password",
     case: "reconnect with a wrong password",
     apache: "closes the session's healthy connection before it checks the password",
     menagerie: "checks the password first",
@@ -46,6 +47,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    id: "negative-ttl",
     case: "createTTL with non-TTL flags and a negative ttl",
     apache: "logs the transaction, crashes, and crashes again at every start",
     menagerie: "BADARGUMENTS",
@@ -53,6 +55,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    id: "root-quota",
     case: "quota on `/` (`/zookeeper/quota/zookeeper_limits`)",
     apache: "the server exits",
     menagerie: "accepts the quota, which has no effect",
@@ -60,6 +63,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    id: "invalid-quota",
     case: "invalid data in a quota's limit znode",
     apache: "every create under that path fails with MARSHALLINGERROR",
     menagerie: 'treats it as "no limit" and logs one line',
@@ -67,6 +71,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    id: "undecodable-write",
     case: "write whose body cannot be decoded",
     apache: "3.9 reuses a zxid, which stops an ensemble permanently; 3.8 assigns a new zxid",
     menagerie: "assigns a new zxid",
@@ -74,6 +79,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    id: "internal-opcodes",
     case: "opcodes deleteContainer and createSession from a client",
     apache: "executed, without any check",
     menagerie: "UNIMPLEMENTED, connection closed",
@@ -96,6 +102,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    id: "multi-null-path",
     case: "multi in which an operation has no path",
     apache: "sends a truncated reply (reads), or fails the whole multi",
     menagerie: "fails that operation, or fails the whole multi before it has any effect",
@@ -103,6 +110,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    id: "set-watches-null-path",
     case: "setWatches with a null path in a list",
     apache: "some watches are set before it fails",
     menagerie: "refused before it has any effect",
@@ -180,6 +188,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    id: "result-order",
     case: "order of the results of getChildren, getEphemerals and whoAmI",
     apache: "the order of a Java hash table",
     menagerie: "may be another order",
@@ -187,6 +196,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    id: "ephemeral-deletion-order",
     case: "order in which the end of a session deletes its ephemerals",
     apache: "the order of a Java hash table",
     menagerie: "may be another order, and the watch events follow it",
@@ -194,6 +204,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    id: "auth-acl-order",
     case: "order of the entries that an `auth` ACL expands to",
     apache: "the order of a Java hash table",
     menagerie: "may be another order",
@@ -201,6 +212,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    id: "write-times",
     case: "ctime and mtime of a write",
     apache: "the time when the write is checked",
     menagerie: "the start of the event-loop turn that checks it, which can be just before the client sent it",
@@ -208,6 +220,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "always",
   },
   {
+    id: "acl-null-id",
     case: "ACL entry with a null id, after one with the same permissions and scheme",
     apache: "MARSHALLINGERROR",
     menagerie: "checks it like any other entry",
@@ -215,12 +228,14 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    id: "count-empty-path",
     case: 'getAllChildrenNumber on the path ""',
     apache: "counts one too many",
     menagerie: "returns the correct count",
     check: "requests",
   },
   {
+    id: "pipelined-set-acl",
     case: "requests pipelined behind a setACL",
     apache: "may be checked against the old ACL until it is applied",
     menagerie: "are checked against the new ACL",
@@ -228,6 +243,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    id: "watch-null-path",
     case: "addWatch, checkWatches, removeWatches with a null path",
     apache: "uses a watch entry that no path can reach",
     menagerie: "MARSHALLINGERROR",
