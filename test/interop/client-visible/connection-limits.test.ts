@@ -41,11 +41,14 @@ async function greet(connection: RawConnection | undefined): Promise<string> {
   if (connection === undefined) return "closed";
   connection.send(handshakeFrame({}));
   const answer = await connection.next();
-  return typeof answer === "string" ? answer : "welcome";
+  return typeof answer === "string" ? answer : "accepted";
 }
 
-/** Opens connections sequentially, and returns for each whether the handshake got a response. */
-async function knock(port: number, count: number): Promise<string[]> {
+/**
+ * Opens connections sequentially, and returns for each whether the handshake got a response. It then closes the first,
+ * and waits until a new connection has the outcome `afterClose`.
+ */
+async function knock(port: number, count: number, afterClose = "accepted"): Promise<string[]> {
   const connections: RawConnection[] = [];
   const answers: string[] = [];
   for (let i = 0; i < count; i++) {
@@ -54,55 +57,51 @@ async function knock(port: number, count: number): Promise<string[]> {
     answers.push(await greet(connection));
   }
   connections[0]!.destroy();
-  await settleUntilGone(connections[1]!);
-  const late = await enter(port);
-  answers.push(`later: ${await greet(late)}`);
-  for (const connection of [...connections, late]) connection?.destroy();
+  const tryAgain = async (): Promise<string> => {
+    const late = await enter(port);
+    return greet(late).finally(() => late?.destroy());
+  };
+  // The server detects the close in its event loop, which a ping on another connection lets run.
+  connections[1]!.send(Buffer.from("00000008fffffffe0000000b", "hex"));
+  await connections[1]!.next();
+  await expect.poll(tryAgain, { timeout: 10_000 }).toBe(afterClose);
+  for (const connection of connections) connection.destroy();
   return answers;
-}
-
-/** The server detects a closed socket in its event loop. A ping on another connection waits for that turn. */
-async function settleUntilGone(other: RawConnection): Promise<void> {
-  for (let i = 0; i < 5; i++) {
-    other.send(Buffer.from("00000008fffffffe0000000b", "hex"));
-    await other.next();
-    await new Promise((next) => setTimeout(next, 20));
-  }
 }
 
 describe("limits on connections (client-protocol 7.5)", () => {
   test("maxClientCnxns: an excess connection is closed on accept, and closing one frees its slot", async () => {
     const seen = await onEach({ config: { maxClientCnxns: 3 } }, (subject) => knock(subject.port, 5));
     for (const answers of seen.values()) {
-      expect(answers).toEqual(["welcome", "welcome", "welcome", "closed", "closed", "later: welcome"]);
+      expect(answers).toEqual(["accepted", "accepted", "accepted", "closed", "closed"]);
     }
   });
 
   test("maxCnxns limits the whole server", async () => {
     const seen = await onEach({ config: { maxCnxns: 2 } }, (subject) => knock(subject.port, 3));
     for (const answers of seen.values()) {
-      expect(answers).toEqual(["welcome", "welcome", "closed", "later: welcome"]);
+      expect(answers).toEqual(["accepted", "accepted", "closed"]);
     }
   });
 
   test("maxClientCnxns=0 sets no limit", async () => {
     const seen = await onEach({ config: { maxClientCnxns: 0 } }, (subject) => knock(subject.port, 80));
-    for (const answers of seen.values()) expect(new Set(answers.slice(0, 80))).toEqual(new Set(["welcome"]));
+    for (const answers of seen.values()) expect(new Set(answers.slice(0, 80))).toEqual(new Set(["accepted"]));
   });
 
   test("the default is 60 for one address", async () => {
     const seen = await onEach({}, (subject) => knock(subject.port, 62));
     for (const answers of seen.values()) {
-      expect(answers.slice(0, 60)).toEqual(Array.from({ length: 60 }, () => "welcome"));
+      expect(answers.slice(0, 60)).toEqual(Array.from({ length: 60 }, () => "accepted"));
       expect(answers.slice(60, 62)).toEqual(["closed", "closed"]);
     }
   });
 
   test("the token bucket rejects a connection without a response", async () => {
     const config = { connection_throttle_tokens: 2, connection_throttle_fill_time: 1_000_000 };
-    const seen = await onEach({ config }, (subject) => knock(subject.port, 4));
+    const seen = await onEach({ config }, (subject) => knock(subject.port, 4, "closed"));
     for (const answers of seen.values()) {
-      expect(answers).toEqual(["welcome", "welcome", "closed", "closed", "later: closed"]);
+      expect(answers).toEqual(["accepted", "accepted", "closed", "closed"]);
     }
   });
 });

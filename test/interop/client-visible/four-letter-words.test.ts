@@ -122,7 +122,8 @@ describe("four-letter words", () => {
     for (const subject of subjects) {
       const connection = await RawConnection.open(subject.port);
       connection.send(Buffer.from("ru"));
-      await new Promise((next) => setTimeout(next, 20));
+      // During a round trip on another connection, the server reads the first piece.
+      await fourLetterWord(subject.port, "ruok");
       connection.send(Buffer.from("ok"));
       // "imok" is parsed as a frame length here, so the test observes only the close that follows it.
       expect(await connection.next()).toBe("closed");

@@ -19,7 +19,11 @@ const DEPTH = 16;
 /**
  * Sets `path` repeatedly, `DEPTH` requests at a time, until the connection closes. Returns how many were acknowledged.
  */
-async function writeUntilTheEnd(port: number, path: string, onProgress: () => void): Promise<number> {
+async function writeUntilTheEnd(
+  port: number,
+  path: string,
+  onProgress: (acknowledged: number) => void,
+): Promise<number> {
   const session = await WireSession.open(port);
   await session.ask(create(path, { data: "0" }));
   let acknowledged = 0;
@@ -29,7 +33,7 @@ async function writeUntilTheEnd(port: number, path: string, onProgress: () => vo
         Array.from({ length: DEPTH }, () => setData(path, "x".repeat(100))),
       );
       acknowledged += replies.filter((reply) => reply.err === 0).length;
-      if (acknowledged > DEPTH) onProgress();
+      onProgress(acknowledged);
     }
   } catch {
     return acknowledged;
@@ -56,13 +60,21 @@ describe("kill -9 under load loses no acknowledged write", () => {
       const subject = await startSubject(SUBJECT, { config: CONFIG, dataDir });
       const paths = Array.from({ length: WRITERS }, (_, i) => `/r${round}-w${i}`);
       const counts: Promise<number>[] = [];
-      // On a busy machine the writers may need longer than the pause to begin.
+      // Enough writes for several snapshots, and a different position in the log in each round.
+      const writesMin = 2000 + 450 * round;
       await Promise.all(
         paths.map(
-          (path) => new Promise<void>((begun) => counts.push(writeUntilTheEnd(subject.port, path, begun))),
+          (path) =>
+            new Promise<void>((resolve, reject) => {
+              const count = writeUntilTheEnd(subject.port, path, (done) => done >= writesMin && resolve());
+              counts.push(count);
+              count.then(
+                (done) => reject(new Error(`the server closed ${path} after ${done} writes`)),
+                reject,
+              );
+            }),
         ),
       );
-      await new Promise((next) => setTimeout(next, 700 + 150 * round));
       await subject.kill();
       for (const [index, count] of (await Promise.all(counts)).entries())
         acknowledged.set(paths[index]!, count);

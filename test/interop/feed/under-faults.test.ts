@@ -3,7 +3,6 @@ import { setMaxListeners } from "node:events";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { differenceFromLog } from "../../../sim/feed/stream-equals-log.ts";
-import { sleep } from "../../../src/base/real-time.ts";
 import { type ChangeEvent, type Client, op, type Zxid } from "../../../src/client/index.ts";
 import { HistoryReader } from "../../../src/history/history-reader.ts";
 import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
@@ -18,17 +17,31 @@ const MULTIS = Number(process.env.FEED_MULTIS ?? 25);
 const LAST = "/app/last";
 const TIMEOUT_MS = 120_000 + MULTIS * 1000;
 
+/** Returns a function that resolves with a member's URL once it serves. Readers that wait together share one poll. */
+function servingUrls(stage: Stage): (sid: number) => Promise<string> {
+  const polls = new Map<number, Promise<unknown>>();
+  const isServing = async (sid: number) => (await fetch(`${stage.urlOf(sid)}health/ready`)).ok;
+  return async (sid) => {
+    const poll =
+      polls.get(sid) ??
+      until(`server ${sid} serves`, () => isServing(sid), TIMEOUT_MS).finally(() => polls.delete(sid));
+    polls.set(sid, poll);
+    await poll;
+    return stage.urlOf(sid);
+  };
+}
+
 /** Follows `/app` over HTTP to its last change. It moves to the next server whenever it is cut off or killed. */
 async function follow(
-  stage: Stage,
+  urlOf: (sid: number) => Promise<string>,
   number: number,
   signal: AbortSignal,
   take: (json: string) => void,
 ): Promise<void> {
   let [from, count] = ["0", 0];
   for (let turn = number; !signal.aborted; turn++) {
+    const url = `${await urlOf(1 + (turn % 3))}v1/watch?path=/app&recursive&from=${from}`;
     try {
-      const url = `${stage.urlOf(1 + (turn % 3))}v1/watch?path=/app&recursive&from=${from}`;
       for await (const { id, event, data } of eventStream(url, {}, signal)) {
         from = id;
         if (event === "end" || data === undefined) continue;
@@ -40,7 +53,6 @@ async function follow(
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === undefined) throw error;
     }
-    await sleep(1000);
   }
 }
 
@@ -79,9 +91,10 @@ test(
     onTestFinished(() => stop.abort());
     const hashes = Array.from({ length: READERS }, () => createHash("sha256"));
     const [overHttp, overClientPort, begun] = [[] as ChangeEvent[], [] as ChangeEvent[], new Set<number>()];
+    const urlOf = servingUrls(stage);
     const following = Promise.all([
       ...hashes.map((hash, number) =>
-        follow(stage, number, stop.signal, (json) => {
+        follow(urlOf, number, stop.signal, (json) => {
           begun.add(number);
           hash.update(json);
           if (number === 0) overHttp.push(eventOf(json));

@@ -2,6 +2,7 @@ import type { Rng } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { LoadSession } from "../clients/load-session.ts";
+import { until } from "../until.ts";
 import { COUNTERS, counterPath, LOAD_ROOT, OperationLog, QUEUE } from "./operation-log.ts";
 
 export interface WorkloadOptions {
@@ -79,13 +80,8 @@ export class Workload implements AsyncDisposable {
 
   /** Resolves when this many more writes have been acknowledged. */
   async acknowledged(count: number, deadlineMs = 30_000): Promise<void> {
-    const aim = this.history.totals.acknowledged + count;
-    const deadline = performance.now() + deadlineMs;
-    while (this.history.totals.acknowledged < aim) {
-      if (performance.now() > deadline)
-        throw new Error(`not ${count} writes acknowledged in ${deadlineMs} ms`);
-      await new Promise((next) => setTimeout(next, 20));
-    }
+    const target = this.history.totals.acknowledged + count;
+    await until(`${count} acknowledged writes`, () => this.history.totals.acknowledged >= target, deadlineMs);
   }
 
   /** Stops sending, and resolves when the last reply has arrived. The sessions stay open. */

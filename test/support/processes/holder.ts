@@ -1,4 +1,5 @@
 // Holds one of each exclusive recipe, and works on each while it is held. It reports its events to the parent.
+
 import { connect } from "menagerie";
 import {
   type Hold,
@@ -12,6 +13,7 @@ import {
   SetPartitioner,
   WorkerIds,
 } from "menagerie/recipes";
+import { until } from "../until.ts";
 
 /** The common interface of the recipes' holds. */
 type Held = Pick<Hold, "signal">;
@@ -38,15 +40,12 @@ const recipes: Readonly<Record<string, () => Promise<Held>>> = {
       });
     }),
   "leader latch": () => new LeaderLatch(zk, "/latch", { id: name }).start().lead(),
-  "worker id": async () => {
-    for (;;) {
-      try {
-        return (await new WorkerIds(zk, "/workers", { count: 1 }).claim()).hold;
-      } catch {
-        await new Promise((resolve) => setTimeout(resolve, 20));
-      }
-    }
-  },
+  "worker id": () =>
+    until(
+      "a free id",
+      async () => (await new WorkerIds(zk, "/workers", { count: 1 }).claim()).hold,
+      Infinity,
+    ),
   item: () => new LockingQueue(zk, "/queue").take(),
   partition: async () => {
     const partitioner = new SetPartitioner(zk, "/set", {
