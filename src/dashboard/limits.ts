@@ -1,5 +1,5 @@
 /**
- * The limits of the back end. They keep visitors from taking a server's memory or time; docs/guides/dashboard.md lists them.
+ * The limits of the back end. They keep visitors from taking a server's memory or time; docs/reference/limits.md lists them.
  */
 export const LIMITS = {
   /** ZooKeeper sessions for anonymous visitors, and as many again for operators. */

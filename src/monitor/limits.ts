@@ -1,4 +1,4 @@
-/** The limits of what the monitor reads from servers. docs/guides/dashboard.md lists them. */
+/** The limits of what the monitor reads from servers. docs/reference/limits.md lists them. */
 export const MONITOR_LIMITS = {
   /** Above this many ephemerals or watches, their list is not requested from a server. */
   listedPathsMax: 100_000,
