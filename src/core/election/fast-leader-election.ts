@@ -348,19 +348,22 @@ export class FastLeaderElection {
 
   #watchForQuorum(search: ElectionRound, nowMs: number): void {
     if (!search.isBacked) this.#finishAtMs = Number.POSITIVE_INFINITY;
-    else if (this.#gone.size > 0 && search.isAgreedWithout(this.#gone)) this.#decide(search, search.finish());
-    else this.#finishAtMs = Math.min(this.#finishAtMs, nowMs + this.#options.finalizeWaitMs);
+    else if (this.#gone.size > 0 && search.isAgreedWithout(this.#gone)) {
+      // This server's last vote may still wait in the host's queue, which the new role clears.
+      const remaining = [...search.voters].filter((sid) => !this.#gone.has(sid));
+      this.#decide(search, search.finish(), remaining);
+    } else this.#finishAtMs = Math.min(this.#finishAtMs, nowMs + this.#options.finalizeWaitMs);
   }
 
   /**
    * Ends the search. Unsent votes are replaced by the result, because a peer often still needs this server's vote to
    * complete its own quorum.
    */
-  #decide(search: ElectionRound, vote: ElectionVote): void {
+  #decide(search: ElectionRound, vote: ElectionVote, unsentTo = this.#send.map(({ to }) => to)): void {
     this.#round = search.round;
     this.setServing(vote.state, vote);
     this.#decided = { state: vote.state, vote };
-    const waiting = new Set(this.#send.map(({ to }) => to).filter((to) => this.#lookingPeers.has(to)));
+    const waiting = new Set(unsentTo.filter((to) => this.#lookingPeers.has(to)));
     this.#send = [];
     this.#notifyServing(waiting, vote);
   }

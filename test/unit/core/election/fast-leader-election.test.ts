@@ -299,6 +299,13 @@ describe("a peer that has died", () => {
     expect(machine.take().decided?.state).toBe("leading");
   });
 
+  it("ends the search with a notification to the others, who may not have received the last vote", () => {
+    for (const from of [1, 2, 4]) receive(from, looking(4, { electionEpoch: 2 }));
+    expect(sent()).toContain("4: 4/10/2/1 looking");
+    dead(5);
+    expect(sent()).toEqual([1, 2, 4].map((to) => `${to}: 4/10/2/1 following`));
+  });
+
   it("does not count towards a quorum", () => {
     dead(1, 4, 5);
     receive(2, looking(3, { electionEpoch: 2 }));
