@@ -9,7 +9,7 @@ import type {
   LoadReply,
   LoadResult,
 } from "./load/jobs.ts";
-import { bundled } from "./places.ts";
+import { bundled } from "./paths.ts";
 
 /** How long a load runs before it is measured, so that it reaches a steady state. */
 const RUN_IN_MS = 100;

@@ -3,10 +3,10 @@ import { describeMachine } from "./machine.ts";
 import { Noise } from "./noise.ts";
 import type { BenchOptions } from "./options.ts";
 import { parseOptions } from "./parse-options.ts";
-import { REPOSITORY } from "./places.ts";
+import { REPOSITORY } from "./paths.ts";
 import { metricReports, notesOf, renderTable, type WorkloadReport } from "./report.ts";
 import { writeResults } from "./results.ts";
-import { describeRival } from "./servers/sides.ts";
+import { describeCompetitor } from "./servers/sides.ts";
 import { Stage } from "./stage.ts";
 import { confirmedLosses, resultsToCheck } from "./stored/check.ts";
 import { writePage } from "./stored/page.ts";
@@ -35,7 +35,7 @@ async function measure(stage: Stage, name: string, needsNewServers = false): Pro
 }
 
 async function compare(options: BenchOptions): Promise<void> {
-  const machine = { ...describeMachine(), ...describeRival(options) };
+  const machine = { ...describeMachine(), ...describeCompetitor(options) };
   const workloads: WorkloadReport[] = [];
   await using stage = new Stage(options);
   for (const name of options.workloads) {

@@ -2,7 +2,7 @@ import { cpus } from "node:os";
 import { otherProgramsSeconds, stealSeconds } from "./proc.ts";
 import type { Caveats } from "./report.ts";
 
-const LOOK_EVERY_MS = 3000;
+const POLL_INTERVAL_MS = 3000;
 const PROCESSORS = cpus().length;
 
 /** Returns a function that reports the share of all CPUs that a counter of CPU seconds has used since its last call. */
@@ -22,7 +22,7 @@ export class Noise implements Disposable {
   readonly #others = shareMeter(() => otherProgramsSeconds(process.pid));
   readonly #steal = shareMeter(stealSeconds);
   readonly #otherShares = [0];
-  readonly #timer = setInterval(() => this.#otherShares.push(this.#others()), LOOK_EVERY_MS);
+  readonly #timer = setInterval(() => this.#otherShares.push(this.#others()), POLL_INTERVAL_MS);
 
   /** Returns the observations. Call it once, at the end. */
   caveats(): Caveats {

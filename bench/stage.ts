@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import { LoadProcess } from "./load-process.ts";
 import { canPin } from "./machine.ts";
 import type { BenchOptions, SubjectName } from "./options.ts";
-import { CACHE } from "./places.ts";
+import { CACHE } from "./paths.ts";
 import { Cluster } from "./servers/cluster.ts";
 import type { ClusterShape } from "./servers/cluster-shape.ts";
 

@@ -58,7 +58,7 @@ async function proveAll(isFull) {
     ["damaged entries", () => node("scripts/sim.mjs", "--matrix")],
     ["recovery", () => node("scripts/sim.mjs", "--recovery", "--every", isFull ? "1" : "13")],
     simulate(200, 100_000),
-    simulate(50, 10_000, "--log-dir", "--rest"),
+    simulate(50, 10_000, "--log-dir", "--snapshot-interval"),
     simulate(20, 5000, "--servers", "5"),
     simulate(20, 5000, "--foreign"),
     [

@@ -30,7 +30,7 @@ function commandOf(seeds: string): string {
     values.foreign ? " --foreign" : "",
     values.logDir ? " --log-dir" : "",
     values.memory ? " --memory" : "",
-    values.rest ? " --rest" : "",
+    values.snapshotInterval ? " --snapshot-interval" : "",
     values.outcomes ? " --outcomes" : "",
     values.bug === undefined ? "" : ` --bug ${values.bug}`,
   ];
@@ -40,7 +40,7 @@ function commandOf(seeds: string): string {
 function report({ seed, violation, hash }: EnsembleRun): void {
   if (violation === undefined) return;
   console.log(
-    `seed ${seed}: ${violation.checker} rang after ${(violation.atMs / 1000).toFixed(3)} s: ${violation.message}`,
+    `seed ${seed}: ${violation.checker} failed after ${(violation.atMs / 1000).toFixed(3)} s: ${violation.message}`,
   );
   console.log(`  trace ${hash}; again: ${commandOf(`--seed ${seed}`)}`);
 }
@@ -92,7 +92,7 @@ async function runMany(seeds: SeedRange, jobs: number): Promise<number> {
 }
 
 /** Prints the summary, and returns the exit code. */
-function summarize(tally: Tally, { rest: { first, count } }: SeedRange): number {
+function summarize(tally: Tally, { remaining: { first, count } }: SeedRange): number {
   for (const line of tally.lines()) console.log(line);
   if (count > 0) console.log(`interrupted; to resume: ${commandOf(`--from ${first} --seeds ${count}`)}`);
   if (tally.violations > 0) return 1;

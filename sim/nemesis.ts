@@ -238,7 +238,7 @@ export class Nemesis {
     const member = this.#running();
     if (member === undefined) return;
     this.#logEvent(`the disk of ${member.host} is full`);
-    member.excuse();
+    member.allowFailure();
     member.disk.capacityBytes = member.disk.usedBytes + this.#below(4096);
     this.#later(this.#below(4000), () => member.repairDisk());
   }
@@ -247,7 +247,7 @@ export class Nemesis {
     const member = this.#running();
     if (member === undefined) return;
     this.#logEvent(`the disk of ${member.host} fails to ${operation === "sync" ? "write" : "read"}`);
-    member.excuse();
+    member.allowFailure();
     const times = 1 + this.#below(2);
     // The log uses synchronous writes instead of separate syncs, so a sync fault must hit writes too.
     for (const each of operation === "sync" ? (["write", "sync"] as const) : (["read"] as const)) {

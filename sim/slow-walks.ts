@@ -10,7 +10,7 @@ export class SlowWalks {
   readonly #sliceBytes: number;
   readonly #sliceMs: number;
   /** Set when a walk has just produced a slice, so the next scheduled callback is the one that continues it. */
-  #isUnderWay = false;
+  #isInProgress = false;
 
   constructor(sliceBytes: number, sliceMs: number) {
     this.#sliceBytes = sliceBytes;
@@ -23,7 +23,7 @@ export class SlowWalks {
     const walks = this;
     TreeSnapshotSource.prototype.writeNext = function (this: TreeSnapshotSource, out, bytesMax) {
       const isDone = writeNext.call(this, out, Math.min(bytesMax, walks.#sliceBytes));
-      walks.#isUnderWay = !isDone;
+      walks.#isInProgress = !isDone;
       return isDone;
     };
     return () => {
@@ -36,8 +36,8 @@ export class SlowWalks {
     return {
       after: (delayMs, callback) => timer.after(delayMs, callback),
       soon: (callback) => {
-        if (!this.#isUnderWay) return timer.soon(callback);
-        this.#isUnderWay = false;
+        if (!this.#isInProgress) return timer.soon(callback);
+        this.#isInProgress = false;
         timer.after(this.#sliceMs, callback);
       },
     };

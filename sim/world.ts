@@ -150,7 +150,7 @@ export class World implements Facts, NetworkTap {
   fail(checker: string, message: string): void {
     if (this.#violation !== undefined) return;
     this.#violation = { checker, message, atMs: this.nowMs };
-    this.#options.trace.logEvent("ALARM", `${checker}: ${message}`);
+    this.#options.trace.logEvent("VIOLATION", `${checker}: ${message}`);
   }
 
   /** Sets the disk to observe for a server. */

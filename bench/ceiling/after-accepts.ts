@@ -11,10 +11,10 @@ export function noteAccept(): void {
  */
 export function afterAccepts(): (then: () => void) => void {
   let seen = accepted;
-  const look = (then: () => void): void => {
+  const probe = (then: () => void): void => {
     if (seen === accepted) then();
-    else setImmediate(look, then);
+    else setImmediate(probe, then);
     seen = accepted;
   };
-  return (then) => setImmediate(look, then);
+  return (then) => setImmediate(probe, then);
 }

@@ -9,7 +9,7 @@ import { type BareLog, type DurableWrite, GroupCommit } from "./group-commit.ts"
 import { RingFile } from "./ring-file.ts";
 
 /** The process's JSON argument. Each list has one port per log write mode. */
-export interface BarePlace {
+export interface BareServerArgs {
   readonly clientPorts: readonly number[];
   /** For a member of an ensemble, its number and where the leader listens. The leader must be started first. */
   readonly member: { readonly id: number; readonly quorumPorts: readonly number[] } | undefined;
@@ -41,7 +41,7 @@ async function join(id: number, quorumPort: number, write: DurableWrite): Promis
   return member;
 }
 
-const place: BarePlace = JSON.parse(process.argv[2]!);
+const place: BareServerArgs = JSON.parse(process.argv[2]!);
 const file = new RingFile(process.cwd());
 
 async function serve(way: number, write: DurableWrite): Promise<void> {

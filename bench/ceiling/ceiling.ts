@@ -3,23 +3,23 @@ import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { freePort } from "../../test/support/free-port.ts";
 import type { Load, LoadResult } from "../load/jobs.ts";
-import { bundled } from "../places.ts";
+import { bundled } from "../paths.ts";
 import { awaitHandshake } from "../servers/ready-probe.ts";
 import { ServerProcess } from "../servers/server-process.ts";
 import type { Stage } from "../stage.ts";
 import { P50, RATE } from "../workloads.ts";
-import type { BarePlace } from "./bare-server.ts";
+import type { BareServerArgs } from "./bare-server.ts";
 
 /** The two log write modes, in trial order. The first two trials are only a warm-up. */
 const TRIALS = [0, 1, 1, 0];
 
-interface BareServer extends BarePlace {
+interface BareServer extends BareServerArgs {
   readonly process: ServerProcess;
 }
 
 const freePair = async (): Promise<number[]> => [await freePort(), await freePort()];
 
-async function startServer(directory: string, place: BarePlace): Promise<BareServer> {
+async function startServer(directory: string, place: BareServerArgs): Promise<BareServer> {
   mkdirSync(directory, { recursive: true });
   const server = new ServerProcess(
     [process.execPath, bundled("bare-server"), JSON.stringify(place)],

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { connect } from "../../src/client/index.ts";
-import { bundled, REPOSITORY } from "../places.ts";
+import { bundled, REPOSITORY } from "../paths.ts";
 import { apacheOf } from "../servers/apache.ts";
 import type { Stage } from "../stage.ts";
 

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { REPOSITORY } from "../places.ts";
+import { REPOSITORY } from "../paths.ts";
 import { EPHEMERAL_SEQUENTIAL, type Library, NO_DATA } from "./library.ts";
 
 type Callback = (error: Error | null, value: unknown) => void;

@@ -30,9 +30,9 @@ function amount(text: string): number {
 
 /** Runs the real command, checks that it lists every change, and returns its time in ms. */
 function timeHistory(number: number, versions: Int32Array, source: readonly string[]): number {
-  const words = ["dist/bin/menagerie.js", "history", `/app/n${number}`, "--json", ...source];
+  const args = ["dist/bin/menagerie.js", "history", `/app/n${number}`, "--json", ...source];
   const beganMs = performance.now();
-  const out = execFileSync(process.execPath, words, { encoding: "utf8", stdio: "pipe", maxBuffer: 2 ** 30 });
+  const out = execFileSync(process.execPath, args, { encoding: "utf8", stdio: "pipe", maxBuffer: 2 ** 30 });
   const listed = out.split("\n").length - 1;
   if (listed !== versions[number])
     throw new Error(`${listed} changes were listed instead of ${versions[number]}`);

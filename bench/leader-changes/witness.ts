@@ -8,7 +8,7 @@
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as wait } from "node:timers/promises";
-import { REPOSITORY } from "../places.ts";
+import { REPOSITORY } from "../paths.ts";
 
 const { connect }: typeof import("../../src/client/index.ts") = await import(
   join(REPOSITORY, "dist/client.js")

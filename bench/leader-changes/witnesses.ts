@@ -2,7 +2,7 @@ import { type ChildProcessWithoutNullStreams, execFileSync, spawn } from "node:c
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { bundled, REPOSITORY } from "../places.ts";
+import { bundled, REPOSITORY } from "../paths.ts";
 
 /** What a witness counts, in the order of its report. The second and third apply to Curator only. */
 export const COUNTS = [
@@ -19,7 +19,7 @@ const SOURCES = join(REPOSITORY, "bench/leader-changes");
 const PEERS = join(REPOSITORY, ".cache/interop");
 
 /** What one session has observed since the last report. */
-export interface Testimony {
+export interface WitnessReport {
   readonly library: string;
   /** The client ports that the session may use. */
   readonly ports: readonly number[];
@@ -100,7 +100,7 @@ export class Witnesses implements AsyncDisposable {
   }
 
   /** Waits until every session works, and returns what each has observed since the last call. */
-  async report(): Promise<Testimony[]> {
+  async report(): Promise<WitnessReport[]> {
     const reports = this.#processes.map(async (each) =>
       (await each.send("report")).split(";").map((text) => {
         const [path, ...figures] = text.split(" ");

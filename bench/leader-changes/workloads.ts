@@ -8,7 +8,7 @@ import type { Cluster } from "../servers/cluster.ts";
 import type { Stage } from "../stage.ts";
 import { median } from "../statistics.ts";
 import { cost, type Measured, type Workload } from "../workloads.ts";
-import { COUNTS, type Testimony, Witnesses } from "./witnesses.ts";
+import { COUNTS, Witnesses, type WitnessReport } from "./witnesses.ts";
 
 type Change = "kill" | "stop" | "transfer";
 
@@ -17,9 +17,9 @@ const SESSIONS_PER_LIBRARY = 2;
 const RUN_IN_MS = 200;
 
 const count = (name: string): Metric => ({ ...cost(name, "in all"), isCount: true });
-const totals = (sessions: readonly Testimony[]): number[] =>
+const totals = (sessions: readonly WitnessReport[]): number[] =>
   COUNTS.map((_, i) => sessions.reduce((sum, { counts }) => sum + counts[i]!, 0));
-const longestPause = (sessions: readonly Testimony[]): number =>
+const longestPause = (sessions: readonly WitnessReport[]): number =>
   Math.max(...sessions.map(({ pauseMs }) => pauseMs));
 
 async function prepare(stage: Stage, name: SubjectName): Promise<[Cluster, Witnesses]> {
@@ -31,7 +31,7 @@ async function prepare(stage: Stage, name: SubjectName): Promise<[Cluster, Witne
 }
 
 /** Our servers guarantee that these sessions are undisturbed, so print the logs if one was not. */
-function explain(cluster: Cluster, sessions: readonly Testimony[]): void {
+function explain(cluster: Cluster, sessions: readonly WitnessReport[]): void {
   const affected = sessions.filter(({ counts }) => counts.some((each) => each > 0));
   if (affected.length === 0) return;
   for (const { library, ports, counts } of affected)
@@ -39,7 +39,7 @@ function explain(cluster: Cluster, sessions: readonly Testimony[]): void {
   for (const server of cluster.processes) console.error(server.describe());
 }
 
-async function changeLeader(stage: Stage, name: SubjectName, change: Change): Promise<Testimony[]> {
+async function changeLeader(stage: Stage, name: SubjectName, change: Change): Promise<WitnessReport[]> {
   const [cluster, witnesses] = await prepare(stage, name);
   const { port } = await cluster.leader();
   const survivors = cluster.ports.filter((each) => change === "transfer" || each !== port);
@@ -63,7 +63,7 @@ async function measureChanges(stage: Stage, change: Change, title: string): Prom
   const { subjects, changes, apacheChanges } = stage.options;
   const figures: Figures = {};
   for (const name of subjects) {
-    const rounds: Testimony[][] = [];
+    const rounds: WitnessReport[][] = [];
     const how = name === "apache" && change === "transfer" ? "stop" : change;
     while (rounds.length < (name === "apache" ? apacheChanges : changes))
       rounds.push(await changeLeader(stage, name, how));
@@ -80,7 +80,7 @@ async function restartAll(stage: Stage, name: SubjectName): Promise<number[]> {
   const [cluster, witnesses] = await prepare(stage, name);
   const { port: leader } = await cluster.leader();
   for (const port of cluster.ports) await witnesses.open([port]);
-  const [own, others]: [Testimony[], Testimony[]] = [[], []];
+  const [own, others]: [WitnessReport[], WitnessReport[]] = [[], []];
   for (const port of [leader, ...cluster.ports.filter((each) => each !== leader)]) {
     await wait(RUN_IN_MS);
     await cluster.processAt(port).stop();

@@ -32,7 +32,7 @@ const childPath = (index: number): string => `${PARENT}/child-${String(index).pa
 export async function runGreedy(job: GreedyJob): Promise<LoadResult> {
   const port = job.ports[0]!;
   const setup = await SetupClient.connect(port);
-  const isList = job.asksFor === "list";
+  const isList = job.requestsFor === "list";
   const reader = isList ? await lister(setup, port) : await largeReader(setup, port);
   let isOver = false;
   const churning = isList ? churn(setup, () => isOver) : undefined;

@@ -47,7 +47,7 @@ interface ConnectLoad {
 /** One client that lists a large parent whose children keep changing, or pipelines large reads. */
 interface GreedyLoad {
   readonly kind: "greedy";
-  readonly asksFor: "list" | "data";
+  readonly requestsFor: "list" | "data";
 }
 
 /** What clients do during a measured interval. */

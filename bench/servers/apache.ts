@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { isInstalled, output } from "../machine.ts";
-import { CACHE, REPOSITORY } from "../places.ts";
+import { CACHE, REPOSITORY } from "../paths.ts";
 
 const DEBIAN_JAR = "/usr/share/java/zookeeper.jar";
 /** TLS needs these parts of Netty, which the manifest of Debian's jar does not name. */

@@ -7,7 +7,7 @@ import { makeZxid } from "../../src/protocol/zxid.ts";
 import { ADLER_START, adlerOf } from "../../src/storage/checksum.ts";
 import { END_MARK, SNAPSHOT_MAGIC, SNAPSHOT_VERSION } from "../../src/storage/snapshot/snapshot-format.ts";
 import { treeZnodes } from "../load/populate.ts";
-import { CACHE } from "../places.ts";
+import { CACHE } from "../paths.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
 const SYSTEM_ZNODES = ["", "/zookeeper", "/zookeeper/config", "/zookeeper/quota"];

@@ -13,7 +13,7 @@ import { ServerProcess, settle } from "./server-process.ts";
 import { sideOf } from "./sides.ts";
 
 const SERVING_TIMEOUT_MS = 180_000;
-const LOOK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 const MIB = 1024 * 1024;
 
 /** The settings for both products. Everything else keeps its default, including fsync and the snapshot frequency. */
@@ -178,7 +178,7 @@ export class Cluster implements AsyncDisposable {
     while (isAlive() && performance.now() < deadline) {
       const modes = await this.#modes();
       if (modes.includes("leader") && !modes.includes(undefined)) return performance.now();
-      await wait(LOOK_EVERY_MS);
+      await wait(POLL_INTERVAL_MS);
     }
     throw new Error(isAlive() ? `no quorum within ${SERVING_TIMEOUT_MS} ms` : "the process ended");
   }

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { closeSync, existsSync, openSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
-import { bundled } from "../places.ts";
+import { bundled } from "../paths.ts";
 import { type ProcessMemory, processCpuSeconds, processMemory } from "../proc.ts";
 
 const STOP_TIMEOUT_MS = 60_000;

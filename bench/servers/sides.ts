@@ -2,7 +2,7 @@ import { join, resolve } from "node:path";
 import { EXPORTER, scrape } from "../../test/support/clients/scrape.ts";
 import { freePort } from "../../test/support/free-port.ts";
 import type { BenchOptions, SubjectName } from "../options.ts";
-import { bundled, REPOSITORY } from "../places.ts";
+import { bundled, REPOSITORY } from "../paths.ts";
 import { apacheOf } from "./apache.ts";
 import type { ClusterShape, Settings } from "./cluster-shape.ts";
 
@@ -45,7 +45,7 @@ export async function sideOf(name: SubjectName, options: BenchOptions, shape: Cl
 }
 
 /** Describes the side that we compare with, for the report. */
-export function describeRival(options: BenchOptions): Record<string, string> {
+export function describeCompetitor(options: BenchOptions): Record<string, string> {
   if (options.measuresMetrics) return { baseline: "this build without metrics" };
   if (options.baseline !== undefined) return { baseline: options.baseline };
   return options.subjects.includes("apache") ? { "apache zookeeper": apacheOf(options.apache).version } : {};

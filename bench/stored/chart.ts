@@ -35,11 +35,11 @@ circle { fill: currentColor; stroke: var(--paper); stroke-width: 1.5 }
 
 type Scale = (value: number) => number;
 const short = new Intl.NumberFormat("en-US", { notation: "compact", maximumSignificantDigits: 3 }).format;
-const escaped = (words: string): string => words.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
+const escaped = (content: string): string => content.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
 
 /** Draws escaped text. `kind` is a class of {@link STYLE}. */
-export function text(x: number, y: number, words: string, anchor = "middle", kind = "label"): string {
-  return `<text x="${x}" y="${y}" text-anchor="${anchor}" class="${kind}">${escaped(words)}</text>`;
+export function text(x: number, y: number, content: string, anchor = "middle", kind = "label"): string {
+  return `<text x="${x}" y="${y}" text-anchor="${anchor}" class="${kind}">${escaped(content)}</text>`;
 }
 
 function logScale(low: number, high: number, from: number, to: number): Scale {

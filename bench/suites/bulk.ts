@@ -2,7 +2,7 @@ import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Client } from "../../src/client/index.ts";
 import type { SubjectName } from "../options.ts";
-import { REPOSITORY } from "../places.ts";
+import { REPOSITORY } from "../paths.ts";
 import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
 import type { Stage } from "../stage.ts";

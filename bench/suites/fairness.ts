@@ -70,8 +70,8 @@ const workload = (name: string, what: string, greed: Load): Workload => ({
 export const FAIRNESS_WORKLOADS: readonly Workload[] = [
   workload("list", `lists ${counted(LISTED_CHILDREN)} changing children`, {
     kind: "greedy",
-    asksFor: "list",
+    requestsFor: "list",
   }),
-  workload("large", "pipelines 1 MiB reads", { kind: "greedy", asksFor: "data" }),
+  workload("large", "pipelines 1 MiB reads", { kind: "greedy", requestsFor: "data" }),
   workload("flood", "floods writes", { kind: "throughput", plan: "set", connections: 1, depth: 2000 }),
 ];

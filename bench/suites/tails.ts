@@ -152,14 +152,14 @@ export function tailWorkloads(servers: number): Workload[] {
     },
     {
       name: "tail-floor",
-      scene: `calm ${servers}`,
+      scene: `no faults ${servers}`,
       group: "tail",
       title: "200 sets a second and nothing else (the floor)",
       run: (stage) => timedRounds(stage, steadyShape(servers)),
     },
     {
       name: "tail-reconnect",
-      scene: `calm ${servers}`,
+      scene: `no faults ${servers}`,
       group: "tail",
       title: "200 sets a second while many clients reconnect",
       run: (stage) => whileReconnecting(stage, servers),

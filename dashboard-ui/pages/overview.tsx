@@ -133,7 +133,7 @@ function Totals({ members }: { members: readonly MemberStatus[] }) {
 }
 
 /** A member's own view of the ensemble. During a partition these sentences contradict each other. */
-function beliefOf({ role, leaderId, numbers }: MemberStatus, members: readonly MemberStatus[]): string {
+function describeView({ role, leaderId, numbers }: MemberStatus, members: readonly MemberStatus[]): string {
   if (role === "standalone") return "Standalone, without replication";
   if (role === "looking") return "No leader, not serving clients";
   if (role === "read-only") return "No leader, serving reads only";
@@ -188,7 +188,7 @@ function MemberCard({ member, members, onTransfer }: MemberCardProps) {
   ];
   return (
     <Card {...frame}>
-      <p class={`belief ${tone === "good" ? "plain" : tone}`}>{beliefOf(member, members)}</p>
+      <p class={`belief ${tone === "good" ? "plain" : tone}`}>{describeView(member, members)}</p>
       <Facts
         look="ledger"
         facts={{

@@ -10,11 +10,11 @@ const PERMISSIONS = {
 const list = new Intl.ListFormat("en-GB");
 
 /** An entry of the form `scheme:id:perms` as the two halves of a sentence. */
-export function aclInWords(entry: string): { readonly who: string; readonly may: string } {
+export function describeAcl(entry: string): { readonly who: string; readonly may: string } {
   const { scheme = "", id = "", perms: letters = "" } = splitAclEntry(entry) ?? {};
   const allowed = Object.entries(PERMISSIONS)
     .filter(([letter]) => letters.includes(letter))
-    .map(([, words]) => words);
+    .map(([, content]) => content);
   const may = allowed.length === 5 ? "do everything" : list.format(allowed) || "do nothing";
   return { who: whoIs(scheme, id), may: `may ${may}` };
 }

@@ -55,7 +55,7 @@ function playOn(name: string, stream: Stream, site: Site): Promise<Recording> {
  * Runs a stream on both sides and compares the results. Apache's threads can race, so Apache is rerun after a
  * difference. Menagerie runs only once, and its recording must match one complete recording of Apache.
  */
-export async function judge(stream: Stream, { ours, theirs }: Sites): Promise<Verdict> {
+export async function evaluate(stream: Stream, { ours, theirs }: Sites): Promise<Verdict> {
   const [recording, first] = await Promise.all([
     playOn("Menagerie", stream, ours),
     playOn("Apache", stream, theirs),

@@ -135,7 +135,7 @@ class Player {
   /** Sends failing writes until this step has used `count` zxids. */
   async #padTo(count: number): Promise<void> {
     const used = Number((await this.#site.settle()) - this.#lastZxid);
-    await this.#site.ask(Array.from({ length: count - used }, () => FAILING_WRITE));
+    await this.#site.sendAll(Array.from({ length: count - used }, () => FAILING_WRITE));
   }
 
   async #outlive(link: Link, requests: readonly Request[]): Promise<void> {
@@ -145,7 +145,7 @@ class Player {
       !(await this.#site.paths()).some((path) => path.endsWith("/brief"));
     await until("the deletion of a container or TTL znode", isGone, TIMEOUT_MS);
     // A slow server proposes the deletion more than once. This write queues behind all of those attempts.
-    await this.#site.ask([FAILING_WRITE]);
+    await this.#site.sendAll([FAILING_WRITE]);
     await this.#padTo(DELETION_ZXIDS);
   }
 
@@ -168,7 +168,7 @@ class Player {
   /** Reads the whole tree, to find effects that no request in the stream happened to observe. */
   async #inspect(): Promise<void> {
     const requests = (await this.#site.paths()).flatMap((path) => [wire.getData(path), wire.getAcl(path)]);
-    for (const [index, frame] of (await this.#site.ask(requests)).entries()) {
+    for (const [index, frame] of (await this.#site.sendAll(requests)).entries()) {
       // The super user's xids depend on how often it has polled.
       frame.writeInt32BE(index);
       this.#received.push({ kind: "reply", frame, request: requests[index]! });

@@ -50,7 +50,7 @@ export class RandomRequests {
       detailed(wire.setData(values.path(), data, values.version()), data);
     return this.#rng.weighted(
       [4, () => this.#create()],
-      [3, () => wire.remove(values.doomedPath(), values.version())],
+      [3, () => wire.remove(values.pathToDelete(), values.version())],
       [3, setData],
     );
   }

@@ -92,7 +92,7 @@ export class RandomValues {
   }
 
   /** A path to delete. */
-  doomedPath(): string {
+  pathToDelete(): string {
     const path = this.path();
     this.#likely = this.#likely.filter((other) => !other.startsWith(path));
     return path;

@@ -1,5 +1,5 @@
 import type { Difference } from "./allowed.ts";
-import { formatDifference, judge, type Sites } from "./compare.ts";
+import { evaluate, formatDifference, type Sites } from "./compare.ts";
 import { generateStream } from "./generate.ts";
 import { shrink } from "./shrink.ts";
 import { formatStream, type Stream } from "./stream.ts";
@@ -19,7 +19,7 @@ const PROGRESS_EVERY_STREAMS = 50;
 async function shrinkFinding(first: Finding, sites: Sites): Promise<Finding> {
   let shortest = first;
   const fails = async (stream: Stream): Promise<boolean> => {
-    const { difference } = await judge(stream, sites);
+    const { difference } = await evaluate(stream, sites);
     if (difference !== undefined) shortest = { stream, difference };
     return difference !== undefined;
   };
@@ -37,7 +37,7 @@ export async function search(
   const tally = new Tally();
   for (let seed = options.seed; tally.requests < options.requests; seed++) {
     const stream = generateStream(seed, sites.ours.ports.length);
-    const verdict = await judge(stream, sites).catch((cause) => {
+    const verdict = await evaluate(stream, sites).catch((cause) => {
       throw new Error(`Seed ${seed} failed.`, { cause });
     });
     const { difference, superseded } = verdict;

@@ -53,11 +53,11 @@ export class Site {
       for (const { clientPort } of leaderFirst) this.ports.push(clientPort);
     }
     for (const port of this.ports) this.#admins.push(await Link.open(port));
-    await this.ask([wire.auth("digest", "super:secret")]);
+    await this.sendAll([wire.auth("digest", "super:secret")]);
   }
 
   /** Sends requests as the super user, and returns the replies. */
-  async ask(requests: readonly wire.WireRequest[], server = 0): Promise<Buffer[]> {
+  async sendAll(requests: readonly wire.WireRequest[], server = 0): Promise<Buffer[]> {
     const replies = await this.#admins[server]!.exchange(requests);
     if (replies.length < requests.length) throw new Error(`Server ${server} has stopped serving.`);
     return replies;
@@ -67,7 +67,7 @@ export class Site {
   async settle(): Promise<bigint> {
     const deadline = performance.now() + TIMEOUT_MS;
     for (;;) {
-      const replies = await Promise.all(this.ports.map((_, server) => this.ask([wire.ping], server)));
+      const replies = await Promise.all(this.ports.map((_, server) => this.sendAll([wire.ping], server)));
       const zxids = replies.map(([reply]) => reply!.readBigInt64BE(4));
       if (new Set(zxids).size === 1) return zxids[0]!;
       if (performance.now() > deadline) throw new Error(`The servers stay at different zxids: ${zxids}.`);
@@ -80,7 +80,7 @@ export class Site {
   async paths(): Promise<string[]> {
     const found: string[] = [];
     for (let level = ["/t", "/zookeeper/quota/t"]; level.length > 0; ) {
-      const replies = await this.ask(level.map((path) => wire.getChildren(path)));
+      const replies = await this.sendAll(level.map((path) => wire.getChildren(path)));
       level = level.flatMap((path, index) => {
         const reply = new Unpacker(replies[index]!.subarray(12));
         if (reply.int() !== 0) return [];
@@ -95,7 +95,7 @@ export class Site {
   async reset(): Promise<void> {
     const deletes = (await this.paths()).reverse().map((path) => wire.remove(path));
     // A quota applies until its deletion has been applied, so the create is not pipelined.
-    const replies = [...(await this.ask(deletes)), ...(await this.ask([wire.create("/t")]))];
+    const replies = [...(await this.sendAll(deletes)), ...(await this.sendAll([wire.create("/t")]))];
     if (replies.some((reply) => reply.readInt32BE(12) !== 0))
       throw new Error("The tree could not be cleared.");
   }

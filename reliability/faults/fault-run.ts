@@ -11,7 +11,7 @@ import { gatherEvidence } from "../../test/support/ensemble/ensemble-verdict.ts"
 import { until } from "../../test/support/until.ts";
 import { useObjects } from "../linearizability/object-clients.ts";
 import { saveJson } from "../reports/files.ts";
-import { type Fault, sceneOf } from "./faults.ts";
+import { type Fault, faultContextOf } from "./faults.ts";
 import { HerdThread } from "./herd-thread.ts";
 import { probe } from "./probe.ts";
 import type { Recording, RunOptions } from "./recording.ts";
@@ -125,16 +125,16 @@ export class FaultRun {
   async #apply({ kind, name, ends, inject }: Fault): Promise<void> {
     const testbed = this.#testbed;
     const { findings, faults } = this.#recording;
-    const scene = await sceneOf(testbed, this.#rng);
+    const faultContext = await faultContextOf(testbed, this.#rng);
     const fromMs = this.#now();
     const label = `${Math.round(fromMs / 1000)} s, ${name}`;
-    console.log(`${label} (leader ${scene.leader.sid}, follower ${scene.follower.sid})`);
+    console.log(`${label} (leader ${faultContext.leader.sid}, follower ${faultContext.follower.sid})`);
     try {
-      await inject(scene);
+      await inject(faultContext);
     } catch (error) {
       findings.effects!.push(`${label}: ${error}`);
     }
-    await this.#hold(label, ends && scene[ends]);
+    await this.#hold(label, ends && faultContext[ends]);
     await testbed.heal();
     faults.push({ kind, name, fromMs, toMs: this.#now() });
     await this.#hold(`after ${label}`);

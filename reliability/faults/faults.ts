@@ -9,14 +9,14 @@ import { until } from "../../test/support/until.ts";
 import type { Testbed } from "./testbed.ts";
 
 /** The roles when a fault begins. */
-export interface Scene {
+export interface FaultContext {
   readonly testbed: Testbed;
   readonly leader: Member;
   readonly follower: Member;
 }
 
 /** Finds the leader and picks one of its followers. */
-export async function sceneOf(testbed: Testbed, rng: Rng): Promise<Scene> {
+export async function faultContextOf(testbed: Testbed, rng: Rng): Promise<FaultContext> {
   const leader = await testbed.ensemble.leader();
   const followers = testbed.ensemble.members.filter((member) => member !== leader);
   return { testbed, leader, follower: followers[rng.below(followers.length)]! };
@@ -31,7 +31,7 @@ export interface Fault {
   readonly name: string;
   /** The server that stays down during the fault. Any other server that exits has crashed. */
   readonly ends?: "leader" | "follower";
-  inject(scene: Scene): unknown;
+  inject(faultContext: FaultContext): unknown;
 }
 
 const DEADLINE_MS = 60_000;
@@ -86,7 +86,10 @@ async function slowDisks(testbed: Testbed, members: readonly Member[], diskDelay
 }
 
 /** The leader stamps each write, so the time of a write shows that the jump has reached the process. */
-async function jumpClock({ testbed, leader, follower }: Scene, clockOffsetSeconds: number): Promise<void> {
+async function jumpClock(
+  { testbed, leader, follower }: FaultContext,
+  clockOffsetSeconds: number,
+): Promise<void> {
   testbed.machine(leader).set({ clockOffsetSeconds });
   testbed.machine(follower).set({ clockOffsetSeconds: -clockOffsetSeconds });
   const { mtime } = await withClient(testbed, (client) => client.set("/probe", ""));
@@ -110,14 +113,20 @@ const fault = (kind: Fault["kind"], name: string, inject: Fault["inject"]): Faul
 /** Every fault of a run. */
 export const FAULTS: readonly Fault[] = [
   ...(["leader", "follower"] as const).flatMap((role) => [
-    { ...fault("kill", `${role} killed`, (scene) => scene[role].kill()), ends: role },
-    fault("pause", `${role} paused`, (scene) => scene[role].pause()),
-    fault("partition", `${role} isolated`, (scene) => isolate(scene.testbed, scene[role])),
+    { ...fault("kill", `${role} killed`, (faultContext) => faultContext[role].kill()), ends: role },
+    fault("pause", `${role} paused`, (faultContext) => faultContext[role].pause()),
+    fault("partition", `${role} isolated`, (faultContext) =>
+      isolate(faultContext.testbed, faultContext[role]),
+    ),
     {
-      ...fault("full-disk", `${role}'s disk full`, (scene) => fillDisk(scene.testbed, scene[role])),
+      ...fault("full-disk", `${role}'s disk full`, (faultContext) =>
+        fillDisk(faultContext.testbed, faultContext[role]),
+      ),
       ends: role,
     },
-    fault("slow-disk", `${role}'s disk takes 4 s`, (scene) => slowDisks(scene.testbed, [scene[role]], 4_000)),
+    fault("slow-disk", `${role}'s disk takes 4 s`, (faultContext) =>
+      slowDisks(faultContext.testbed, [faultContext[role]], 4_000),
+    ),
   ]),
   fault("kill", "all killed and restarted", async ({ testbed }) => {
     await testbed.ensemble.kill(1, 2, 3);
@@ -133,8 +142,8 @@ export const FAULTS: readonly Fault[] = [
   fault("slow-disk", "all disks take 200 ms", ({ testbed }) =>
     slowDisks(testbed, testbed.ensemble.members, 200),
   ),
-  fault("clock", "leader's clock a day ahead", (scene) => jumpClock(scene, DAY_SECONDS)),
-  fault("clock", "leader's clock a day behind", (scene) => jumpClock(scene, -DAY_SECONDS)),
+  fault("clock", "leader's clock a day ahead", (faultContext) => jumpClock(faultContext, DAY_SECONDS)),
+  fault("clock", "leader's clock a day behind", (faultContext) => jumpClock(faultContext, -DAY_SECONDS)),
   fault("upgrade", "rolling upgrade to Apache 3.9 and back", async ({ testbed }) => {
     await rollTo(testbed, "apache-3.9");
     await rollTo(testbed, "menagerie");

@@ -26,7 +26,7 @@ export class HerdThread {
 
   /** Resolves when every client has a session and its znode. */
   async join(): Promise<void> {
-    await this.#ask("join");
+    await this.#sendRequest("join");
   }
 
   startWriting(): void {
@@ -35,15 +35,15 @@ export class HerdThread {
 
   /** Returns when each write was acknowledged, in ms since the writing began. */
   stopWriting(): Promise<number[]> {
-    return this.#ask("stop");
+    return this.#sendRequest("stop");
   }
 
   /** Closes the sessions, and returns the findings. */
   leave(): Promise<string[]> {
-    return this.#ask("leave");
+    return this.#sendRequest("leave");
   }
 
-  async #ask<T>(step: Step): Promise<T> {
+  async #sendRequest<T>(step: Step): Promise<T> {
     this.#worker.postMessage(step);
     const [answer] = await Promise.race([this.#failed, once(this.#worker, "message")]);
     return answer;

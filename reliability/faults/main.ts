@@ -15,7 +15,12 @@ async function main(): Promise<never> {
     .option("--minutes <n>", "how long to repeat the faults; each happens at least once", wholeNumber(0), 120)
     .option("--clients <n>", "clients that hold a session and write once a minute", wholeNumber(0), 100)
     .option("--beat-ms <n>", "pause between two requests of each busy client", wholeNumber(1), 250)
-    .option("--hold-ms <n>", "how long each fault lasts, and the calm after it", wholeNumber(1), 10_000)
+    .option(
+      "--hold-ms <n>",
+      "how long each fault lasts, and the fault-free time after it",
+      wholeNumber(1),
+      10_000,
+    )
     .option("--seed <n>", "decides the order of the faults", wholeNumber(0), 1)
     .addOption(new Option("--only <kinds...>", "use only these kinds of faults").choices(KINDS))
     .option("--proxies", "partition with proxies even where namespaces are allowed")

@@ -23,13 +23,13 @@ export function canIsolate(): boolean {
 /** Runs this program again in namespaces of its own, and returns its exit code. */
 export function runIsolated(): number {
   const env = { ...process.env, [OUTER]: ownNamespaces().join() };
-  const words = [...UNSHARE, "setpriv", "--pdeathsig", "KILL", ...process.argv];
-  return spawnSync("unshare", words, { stdio: "inherit", env }).status ?? 1;
+  const args = [...UNSHARE, "setpriv", "--pdeathsig", "KILL", ...process.argv];
+  return spawnSync("unshare", args, { stdio: "inherit", env }).status ?? 1;
 }
 
-function run([program, ...words]: readonly string[], input = ""): void {
+function run([program, ...args]: readonly string[], input = ""): void {
   if (!isIsolated()) throw new Error(`refusing to run ${program} in the machine's own namespaces`);
-  execFileSync(program!, words, { input });
+  execFileSync(program!, args, { input });
 }
 
 /** Gives each server a network namespace on one bridge, and a small disk. The clients are on the bridge itself. */

@@ -37,7 +37,7 @@ export function reportFaults(folder: string): number {
   const windows = windowsWithoutService(run.acknowledgedAtMs, run.durationMs, gapMs);
   saveText(folder, "faults.svg", chart(run, windows));
   saveText(folder, "windows.md", `${windowTable(run, windows)}\n`);
-  const calm = windows.filter((window) => !run.faults.some((fault) => overlap(fault, window)));
+  const faultFree = windows.filter((window) => !run.faults.some((fault) => overlap(fault, window)));
   const paragraphs = [
     `${summary(run)}. Writes of the mixed workload: ${Object.entries(run.writes)
       .map(([outcome, n]) => `${count(n)} ${outcome}`)
@@ -45,7 +45,7 @@ export function reportFaults(folder: string): number {
     "![Acknowledged writes over time](faults.svg)",
     `A window without service is more than ${gapMs} ms in which no server acknowledged a write of the probes. ` +
       `There were [${windows.length} windows](windows.md), ${count(total(windows) / 1000)} s in all. ` +
-      `Windows outside of any fault: ${calm.length}. Stalls of the probes' own thread: ${run.stalls.length}.`,
+      `Windows outside of any fault: ${faultFree.length}. Stalls of the probes' own thread: ${run.stalls.length}.`,
     faultTable(run, windows),
   ];
   return writeReport(folder, "Real processes under real faults", paragraphs, [

@@ -37,7 +37,7 @@ for (const { file, name, inputs: full } of PLAN) {
     seed,
     inputs,
     corpus,
-    isBlind: quick,
+    skipsCoverage: quick,
     hangMs: HANG_MS,
     directory: DIRECTORY,
   });

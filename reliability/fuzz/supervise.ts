@@ -14,7 +14,7 @@ export interface Job {
   readonly inputs: number;
   readonly corpus: readonly Uint8Array[];
   /** Disables coverage, which takes most of the time of a short run. */
-  readonly isBlind?: boolean | undefined;
+  readonly skipsCoverage?: boolean | undefined;
   /** How long one input may compute or wait. The time in which the thread waits for a core does not count. */
   readonly hangMs: number;
   /** Where the bundles go. It must be inside the checkout, so that they find its packages. */

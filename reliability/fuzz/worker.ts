@@ -13,7 +13,7 @@ const BATCH_MAX = 4096;
 
 const job: WorkerJob = workerData;
 const report = (message: Message): void => parentPort!.postMessage(message);
-const coverage = job.isBlind ? undefined : new Coverage(job.url);
+const coverage = job.skipsCoverage ? undefined : new Coverage(job.url);
 const target: Target = await (await import(job.url))[job.name]();
 const corpus: Buffer[] = [...target.seeds, ...job.corpus].map((input) => Buffer.from(input));
 const rng = createPrng(job.seed);

@@ -48,7 +48,7 @@ async function halfFrames({ port, size, logs }: Target): Promise<string> {
   return `${count(connections.length)} connections with part of a 1 MiB frame, all closed by the server`;
 }
 
-async function deafReaders({ port, client, size, reaches }: Target): Promise<string> {
+async function stalledReaders({ port, client, size, reaches }: Target): Promise<string> {
   await client.create("/large", { data: Buffer.alloc(1_000_000) });
   const requests = reads("/large", false, 10_000);
   const sessions = await openSessions(port, size(200), SHORT_MS, ({ socket }) => socket.pause());
@@ -131,7 +131,7 @@ export const CONNECTION_TRIALS: readonly Trial[] = [
     run: (target) => staySilent(target, 1_000, /refused a connection.*ulimit -n/),
   },
   { name: "half-frames", run: halfFrames },
-  { name: "deaf-readers", peakMibMax: 800, run: deafReaders },
+  { name: "deaf-readers", peakMibMax: 800, run: stalledReaders },
   { name: "stuck-crowd", config: { maxClientBacklogBytes: 64 * MIB }, peakMibMax: 600, run: stuckHerd },
   { name: "session-flood", run: sessionFlood },
   { name: "no-pings", run: neverPings },

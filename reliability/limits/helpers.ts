@@ -16,12 +16,12 @@ const JOBS = {
       sessionTimeoutMs: 10_000,
       requestDeadlineMs: 10_000,
     });
-    const result = { rounds: 0, slowestMs: 0, troubles: [] as string[] };
-    client.on("state", (state) => result.troubles.push(`the bystander became ${state}`));
+    const result = { rounds: 0, slowestMs: 0, problems: [] as string[] };
+    client.on("state", (state) => result.problems.push(`the bystander became ${state}`));
     const round = async (): Promise<void> => {
       const start = performance.now();
       await Promise.all([client.set("/", ""), client.get("/")]).catch((error) =>
-        result.troubles.push(`${error}`),
+        result.problems.push(`${error}`),
       );
       result.slowestMs = Math.max(result.slowestMs, performance.now() - start);
       result.rounds++;

@@ -72,7 +72,7 @@ export async function runTrial(
   try {
     const before = await measure(server);
     const { scope, findings } = await attempt(trial, targetOf(server, client, scale));
-    const { rounds, slowestMs, troubles } = await finishBystander();
+    const { rounds, slowestMs, problems } = await finishBystander();
     const check = trial.name;
     if (!server.isRunning)
       return { check, scope, findings: [`the server ended: ${server.log().slice(-500)}`], row: [check] };
@@ -90,7 +90,7 @@ export async function runTrial(
     return {
       check,
       scope,
-      findings: [...findings, ...troubles],
+      findings: [...findings, ...problems],
       row: [check, ...cells.map((cell) => cell.map(count).join(" → "))],
     };
   } finally {

@@ -45,7 +45,7 @@ async function oneConnection({ port, client, size, reaches }: Target): Promise<s
 }
 
 /** Events are not replies, so the server cannot stop them by pausing its reads from the client. */
-async function deafWatcher({ port, client, logs, reaches }: Target): Promise<string> {
+async function stalledWatcher({ port, client, logs, reaches }: Target): Promise<string> {
   const { path } = await client.create(`/${"x".repeat(100_000)}`);
   const session = await WireClient.connect(port, { timeoutMs: LONG_MS });
   await session.request(OpCode.addWatch, AddWatchRequest, { path: "/", mode: RECURSIVE });
@@ -64,5 +64,5 @@ async function deafWatcher({ port, client, logs, reaches }: Target): Promise<str
 export const WATCH_TRIALS: readonly Trial[] = [
   { name: "watched-znode", run: oneZnode },
   { name: "watched-paths", run: oneConnection },
-  { name: "deaf-watcher", run: deafWatcher },
+  { name: "deaf-watcher", run: stalledWatcher },
 ];

@@ -19,9 +19,9 @@ function findGo(): string {
 /** Compiles the checker once. A long run calls this first, so that a missing Go does not fail it at the end. */
 export function buildChecker(): void {
   if (isBuilt) return;
-  const words = ["build", "-buildvcs=false", "-o", PROGRAM];
+  const args = ["build", "-buildvcs=false", "-o", PROGRAM];
   isBuilt =
-    spawnSync(findGo(), words, { cwd: "reliability/linearizability/porcupine", stdio: "inherit" }).status ===
+    spawnSync(findGo(), args, { cwd: "reliability/linearizability/porcupine", stdio: "inherit" }).status ===
     0;
   if (!isBuilt)
     throw new Error("cannot build the linearizability checker: it needs Go 1.21 or later, or micromamba");

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ObjectHistory, type ObjectOperation } from "../../sim/objects/object-history.ts";
 import type { Reads } from "../../sim/objects/object-session.ts";
 import { createPrng } from "../../src/base/prng.ts";
-import { FAULTS, type Fault, sceneOf } from "../faults/faults.ts";
+import { FAULTS, type Fault, faultContextOf } from "../faults/faults.ts";
 import { createTestbed } from "../faults/testbed.ts";
 import { saveJson } from "../reports/files.ts";
 import type { Verdict } from "../reports/report.ts";
@@ -67,11 +67,11 @@ async function record(faults: readonly Fault[], seed: number, reads: Reads): Pro
     const load = useObjects({ servers, history, rng, reads, beatMs: 25, signal: ending.signal });
     for (const fault of faults) {
       await sleep(HOLD_MS);
-      const scene = await sceneOf(testbed, rng);
-      await fault.inject(scene);
+      const faultContext = await faultContextOf(testbed, rng);
+      await fault.inject(faultContext);
       await sleep(HOLD_MS);
       // A paused leader is replaced only after syncLimit, and the history must include that change.
-      if (scene.leader.isPaused) await testbed.ensemble.leaderOtherThan(scene.leader.sid);
+      if (faultContext.leader.isPaused) await testbed.ensemble.leaderOtherThan(faultContext.leader.sid);
       await testbed.heal();
     }
     await sleep(HOLD_MS);

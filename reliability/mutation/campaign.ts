@@ -81,7 +81,7 @@ async function tryMutant(campaign: Campaign, mutant: Mutant, batches: Batch[]): 
 }
 
 /** Tries `mutants` against the test files of `surveys`, and adds the outcomes to the campaign's progress. */
-export async function tryCircle(
+export async function tryTestGroup(
   campaign: Campaign,
   mutants: readonly Mutant[],
   coverages: readonly Coverage[],

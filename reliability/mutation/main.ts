@@ -2,11 +2,11 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { Command, InvalidArgumentError } from "commander";
 import { wholeNumber } from "../reports/command.ts";
-import { type Progress, tryCircle } from "./campaign.ts";
+import { type Progress, tryTestGroup } from "./campaign.ts";
 import { drawMutants, hashOf, type Mutant } from "./mutants.ts";
 import { type Coverage, coverageOf } from "./reach.ts";
 import { report, reportUnreached } from "./report.ts";
-import { CIRCLES, filesUnder, possibleMutants } from "./scope.ts";
+import { filesUnder, possibleMutants, TEST_GROUPS } from "./scope.ts";
 import { makeScratchCopy } from "./scratch-copy.ts";
 import { TestProcess } from "./test-process.ts";
 
@@ -33,7 +33,7 @@ function pattern(text: string): RegExp {
 const command = new Command("npm run prove -- mutation")
   .option("--seed <number>", "the seed of the draw", wholeNumber(1), 2)
   .option("--count <number>", "how many mutants to draw", wholeNumber(1), 200)
-  .option("--budget <seconds>", "processor time of tests for one mutant in one circle", wholeNumber(1), 6)
+  .option("--budget <seconds>", "processor time of tests for one mutant in one test group", wholeNumber(1), 6)
   .option(
     "--all <pattern>",
     "instead of a draw, try all mutants whose operator, file:line or id matches",
@@ -55,13 +55,13 @@ function chosenMutants(): Mutant[] {
   );
 }
 
-function chosenCircles(): string[][] {
+function chosenGroups(): string[][] {
   const only = options.tests ?? (options.quick ? /unit\/core\/watch|watch-model/ : undefined);
   const files = filesUnder("test", ".test.ts");
-  return (only === undefined ? CIRCLES : [only]).map((circle) => files.filter((file) => circle.test(file)));
+  return (only === undefined ? TEST_GROUPS : [only]).map((group) => files.filter((file) => group.test(file)));
 }
 
-async function surveysOf(files: readonly string[]): Promise<Coverage[]> {
+async function coveragesOf(files: readonly string[]): Promise<Coverage[]> {
   const coverages: Coverage[] = [];
   for (const file of files)
     coverages.push(await coverageOf({ runner, tree, directory: reachDirectory }, file));
@@ -76,13 +76,13 @@ async function tryMutants(): Promise<boolean> {
   const progress: Progress = isResumed ? JSON.parse(readFileSync(path, "utf8")) : { noticed: {}, tried: {} };
   const save = (): void => writeFileSync(path, JSON.stringify(progress));
   const campaign = { runner, progress, budgetMs: options.budget * 1000, save };
-  for (const files of circles) {
+  for (const files of groups) {
     const alive = mutants.filter(({ id }) => !(id in progress.noticed));
     if (alive.length === 0) break;
     console.log(
       `Trying ${alive.length} of ${places.length} possible mutants against ${files.length} test files.`,
     );
-    await tryCircle(campaign, alive, await surveysOf(files));
+    await tryTestGroup(campaign, alive, await coveragesOf(files));
   }
   progress.firstPass ??= Object.keys(progress.noticed);
   save();
@@ -92,10 +92,10 @@ async function tryMutants(): Promise<boolean> {
 
 const places = possibleMutants().filter(({ file }) => !options.quick || file.startsWith("src/core/watch/"));
 const mutants = chosenMutants();
-const circles = chosenCircles();
+const groups = chosenGroups();
 if (mutants.length === 0)
   command.error("No mutant matches --all. Give an operator, a path under src/ or an id.");
-if (circles.flat().length === 0)
+if (groups.flat().length === 0)
   command.error("No test file matches --tests. Give a part of a path under test/.");
 
 const cache = `.cache/reliability/mutation${options.quick ? "-quick" : ""}`;
@@ -109,7 +109,7 @@ process.on("exit", () => {
 });
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(130));
 
-if (options.unreached) reportUnreached(places, await surveysOf(circles.flat()));
+if (options.unreached) reportUnreached(places, await coveragesOf(groups.flat()));
 else process.exitCode = (await tryMutants()) ? 0 : 1;
 runner.stop();
 console.log(`The tests used ${Math.round(runner.spentMs / 1000)} s of processor time.`);

@@ -8,7 +8,7 @@ const GUARDS_OF_DATA =
 /**
  * The test files in tiers, from near to far. Only the survivors of one tier run against the next. CI runs all of them.
  */
-export const CIRCLES = [
+export const TEST_GROUPS = [
   /^test\/(unit\/(core|storage|server|metrics)\/|fault\/.*(cuts|errors)|golden\/(?!shell|quorum-stream))/,
   /^test\/scenario\/(ensemble\/(election|foreign-peers)|data\/(change-feed|feed-of)|client\/suite|security\/quorum-security|admin\/(ensemble|backup))/,
   /^test\/(property\/(?!client|config|protocol)|unit\/(history|backup|config|doctor)\/|simulation\/(repair|damage|disk|doubtful))/,

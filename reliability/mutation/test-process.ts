@@ -53,12 +53,12 @@ export class TestProcess implements TrialRunner {
     const worker = (this.#worker ??= await startWorker(this.#tree));
     // Modules are loaded with all mutants off, so that no mutant affects their state or is charged for the load time.
     if (trial.tests !== undefined && !worker.loadedFiles.has(trial.file))
-      await this.#ask(worker, { ...trial, tests: [], mutant: undefined, cpuMsMax: 60_000 });
+      await this.#sendRequest(worker, { ...trial, tests: [], mutant: undefined, cpuMsMax: 60_000 });
     worker.loadedFiles.add(trial.file);
-    return this.#ask(worker, trial);
+    return this.#sendRequest(worker, trial);
   }
 
-  async #ask({ pid, socket, lines }: Worker, trial: Trial): Promise<Outcome> {
+  async #sendRequest({ pid, socket, lines }: Worker, trial: Trial): Promise<Outcome> {
     const limitMs = cpuMsOf(pid) + trial.cpuMsMax;
     let text = "the test process crashed";
     const watch = setInterval(() => {

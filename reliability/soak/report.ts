@@ -6,7 +6,7 @@ import type { Soak } from "./soak-run.ts";
 
 const SERVERS = ["server 1", "server 2", "server 3"];
 /** In a shorter run the heap and the compiled code have not reached their steady size. */
-const JUDGED_FROM_MINUTES = 30;
+const EVALUATED_FROM_MINUTES = 30;
 
 /** Writes the report and the chart of a stored soak. Returns the exit code. */
 export function reportSoak(folder: string): number {
@@ -32,8 +32,8 @@ export function reportSoak(folder: string): number {
       findings: findings.equalTrees,
     },
   ];
-  if (minutes < JUDGED_FROM_MINUTES)
-    paragraphs.push(`Growth is not judged in less than ${JUDGED_FROM_MINUTES} minutes.`);
+  if (minutes < EVALUATED_FROM_MINUTES)
+    paragraphs.push(`Growth is not judged in less than ${EVALUATED_FROM_MINUTES} minutes.`);
   else
     verdicts.push(
       ...SERVERS.map((name, i) =>

@@ -86,7 +86,7 @@ async function churn(
 
 async function measure(member: Member): Promise<Sample["servers"][number]> {
   // A monitoring system would scrape too, so a leak in the metrics counts.
-  await member.ask("mntr", 60_000);
+  await member.sendCommand("mntr", 60_000);
   return {
     rssBytes: processMemory(member.pid).rssBytes,
     files: readdirSync(`/proc/${member.pid}/fd`).length,
@@ -94,6 +94,6 @@ async function measure(member: Member): Promise<Sample["servers"][number]> {
 }
 
 async function counts(members: readonly Member[]): Promise<string> {
-  const lines = (await Promise.all(members.map((member) => member.ask("mntr")))).join("").split("\n");
+  const lines = (await Promise.all(members.map((member) => member.sendCommand("mntr")))).join("").split("\n");
   return lines.filter((line) => COUNTS.includes(line.split("\t")[0]!)).join(", ");
 }

@@ -78,7 +78,7 @@ export class BackupSimulation {
     if (fault === 4) disk.capacityBytes = disk.usedBytes + rng.below(1000);
     if (fault === 5) disk.inject({ operation: this.#oneOf(FAILING), code: "EIO", skip: rng.below(3) });
     if (fault === 6) source.isBreaking = true;
-    if (fault === 7) source.purgedZxid = source.past.at(-1)!.zxid;
+    if (fault === 7) source.purgedZxid = source.written.at(-1)!.zxid;
     try {
       await work();
       return true;
@@ -113,7 +113,7 @@ export class BackupSimulation {
     if (owed.length === 0) return;
     const { from, to } = this.#oneOf(owed);
     const { zxid, timeMs, model } = this.#oneOf(
-      this.#source.past.filter((txn) => txn.zxid >= from.zxid && txn.zxid <= to.zxid),
+      this.#source.written.filter((txn) => txn.zxid >= from.zxid && txn.zxid <= to.zxid),
     );
     const { database } = await restoreBackup(archive, this.#oneOf([{ zxid }, { timeMs }]));
     assert.deepEqual([database.lastProcessedZxid, modelOf(database)], [zxid, model]);
@@ -131,7 +131,10 @@ export class BackupSimulation {
     const { checkpoint, chunks } = await (
       await directorySource({ disk: this.#disk, clock }, directories)
     ).snapshot();
-    assert.deepEqual(modelOf(await decodeSnapshot(chunks, checkpoint.zxid)), this.#source.past.at(-1)!.model);
+    assert.deepEqual(
+      modelOf(await decodeSnapshot(chunks, checkpoint.zxid)),
+      this.#source.written.at(-1)!.model,
+    );
   }
 
   #oneOf<T>(choices: readonly T[]): T {

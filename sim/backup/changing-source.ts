@@ -33,7 +33,7 @@ export function modelOf({ tree }: Database): Record<string, string> {
 /** A backup source whose data and epochs change as the seed determines. It records every state. */
 export class ChangingSource implements Source {
   readonly name = "the source";
-  readonly past: HistoricalTxn[] = [];
+  readonly written: HistoricalTxn[] = [];
   /** The log has lost the txns up to this one. */
   purgedZxid = 0;
   /** Whether the connection breaks in the middle of a response. */
@@ -52,13 +52,13 @@ export class ChangingSource implements Source {
     for (let done = 0; done < count; done++) {
       const last = this.#database.lastProcessedZxid;
       const zxid = last > 0 && rng.below(20) === 0 ? makeZxid(epochOf(last) + 1, 1) : nextZxid(last);
-      const model = { ...this.past.at(-1)?.model };
+      const model = { ...this.written.at(-1)?.model };
       const body = change(model, last === 0 ? "/first" : `/n${rng.below(8)}`, rng);
       this.#timeMs += 1000;
       const header = { clientId: Int64.ZERO, cxid: 0, zxid, time: this.#timeMs, type: body.type };
       const bytes = encodeTxn({ header, body, digest: undefined });
       this.#database.replay(bytes);
-      this.past.push({ zxid, timeMs: this.#timeMs, bytes, model });
+      this.written.push({ zxid, timeMs: this.#timeMs, bytes, model });
     }
     return this;
   }
@@ -74,7 +74,7 @@ export class ChangingSource implements Source {
   async *txns(after: Zxid, through: Zxid) {
     if (after < this.purgedZxid) throw new BackupRejectedError("log-gone", "it was purged");
     yield* this.#send(
-      this.past.filter(({ zxid }) => zxid > after && zxid <= through).map(({ bytes }) => bytes),
+      this.written.filter(({ zxid }) => zxid > after && zxid <= through).map(({ bytes }) => bytes),
     );
   }
 

@@ -5,10 +5,10 @@ import type { PeerMutation } from "../observe/peer-hooks.ts";
 import { typeOf, zxidOf } from "./packet-bytes.ts";
 
 /** Sends the packets that `early` selects immediately, although they should wait for the disk. */
-function hurry(ready: PeerReady, early: (bytes: Uint8Array) => boolean): PeerReady {
-  const hurried = ready.sendAfterPersist.filter(({ bytes }) => early(bytes));
-  if (hurried.length === 0) return ready;
-  const now = hurried.map(
+function sendEarly(ready: PeerReady, early: (bytes: Uint8Array) => boolean): PeerReady {
+  const sentEarly = ready.sendAfterPersist.filter(({ bytes }) => early(bytes));
+  if (sentEarly.length === 0) return ready;
+  const now = sentEarly.map(
     ({ link, bytes }): LinkSend => ({ kind: "packet", link, bytes: bytes as unknown as Packet }),
   );
   const sendAfterPersist = ready.sendAfterPersist.filter(({ bytes }) => !early(bytes));
@@ -19,17 +19,17 @@ const isAck = (bytes: Uint8Array): boolean => typeOf(bytes) === PacketType.ACK;
 
 /** ZOOKEEPER-4646: a proposal is acknowledged before it is on disk. */
 export function ackBeforeFsync(): PeerMutation {
-  return { ready: (ready) => hurry(ready, (bytes) => isAck(bytes) && counterOf(zxidOf(bytes)) > 0) };
+  return { ready: (ready) => sendEarly(ready, (bytes) => isAck(bytes) && counterOf(zxidOf(bytes)) > 0) };
 }
 
 /** ZOOKEEPER-3911, -3023: NEWLEADER is acknowledged before the txns of the sync are in the log. */
 export function newLeaderAckBeforeLog(): PeerMutation {
-  return { ready: (ready) => hurry(ready, (bytes) => isAck(bytes) && counterOf(zxidOf(bytes)) === 0) };
+  return { ready: (ready) => sendEarly(ready, (bytes) => isAck(bytes) && counterOf(zxidOf(bytes)) === 0) };
 }
 
 /** F14: ACKEPOCH is sent before the accepted epoch is stored. */
 export function ackEpochBeforeStored(): PeerMutation {
-  return { ready: (ready) => hurry(ready, (bytes) => typeOf(bytes) === PacketType.ACKEPOCH) };
+  return { ready: (ready) => sendEarly(ready, (bytes) => typeOf(bytes) === PacketType.ACKEPOCH) };
 }
 
 /** ZOOKEEPER-4643, -4785: currentEpoch is stored before the txns of the sync. */

@@ -70,7 +70,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
   { ...OF_REPAIR, name: "damaged-server-counts", seed: 22, mutate: countsWithNothing },
   {
     ...OF_REPAIR,
-    name: "mending-drops-the-rest",
+    name: "repair-drops-the-tail",
     seed: 2,
     patch: replacing(
       DamagedFiles.prototype,

@@ -39,14 +39,14 @@ export function readOnlyAnswersWrites(): PeerMutation {
       if (!isReadOnly(peer)) return ready;
       return {
         ...ready,
-        output: ready.output.map((output) => ({ ...output, bytes: praised(output.bytes) })),
+        output: ready.output.map((output) => ({ ...output, bytes: withReadWriteFlag(output.bytes) })),
       };
     },
   };
 }
 
 /** Turns the NOTREADONLY replies in these frames into successes. */
-function praised(bytes: Uint8Array): Uint8Array {
+function withReadWriteFlag(bytes: Uint8Array): Uint8Array {
   const copy = new Uint8Array(bytes);
   const view = new DataView(copy.buffer);
   for (let at = 0; at + ERR_AT + 4 <= copy.length; at += 4 + view.getInt32(at))
@@ -55,7 +55,7 @@ function praised(bytes: Uint8Array): Uint8Array {
 }
 
 /** client-protocol 2.2 #3: a read-only server accepts clients that do not allow read-only mode. */
-export function readOnlyUninvited(): PeerMutation {
+export function readOnlyUnrequested(): PeerMutation {
   return firstFrames((bytes, peer) => {
     if (!isReadOnly(peer)) return bytes;
     const copy = new Uint8Array(bytes);

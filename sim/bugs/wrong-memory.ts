@@ -10,7 +10,7 @@ import type { PeerMutation } from "../observe/peer-hooks.ts";
 /** Calls `change` once on each database of a peer, before the database is used. */
 function eachDatabase(change: (database: Database, peer: Peer) => void): PeerMutation {
   const known = new WeakSet<Database>();
-  const look = (peer: Peer): void => {
+  const probe = (peer: Peer): void => {
     const { database } = peer;
     if (known.has(database)) return;
     known.add(database);
@@ -18,11 +18,11 @@ function eachDatabase(change: (database: Database, peer: Peer) => void): PeerMut
   };
   return {
     step(input, peer) {
-      look(peer);
+      probe(peer);
       return [input];
     },
     ready(ready, peer) {
-      look(peer);
+      probe(peer);
       return ready;
     },
   };

@@ -70,7 +70,7 @@ export class Repair implements Checker {
     if (keptFiles <= before.keptFiles && !hasOnlyAdded)
       return `server ${server} has not kept its damaged files`;
     if (before.isReplaced || lastZxid >= before.lastZxid) return undefined;
-    return `server ${server} had ${show(before.lastZxid)}, and its mended log ends with ${show(lastZxid)}`;
+    return `server ${server} had ${show(before.lastZxid)}, and its repaired log ends with ${show(lastZxid)}`;
   }
 }
 

@@ -1,5 +1,5 @@
 import type { WorkloadClient } from "../run/ensemble-workload.ts";
-import { type Feature, pick, type SplitActs, type Stage } from "./feature.ts";
+import { type Feature, type PartitionActions, pick, type Stage } from "./feature.ts";
 
 /** The time for the two clients to get their sessions, before the partition. */
 const CONNECT_MS = 100;
@@ -9,7 +9,7 @@ const READS_MS = [600, 750, 900];
 const CUT_MS = 1500;
 
 /** A write and a sync. */
-export const SPLIT_ACTS: SplitActs = {
+export const PARTITION_ACTIONS: PartitionActions = {
   write: (self) => self.setShared(),
   read: ({ client }) => client.sync("/"),
 };
@@ -30,7 +30,7 @@ export class DeposedLeaders implements Feature {
   }
 
   inject(): void {
-    const { members, network, rng, logEvent, count, createClient, splitActs } = this.#stage;
+    const { members, network, rng, logEvent, count, createClient, partitionActions } = this.#stage;
     const leader = members.find(({ peer }) => peer?.state === "leading" && peer.isServing);
     const others = members.filter((member) => member !== leader);
     const follower = pick(
@@ -53,8 +53,8 @@ export class DeposedLeaders implements Feature {
         network.resetAt(host, leader.host);
       }
     });
-    this.#afterCut(WRITE_MS, () => void writer.attempt(splitActs.write));
-    for (const ms of READS_MS) this.#afterCut(ms, () => void reader.attempt(splitActs.read));
+    this.#afterCut(WRITE_MS, () => void writer.attempt(partitionActions.write));
+    for (const ms of READS_MS) this.#afterCut(ms, () => void reader.attempt(partitionActions.read));
     this.#afterCut(CUT_MS, () => {
       for (const { host } of others) network.heal(leader.host, host);
       for (const client of [reader, writer]) if (this.#clients.delete(client)) client.kill();

@@ -1,6 +1,6 @@
 import type { Rng } from "../../src/base/ports.ts";
 import type { PeerMutation } from "../observe/peer-hooks.ts";
-import type { Act, WorkloadClient } from "../run/ensemble-workload.ts";
+import type { Action, WorkloadClient } from "../run/ensemble-workload.ts";
 import type { Shape } from "../shapes/shape.ts";
 import type { VirtualClock } from "../virtual/virtual-clock.ts";
 import type { VirtualMember } from "../virtual/virtual-member.ts";
@@ -10,9 +10,9 @@ import type { World } from "../world.ts";
 /**
  * What two clients do while there may be two leaders: one writes through the new leader, one reads from the old one.
  */
-export interface SplitActs {
-  readonly write: Act;
-  readonly read: Act;
+export interface PartitionActions {
+  readonly write: Action;
+  readonly read: Action;
 }
 
 /** The components of a run on which a feature acts. */
@@ -25,7 +25,7 @@ export interface Stage {
   readonly members: readonly VirtualMember[];
   /** A client that is idle unless the shape has an operator. */
   readonly operator: WorkloadClient;
-  readonly splitActs: SplitActs;
+  readonly partitionActions: PartitionActions;
   /** Creates a client that connects only to this server. */
   createClient(name: string, sid: number): WorkloadClient;
   /** Adds a line to the trace. */

@@ -15,7 +15,7 @@ export class OracleOperator implements Feature {
   readonly #stage: Stage;
   readonly #ruleOfBoth: QuorumRule;
   /** The server that was authorized last, as long as the other one may lack writes. */
-  #favoured: VirtualMember | undefined;
+  #preferred: VirtualMember | undefined;
   #isAllowed = false;
   #grants = 0;
 
@@ -37,7 +37,7 @@ export class OracleOperator implements Feature {
   #allow(): void {
     const { members, shape, rng, world, count } = this.#stage;
     const voters = members.filter(({ sid }) => shape.voters.includes(sid));
-    const { sid } = (this.#favoured ??= pick(voters, rng)!);
+    const { sid } = (this.#preferred ??= pick(voters, rng)!);
     world.rule = { ...this.#ruleOfBoth, isQuorum: (servers) => [...servers].includes(sid) };
     this.#grants++;
     count("grants of the oracle");
@@ -53,12 +53,12 @@ export class OracleOperator implements Feature {
       () => false,
     );
     if (!isWritten || grants !== this.#grants) return;
-    this.#favoured = undefined;
+    this.#preferred = undefined;
     world.rule = this.#ruleOfBoth;
   }
 
   #write(isAllowed: boolean): void {
-    const { host, disk } = this.#favoured!;
+    const { host, disk } = this.#preferred!;
     this.#isAllowed = isAllowed;
     this.#stage.logEvent("OPERATOR", `the oracle ${isAllowed ? "allows" : "no longer allows"} ${host}`);
     disk.put(ORACLE_FILE, Buffer.from(isAllowed ? "1" : "0"));

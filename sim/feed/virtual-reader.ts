@@ -22,14 +22,14 @@ export class VirtualReader implements ReadStream {
 
   /** Reads the feed forever. */
   async run(client: Client, rng: Rng, timer: Timer): Promise<never> {
-    const rest = () => new Promise<void>((resolve) => timer.after(rng.below(1500), resolve));
+    const pause = () => new Promise<void>((resolve) => timer.after(rng.below(1500), resolve));
     const chance = (oneIn: number): boolean => !this.isFaultFree && rng.below(oneIn) === 0;
-    for (let from = "0"; ; await rest()) {
+    for (let from = "0"; ; await pause()) {
       for await (const event of client.changes(this.path, { from, recursive: this.isRecursive })) {
         if (event.kind === "reset" && from !== "state") this.forcedResets++;
         this.events.push(event);
         from = event.id;
-        if (chance(60)) await rest();
+        if (chance(60)) await pause();
         if (chance(from.includes(".") ? 8 : 80)) break;
       }
       if (chance(4)) from = "state";

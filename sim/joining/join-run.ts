@@ -227,7 +227,7 @@ class JoinRun {
       this.members.every(
         ({ database }) => database && world.history.resolve(database.lastProcessedZxid) === world.history.tip,
       );
-    if (!(await this.#expect("the servers do not come to rest", isQuiescent))) return false;
+    if (!(await this.#expect("the servers do not become quiescent", isQuiescent))) return false;
     for (const { sid, database } of this.members)
       world.see({ kind: "settled", server: sid, database: database! });
     return true;

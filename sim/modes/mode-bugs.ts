@@ -6,7 +6,7 @@ import {
   readOnlyAnswersWrites,
   readOnlySessionLivesOn,
   readOnlyShowsStale,
-  readOnlyUninvited,
+  readOnlyUnrequested,
 } from "../bugs/read-only.ts";
 import { sessionsNeverExpire } from "../bugs/sessions-never-expire.ts";
 import { upgradeWithoutTxn } from "../bugs/upgrade-without-txn.ts";
@@ -27,7 +27,7 @@ export const MODE_BUGS: readonly KnownBug[] = [
     detectedBy: ["read-only"],
     seed: 3,
     mode: "read-only",
-    mutate: readOnlyUninvited,
+    mutate: readOnlyUnrequested,
   },
   {
     name: "read-only-shows-past",

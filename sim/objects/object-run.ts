@@ -1,7 +1,7 @@
 import { createPrng } from "../../src/base/prng.ts";
 import { modeOf } from "../modes/mode.ts";
 import { type EnsembleRun, type EnsembleRunOptions, runEnsemble } from "../run/ensemble-run.ts";
-import type { Act } from "../run/ensemble-workload.ts";
+import type { Action } from "../run/ensemble-workload.ts";
 import { MODELS, ObjectHistory, type ObjectOperation } from "./object-history.ts";
 import { ObjectSession, type Reads } from "./object-session.ts";
 
@@ -19,7 +19,7 @@ export async function runWithObjects(
   const rng = createPrng(options.seed);
   const sessions = new Map<string, ObjectSession>();
   const burstOf =
-    (reads: Reads): Act =>
+    (reads: Reads): Action =>
     async ({ name, client }) => {
       const key = `${name} ${reads}`;
       let session = sessions.get(key);
@@ -33,14 +33,14 @@ export async function runWithObjects(
         await session.operate(MODELS[turn % MODELS.length]!);
       }
     };
-  const acts = [...Array(WEIGHT).fill(burstOf("fenced")), ...Array(WEIGHT / 3).fill(burstOf("synced"))];
+  const actions = [...Array(WEIGHT).fill(burstOf("fenced")), ...Array(WEIGHT / 3).fill(burstOf("synced"))];
   // A read-only server and a restore both show an older state on purpose.
   const mode = modeOf(options.seed);
   const run = await runEnsemble({
     ...(mode.hasReadOnly || mode.name === "restore" ? { mode: "plain" } : {}),
     ...options,
-    acts: (name) => (/^c\d$/.test(name) ? acts : []),
-    splitActs: { write: burstOf("fenced"), read: burstOf("synced") },
+    actions: (name) => (/^c\d$/.test(name) ? actions : []),
+    partitionActions: { write: burstOf("fenced"), read: burstOf("synced") },
   });
   for (const session of sessions.values()) session.end();
   return { ...run, operations: [...history.operations] };

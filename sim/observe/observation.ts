@@ -102,11 +102,11 @@ export type Observation =
   /** A read without a watch has returned this mzxid. */
   | { readonly kind: "read"; readonly client: string; readonly path: string; readonly mzxid: Zxid }
   /** The quiet period begins. These sessions have live clients and must not expire. */
-  | { readonly kind: "calm"; readonly sessions: readonly string[] }
+  | { readonly kind: "faultsEnded"; readonly sessions: readonly string[] }
   /** All effects of the faults are over. These clients must stay connected from now on. */
   | { readonly kind: "steady"; readonly clients: readonly string[] }
   /** The sessions of dead clients should have expired by now, so only these sessions may remain. */
-  | { readonly kind: "rest"; readonly sessions: readonly string[] }
+  | { readonly kind: "quiescent"; readonly sessions: readonly string[] }
   /** A server's final in-memory state, after the faults. */
   | { readonly kind: "settled"; readonly server: number; readonly database: Database }
   /** One line of a server's log. */

@@ -34,10 +34,10 @@ export function quorumRuleOf(text: string): QuorumRule {
     };
   }
   const weightOf = (server: number): number => weights.get(server) ?? 1;
-  const weigh = (servers: readonly number[]): number =>
+  const totalWeight = (servers: readonly number[]): number =>
     servers.reduce((sum, server) => sum + weightOf(server), 0);
   // An observer adds to its group's total weight, but never contributes to a quorum.
-  const heavy = groups.filter((group) => weigh(group) > 0);
+  const heavy = groups.filter((group) => totalWeight(group) > 0);
   return {
     voters,
     lines,
@@ -45,7 +45,7 @@ export function quorumRuleOf(text: string): QuorumRule {
     isQuorum(servers) {
       const there = present(servers, voters);
       const won = heavy.filter(
-        (group) => weigh(there.filter((server) => group.includes(server))) * 2 > weigh(group),
+        (group) => totalWeight(there.filter((server) => group.includes(server))) * 2 > totalWeight(group),
       );
       return won.length * 2 > heavy.length;
     },

@@ -1,11 +1,11 @@
-import type { Appearance, StartingDisk } from "./history.ts";
+import type { DiskCondition, StartingDisk } from "./history.ts";
 import type { Batch, Files, Timeline, Txn } from "./timeline.ts";
 
 const SECTOR_BYTES = 512;
 const COMMIT_RECORD = "safety.committed";
 
 interface DiskState {
-  readonly appearance: Appearance;
+  readonly condition: DiskCondition;
   /** The last batch that reached the disk. Undefined for a new disk. */
   readonly after?: Batch;
   /** The fault, and the txn at which it occurs. */
@@ -35,22 +35,22 @@ function cutInside(files: Files, txn: Txn): void {
 
 /** The states in which a member's disk can be. A lagging member and an older copy have the same kind of files. */
 export const DISK_STATES = {
-  intact: { appearance: "healthy", after: "e" },
-  ahead: { appearance: "healthy", after: "f" },
-  lagging: { appearance: "healthy", after: "d" },
-  "older-copy": { appearance: "healthy", after: "b" },
-  wiped: { appearance: "empty" },
-  "wiped-no-autocreate": { appearance: "non-voting" },
-  torn: { appearance: "torn", after: "f", fault: [zero, "open f"] },
-  "hot-copy": { appearance: "torn", after: "e", fault: [zero, "/e1"] },
-  "early-hot-copy": { appearance: "torn", after: "e", fault: [zero, "/d1"] },
-  flipped: { appearance: "damaged", after: "e", fault: [flip, "/e2"] },
-  "old-flipped": { appearance: "damaged", after: "e", fault: [flip, "/a2"] },
-  "lagging-flipped": { appearance: "damaged", after: "d", fault: [flip, "/b2"] },
-  "old-log-deleted": { appearance: "gap", after: "e", fault: [remove, "/b1"] },
-  "old-log-shortened": { appearance: "gap", after: "e", fault: [cutInside, "/c2"] },
-  "last-log-deleted": { appearance: "healthy", after: "e", fault: [remove, "/d1"] },
-  "last-log-shortened": { appearance: "healthy", after: "e", fault: [cutBefore, "/e2"] },
+  intact: { condition: "healthy", after: "e" },
+  ahead: { condition: "healthy", after: "f" },
+  lagging: { condition: "healthy", after: "d" },
+  "older-copy": { condition: "healthy", after: "b" },
+  wiped: { condition: "empty" },
+  "wiped-no-autocreate": { condition: "non-voting" },
+  torn: { condition: "torn", after: "f", fault: [zero, "open f"] },
+  "hot-copy": { condition: "torn", after: "e", fault: [zero, "/e1"] },
+  "early-hot-copy": { condition: "torn", after: "e", fault: [zero, "/d1"] },
+  flipped: { condition: "damaged", after: "e", fault: [flip, "/e2"] },
+  "old-flipped": { condition: "damaged", after: "e", fault: [flip, "/a2"] },
+  "lagging-flipped": { condition: "damaged", after: "d", fault: [flip, "/b2"] },
+  "old-log-deleted": { condition: "gap", after: "e", fault: [remove, "/b1"] },
+  "old-log-shortened": { condition: "gap", after: "e", fault: [cutInside, "/c2"] },
+  "last-log-deleted": { condition: "healthy", after: "e", fault: [remove, "/d1"] },
+  "last-log-shortened": { condition: "healthy", after: "e", fault: [cutBefore, "/e2"] },
 } as const satisfies Record<string, DiskState>;
 
 export type DiskStateName = keyof typeof DISK_STATES;
@@ -65,13 +65,13 @@ export function buildDisk(
   timeline: Timeline,
   losesFlush = false,
 ): { files: Files; disk: StartingDisk } {
-  const { appearance, after, fault }: DiskState = DISK_STATES[name];
+  const { condition, after, fault }: DiskState = DISK_STATES[name];
   const files: Files = after === undefined ? new Map() : timeline.filesAfter(after);
-  if (after === "f" && !(losesFlush && appearance === "torn"))
+  if (after === "f" && !(losesFlush && condition === "torn"))
     files.set(COMMIT_RECORD, timeline.filesAfter("e").get(COMMIT_RECORD)!);
   fault?.[0](files, timeline.txn(fault[1]));
   const records = timeline.txns
     .filter(({ file, frame }) => files.get(file)?.includes(frame))
     .map(({ id }) => id);
-  return { files, disk: { appearance, records, epoch: Number(files.get("currentEpoch")?.toString() ?? 0) } };
+  return { files, disk: { condition, records, epoch: Number(files.get("currentEpoch")?.toString() ?? 0) } };
 }

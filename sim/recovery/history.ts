@@ -9,11 +9,11 @@ import { isAcknowledged, isWrite } from "./timeline.ts";
  * - `damaged`: a record has a wrong checksum.
  * - `gap`: an older log lacks records.
  */
-export type Appearance = "healthy" | "empty" | "non-voting" | "torn" | "damaged" | "gap";
+export type DiskCondition = "healthy" | "empty" | "non-voting" | "torn" | "damaged" | "gap";
 
 /** A member's disk before its first start. */
 export interface StartingDisk {
-  readonly appearance: Appearance;
+  readonly condition: DiskCondition;
   /** The txns that have an intact record, even after a hole. */
   readonly records: readonly string[];
   /** Its currentEpoch and acceptedEpoch, or 0. */
@@ -39,7 +39,7 @@ export interface Phase {
   /** The writes that are in a log or snapshot of any member at the end. Files that were set aside do not count. */
   readonly stored: readonly string[];
   /** Whether a server has mentioned `menagerie recover` in a warning or error since it last started. */
-  readonly namesWayOut: boolean;
+  readonly namesFix: boolean;
 }
 
 /** Everything that the checkers know about a case. It contains no decision of the production code. */
@@ -70,7 +70,7 @@ export function prefixOf({ txns }: RecoveryHistory, { records }: StartingDisk): 
 
 /** The txns that a member can read. Records after the zeros of a torn write do not count: a crash may drop them. */
 export function readableOn(history: RecoveryHistory, disk: StartingDisk): readonly string[] {
-  return disk.appearance === "torn" ? prefixOf(history, disk) : disk.records;
+  return disk.condition === "torn" ? prefixOf(history, disk) : disk.records;
 }
 
 /** The acknowledged txns from before the faults. */
@@ -90,9 +90,7 @@ export function missingFrom(has: readonly string[], wanted: readonly string[]): 
 export function mayStopForSafety(history: RecoveryHistory, index: number): boolean {
   const { running } = history.phases[index]!;
   return history.phases.slice(0, index).some((earlier) => {
-    if (
-      disksOf(history, earlier.running).filter(({ appearance }) => appearance === "healthy").length >= QUORUM
-    )
+    if (disksOf(history, earlier.running).filter(({ condition }) => condition === "healthy").length >= QUORUM)
       return false;
     const returned = disksOf(
       history,

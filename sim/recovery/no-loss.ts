@@ -6,7 +6,7 @@ import { isAcknowledged } from "./timeline.ts";
  * serve and logs why. Servers that were serving before that member joined have until the end of the phase to notice it.
  */
 export function checkNoLoss(history: RecoveryHistory, index: number): Violation | undefined {
-  const { running, servingBefore, newWrites, services, final, stored, namesWayOut } = history.phases[index]!;
+  const { running, servingBefore, newWrites, services, final, stored, namesFix } = history.phases[index]!;
   const readable = new Set(disksOf(history, running).flatMap((disk) => readableOn(history, disk)));
   const required = [...readable].filter((id) => isAcknowledged(id));
   required.push(...newWrites);
@@ -25,8 +25,8 @@ export function checkNoLoss(history: RecoveryHistory, index: number): Violation 
     }
   }
   // Members with db.autocreate=false have their own message, and wait as they do in Apache.
-  const canAllVote = history.disks.every(({ appearance }) => appearance !== "non-voting");
-  if (running.length === history.disks.length && canAllVote && final.length === 0 && !namesWayOut)
+  const canAllVote = history.disks.every(({ condition }) => condition !== "non-voting");
+  if (running.length === history.disks.length && canAllVote && final.length === 0 && !namesFix)
     return { kind: "stops without naming the way out", detail: "no log line names `menagerie recover`" };
   return undefined;
 }

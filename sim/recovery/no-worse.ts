@@ -18,20 +18,20 @@ import {
  */
 export function checkNoWorse(history: RecoveryHistory, index: number): Violation | undefined {
   const diskOf = (sid: number) => history.disks[sid - 1]!;
-  const starts = (sid: number): boolean => diskOf(sid).appearance !== "damaged";
-  const votes = (sid: number): boolean => starts(sid) && diskOf(sid).appearance !== "non-voting";
-  const electorate = history.phases
+  const starts = (sid: number): boolean => diskOf(sid).condition !== "damaged";
+  const votes = (sid: number): boolean => starts(sid) && diskOf(sid).condition !== "non-voting";
+  const voterSets = history.phases
     .slice(0, index + 1)
     .map(({ running }) => running.filter(votes).map(diskOf))
     .find((voters) => voters.length >= QUORUM);
   // A member with a gap would start, and serve a tree without those txns.
-  if (electorate === undefined || electorate.some(({ appearance }) => appearance === "gap")) return undefined;
-  const [leader] = electorate
+  if (voterSets === undefined || voterSets.some(({ condition }) => condition === "gap")) return undefined;
+  const [leader] = voterSets
     .map((disk) => ({ epoch: disk.epoch, txns: prefixOf(history, disk) }))
     .sort((a, b) => b.epoch - a.epoch || b.txns.length - a.txns.length);
   if (missingFrom(leader!.txns, acknowledgedIn(history)).length > 0) return undefined;
   const phase = history.phases[index]!;
   if (phase.final.length === 0 && mayStopForSafety(history, index)) return undefined;
-  const expected = phase.running.filter((sid) => starts(sid) && diskOf(sid).appearance !== "gap");
+  const expected = phase.running.filter((sid) => starts(sid) && diskOf(sid).condition !== "gap");
   return expected.filter(votes).length < QUORUM ? undefined : findIncomplete(history, phase, expected);
 }

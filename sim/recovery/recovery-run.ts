@@ -7,7 +7,7 @@ import type { VirtualMember } from "../virtual/virtual-member.ts";
 import { parseCase, SCHEDULES, type Step } from "./cases.ts";
 import { buildDisk } from "./disk-states.ts";
 import type { Phase, RecoveryHistory, Service, StartingDisk } from "./history.ts";
-import { type Failure, judge } from "./rules.ts";
+import { type Failure, findFailures } from "./rules.ts";
 import { dataOf, filesOf, isWrite, recordTimeline } from "./timeline.ts";
 
 /** Four times initLimit, so that every timeout after which a server might give up has passed. */
@@ -41,7 +41,7 @@ export async function runRecoveryCase(
       const { files, disk } = buildDisk(states[at]!, timeline, (seed >> (8 + at)) % 2 === 1);
       disks[member.sid - 1] = disk;
       for (const [file, bytes] of files) member.disk.put(DATA_DIRECTORY + file, bytes);
-      if (disk.appearance === "non-voting")
+      if (disk.condition === "non-voting")
         member.configure(`db.autocreate=false\n${Buffer.from(member.disk.get(CONFIG_FILE)!)}`);
       options.write?.(`server ${member.sid} is ${states[at]}: ${disk.records.filter(isWrite).join(" ")}`);
     }
@@ -63,7 +63,7 @@ export async function runRecoveryCase(
       kind: "a server exits, takes no write, or damages its own files",
       detail,
     }));
-    return { history, failures: [...judge(history), ...faults] };
+    return { history, failures: [...findFailures(history), ...faults] };
   });
 }
 
@@ -132,7 +132,7 @@ class Operator {
       services,
       final: this.#services(),
       stored: this.#stored(),
-      namesWayOut: this.#messages.advisers.size > 0,
+      namesFix: this.#messages.advisers.size > 0,
     };
   }
 

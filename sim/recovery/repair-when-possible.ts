@@ -14,7 +14,7 @@ export function checkRepairWhenPossible(history: RecoveryHistory, index: number)
   const phase = history.phases[index]!;
   const disks = disksOf(history, phase.running);
   const acknowledged = acknowledgedIn(history);
-  if (disks.filter(({ appearance }) => appearance !== "non-voting").length < QUORUM) return undefined;
+  if (disks.filter(({ condition }) => condition !== "non-voting").length < QUORUM) return undefined;
   if (!acknowledged.every((id) => disks.some(({ records }) => records.includes(id)))) return undefined;
   // Once a quorum has served without some of the records there are two histories, and rule 1 decides.
   const earlier = history.phases.slice(0, index).flatMap(({ services }) => services);

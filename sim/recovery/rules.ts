@@ -17,7 +17,7 @@ export interface Failure extends Violation {
 }
 
 /** Returns the first violation of each rule. */
-export function judge(history: RecoveryHistory): Failure[] {
+export function findFailures(history: RecoveryHistory): Failure[] {
   return Object.entries(RULES).flatMap(([rule, check]) => {
     for (const index of history.phases.keys()) {
       const violation = check(history, index);

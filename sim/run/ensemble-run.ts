@@ -2,14 +2,14 @@ import { createPrng } from "../../src/base/prng.ts";
 import type { Peer } from "../../src/core/zab/peer.ts";
 import { several } from "../bugs/several.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
-import { SPLIT_ACTS } from "../features/deposed-leaders.ts";
-import type { Feature, SplitActs, Stage } from "../features/feature.ts";
+import { PARTITION_ACTIONS } from "../features/deposed-leaders.ts";
+import type { Feature, PartitionActions, Stage } from "../features/feature.ts";
 import { featuresOf } from "../features/features-of.ts";
 import { CLIENT_LOGIN, CLIENT_WITH_WRONG_PASSWORD } from "../features/sasl.ts";
+import { fillMemory } from "../fill-memory.ts";
 import { foreignLearners } from "../foreign-learners.ts";
-import { hogMemory } from "../memory-hog.ts";
 import { type Mode, type ModeName, modeFlags } from "../modes/mode.ts";
-import { modeActs, takesReadOnly } from "../modes/mode-acts.ts";
+import { modeActions, takesReadOnly } from "../modes/mode-actions.ts";
 import { modeCheckers } from "../modes/mode-checkers.ts";
 import { ModeCounts } from "../modes/mode-counts.ts";
 import { ModeFaults } from "../modes/mode-faults.ts";
@@ -27,7 +27,7 @@ import { VirtualClock } from "../virtual/virtual-clock.ts";
 import { VirtualMember, type VirtualMemberOptions } from "../virtual/virtual-member.ts";
 import { VirtualNetwork } from "../virtual/virtual-network.ts";
 import { type Violation, World } from "../world.ts";
-import { type Act, WorkloadClient } from "./ensemble-workload.ts";
+import { type Action, WorkloadClient } from "./ensemble-workload.ts";
 import { RECOVERY_MS, RecoveryPhase, THINK_MS } from "./recovery-phase.ts";
 import { planOf } from "./run-plan.ts";
 
@@ -54,9 +54,9 @@ export interface EnsembleRunOptions {
   /** Selects the checkers to run; all by default. */
   readonly checks?: (name: string) => boolean;
   /** Returns further actions for the client of this name. */
-  readonly acts?: (client: string) => readonly Act[];
+  readonly actions?: (client: string) => readonly Action[];
   /** What clients do while a replaced leader may still serve. */
-  readonly splitActs?: SplitActs;
+  readonly partitionActions?: PartitionActions;
   /** Receives a human-readable trace. */
   readonly write?: Write;
 }
@@ -218,7 +218,7 @@ class Run {
       rng: createPrng(this.#options.seed * 13 + 8),
       clock: this.#clock,
       network: this.#network,
-      splitActs: this.#options.splitActs ?? SPLIT_ACTS,
+      partitionActions: this.#options.partitionActions ?? PARTITION_ACTIONS,
       createClient: (name, sid) => this.#client(name, [sid]),
       world: this.#world,
       shape: this.#shape,
@@ -344,10 +344,10 @@ class Run {
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       thinkMs: THINK_MS,
       takesReadOnly: takesReadOnly(this.#mode, name),
-      acts: [
-        ...modeActs(this.#mode),
-        ...(this.#options.hasMemoryLimit && name === "c1" ? [hogMemory, hogMemory] : []),
-        ...(this.#options.acts?.(name) ?? []),
+      actions: [
+        ...modeActions(this.#mode),
+        ...(this.#options.hasMemoryLimit && name === "c1" ? [fillMemory, fillMemory] : []),
+        ...(this.#options.actions?.(name) ?? []),
       ],
       clock: this.#clock,
       network: this.#network,

@@ -30,7 +30,7 @@ export interface WorkloadClientOptions {
   /** How the client logs in, if it does. */
   readonly sasl?: SaslOptions | undefined;
   /** Actions to perform in addition to the standard ones. */
-  readonly acts?: readonly Act[];
+  readonly actions?: readonly Action[];
   readonly clock: VirtualClock;
   readonly network: VirtualNetwork;
   readonly world: World;
@@ -44,10 +44,10 @@ const BURST_MAX = 6;
 const DEADLINE_MS = 8_000;
 
 /** One action of a client. */
-export type Act = (self: WorkloadClient) => Promise<void>;
+export type Action = (self: WorkloadClient) => Promise<void>;
 
 /** The standard actions. An action that is listed twice is chosen twice as often. */
-const ACTS: readonly Act[] = [
+const ACTIONS: readonly Action[] = [
   (self) => self.set(),
   (self) => self.set(),
   (self) => self.burst(),
@@ -73,7 +73,7 @@ export class WorkloadClient {
   readonly #rng: Rng;
   readonly #process: VirtualProcess;
   readonly #path: string;
-  readonly #acts: readonly Act[];
+  readonly #actions: readonly Action[];
   /** The maximum pause between two calls, in ms. */
   thinkMs: number;
   #sequence = 0;
@@ -89,7 +89,7 @@ export class WorkloadClient {
     const { followsEnsemble, takesReadOnly } = options;
     this.#options = options;
     this.thinkMs = options.thinkMs;
-    this.#acts = [...ACTS, ...(options.acts ?? [])];
+    this.#actions = [...ACTIONS, ...(options.actions ?? [])];
     this.name = name;
     this.#path = `/w/${name}`;
     this.#rng = createPrng(seed);
@@ -126,7 +126,7 @@ export class WorkloadClient {
       await this.#process.wait(1 + this.#rng.below(this.thinkMs));
       if (this.#isStopped) break;
       if (this.acknowledged < this.#writesWanted) await this.attempt((self) => self.set());
-      else await this.attempt(this.#acts[this.#rng.below(this.#acts.length)]!);
+      else await this.attempt(this.#actions[this.#rng.below(this.#actions.length)]!);
     }
     this.#isEnded = true;
   }
@@ -195,7 +195,7 @@ export class WorkloadClient {
   }
 
   /** Performs one action, which may fail as faults make calls fail. */
-  async attempt(act: Act): Promise<void> {
+  async attempt(act: Action): Promise<void> {
     try {
       await act(this);
     } catch (error) {

@@ -129,10 +129,10 @@ export class RecoveryPhase {
     const leaderships = this.#run.modeCounts.leaderships;
     // The bursts that fill the memory use up an epoch before the slower learners have entered it.
     if ((this.#run.mode.counterMax ?? 0) >= STEADY_EPOCH_TXNS && !this.#run.hasMemoryLimit)
-      await this.#workInPeace();
+      await this.#runWithoutFaults();
     // The clients send only pings, for longer than the session timeout.
     for (const client of this.#run.clients) client.stop();
-    this.#run.world.see({ kind: "calm", sessions: this.#livingSessions() });
+    this.#run.world.see({ kind: "faultsEnded", sessions: this.#liveSessions() });
     await this.#advance(FAULT_FREE_MS);
     const { session } = gone.client;
     const isSettled = await this.#run.advanceUntil(
@@ -147,7 +147,7 @@ export class RecoveryPhase {
     if (this.#run.world.violation !== undefined) return;
     if (this.#run.modeCounts.leaderships !== leaderships)
       this.#run.world.fail("liveness", "the leader changed although nothing was wrong");
-    this.#run.world.see({ kind: "rest", sessions: this.#knownSessions(gone) });
+    this.#run.world.see({ kind: "quiescent", sessions: this.#knownSessions(gone) });
     if (!isSettled) this.#run.world.fail("liveness", this.#unsettled(session));
     for (const { sid, database, metrics } of this.#present) {
       this.#run.world.see({ kind: "settled", server: sid, database: database! });
@@ -161,7 +161,7 @@ export class RecoveryPhase {
   }
 
   /** Runs the clients at full speed through epoch rollovers, without faults. */
-  async #workInPeace(): Promise<void> {
+  async #runWithoutFaults(): Promise<void> {
     for (const client of this.#run.clients) client.thinkMs = THINK_MS;
     await this.#advance(UNSTEADY_MS);
     const connected = [...this.#run.clients, this.#run.idle].filter(
@@ -184,7 +184,7 @@ export class RecoveryPhase {
     );
   }
 
-  #livingSessions(): string[] {
+  #liveSessions(): string[] {
     return [...this.#run.clients, this.#run.idle].flatMap(({ client, isGone }) =>
       client.state === "connected" && !isGone && client.session !== undefined ? [client.session.id.key] : [],
     );
@@ -195,7 +195,7 @@ export class RecoveryPhase {
       ({ host, database }) => `${host} ${database && show(database.lastProcessedZxid)}`,
     );
     const old = session !== undefined && this.#isKnown(session);
-    return `not at rest: decided ${show(this.#run.world.history.tip)}, ${where.join(", ")}${old ? ", a session does not expire" : ""}`;
+    return `not quiescent: decided ${show(this.#run.world.history.tip)}, ${where.join(", ")}${old ? ", a session does not expire" : ""}`;
   }
 
   async #advance(ms: number): Promise<void> {

@@ -1,5 +1,5 @@
 import { availableParallelism } from "node:os";
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { KNOWN_BUGS, type KnownBug, PLANTED_BUGS } from "../bugs/planted-bugs.ts";
 import { MATRIX_CASES } from "../damage/matrix.ts";
 import type { ScriptedClusterOptions } from "../damage/scripted-cluster.ts";
@@ -46,7 +46,7 @@ interface SimOptions {
   readonly mode?: string;
   readonly foreign?: true;
   readonly logDir?: true;
-  readonly rest?: true;
+  readonly snapshotInterval?: true;
   readonly memory?: true;
   readonly bug?: string;
   readonly updateSeeds?: true;
@@ -75,7 +75,8 @@ export const values: SimOptions = new Command("npm run sim --")
   .option("--mode <name>", `instead of the one that the seed chooses: ${MODE_NAMES.join(", ")}`)
   .option("--foreign", "leaders treat all learners as Apache servers")
   .option("--log-dir", "servers keep their logs in a dataLogDir of their own")
-  .option("--rest", "servers delay snapshots, as with snapshot.minInterval")
+  .option("--snapshot-interval", "servers delay snapshots, as with snapshot.minInterval")
+  .addOption(new Option("--rest").hideHelp().implies({ snapshotInterval: true }))
   .option("--memory", "servers have a small treeMemoryLimit, and a client fills and empties the tree")
   .option(
     "--bug <name>",
@@ -172,7 +173,7 @@ export async function run(seed: number, isTraced: boolean, bug = values.bug): Pr
     faultsMs: number("faults") * 1000,
     isForeign: values.foreign === true,
     hasLogDirectory: values.logDir === true,
-    hasSnapshotInterval: values.rest === true,
+    hasSnapshotInterval: values.snapshotInterval === true,
     hasMemoryLimit: values.memory === true,
     ...(values.outcomes ? { checks: (name: string) => OUTCOMES.has(name) } : {}),
     ...(values.mode === undefined ? {} : { mode: modeNamed(values.mode) }),

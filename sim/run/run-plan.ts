@@ -1,4 +1,4 @@
-import { TREE_BYTES_MAX } from "../memory-hog.ts";
+import { TREE_BYTES_MAX } from "../fill-memory.ts";
 import { type Mode, type ModeName, modeOf, modeSettings } from "../modes/mode.ts";
 import { type Shape, type ShapeName, shapeOf } from "../shapes/shape.ts";
 

@@ -11,7 +11,7 @@ export class SeedRange {
   }
 
   /** The seeds from the first unfinished one on. */
-  get rest(): { readonly first: number; readonly count: number } {
+  get remaining(): { readonly first: number; readonly count: number } {
     const first = Math.min(this.#next, ...this.#running);
     return { first, count: this.#end - first };
   }

@@ -48,7 +48,7 @@ export class Tally {
 
   /** Formats one progress line for an unfinished run. */
   progress(): string {
-    return `${this.#seeds} seeds, ${durationText(this.#simulatedMs)} simulated, ${this.#violations} with an alarm`;
+    return `${this.#seeds} seeds, ${durationText(this.#simulatedMs)} simulated, ${this.#violations} with a violation`;
   }
 
   /** Formats a summary. Speeds are measured from the creation of the tally. */
@@ -64,7 +64,7 @@ export class Tally {
       `${faults} faults: ${listed(this.#faults)}; learners brought up to date: ${listed(this.#syncs)}`,
       `shapes: ${listed(this.#shapes)}${this.#changes.size === 0 ? "" : `; servers: ${listed(this.#changes)}`}`,
       `modes: ${listed(this.#modes)}; ${listed(this.#modeCounts)}`,
-      `${this.#violations} of ${this.#seeds} seeds with an alarm`,
+      `${this.#violations} of ${this.#seeds} seeds with a violation`,
     ];
   }
 }

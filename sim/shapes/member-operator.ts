@@ -74,7 +74,7 @@ export class MemberOperator {
       }
       this.#requested = this.#choose(seen, rng);
     }
-    if (this.#requested !== undefined) await this.#ask(client, this.#requested, rng);
+    if (this.#requested !== undefined) await this.#sendRequest(client, this.#requested, rng);
   }
 
   /**
@@ -94,11 +94,11 @@ export class MemberOperator {
         .filter((each) => !each.listsItself && !each.isOn);
       return 2 * rejecting.length >= voters.length ? rejecting : [];
     });
-    for (const member of new Set(needed)) this.#configureAnew(member);
+    for (const member of new Set(needed)) this.#resetConfiguration(member);
     return needed.length > 0;
   }
 
-  async #ask(client: Client, requested: Request, rng: Rng): Promise<void> {
+  async #sendRequest(client: Client, requested: Request, rng: Rng): Promise<void> {
     const { from, joining, leaving } = requested;
     try {
       await client.reconfig({
@@ -144,11 +144,11 @@ export class MemberOperator {
   #repair(): void {
     for (const sid of [...this.present, ...(this.#joiner === undefined ? [] : [this.#joiner])]) {
       const member = this.#member(sid);
-      if (this.#isLost(member)) this.#configureAnew(member);
+      if (this.#isLost(member)) this.#resetConfiguration(member);
     }
   }
 
-  #configureAnew(member: VirtualMember): void {
+  #resetConfiguration(member: VirtualMember): void {
     this.#count("configured anew");
     this.#options.logEvent(`${member.host} is given the present configuration`);
     member.kill();

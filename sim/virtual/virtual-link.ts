@@ -220,10 +220,10 @@ export class VirtualLink implements NetLink, StreamEnd {
     if (this.#state === "closing") this.#leave(false);
   }
 
-  /** Closes this side. If `isHeardOf` is true, the peer receives an end of stream after the pending data. */
-  #leave(isHeardOf: boolean): void {
+  /** Closes this side. If `notifiesPeer` is true, the peer receives an end of stream after the pending data. */
+  #leave(notifiesPeer: boolean): void {
     this.#state = "gone";
-    if (isHeardOf) this.#out.end();
+    if (notifiesPeer) this.#out.end();
     this.#options.tap.closed?.(this.#options.info, this.#isDialer);
     // Wake a writer that is blocked on this side, so that it notices the close.
     this.#options.clock.soon(() => this.#peer.out.pump());

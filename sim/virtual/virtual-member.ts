@@ -262,7 +262,7 @@ export class VirtualMember {
   }
 
   /** Allows this server to fail, also at startup, because a disk fault has been injected. */
-  excuse(): void {
+  allowFailure(): void {
     this.#isExpected = true;
   }
 

@@ -12,7 +12,7 @@ export interface Position {
 }
 
 /** When a znode was created. */
-export interface Birth {
+export interface Creation {
   readonly czxid: number;
   readonly ctime: number;
 }
@@ -24,7 +24,7 @@ export interface Checkpoint extends Position {
   /** The digest of the tree in hex, or null if the source computes none. */
   readonly digest: string | null;
   /** ZooKeeper has no id for an ensemble. The creation of its oldest znode is the nearest thing to one. */
-  readonly oldest: Birth | null;
+  readonly oldest: Creation | null;
   /** The approximate size of a snapshot. */
   readonly snapshotBytes: number;
   /** Why the data may lack acknowledged writes, in whole sentences. A backup of such data is partial. */
@@ -35,20 +35,20 @@ export interface Checkpoint extends Position {
 export function checkpointOf(database: Database, timeMs: number): Checkpoint {
   const { tree } = database;
   const isListable = tree.numChildren(tree.lookup("/")) <= TOP_ZNODES_MAX;
-  const births = isListable ? topBirths(database) : [];
+  const creations = isListable ? topCreations(database) : [];
   return {
     zxid: database.lastProcessedZxid,
     timeMs,
     znodes: tree.nodeCount,
     sessions: database.sessions.size,
     digest: tree.digests.isEnabled ? BigInt.asUintN(64, tree.treeDigest().toBigInt()).toString(16) : null,
-    oldest: births.sort((a, b) => a.czxid - b.czxid)[0] ?? null,
+    oldest: creations.sort((a, b) => a.czxid - b.czxid)[0] ?? null,
     snapshotBytes: snapshotBytesOf(database),
   };
 }
 
 /** The creations of the top-level znodes that clients have made. */
-export function topBirths({ tree }: Database): Birth[] {
+export function topCreations({ tree }: Database): Creation[] {
   const root = tree.lookup("/");
   return tree
     .childNames(root)

@@ -75,7 +75,7 @@ class CheckedDatabase extends Database {
     super.replay(bytes);
     // A standalone server deletes the ephemerals of unknown sessions at its start, without a txn.
     if (!hasDiffered && this.differsFromDigest) this.removeDeadEphemerals();
-    if (this.differsFromDigest && this.judgeLastTxn() === "agrees")
+    if (this.differsFromDigest && this.validateLastTxn() === "agrees")
       this.#explainedMismatches = this.tree.digests.mismatches;
   }
 }

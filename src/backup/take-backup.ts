@@ -10,7 +10,7 @@ import {
   type Part,
 } from "./backup-archive.ts";
 import { BackupRejectedError, damagedSource, isRejection } from "./backup-rejected-error.ts";
-import { type Birth, type Checkpoint, mismatchOf, topBirths } from "./checkpoint.ts";
+import { type Checkpoint, type Creation, mismatchOf, topCreations } from "./checkpoint.ts";
 import { nextFullName, nextIncrementName } from "./format/part-name.ts";
 import { encodeTxns, type Txns } from "./format/txn-stream.ts";
 import { counted } from "./progress.ts";
@@ -18,7 +18,7 @@ import { restoreChain } from "./restore-backup.ts";
 import { prune } from "./retention.ts";
 import type { Source } from "./source.ts";
 
-const START_ANEW =
+const START_OVER =
   'If this is the right data, run "menagerie backup --full" once without --keep, or use another location';
 
 /** When a full backup is taken, and how many are kept. */
@@ -187,7 +187,7 @@ class BackupRun {
     let [count, hasAgreed] = [0, false];
     for await (const txn of this.#source.txns(after, to.zxid)) {
       database.replay(txn);
-      const verdict = database.judgeLastTxn();
+      const verdict = database.validateLastTxn();
       hasAgreed ||= verdict === "agrees";
       // The source did continue the backups, but its log lacks the end of an epoch, which zxids do not show.
       if (hasAgreed && verdict === "differs")
@@ -221,18 +221,18 @@ class BackupRun {
   }
 
   /** A znode that is older than the last backup must be in it, or have been brought back from an earlier one. */
-  #requireKnown(oldest: Birth, series: Series | undefined): void {
+  #requireKnown(oldest: Creation, series: Series | undefined): void {
     const known = [
-      ...(series ? topBirths(series.database) : []),
+      ...(series ? topCreations(series.database) : []),
       ...this.#complete.filter(isReadable).map(({ to }) => to.oldest),
     ];
-    if (known.some((birth) => birth?.czxid === oldest.czxid && birth.ctime === oldest.ctime)) return;
+    if (known.some((creation) => creation?.czxid === oldest.czxid && creation.ctime === oldest.ctime)) return;
     const problem = `The backups in ${this.#archive.store.location} are foreign to ${this.#source.name}`;
-    throw new BackupRejectedError("foreign", `${problem}: they lack its oldest znode. ${START_ANEW}`);
+    throw new BackupRejectedError("foreign", `${problem}: they lack its oldest znode. ${START_OVER}`);
   }
 
   #diverged(detail: string): BackupRejectedError {
     const problem = `The data of ${this.#source.name} has diverged from the backups in ${this.#archive.store.location}`;
-    return new BackupRejectedError("diverged", `${problem}: ${detail}. ${START_ANEW}`);
+    return new BackupRejectedError("diverged", `${problem}: ${detail}. ${START_OVER}`);
   }
 }

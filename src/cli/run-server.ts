@@ -67,7 +67,7 @@ export async function serve(
   const logOutput = new LogOutput(standardStream(1));
   const processLog = new ProcessLog({ level, format, serverId, write: (line) => logOutput.write(line) });
   const { log } = processLog;
-  const lastResort = (error: unknown): never => {
+  const onUncaughtError = (error: unknown): never => {
     log.fatal(
       { stack: error instanceof Error ? error.stack : String(error) },
       "uncaught error, the server is exiting",
@@ -76,8 +76,8 @@ export async function serve(
     logOutput.flush();
     process.exit(ExitCode.unexpected);
   };
-  process.on("uncaughtException", lastResort);
-  process.on("unhandledRejection", lastResort);
+  process.on("uncaughtException", onUncaughtError);
+  process.on("unhandledRejection", onUncaughtError);
   let server: RunningServer | undefined;
   const systemd = new SystemdNotifier(process.env, log, () => server?.view.isServing() === true);
   endOnSignal(

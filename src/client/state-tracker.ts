@@ -75,11 +75,11 @@ export class StateTracker {
     const fired = (): AbortSignal | undefined => signals.find((signal) => signal.aborted);
     return new Promise((resolve, reject) => {
       const done = (settle: () => void): void => {
-        this.#listeners.delete(look);
+        this.#listeners.delete(probe);
         for (const signal of signals) signal.removeEventListener("abort", abort);
         settle();
       };
-      const look = (state: ClientState): void => {
+      const probe = (state: ClientState): void => {
         if (states.includes(state)) {
           done(() => resolve(state));
           return;
@@ -91,11 +91,11 @@ export class StateTracker {
         done(() =>
           reject(new AbortedError("the wait for a state was aborted", "not-applied", fired()?.reason)),
         );
-      this.#listeners.add(look);
+      this.#listeners.add(probe);
       if (fired() !== undefined) abort();
       else {
         for (const signal of signals) signal.addEventListener("abort", abort);
-        look(this.#current);
+        probe(this.#current);
       }
     });
   }

@@ -7,7 +7,7 @@ import { fullPath } from "./full-path.ts";
 import { givenSettings } from "./given-settings.ts";
 import { type ConfigSources, resolveConfig } from "./resolve/resolve-config.ts";
 import { type FileSettings, parseJvmFlags, readSettings, type Setting } from "./settings.ts";
-import { isCasuallyRelative, pathWarning } from "./value-warnings.ts";
+import { isImplicitlyRelative, pathWarning } from "./value-warnings.ts";
 
 /**
  * Reads a configuration file, the dynamic file that it names, `myid`, and the system properties in `flags` (the
@@ -123,7 +123,7 @@ export function readFileOnDisk(path: string): Uint8Array | undefined {
 function relativePathNotices(file: string, settings: FileSettings): ConfigNotice[] {
   const directories = ["dataDir", "dataLogDir"].map((key) => settings.get(key));
   const meant = directories.filter((setting) => setting !== undefined && pathWarning(setting) === undefined);
-  return [file, ...meant.map((setting) => setting!.value)].filter(isCasuallyRelative).map((path) => ({
+  return [file, ...meant.map((setting) => setting!.value)].filter(isImplicitlyRelative).map((path) => ({
     level: "warn",
     key: undefined,
     message: `${path} is relative. Prepend ./ to indicate that you're sure!`,

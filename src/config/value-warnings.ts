@@ -53,6 +53,6 @@ export function pathWarning(
 const LOST_BACKSLASH = /^(?:[^\\]|\\[\\:=#!\s]|\\u[0-9a-fA-F]{4})*\\(?!u[0-9a-fA-F]{4})[^\\:=#!\s]/;
 
 /** Whether a path depends on the working directory, perhaps by accident. A leading `./` marks this as intended. */
-export function isCasuallyRelative(path: string): boolean {
+export function isImplicitlyRelative(path: string): boolean {
   return path !== "" && !isAbsolute(path) && !path.startsWith("./");
 }

@@ -23,7 +23,8 @@ export function history({ request, reply, withClient }: ApiCall): Promise<void> 
   const { format, ...parameters } = request.query as { format?: unknown };
   if (format !== undefined && format !== "watch") throw badRequest('format must be "watch", or be left out.');
   const shown = format === undefined ? (line: HistoryLine) => line : inWatchFormat;
-  const query = { path: "/", ...parameters, ...(request.params as object) } as HistoryQuery;
+  const { ask: queryType } = request.params as { ask: string };
+  const query = { path: "/", ...parameters, queryType } as HistoryQuery;
   const gone = new AbortController();
   reply.raw.once("close", () => gone.abort());
   setIdleTimeout(request.raw, SILENCE_MS_MAX);

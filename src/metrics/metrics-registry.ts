@@ -33,7 +33,7 @@ export class MetricsRegistry {
   readonly #counters = new Map<string, ResettableCounters>();
   readonly #summaries = new Map<string, () => Series<Summary>>();
   /** The counters and summaries that were handed out, so that a second caller gets the same object. */
-  readonly #handedOut = new Map<string, MetricCounter | Summary>();
+  readonly #exposed = new Map<string, MetricCounter | Summary>();
 
   /** Makes gauges readable. The returned function removes them again, for when a role ends. */
   registerGauges(sources: Readonly<Partial<Record<GaugeName, GaugeSource>>>): () => void {
@@ -50,12 +50,12 @@ export class MetricsRegistry {
 
   /** Returns the counter that the caller should increment. Throws if the name is bound to another source. */
   counter(name: CounterName): MetricCounter {
-    return this.#handOut(name, MetricCounter, (counter) => this.bindCounter(name, () => counter.value));
+    return this.#expose(name, MetricCounter, (counter) => this.bindCounter(name, () => counter.value));
   }
 
   /** Returns the summary that the caller should add to. Throws if the name is bound to another source. */
   summary(name: SummaryName): Summary {
-    return this.#handOut(name, Summary, (summary) => this.bindSummary(name, summary));
+    return this.#expose(name, Summary, (summary) => this.bindSummary(name, summary));
   }
 
   /** Binds a counter that is kept elsewhere. Binding a name again replaces its source. */
@@ -149,13 +149,13 @@ export class MetricsRegistry {
     return this.#counters.has(name) || this.#summaries.has(name);
   }
 
-  #handOut<M extends MetricCounter | Summary>(name: string, Kind: new () => M, bind: (metric: M) => void): M {
-    const known = this.#handedOut.get(name);
+  #expose<M extends MetricCounter | Summary>(name: string, Kind: new () => M, bind: (metric: M) => void): M {
+    const known = this.#exposed.get(name);
     if (known instanceof Kind) return known;
     if (this.#isBound(name))
       throw new Error(`metric ${name} is kept elsewhere; it cannot be fed here as well`);
     const metric = new Kind();
-    this.#handedOut.set(name, metric);
+    this.#exposed.set(name, metric);
     bind(metric);
     return metric;
   }

@@ -89,9 +89,9 @@ export class EnsembleMonitor {
     const [leader, rival] = members.filter(({ role }) => role === "leader");
     if (leader?.zxid === undefined || rival !== undefined) return members;
     const head = BigInt(leader.zxid);
-    this.#leaderZxids = this.#leaderZxids.filter((past) => past.time > time - 2 * BEHIND_MS);
+    this.#leaderZxids = this.#leaderZxids.filter((sample) => sample.time > time - 2 * BEHIND_MS);
     if (this.#leaderZxids.at(-1)?.zxid !== leader.zxid) this.#leaderZxids.push({ time, zxid: leader.zxid });
-    const due = this.#leaderZxids.findLast((past) => past.time <= time - BEHIND_MS)?.zxid;
+    const due = this.#leaderZxids.findLast((sample) => sample.time <= time - BEHIND_MS)?.zxid;
     const epochStart = (head >> 32n) << 32n;
     return members.map((member) => {
       if (member.zxid === undefined || !isLearnerOf(member, leader)) return member;

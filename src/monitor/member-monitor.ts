@@ -75,9 +75,12 @@ export class MemberMonitor {
     this.#recordRoles(now, this.#events.slice(known), disks !== undefined);
     this.#last = now;
     if (before !== undefined) {
-      const happenings = [...reachabilityEvents(before, now), ...(disks ? [] : inferredEvents(before, now))];
+      const observedEvents = [
+        ...reachabilityEvents(before, now),
+        ...(disks ? [] : inferredEvents(before, now)),
+      ];
       this.#events.push(
-        ...happenings.map((event) => ({ ...event, time: now.time, member: this.member.name })),
+        ...observedEvents.map((event) => ({ ...event, time: now.time, member: this.member.name })),
       );
     }
     if (reading.zxid !== undefined) this.#isSampled = !isOurs;

@@ -9,7 +9,7 @@ export interface Observation {
   readonly status: MemberStatus;
 }
 
-type Happening = Pick<EnsembleEvent, "kind" | "level" | "text" | "role">;
+type ObservedEvent = Pick<EnsembleEvent, "kind" | "level" | "text" | "role">;
 
 /** By how much a counter grew; null if it is not known or was reset. */
 function growth(before: Observation, now: Observation, name: string): number | null {
@@ -18,7 +18,7 @@ function growth(before: Observation, now: Observation, name: string): number | n
 }
 
 /** The event that a server stopped responding, or responds again. No server can record this about itself. */
-export function* reachabilityEvents(before: Observation, now: Observation): Iterable<Happening> {
+export function* reachabilityEvents(before: Observation, now: Observation): Iterable<ObservedEvent> {
   const [wasAway, isAway] = [before, now].map(({ status }) => status.role === "unreachable");
   if (isAway && !wasAway)
     yield {
@@ -30,7 +30,7 @@ export function* reachabilityEvents(before: Observation, now: Observation): Iter
 }
 
 /** Elections, snapshots, pauses and reconnect storms, as far as roles and counters reveal them. */
-export function* inferredEvents(before: Observation, now: Observation): Iterable<Happening> {
+export function* inferredEvents(before: Observation, now: Observation): Iterable<ObservedEvent> {
   const { role, epoch } = now.status;
   const isNew = role !== before.status.role;
   if (role === "unreachable" || role === "unknown") return;

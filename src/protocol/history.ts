@@ -2,7 +2,7 @@
 
 /** A history query. Its points in time are zxids or times, as text. */
 export interface HistoryQuery {
-  readonly ask: "changes" | "state" | "diff" | "undo";
+  readonly queryType: "changes" | "state" | "diff" | "undo";
   readonly path: string;
   /** How many levels below the path are included, or -1 for all. The default is 0, but -1 for `diff` and `undo`. */
   readonly depth?: number | undefined;
@@ -18,6 +18,17 @@ export interface HistoryQuery {
   readonly last?: number | undefined;
   /** Longer data is truncated to this many bytes. `stat.dataLength` still gives its full size. */
   readonly dataBytesMax?: number | undefined;
+}
+
+/** Encodes a query as JSON. On the wire, `queryType` has its released name `ask`. */
+export function encodeQuery({ queryType, ...parameters }: HistoryQuery): string {
+  return JSON.stringify({ ...parameters, ask: queryType });
+}
+
+/** The inverse of {@link encodeQuery}. It validates nothing. @throws SyntaxError if the text is not JSON */
+export function decodeQuery(json: string): HistoryQuery {
+  const { ask, ...parameters } = { ...JSON.parse(json) };
+  return { ...parameters, queryType: ask };
 }
 
 /** A Stat with zxids and the owner in hex, and times in ISO 8601. Only a state has all fields about children. */

@@ -19,7 +19,7 @@ export function packetDataBytesMax(fieldBytesMax: number = FIELD_BYTES_MAX): num
 }
 
 /** Consumes the bytes after a SNAP packet and detects their end (`storage/snapshot/snapshot-decoder.ts`). */
-export interface SnapshotTaker {
+export interface SnapshotConsumer {
   /**
    * Consumes the next chunk, which the caller may reuse afterwards. If the snapshot ends in this chunk, returns how
    * many bytes belonged to it. Otherwise returns undefined. Throws a JuteError if the snapshot is malformed.
@@ -71,7 +71,7 @@ export class QuorumStream {
   #need = HEAD_BYTES;
   #stringsLeft = 0;
   #mode: Mode = "packets";
-  #taker: SnapshotTaker | undefined;
+  #taker: SnapshotConsumer | undefined;
   #signatureRead = 0;
 
   /**
@@ -92,7 +92,7 @@ export class QuorumStream {
   }
 
   /** Sends the following bytes to `taker` until the snapshot ends. Call it right after reading a SNAP packet. */
-  expectSnapshot(taker: SnapshotTaker): void {
+  expectSnapshot(taker: SnapshotConsumer): void {
     this.#mode = "snapshot";
     this.#taker = taker;
     this.#signatureRead = 0;

@@ -1,7 +1,7 @@
 import { type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { type Counted, INT64 } from "./counter.ts";
-import { aFunction, bigint, checkPlace } from "./internal/argument-schemas.ts";
+import { aFunction, bigint, checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { SharedValue } from "./shared-value.ts";
 
@@ -24,7 +24,7 @@ export class AtomicLong {
   readonly #value: SharedValue<bigint>;
 
   constructor(client: Client, path: string, options: AtomicLongOptions = {}) {
-    checkPlace("AtomicLong", client, path);
+    checkClientAndPath("AtomicLong", client, path);
     const { initial } = ATOMIC_LONG.read(options, "AtomicLong");
     this.path = path;
     this.#value = new SharedValue(client, path, initial, INT64);

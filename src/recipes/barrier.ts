@@ -2,7 +2,7 @@ import { type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { isCode } from "../protocol/is-code.ts";
-import { checkNoOptions, checkPlace } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, checkNoOptions } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { retryAcrossSessions } from "./internal/retry.ts";
 import { Wakeup } from "./internal/wakeup.ts";
@@ -32,7 +32,7 @@ export class Barrier {
   readonly #client: Client;
 
   constructor(client: Client, path: string, ...none: readonly never[]) {
-    checkPlace("Barrier", client, path);
+    checkClientAndPath("Barrier", client, path);
     checkNoOptions("Barrier", none);
     this.#client = client;
     this.path = path;

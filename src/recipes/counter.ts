@@ -1,6 +1,6 @@
 import { type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
-import { checkPlace, number } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, number } from "./internal/argument-schemas.ts";
 import { WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { textOf, utf8 } from "./internal/znode-path.ts";
 import { SharedValue, type ValueCodec } from "./shared-value.ts";
@@ -88,7 +88,7 @@ export class Counter {
   readonly #value: SharedValue<number>;
 
   constructor(client: Client, path: string, options: CounterOptions = {}) {
-    checkPlace("Counter", client, path);
+    checkClientAndPath("Counter", client, path);
     const { initial, layout } = COUNTER.read(options, "Counter");
     this.path = path;
     this.#value = new SharedValue(client, path, initial, layout === "curator" ? INT32 : DECIMAL);

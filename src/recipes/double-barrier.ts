@@ -3,7 +3,7 @@ import { type Client, MisuseError, type WatchCallback, type WatchEvent } from ".
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkPlace, count, layout } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, count, layout } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { createOwned, type OwnedZnode } from "./internal/owned-znode.ts";
 import {
@@ -47,7 +47,7 @@ export class DoubleBarrier {
   #own: OwnedZnode | undefined;
 
   constructor(client: Client, path: string, options: DoubleBarrierOptions) {
-    checkPlace("DoubleBarrier", client, path);
+    checkClientAndPath("DoubleBarrier", client, path);
     this.path = path;
     this.#client = client;
     this.#options = DOUBLE_BARRIER.read(options, "DoubleBarrier");

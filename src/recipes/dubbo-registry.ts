@@ -2,7 +2,7 @@ import { nonEmptyString, oneOf, type Schema } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
 import { ChildrenCache } from "./children-cache.ts";
-import { aFunction, checkPlace, znodeName } from "./internal/argument-schemas.ts";
+import { aFunction, checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
 import { WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ERRORS, type ErrorOptions } from "./internal/report.ts";
 import { PersistentNode } from "./persistent-node.ts";
@@ -24,7 +24,7 @@ export class DubboRegistry {
   readonly #options: ErrorOptions;
 
   constructor(client: Client, root = "/dubbo", options: ErrorOptions = {}) {
-    checkPlace("DubboRegistry", client, root);
+    checkClientAndPath("DubboRegistry", client, root);
     this.#client = client;
     this.#root = root;
     this.#options = ERRORS.given(options, "DubboRegistry");

@@ -3,7 +3,7 @@ import { type Client, type Data, MisuseError } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { childOf } from "../protocol/path.ts";
 import { ChildrenCache } from "./children-cache.ts";
-import { checkPlace, znodeName } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ERRORS } from "./internal/report.ts";
 import { PersistentNode } from "./persistent-node.ts";
@@ -40,7 +40,7 @@ export class GroupMember implements AsyncDisposable {
 
   /** @param id a name that is unique in the group, or undefined to observe the group without joining it */
   constructor(client: Client, path: string, id: string | undefined, options: GroupMemberOptions = {}) {
-    checkPlace("GroupMember", client, path);
+    checkClientAndPath("GroupMember", client, path);
     if (id !== undefined) znodeName.check(id, "GroupMember", "id");
     const { payload, onForeign, onError } = GROUP_MEMBER.read(options, "GroupMember");
     this.path = path;

@@ -1,9 +1,9 @@
 import { type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import type { Client, ClientState, Int64, Zxid } from "../client/index.ts";
 import { DeletionWatch } from "./internal/deletion-watch.ts";
-import { lookingSignal } from "./internal/looking-signal.ts";
 import type { OwnedZnode } from "./internal/owned-znode.ts";
 import { deleteEphemeral, isSession } from "./internal/retry.ts";
+import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
 import { type LossReason, LostError } from "./lost-error.ts";
 
 export const HOLD = options({
@@ -63,21 +63,21 @@ export class Hold implements AsyncDisposable {
     this.#options = options;
     this.#deletion = new DeletionWatch(client, znode, () => this.#deleted());
     this.#removeListener = client.on("state", (state) => this.#stateChanged(state));
-    this.#look();
+    this.#probe();
   }
 
   /** Aborted with a {@link LostError} when the hold may have been lost. Releasing the hold does not abort it. */
   get signal(): AbortSignal {
     // Node.js is slow to create an AbortSignal, and many holders never read it. Together with the early list in
     // contention.ts, this saves about a fifth of the CPU time of a lock.
-    this.#signal ??= lookingSignal(this.#controller.signal, () => this.#look());
+    this.#signal ??= selfCheckingSignal(this.#controller.signal, () => this.#probe());
     return this.#signal;
   }
 
   /** True until the hold is lost or released. */
   get isHeld(): boolean {
     // State listeners are notified asynchronously, so check the client directly to avoid a stale answer.
-    this.#look();
+    this.#probe();
     return this.#depth > 0 && this.#loss === undefined;
   }
 
@@ -153,11 +153,11 @@ export class Hold implements AsyncDisposable {
 
   #deleted(): void {
     // The end of the session deletes the znode too, and is the more precise reason.
-    this.#look();
+    this.#probe();
     this.lose("deleted");
   }
 
-  #look(): void {
+  #probe(): void {
     const { state } = this.#client;
     if (!this.isOurSession) this.lose(state === "closed" || state === "authFailed" ? "closed" : "expired");
     else this.#stateChanged(state === "connected" && !this.#client.isSessionSure ? "suspended" : state);

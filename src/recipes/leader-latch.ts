@@ -1,7 +1,7 @@
 import { type OptionsOf, options, string } from "../base/arguments/index.ts";
 import { type Client, MisuseError, type Zxid } from "../client/index.ts";
 import { HOLD, type Hold } from "./hold.ts";
-import { checkPlace } from "./internal/argument-schemas.ts";
+import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Campaign } from "./internal/campaign.ts";
 import { nextLower } from "./internal/contention.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
@@ -54,7 +54,7 @@ export class LeaderLatch implements AsyncDisposable {
   #wake: (() => void)[] = [];
 
   constructor(client: Client, path: string, options: LeaderLatchOptions = {}) {
-    checkPlace("LeaderLatch", client, path);
+    checkClientAndPath("LeaderLatch", client, path);
     const { id = crypto.randomUUID(), onSuspended } = LEADER_LATCH.read(options, "LeaderLatch");
     this.path = path;
     this.id = id;

@@ -1,9 +1,9 @@
 import { isNumber, mustBe, type OptionsOf, options, Schema, string } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
 import { HOLD, type Hold } from "./hold.ts";
-import { aFunction, checkPlace, layout } from "./internal/argument-schemas.ts";
+import { aFunction, checkClientAndPath, layout } from "./internal/argument-schemas.ts";
 import { Campaign } from "./internal/campaign.ts";
-import { lookingSignal } from "./internal/looking-signal.ts";
+import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
 import { exclusiveRules } from "./lock.ts";
 
 export const LEADER_SELECTOR = options({
@@ -52,7 +52,7 @@ export class LeaderSelector implements AsyncDisposable {
   #closing = new AbortController();
 
   constructor(client: Client, path: string, options: LeaderSelectorOptions = {}) {
-    checkPlace("LeaderSelector", client, path);
+    checkClientAndPath("LeaderSelector", client, path);
     const { id = crypto.randomUUID(), layout, onSuspended } = LEADER_SELECTOR.read(options, "LeaderSelector");
     this.path = path;
     this.id = id;
@@ -95,7 +95,7 @@ export class LeaderSelector implements AsyncDisposable {
       const signal = AbortSignal.any([hold.signal, this.#closing.signal]);
       await lead(
         hold,
-        lookingSignal(signal, () => void hold.isHeld),
+        selfCheckingSignal(signal, () => void hold.isHeld),
       );
     } catch (error) {
       const isOver = hold.signal.aborted || this.#closing.signal.aborted;

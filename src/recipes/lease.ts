@@ -2,7 +2,7 @@ import { callable, mustBe, type OptionsOf, options, Schema, string } from "../ba
 import type { Client } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkPlace, count, number } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, count, number } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { isConnectionLost, isSessionRenewed, retry } from "./internal/retry.ts";
 import { textOf } from "./internal/znode-path.ts";
@@ -60,7 +60,7 @@ export class Lease {
   readonly #options: LeaseOptions;
 
   constructor(client: Client, path: string, options: LeaseOptions) {
-    checkPlace("Lease", client, path);
+    checkClientAndPath("Lease", client, path);
     this.path = path;
     this.#client = client;
     this.#options = LEASE.read(options, "Lease");
@@ -139,7 +139,7 @@ export class MultiLease {
   readonly #leases: readonly Lease[];
 
   constructor(client: Client, path: string, options: MultiLeaseOptions) {
-    checkPlace("MultiLease", client, path);
+    checkClientAndPath("MultiLease", client, path);
     const { count, ...lease } = MULTI_LEASE.read(options, "MultiLease");
     this.#leases = Array.from(
       { length: count },

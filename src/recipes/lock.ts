@@ -4,7 +4,7 @@ import { znodeData } from "../protocol/argument-schemas.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { HOLD, Hold, type HoldOptions } from "./hold.ts";
-import { aFunction, checkPlace, type Layout, layout } from "./internal/argument-schemas.ts";
+import { aFunction, checkClientAndPath, type Layout, layout } from "./internal/argument-schemas.ts";
 import { Contention, type ContentionRules, nextLower } from "./internal/contention.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { mapCalls } from "./internal/map-calls.ts";
@@ -71,7 +71,7 @@ export class Lock {
   readonly #owned = new Map<unknown, Promise<Hold>>();
 
   constructor(client: Client, path: string, options: LockOptions = {}) {
-    checkPlace("Lock", client, path);
+    checkClientAndPath("Lock", client, path);
     const { layout, data, onSuspended } = LOCK.read(options, "Lock");
     this.path = path;
     this.#client = client;

@@ -3,11 +3,11 @@ import { type Client, type KeeperError, op, type Zxid } from "../client/index.ts
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { Hold } from "./hold.ts";
-import { checkNoOptions, checkPlace } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, checkNoOptions } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ItemStore, itemData, PUT } from "./internal/item-store.ts";
 import { ensurePersistent, type OwnedZnode } from "./internal/owned-znode.ts";
-import { claim } from "./internal/ownership-state.ts";
+import { tryCreateOwned } from "./internal/ownership-state.ts";
 import { kazooPriorities, kazooQueue } from "./internal/queue-layout.ts";
 import {
   deleteEphemeral,
@@ -44,7 +44,7 @@ export class LockingQueue {
   readonly #items: ItemStore;
 
   constructor(client: Client, path: string, ...none: readonly never[]) {
-    checkPlace("LockingQueue", client, path);
+    checkClientAndPath("LockingQueue", client, path);
     checkNoOptions("LockingQueue", none);
     this.path = path;
     this.#client = client;
@@ -93,7 +93,7 @@ export class LockingQueue {
   async #lock(name: string, deadline: Deadline): Promise<TakenItem | undefined> {
     let lock: OwnedZnode | undefined;
     try {
-      lock = await claim(this.#client, childOf(this.#taken, name), hexGuid(), deadline);
+      lock = await tryCreateOwned(this.#client, childOf(this.#taken, name), hexGuid(), deadline);
       if (lock === undefined) return undefined;
       const entry = childOf(this.#entries, name);
       const { data } = await retry(() => this.#client.get(entry, deadline.options));
@@ -173,8 +173,8 @@ export class TakenItem implements AsyncDisposable {
   }
 
   async #isThere(deadline: Deadline): Promise<boolean> {
-    const look = () => this.#client.exists(this.path, deadline.options);
-    return (await retryAcrossSessions(this.#client, look)) !== null;
+    const probe = () => this.#client.exists(this.path, deadline.options);
+    return (await retryAcrossSessions(this.#client, probe)) !== null;
   }
 
   /** Unlocks the item without removing it, so that another consumer can take it. */

@@ -3,7 +3,7 @@ import type { Client } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkPlace, count } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, count } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { createOwned, type OwnedZnode } from "./internal/owned-znode.ts";
 import { deleteEphemeral, isSession, isSessionRenewed, retryAcrossSessions } from "./internal/retry.ts";
@@ -39,7 +39,7 @@ export class MemberQueue {
   readonly #members: number;
 
   constructor(client: Client, path: string, options: MemberQueueOptions) {
-    checkPlace("MemberQueue", client, path);
+    checkClientAndPath("MemberQueue", client, path);
     this.path = path;
     this.#client = client;
     this.#members = MEMBER_QUEUE.read(options, "MemberQueue").members;

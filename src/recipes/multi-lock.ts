@@ -4,7 +4,7 @@ import { znodePath } from "../protocol/argument-schemas.ts";
 import type { Hold } from "./hold.ts";
 import { aClient } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { lookingSignal } from "./internal/looking-signal.ts";
+import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
 import { LOCK, Lock, type LockOptions } from "./lock.ts";
 
 const paths: Schema<readonly string[]> = listOf(znodePath, "paths such as /name/name");
@@ -79,7 +79,7 @@ export class MultiHold implements AsyncDisposable {
   constructor(holds: readonly Hold[]) {
     this.holds = holds;
     const any = AbortSignal.any(holds.map((hold) => hold.signal));
-    this.signal = lookingSignal(any, () => void this.isHeld);
+    this.signal = selfCheckingSignal(any, () => void this.isHeld);
   }
 
   /** Whether all locks are still held. */

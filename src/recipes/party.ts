@@ -2,7 +2,7 @@ import { type OptionsOf, oneOf, options, string } from "../base/arguments/index.
 import type { Client } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkPlace, znodeName } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { mapCalls } from "./internal/map-calls.ts";
 import { ERRORS } from "./internal/report.ts";
@@ -42,7 +42,7 @@ export class Party implements AsyncDisposable {
   readonly #node: PersistentNode;
 
   constructor(client: Client, path: string, options: PartyOptions = {}) {
-    checkPlace("Party", client, path);
+    checkClientAndPath("Party", client, path);
     const { identifier, kind, onError } = PARTY.read(options, "Party");
     if (kind === "shallow" && identifier !== "") znodeName.check(identifier, "Party", "identifier");
     this.path = path;

@@ -2,7 +2,7 @@ import { type Complete, type OptionsOf, oneOf, options } from "../base/arguments
 import { type Client, type Data, MisuseError, type Stat } from "../client/index.ts";
 import { aclEntries, znodeData } from "../protocol/argument-schemas.ts";
 import { isCode } from "../protocol/is-code.ts";
-import { checkPlace, ownData } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, ownData } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ERRORS, report } from "./internal/report.ts";
 import {
@@ -60,7 +60,7 @@ export class PersistentNode implements AsyncDisposable {
   #waiters: (() => void)[] = [];
 
   constructor(client: Client, path: string, options: PersistentNodeOptions = {}) {
-    checkPlace("PersistentNode", client, path);
+    checkClientAndPath("PersistentNode", client, path);
     this.path = path;
     this.#client = client;
     this.#options = PERSISTENT_NODE.read(options, "PersistentNode");
@@ -158,7 +158,7 @@ export class PersistentNode implements AsyncDisposable {
   /** Creates the znode if needed and sets a watch on it. Returns false if another session owns it and we must wait. */
   async #ensure(): Promise<boolean> {
     for (;;) {
-      const stat = await this.#look();
+      const stat = await this.#probe();
       if (stat !== null && this.#isKept(stat)) {
         this.#mayExist = true;
         return true;
@@ -169,7 +169,7 @@ export class PersistentNode implements AsyncDisposable {
     }
   }
 
-  #look(): Promise<Stat | null> {
+  #probe(): Promise<Stat | null> {
     const call = { watch: this.#wakeup.at(this.path), ...this.#deadline.options };
     return retry(() => this.#client.exists(this.path, call));
   }

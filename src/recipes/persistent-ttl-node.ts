@@ -11,7 +11,7 @@ import { znodeData } from "../protocol/argument-schemas.ts";
 import { TTL_MS_MAX } from "../protocol/ephemeral-owner.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkPlace } from "./internal/argument-schemas.ts";
+import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ensureContainer } from "./internal/owned-znode.ts";
 import { ERRORS, report } from "./internal/report.ts";
@@ -49,7 +49,7 @@ export class PersistentTtlNode implements AsyncDisposable {
   #isClosed = false;
 
   constructor(client: Client, path: string, options: PersistentTtlNodeOptions) {
-    checkPlace("PersistentTtlNode", client, path);
+    checkClientAndPath("PersistentTtlNode", client, path);
     this.path = path;
     this.#client = client;
     this.#options = PERSISTENT_TTL_NODE.read(options, "PersistentTtlNode");

@@ -1,6 +1,6 @@
 import { integer, type OptionsOf, oneOf, options, type Schema } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
-import { checkPlace } from "./internal/argument-schemas.ts";
+import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ItemStore, itemData, PUT, type PutOptions, TAKE, type TakeOptions } from "./internal/item-store.ts";
 import {
@@ -45,7 +45,7 @@ export class Queue {
   readonly #items: ItemStore;
 
   constructor(client: Client, path: string, options: QueueOptions = {}) {
-    checkPlace("Queue", client, path);
+    checkClientAndPath("Queue", client, path);
     this.path = path;
     this.#items = new ItemStore(client, path, FIFO_LAYOUTS[QUEUE.read(options, "Queue").layout]);
   }
@@ -100,7 +100,7 @@ export class PriorityQueue {
   readonly #items: ItemStore;
 
   constructor(client: Client, path: string, options: PriorityQueueOptions = {}) {
-    checkPlace("PriorityQueue", client, path);
+    checkClientAndPath("PriorityQueue", client, path);
     const { layout } = PRIORITY_QUEUE.read(options, "PriorityQueue");
     this.path = path;
     this.#priorities = PRIORITIES[layout];

@@ -2,7 +2,7 @@ import { type Complete, mustBe, Schema } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { parentOf } from "../protocol/path.ts";
 import { Hold } from "./hold.ts";
-import { checkPlace } from "./internal/argument-schemas.ts";
+import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Contention, type ContentionRules, contenderPrefix, nextLower } from "./internal/contention.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { createOwned } from "./internal/owned-znode.ts";
@@ -44,7 +44,7 @@ export class ReadWriteLock {
   readonly #options: Complete<typeof LOCK.fields>;
 
   constructor(client: Client, path: string, options: LockOptions = {}) {
-    checkPlace("ReadWriteLock", client, path);
+    checkClientAndPath("ReadWriteLock", client, path);
     this.path = path;
     this.#client = client;
     this.#options = LOCK.read(options, "ReadWriteLock");

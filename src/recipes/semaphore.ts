@@ -3,7 +3,7 @@ import { type Client, MisuseError } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { Hold } from "./hold.ts";
-import { checkPlace, count } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, count } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { createOwned, ensurePersistent, type OwnedZnode } from "./internal/owned-znode.ts";
 import { deleteEphemeral, isSessionExpired, retryAcrossSessions } from "./internal/retry.ts";
@@ -49,7 +49,7 @@ export class Semaphore {
   readonly #guard: Lock;
 
   constructor(client: Client, path: string, options: SemaphoreOptions) {
-    checkPlace("Semaphore", client, path);
+    checkClientAndPath("Semaphore", client, path);
     this.path = path;
     this.#client = client;
     this.#options = SEMAPHORE.read(options, "Semaphore");

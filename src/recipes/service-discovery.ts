@@ -14,7 +14,7 @@ import {
 } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
 import { childOf, validatePath } from "../protocol/path.ts";
-import { checkPlace, znodeName } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
 import { WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ERRORS, type ErrorOptions } from "./internal/report.ts";
 import { textOf } from "./internal/znode-path.ts";
@@ -185,7 +185,7 @@ export class ServiceDiscovery implements AsyncDisposable {
   readonly #cache: TreeCache;
 
   constructor(client: Client, path: string, options: ErrorOptions = {}) {
-    checkPlace("ServiceDiscovery", client, path);
+    checkClientAndPath("ServiceDiscovery", client, path);
     this.path = path;
     this.#client = client;
     this.#options = ERRORS.given(options, "ServiceDiscovery");

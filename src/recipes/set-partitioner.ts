@@ -13,13 +13,13 @@ import { type Client, MisuseError } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import type { Hold } from "./hold.ts";
-import { checkPlace, znodeName } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { Emitter } from "./internal/emitter.ts";
-import { lookingSignal } from "./internal/looking-signal.ts";
 import { ensurePersistent } from "./internal/owned-znode.ts";
 import { ERRORS, report } from "./internal/report.ts";
 import { BUSY_PAUSE_MS, isSessionExpired, isTransient, retry } from "./internal/retry.ts";
+import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
 import { Wakeup } from "./internal/wakeup.ts";
 import { Lock } from "./lock.ts";
 import { Party } from "./party.ts";
@@ -105,7 +105,7 @@ export class SetPartitioner implements AsyncDisposable {
   #waiters: (() => void)[] = [];
 
   constructor(client: Client, path: string, options: SetPartitionerOptions) {
-    checkPlace("SetPartitioner", client, path);
+    checkClientAndPath("SetPartitioner", client, path);
     this.path = path;
     this.#client = client;
     this.#options = SET_PARTITIONER.read(options, "SetPartitioner");
@@ -220,7 +220,7 @@ export class SetPartitioner implements AsyncDisposable {
       // Reading the signal checks every lock, so a lost lock ends the round immediately.
       this.#current = {
         items: share,
-        signal: lookingSignal(signal, () => void holds.every((hold) => hold.isHeld)),
+        signal: selfCheckingSignal(signal, () => void holds.every((hold) => hold.isHeld)),
       };
       this.#partitions.emit(this.#current);
       this.#notify();

@@ -11,7 +11,7 @@ import {
 } from "../client/index.ts";
 import { version, znodeData } from "../protocol/argument-schemas.ts";
 import { isCode } from "../protocol/is-code.ts";
-import { aFunction, checkPlace, ownData } from "./internal/argument-schemas.ts";
+import { aFunction, checkClientAndPath, ownData } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ERRORS, type ErrorOptions, report } from "./internal/report.ts";
 import { isConnectionLost, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./internal/retry.ts";
@@ -60,7 +60,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     initial: T,
     codec: ValueCodec<T> = RAW as unknown as ValueCodec<T>,
   ) {
-    checkPlace("SharedValue", client, path);
+    checkClientAndPath("SharedValue", client, path);
     aCodec.check(codec, "SharedValue", "codec");
     if ((codec as unknown) === RAW) znodeData.check(initial, "SharedValue", "initial");
     this.path = path;
@@ -131,7 +131,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     aFunction.check(listener, "SharedValue.watch", "listener");
     const given = ERRORS.given(options, "SharedValue.watch");
     let seen: Zxid | undefined;
-    const look = async (): Promise<void> => {
+    const probe = async (): Promise<void> => {
       const { data, stat } = await this.#load(new Deadline(`watching ${this.path}`));
       if (stat.mzxid === seen || watch.isClosed) return;
       seen = stat.mzxid;
@@ -144,7 +144,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
       this.#watches.delete(watch);
       return watch.close();
     };
-    const first = look();
+    const first = probe();
     let work = first;
     let isRequested = false;
     watch.on((event) => {
@@ -152,7 +152,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
       isRequested = true;
       const again = (): Promise<void> => {
         isRequested = false;
-        return watch.isClosed ? Promise.resolve() : look();
+        return watch.isClosed ? Promise.resolve() : probe();
       };
       work = work.then(again, again);
       work.catch((error) => report(`watching ${this.path}`, error, given));

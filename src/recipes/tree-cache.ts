@@ -11,7 +11,7 @@ import {
 } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkPlace } from "./internal/argument-schemas.ts";
+import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { Emitter } from "./internal/emitter.ts";
 import { mapCalls } from "./internal/map-calls.ts";
@@ -80,7 +80,7 @@ export class TreeCache implements AsyncDisposable {
   #work: Promise<void> = Promise.resolve();
 
   constructor(client: Client, path: string, options: TreeCacheOptions = {}) {
-    checkPlace("TreeCache", client, path);
+    checkClientAndPath("TreeCache", client, path);
     this.path = path;
     this.#client = client;
     this.#depth = TREE_CACHE.read(options, "TreeCache").depth;

@@ -3,7 +3,7 @@ import { AbortedError, type Client, type Data, DeadlineError, MisuseError, op } 
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkNoOptions, checkPlace, znodeName } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, checkNoOptions, znodeName } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { mapCalls } from "./internal/map-calls.ts";
 import { isConnectionLost, isSessionRenewed, retryAcrossSessions } from "./internal/retry.ts";
@@ -33,7 +33,7 @@ export class TwoPhaseCommit {
   readonly #client: Client;
 
   constructor(client: Client, path: string, ...none: readonly never[]) {
-    checkPlace("TwoPhaseCommit", client, path);
+    checkClientAndPath("TwoPhaseCommit", client, path);
     checkNoOptions("TwoPhaseCommit", none);
     this.#client = client;
     this.path = path;
@@ -112,7 +112,7 @@ export class TwoPhaseCommit {
       `the outcome of ${this.path}`,
       WAIT.given(options, "TwoPhaseCommit.outcome"),
     );
-    return this.#looping(async (wakeup) => {
+    return this.#pollUntil(async (wakeup) => {
       const decision = childOf(this.path, DECISION);
       const call = { watch: wakeup.at(decision), ...deadline.options };
       if ((await retryAcrossSessions(this.#client, () => this.#client.exists(decision, call))) === null)
@@ -162,7 +162,7 @@ export class TwoPhaseCommit {
       this.#client.children(this.path, deadline.options),
     );
     const sites = children.filter((name) => name.startsWith("s_")).map((name) => name.slice(2));
-    return this.#looping(async (wakeup) => {
+    return this.#pollUntil(async (wakeup) => {
       const read = async (site: string): Promise<string> => {
         const path = this.#siteOf(site);
         const call = { watch: wakeup.at(path), ...deadline.options };
@@ -175,12 +175,12 @@ export class TwoPhaseCommit {
     }, deadline);
   }
 
-  async #looping<T>(look: (wakeup: Wakeup) => Promise<T | undefined>, deadline: Deadline): Promise<T> {
+  async #pollUntil<T>(probe: (wakeup: Wakeup) => Promise<T | undefined>, deadline: Deadline): Promise<T> {
     const wakeup = new Wakeup();
     const stop = wakeup.notifyOnEnd(this.#client);
     try {
       for (;;) {
-        const found = await look(wakeup);
+        const found = await probe(wakeup);
         if (found !== undefined) return found;
         await wakeup.wait(deadline);
       }

@@ -3,10 +3,10 @@ import { type Client, MisuseError } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
 import { INT64 } from "./counter.ts";
 import { HOLD, Hold, type HoldOptions } from "./hold.ts";
-import { checkPlace, count, znodeName } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, count, znodeName } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { createOwned, ensurePersistent } from "./internal/owned-znode.ts";
-import { claim } from "./internal/ownership-state.ts";
+import { tryCreateOwned } from "./internal/ownership-state.ts";
 import { isConnectionLost, isSessionRenewed, retry } from "./internal/retry.ts";
 import { hexGuid } from "./internal/znode-path.ts";
 import { SharedValue } from "./shared-value.ts";
@@ -35,7 +35,7 @@ export class UniqueIds {
   #reserving: Promise<void> | undefined;
 
   constructor(client: Client, path: string, options: UniqueIdsOptions = {}) {
-    checkPlace("UniqueIds", client, path);
+    checkClientAndPath("UniqueIds", client, path);
     const { blockSize } = UNIQUE_IDS.read(options, "UniqueIds");
     this.path = path;
     this.#client = client;
@@ -99,7 +99,7 @@ export class WorkerIds {
   readonly #hold: HoldOptions;
 
   constructor(client: Client, path: string, options: WorkerIdsOptions = {}) {
-    checkPlace("WorkerIds", client, path);
+    checkClientAndPath("WorkerIds", client, path);
     const { count, onSuspended } = WORKER_IDS.read(options, "WorkerIds");
     this.path = path;
     this.#client = client;
@@ -120,7 +120,7 @@ export class WorkerIds {
     const taken = new Set(children);
     for (let id = 0; id < this.#count; id++) {
       if (taken.has(String(id))) continue;
-      const znode = await claim(this.#client, childOf(this.path, String(id)), guid, deadline);
+      const znode = await tryCreateOwned(this.#client, childOf(this.path, String(id)), guid, deadline);
       if (znode !== undefined) return { id, hold: new Hold(this.#client, znode, this.#hold) };
     }
     throw new MisuseError(`all ${this.#count} worker ids of ${this.path} are taken`);
@@ -137,7 +137,7 @@ export async function uniqueName(
   prefix: string,
   options: WaitOptions = {},
 ): Promise<Hold> {
-  checkPlace("uniqueName", client, path);
+  checkClientAndPath("uniqueName", client, path);
   if (prefix !== "") znodeName.check(prefix, "uniqueName", "prefix");
   const deadline = new Deadline(`a unique name in ${path}`, WAIT.given(options, "uniqueName"));
   const create = { prefix: `${prefix}${hexGuid()}-`, mode: "ephemeral-sequential", data: "" } as const;

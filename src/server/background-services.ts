@@ -77,7 +77,7 @@ export class BackgroundServices {
   }
 
   async #startAdmin(): Promise<void> {
-    const { config, ports, ensemble, feed, failed, beacon } = this.#context;
+    const { config, ports, ensemble, feed, failed, adminEndpoint } = this.#context;
     try {
       const { startAdmin } = await import("./admin/start-admin.ts");
       const { BackupService } = await import("./backup/backup-service.ts");
@@ -85,10 +85,10 @@ export class BackgroundServices {
       const { hub } = await feed.load();
       const admin = await startAdmin({ ...this.#context, hub, backups });
       this.#admin = admin;
-      beacon.started(admin);
+      adminEndpoint.started(admin);
       this.#stoppers.push(() => admin.close());
     } catch (error) {
-      beacon.started(null);
+      adminEndpoint.started(null);
       const what = "the AdminServer cannot be started";
       const { port } = config.admin;
       // Members on one machine often share the admin port by oversight. Apache's members continue too.

@@ -4,7 +4,7 @@ import { connect, createServer, type Server } from "node:net";
 import { hostname, uptime } from "node:os";
 import { DiskError } from "../base/ports.ts";
 import { clearInterval, setInterval, sleep, wallMs } from "../base/real-time.ts";
-import { BEAT_MS, type LockSystem } from "./directory/directory-lock.ts";
+import { HEARTBEAT_MS, type LockSystem } from "./directory/directory-lock.ts";
 import { attempt, codeOf } from "./node-errors.ts";
 
 const IS_WINDOWS = process.platform === "win32";
@@ -42,12 +42,12 @@ export function createNodeLockSystem(): LockSystem {
       const { isDead, startTicks } = processStat(stat);
       return stat === "" || isDead ? undefined : startTicks;
     },
-    beat: (path) => {
+    heartbeat: (path) => {
       const timer = setInterval(() => {
         const now = wallMs() / 1000;
         // Ignore errors, so that deleting the lock file by hand does not crash the server.
         fs.utimes(path, now, now, () => undefined);
-      }, BEAT_MS);
+      }, HEARTBEAT_MS);
       timer.unref();
       return () => clearInterval(timer);
     },

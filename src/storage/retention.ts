@@ -54,15 +54,15 @@ export async function purge(options: PurgeOptions): Promise<Purged> {
   const oldest =
     options.history === undefined ? needed : await oldestForHistory(files, options.history, needed);
 
-  const doomedSnapshots = snapshots.filter((snapshot) => snapshot.zxid < oldest);
-  const doomedLogs = logs.slice(0, logs.length - filesFrom(logs, oldest).length);
+  const snapshotsToDelete = snapshots.filter((snapshot) => snapshot.zxid < oldest);
+  const logsToDelete = logs.slice(0, logs.length - filesFrom(logs, oldest).length);
   // Delete snapshots before logs, oldest first, so that a crash never leaves a snapshot without its log.
   const removed = [
-    ...(await removeAll(disk, snapDir, doomedSnapshots.map(({ name }) => name).reverse())),
+    ...(await removeAll(disk, snapDir, snapshotsToDelete.map(({ name }) => name).reverse())),
     ...(await removeAll(
       disk,
       logDir,
-      doomedLogs.map(({ name }) => name),
+      logsToDelete.map(({ name }) => name),
     )),
   ];
   return { removed, damaged };

@@ -16,7 +16,7 @@ export class ClientSide {
   readonly #connections = new Set<ClientConnection>();
   readonly #heldCallbacks: (() => void)[] = [];
   #isStopped = false;
-  /** The frames buffered since {@link deafen}, or undefined while frames are delivered normally. */
+  /** The frames buffered since {@link holdFrames}, or undefined while frames are delivered normally. */
   #undelivered: (() => void)[] | undefined;
   readonly #drops = new Set<Drop>();
 
@@ -49,11 +49,11 @@ export class ClientSide {
   }
 
   /** Buffers client frames until {@link hear}. The server keeps running and can still send to its clients. */
-  deafen(): void {
+  holdFrames(): void {
     this.#undelivered ??= [];
   }
 
-  /** Ends {@link deafen} and delivers the buffered frames of connections that are still open. */
+  /** Ends {@link holdFrames} and delivers the buffered frames of connections that are still open. */
   hear(): void {
     const undelivered = this.#undelivered ?? [];
     this.#undelivered = undefined;

@@ -4,7 +4,7 @@ import { isNullish, mustBe, type OptionsOf, oneOf, options, Schema } from "../ba
 import { cannotListen } from "../transport/listen.ts";
 import { port } from "./argument-schemas.ts";
 import { type Duration, durationMs } from "./duration.ts";
-import { breakOff, type Fault, faultless, Way } from "./fault-way.ts";
+import { breakOff, type Fault, faultless, Leg } from "./fault-leg.ts";
 import { Lifetime } from "./lifetime.ts";
 
 /** The direction of the traffic that a fault applies to. */
@@ -30,14 +30,14 @@ export interface FaultProxyOptions extends OptionsOf<typeof FAULT_PROXY> {}
 class Pair {
   readonly client: Socket;
   readonly server: Socket;
-  readonly toServer: Way;
-  readonly toClient: Way;
+  readonly toServer: Leg;
+  readonly toClient: Leg;
 
   constructor(client: Socket, server: Socket, faults: { toServer: Fault; toClient: Fault }) {
     this.client = client;
     this.server = server;
-    this.toServer = new Way(server, faults.toServer);
-    this.toClient = new Way(client, faults.toClient);
+    this.toServer = new Leg(server, faults.toServer);
+    this.toClient = new Leg(client, faults.toClient);
     client.on("data", (bytes) => this.toServer.take(bytes));
     server.on("data", (bytes) => this.toClient.take(bytes));
   }

@@ -3,7 +3,7 @@ import type { Disk, DiskFile, DiskLock, DiskReader } from "../base/ports.ts";
 /** Wraps a disk and counts its pending operations, so that a test can wait until it is idle. */
 export class ObservedDisk implements Disk {
   readonly #disk: Disk;
-  #underWay = 0;
+  #inProgress = 0;
   #waiting: (() => void)[] = [];
 
   constructor(disk: Disk) {
@@ -12,7 +12,7 @@ export class ObservedDisk implements Disk {
 
   /** True if no operation is pending. */
   get isIdle(): boolean {
-    return this.#underWay === 0;
+    return this.#inProgress === 0;
   }
 
   /** Resolves when the next operation completes. On an idle disk that may never happen. */
@@ -21,11 +21,11 @@ export class ObservedDisk implements Disk {
   }
 
   async #observe<T>(work: Promise<T>): Promise<T> {
-    this.#underWay++;
+    this.#inProgress++;
     try {
       return await work;
     } finally {
-      this.#underWay--;
+      this.#inProgress--;
       for (const resolve of this.#waiting.splice(0)) resolve();
     }
   }

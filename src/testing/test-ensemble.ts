@@ -278,11 +278,11 @@ export class TestEnsemble implements AsyncDisposable {
     return settle(this.#time, disks, ROUNDS_MAX);
   }
 
-  async #until<T>(call: string, problem: string, look: () => Promise<T | undefined>): Promise<T> {
+  async #until<T>(call: string, problem: string, probe: () => Promise<T | undefined>): Promise<T> {
     const endMs = nodeClock.now().elapsedMs + WAIT_MAX_MS;
     for (;;) {
       this.#life.check(call);
-      const found = await look();
+      const found = await probe();
       if (found !== undefined) return found;
       if (nodeClock.now().elapsedMs > endMs)
         throw new Error(`within ${WAIT_MAX_MS} ms ${problem}: ${this.#describe()}`);

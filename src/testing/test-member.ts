@@ -102,9 +102,9 @@ export class TestMember {
   }
 
   /** @internal Holds back client frames (false), or delivers them again (true). */
-  hearClients(isHeard: boolean): void {
-    if (isHeard) this.#side.hear();
-    else this.#side.deafen();
+  hearClients(isReceiving: boolean): void {
+    if (isReceiving) this.#side.hear();
+    else this.#side.holdFrames();
   }
 
   /** @internal Whether the file of `oraclePath` allows this server to work alone. */

@@ -43,7 +43,7 @@ const SPEAKS_TLS = "this port is plain; use secureClientPort, or set client.port
 const CLOSE_GRACE_MS = 5_000;
 
 /** The four-letter words that may come in place of the first frame (client-protocol 1.4). */
-export interface CommandWords {
+export interface FourLetterWordParser {
   /** The word that the first four bytes spell, read as a big-endian signed int; undefined when they are a length. */
   wordOf(code: number): string | undefined;
   /** Bytes that belong to the command and follow the word: 8 for `stmk`, else 0. */
@@ -70,7 +70,7 @@ export interface ListenerContext {
   readonly log: Log;
   /** `jute.maxbuffer`: the longest frame, in bytes. */
   readonly frameBytesMax: number;
-  readonly words: CommandWords;
+  readonly words: FourLetterWordParser;
   /** See {@link OUTPUT_BYTES_MAX}. */
   readonly outputBytesMax: number;
   /** Shared with the server's other listeners. */

@@ -27,7 +27,7 @@ export interface ClientPortTls {
   readonly dropsEarly: () => boolean;
 }
 
-/** Receives the outcome of {@link shakeHands}: exactly one call. */
+/** Receives the outcome of {@link runHandshake}: exactly one call. */
 export interface ClientOutcome {
   /** `encryption` is undefined for a plain connection to a unified port. */
   readonly opened: (socket: Socket, encryption?: Encryption) => void;
@@ -39,7 +39,7 @@ const NOT_SERVING: Rejection = { code: "NOT_SERVING", reason: "the server is not
 const TOO_MANY = "TOO_MANY";
 
 /** Does the handshake of one client within the port's limits, and counts it. */
-export function shakeHands(socket: Socket, tls: ClientPortTls, { opened, refused }: ClientOutcome): void {
+export function runHandshake(socket: Socket, tls: ClientPortTls, { opened, refused }: ClientOutcome): void {
   const { counts } = tls;
   let isOutstanding = false;
   tls.acceptor.accept(socket, {

@@ -7,7 +7,7 @@ import {
   type ListenerContext,
   OUTPUT_BYTES_MAX,
 } from "./client-connection.ts";
-import { type ClientPortTls, shakeHands } from "./client-handshakes.ts";
+import { type ClientPortTls, runHandshake } from "./client-handshakes.ts";
 import { ConnectionCounts, type ConnectionLimits } from "./connection-counts.ts";
 import { LeanSocket } from "./lean-socket.ts";
 import { type BoundPort, listenAt } from "./listen.ts";
@@ -152,7 +152,7 @@ function accept(
     return;
   }
   const peer = `${peerAddress}:${socket.remotePort}`;
-  shakeHands(socket, options.tls, {
+  runHandshake(socket, options.tls, {
     opened: open,
     refused(reason, isRoutine) {
       counts.release(peerAddress);

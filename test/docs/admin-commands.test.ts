@@ -9,12 +9,9 @@ const page = readDocs("reference/admin-commands.md");
 describe("docs/reference/admin-commands.md", () => {
   it("has a row for every four-letter command, with its requirements", () => {
     const rows = tableWith(page, "`wchp`").map(([word, needs]) => [word, needs]);
-    const words = Object.entries<FourLetterWord>(FOUR_LETTER_WORDS);
+    const args = Object.entries<FourLetterWord>(FOUR_LETTER_WORDS);
     expect(rows).toEqual(
-      words.map(([name, word]) => [
-        `\`${name}\``,
-        word.whileNotServing === "answers" ? "nothing" : "serving",
-      ]),
+      args.map(([name, word]) => [`\`${name}\``, word.whileNotServing === "answers" ? "nothing" : "serving"]),
     );
   });
 

@@ -22,7 +22,7 @@ import { HISTORY_LAST, openLog, writeHistory } from "../support/data/storage-his
 
 const EPOCH_2 = 0x2_0000_0000;
 
-interface Scene {
+interface Scenario {
   readonly name: string;
   /** Zxids of the leader's history. */
   readonly leader: readonly number[];
@@ -30,7 +30,7 @@ interface Scene {
   readonly snapshots: readonly number[];
 }
 
-const SCENES: Scene[] = [
+const SCENARIOS: Scenario[] = [
   {
     name: "the leader is ahead, in its own epoch",
     leader: [...range(1, 50), ...range(EPOCH_2 + 1, EPOCH_2 + 5)],
@@ -49,7 +49,7 @@ function leaderDatabase(zxids: readonly number[]): ZxidDatabase {
   return database;
 }
 
-async function build({ snapshots }: Scene): Promise<VirtualDisk> {
+async function build({ snapshots }: Scenario): Promise<VirtualDisk> {
   const { disk, directory } = await writeHistory(snapshots);
   if (!snapshots.includes(0)) await disk.remove(`${directory.snapDir}/snapshot.0`);
   await disk.syncDirectory(directory.snapDir);
@@ -71,10 +71,10 @@ async function install(disk: VirtualDisk, leader: ZxidDatabase): Promise<Zxid | 
 }
 
 /** Returns whether the installation was done before the power failed. */
-async function installWithCut(scene: Scene, kind: CrashKind, cutAt: number): Promise<boolean> {
+async function installWithCut(scenario: Scenario, kind: CrashKind, cutAt: number): Promise<boolean> {
   const rng = createPrng(cutAt + 1);
-  const disk = (await build(scene)).reboot("kept", rng);
-  const leader = leaderDatabase(scene.leader);
+  const disk = (await build(scenario)).reboot("kept", rng);
+  const leader = leaderDatabase(scenario.leader);
   disk.cutPowerAt(disk.changes + cutAt);
   const isDone = await install(disk, leader).then(
     () => true,
@@ -92,7 +92,7 @@ async function installWithCut(scene: Scene, kind: CrashKind, cutAt: number): Pro
   if (isDone) expect(isLeaders).toBe(true);
   if (isLeaders) {
     expect(target.txns).toEqual(leader.txns);
-    expect(lastZxid).toBe(scene.leader.at(-1));
+    expect(lastZxid).toBe(scenario.leader.at(-1));
   } else {
     expect([...target.txns.keys()].sort((a, b) => a - b)).toEqual(range(1, HISTORY_LAST));
     expect(lastZxid).toBe(HISTORY_LAST);
@@ -107,16 +107,16 @@ async function installWithCut(scene: Scene, kind: CrashKind, cutAt: number): Pro
   return isDone;
 }
 
-describe.each(SCENES)("a power failure at every write boundary of an installation: $name", (scene) => {
+describe.each(SCENARIOS)("a power failure at every write boundary of an installation: $name", (scenario) => {
   it.each<CrashKind>(["lost", "kept", "torn", "reordered"])("unsynced writes %s", async (kind) => {
     let cuts = 0;
-    while (!(await installWithCut(scene, kind, cuts))) cuts++;
+    while (!(await installWithCut(scenario, kind, cuts))) cuts++;
     expect(cuts).toBeGreaterThan(4);
   });
 });
 
 it("changes nothing if no installation is pending", async () => {
-  const disk = await build(SCENES[0]!);
+  const disk = await build(SCENARIOS[0]!);
   const before = disk.changes;
   expect(
     await completeInstall({ disk: disk.reboot("kept"), directory: await openDirectory(disk.reboot("kept")) }),

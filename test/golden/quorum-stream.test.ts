@@ -36,7 +36,7 @@ function newDatabase(): Database {
 
 /** The packets that one side of a link sent, with their data copied. A snapshot is represented by its paths. */
 class Listener {
-  readonly heard: (QuorumPacket | string)[] = [];
+  readonly received: (QuorumPacket | string)[] = [];
   readonly stream = new QuorumStream();
   readonly #isDialer: boolean;
   #database = newDatabase();
@@ -49,12 +49,12 @@ class Listener {
     this.stream.push(bytes);
     for (let next = this.stream.next(); next !== undefined; next = this.stream.next()) {
       if (next === SNAPSHOT_END) {
-        this.heard.push(
+        this.received.push(
           `snapshot of ${this.#database.tree.nodeCount} znodes, ${this.#database.sessions.size} sessions`,
         );
         continue;
       }
-      this.heard.push({ ...next, data: next.data === null ? null : Buffer.from(next.data) });
+      this.received.push({ ...next, data: next.data === null ? null : Buffer.from(next.data) });
       if (next.type !== PacketType.SNAP || !this.#isDialer) continue;
       this.#database = newDatabase();
       this.stream.expectSnapshot(new SnapshotDecoder(this.#database, { isBare: true }));
@@ -62,7 +62,7 @@ class Listener {
   }
 }
 
-function listen(isDialer: boolean, chunks: readonly Uint8Array[]): Listener["heard"] {
+function listen(isDialer: boolean, chunks: readonly Uint8Array[]): Listener["received"] {
   const listener = new Listener(isDialer);
   for (const chunk of chunks) {
     // The next chunk overwrites the bytes of this one.
@@ -70,7 +70,7 @@ function listen(isDialer: boolean, chunks: readonly Uint8Array[]): Listener["hea
     listener.push(shared);
     shared.fill(0xee);
   }
-  return listener.heard;
+  return listener.received;
 }
 
 describe.each(CAPTURES)("%s", (capture) => {
@@ -79,21 +79,21 @@ describe.each(CAPTURES)("%s", (capture) => {
   );
   const directions = connections.flatMap(({ conn, packets }) =>
     (["dialer", "listener"] as const).map((from) => {
-      const said = packets.filter((packet) => packet.from === from);
-      const bytes = said.map(({ hex, snapshotHex = "" }) => Buffer.from(hex + snapshotHex, "hex"));
-      return { name: `connection ${conn}, ${from}`, from, said, bytes: Buffer.concat(bytes) };
+      const sent = packets.filter((packet) => packet.from === from);
+      const bytes = sent.map(({ hex, snapshotHex = "" }) => Buffer.from(hex + snapshotHex, "hex"));
+      return { name: `connection ${conn}, ${from}`, from, sent, bytes: Buffer.concat(bytes) };
     }),
   );
 
-  it.each(directions)("$name: decodes every packet from a single chunk", ({ from, said, bytes }) => {
-    const heard = listen(from === "listener", [bytes]);
-    const packets = heard.filter((item) => typeof item !== "string");
-    expect(packets.map(({ type }) => type)).toEqual(said.map(({ type }) => PacketType[type]));
+  it.each(directions)("$name: decodes every packet from a single chunk", ({ from, sent, bytes }) => {
+    const received = listen(from === "listener", [bytes]);
+    const packets = received.filter((item) => typeof item !== "string");
+    expect(packets.map(({ type }) => type)).toEqual(sent.map(({ type }) => PacketType[type]));
     packets.forEach((packet, i) => {
-      expect(Buffer.from(QuorumPacket.encode(packet)).toString("hex")).toBe(said[i]!.hex);
+      expect(Buffer.from(QuorumPacket.encode(packet)).toString("hex")).toBe(sent[i]!.hex);
     });
-    const snapshots = said.filter(({ snapshotHex }) => snapshotHex !== undefined).length;
-    expect(heard.filter((item) => typeof item === "string")).toHaveLength(snapshots);
+    const snapshots = sent.filter(({ snapshotHex }) => snapshotHex !== undefined).length;
+    expect(received.filter((item) => typeof item === "string")).toHaveLength(snapshots);
   });
 
   it.each(directions)(
@@ -194,12 +194,12 @@ it("a large packet in small chunks is reassembled without rescanning (C15)", () 
   }));
   const bytes = Buffer.from(QuorumPacket.encode({ type: 1, zxid: -1 as never, data, authinfo }));
   const stream = new QuorumStream();
-  let heard: QuorumPacket | undefined;
+  let received: QuorumPacket | undefined;
   for (let at = 0; at < bytes.length; at += 7) {
     stream.push(bytes.subarray(at, at + 7));
     const next = stream.next();
-    if (next !== undefined && next !== SNAPSHOT_END) heard = next;
+    if (next !== undefined && next !== SNAPSHOT_END) received = next;
   }
-  expect(heard!.authinfo).toEqual(authinfo);
-  expect(Buffer.from(heard!.data!).equals(data)).toBe(true);
+  expect(received!.authinfo).toEqual(authinfo);
+  expect(Buffer.from(received!.data!).equals(data)).toBe(true);
 });

@@ -92,10 +92,10 @@ describe("a line that fails", () => {
 });
 
 describe("command-line args", () => {
-  async function call(...words: string[]): Promise<string[]> {
+  async function call(...args: string[]): Promise<string[]> {
     let err = "";
     const output = { out: () => undefined, err: (text: string) => void (err += text) };
-    await runZkCli(words, {}, { input: Readable.from([]), output, isTerminal: false });
+    await runZkCli(args, {}, { input: Readable.from([]), output, isTerminal: false });
     return err.split("\n").filter((line) => /^(Ignored|Try): /.test(line));
   }
 

@@ -24,11 +24,11 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-async function run(words: readonly string[], input: readonly Buffer[] = [], flags = "") {
+async function run(args: readonly string[], input: readonly Buffer[] = [], flags = "") {
   let [out, err] = ["", ""];
   const output = { out: (text: string) => void (out += text), err: (text: string) => void (err += text) };
   const streams = { input: Readable.from(input), output, isTerminal: false };
-  const exitCode = await runZkCli(["-server", server.address, ...words], { CLIENT_JVMFLAGS: flags }, streams);
+  const exitCode = await runZkCli(["-server", server.address, ...args], { CLIENT_JVMFLAGS: flags }, streams);
   return { out, err, exitCode };
 }
 

@@ -37,16 +37,16 @@ function withoutBanner(lines: readonly string[]): string[] {
   return lines.filter((line) => !isBanner.test(line));
 }
 
-async function call(words: readonly string[], address = server.address): Promise<Called> {
+async function call(args: readonly string[], address = server.address): Promise<Called> {
   let [out, err] = ["", ""];
   const output = { out: (text: string) => void (out += text), err: (text: string) => void (err += text) };
   const streams = { input: Readable.from([]), output, isTerminal: false };
-  const exitCode = await runZkCli(["-server", address, ...words], {}, streams);
+  const exitCode = await runZkCli(["-server", address, ...args], {}, streams);
   return { out: withoutBanner(out.split("\n")), err: withoutBanner(err.split("\n")), exitCode };
 }
 
-async function json(words: readonly string[]): Promise<unknown> {
-  const { out, err } = await call(["--json", ...words]);
+async function json(args: readonly string[]): Promise<unknown> {
+  const { out, err } = await call(["--json", ...args]);
   expect(err).toEqual([]);
   expect(out).toHaveLength(1);
   return JSON.parse(out[0]!);
@@ -82,18 +82,18 @@ describe("--json", () => {
     [["setquota", "-n", "2", "/t"], { limits: { count: 2, bytes: -1 } }],
     [["rmr", "/t"], { deleted: 4 }],
     [["config"], { version: null, members: [] }],
-  ])("%j", async (words, expected) => {
+  ])("%j", async (args, expected) => {
     await plant({ "/t": null, "/t/a": null, "/t/b": "two", "/t/a/c": "" });
-    expect(await json(words)).toMatchObject(expected);
-    if (words[0] === "setquota") await call(["delquota", "/t"]);
+    expect(await json(args)).toMatchObject(expected);
+    if (args[0] === "setquota") await call(["delquota", "/t"]);
   });
 
   it.each([
     [["get", "/none"], { message: "Node does not exist: /none", code: "NONODE", exitCode: 1 }],
     [["get"], { exitCode: 1 }],
     [["bogus"], { exitCode: 127 }],
-  ])("reports errors of %j as JSON too", async (words, expected) => {
-    const { out, err, exitCode } = await call([...words, "--json"]);
+  ])("reports errors of %j as JSON too", async (args, expected) => {
+    const { out, err, exitCode } = await call([...args, "--json"]);
     expect(out).toEqual([]);
     expect(JSON.parse(err.join(""))).toMatchObject({ error: expected });
     expect(exitCode).toBe(expected.exitCode);
@@ -299,8 +299,8 @@ describe("export, import and diff", () => {
     [["import", "/no/such/file"], /^cannot read \/no\/such\/file: ENOENT/],
     [["export", "/", "/no/such/file"], /^cannot write \/no\/such\/file: ENOENT/],
     [["diff", "/", "nowhere"], /^"nowhere" is neither a file nor host:port/],
-  ])("%j", async (words, text) => {
-    const { err, exitCode } = await call(words);
+  ])("%j", async (args, text) => {
+    const { err, exitCode } = await call(args);
     expect(err[0]).toMatch(text);
     expect(exitCode).toBe(1);
   });
@@ -312,10 +312,10 @@ class ScriptedInput {
   readonly exitCode: Promise<number>;
   readonly #text = new GrowingText();
 
-  constructor(words: readonly string[], address = server.address) {
+  constructor(args: readonly string[], address = server.address) {
     const output = { out: this.#text.add, err: this.#text.add };
     const streams = { input: this.#input, output, isTerminal: false };
-    this.exitCode = runZkCli(["-server", address, ...words], {}, streams);
+    this.exitCode = runZkCli(["-server", address, ...args], {}, streams);
   }
 
   type(line: string): void {

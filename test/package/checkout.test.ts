@@ -28,8 +28,8 @@ test("npm ci without development tools, on the newest Node: npm start serves, an
   expect((await readdir(join(clone, "node_modules"))).filter((name) => !name.startsWith("."))).toEqual([]);
   expect(await status()).toBe("");
 
-  const words = ["start", "--", "--port", "0", "--admin-port", "0"];
-  const server = spawn("npm", words, { cwd: clone, env: environment(place), detached: true });
+  const args = ["start", "--", "--port", "0", "--admin-port", "0"];
+  const server = spawn("npm", args, { cwd: clone, env: environment(place), detached: true });
   let output = "";
   for (const stream of [server.stdout, server.stderr]) stream.on("data", (text) => (output += text));
   try {

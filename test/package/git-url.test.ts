@@ -57,9 +57,9 @@ test("a git URL installs the same files as the tarball, without warnings", async
 
 test("its programs serve, and the first example of the manual and the shell talk to them", async () => {
   const { directory: cwd } = project;
-  const words = ["server", "--quickstart", "--port", "0", "--admin-port", "0"];
+  const args = ["server", "--quickstart", "--port", "0", "--admin-port", "0"];
   const bin = (name: string): string => join(cwd, "node_modules/.bin", name);
-  const server = spawn(bin("menagerie"), words, { cwd, env: environment(place) });
+  const server = spawn(bin("menagerie"), args, { cwd, env: environment(place) });
   processes.push(server);
   const [ready] = (await once(server.stdout, "data")) as [Buffer];
   const [address] = /127\.0\.0\.1:\d+/.exec(String(ready)) ?? [];

@@ -22,7 +22,7 @@ beforeAll(async () => {
 });
 afterAll(() => project.remove());
 
-const inProject = (...words: string[]) => run(process.execPath, words, { cwd: project.directory });
+const inProject = (...args: string[]) => run(process.execPath, args, { cwd: project.directory });
 const packed = (name: string): string => join(project.directory, "node_modules/menagerie", name);
 
 describe("the package", () => {

@@ -109,9 +109,9 @@ describe.each(Object.entries(nodes))("on the %s Node, twice on one server", (_, 
   });
 
   test("npm run example -- NAME --servers HOST:PORT", async () => {
-    const words = [join(ROOT, "scripts/example.mjs"), "naming-service", "--servers", server.connectString];
-    const first = await run(node, words, { cwd: ROOT, node });
+    const args = [join(ROOT, "scripts/example.mjs"), "naming-service", "--servers", server.connectString];
+    const first = await run(node, args, { cwd: ROOT, node });
     expect(first).not.toBe("");
-    expect(await run(node, words, { cwd: ROOT, node })).toBe(first);
+    expect(await run(node, args, { cwd: ROOT, node })).toBe(first);
   });
 });

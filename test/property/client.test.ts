@@ -66,8 +66,8 @@ describe("the connection machine", () => {
             for (let at = 0; at < chunk.length; at += size) zk.receive(chunk.subarray(at, at + size));
           }
           zk.step({ kind: "close", keepsSession: true });
-          const told = zk.told.filter((delivery) => delivery.kind === "call");
-          return calls.every((call) => told.filter((delivery) => delivery === call).length === 1);
+          const delivered = zk.delivered.filter((delivery) => delivery.kind === "call");
+          return calls.every((call) => delivered.filter((delivery) => delivery === call).length === 1);
         },
       ),
       // A reply to the first call that lacks its body.

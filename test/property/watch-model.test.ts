@@ -11,7 +11,7 @@ type Table = Map<string, Set<Mode>>;
 class WatchModel {
   readonly data: Table = new Map();
   readonly child: Table = new Map();
-  readonly heard: string[] = [];
+  readonly received: string[] = [];
 
   add(table: Table, connection: number, path: string, mode: Mode): void {
     const key = `${connection} ${path}`;
@@ -37,7 +37,7 @@ class WatchModel {
       }
     }
     const reported = [...served].filter((connection) => !skip.has(connection)).sort((a, b) => a - b);
-    for (const connection of reported) this.heard.push(`${connection} ${type} ${path}`);
+    for (const connection of reported) this.received.push(`${connection} ${type} ${path}`);
     return served;
   }
 
@@ -160,14 +160,14 @@ describe("WatchManager and the naive model", () => {
   it("agree on every event, in trigger order, and on the remaining watches", () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
-        let heard: string[] = [];
-        const watches = new WatchManager((id, type, at) => heard.push(`${id} ${type} ${at}`));
+        let received: string[] = [];
+        const watches = new WatchManager((id, type, at) => received.push(`${id} ${type} ${at}`));
         const model = new WatchModel();
         for (const [kind, id, at] of steps) {
-          heard = [];
-          model.heard.length = 0;
+          received = [];
+          model.received.length = 0;
           perform(kind, id, at, watches, model);
-          expect(inOrderOfTriggers(heard)).toEqual(inOrderOfTriggers(model.heard));
+          expect(inOrderOfTriggers(received)).toEqual(inOrderOfTriggers(model.received));
         }
         expect(watches.watchCount).toBe(model.data.size + model.child.size);
         for (const type of Object.values(WatcherType)) {

@@ -21,7 +21,7 @@ describe("F36: a follower's log disk fails", () => {
       const victim = member(cluster, [1, 2, 3].find((sid) => sid !== leader)!);
       const client = cluster.client([leader]).client;
       await cluster.clock.runUntil(client.create("/before"));
-      victim.excuse();
+      victim.allowFailure();
       victim.disk.inject(fault);
       for (let at = 0; at < 5; at++) await cluster.clock.runUntil(client.create(`/while-${at}`));
       await until(cluster, "it ends", () => !victim.isOn);
@@ -53,7 +53,7 @@ describe("F37: the leader's log disk fails", () => {
       // A quorum needs both the leader and the other follower.
       member(cluster, away).kill();
       const victim = member(cluster, leader);
-      victim.excuse();
+      victim.allowFailure();
       victim.disk.inject(fault);
       const answer = client.create("/needs-both").then(
         () => "done",

@@ -85,7 +85,7 @@ describe("a member that has lost the end of an earlier epoch", { timeout: 60_000
   it.each<[string, (log: Buffer) => Buffer]>([
     ["left with only its header", (log) => log.subarray(0, 16)],
     ["cut between records", (log) => log.subarray(0, recordsOf(log)[2]!.byteOffset - log.byteOffset)],
-  ])("recovers the txns if the file was %s", async (_, harm) => {
+  ])("recovers the txns if the file was %s", async (_, corrupt) => {
     await scenario(async (cluster, ...members) => {
       await write(cluster);
       await restart(cluster, members);
@@ -94,7 +94,7 @@ describe("a member that has lost the end of an earlier epoch", { timeout: 60_000
       // The highest id wins an election among equal logs.
       const damaged = members.at(-1)!;
       cluster.world.damaged(damaged.sid);
-      changeLog(damaged, harm);
+      changeLog(damaged, corrupt);
       await restart(cluster, members);
     });
   });

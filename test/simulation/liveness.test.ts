@@ -15,8 +15,14 @@ import { expectQuiet } from "../support/core/expect-quiet.ts";
 
 describe("the liveness checker", { timeout: 120_000 }, () => {
   /** So many idle actions that a client practically never chooses a write. */
-  const idleActs = Array.from({ length: 100_000 }, () => async () => {});
-  const unlucky = { seed: 1, shape: "plain", mode: "plain", faultsMs: 0, acts: () => idleActs } as const;
+  const idleActions = Array.from({ length: 100_000 }, () => async () => {});
+  const unlucky = {
+    seed: 1,
+    shape: "plain",
+    mode: "plain",
+    faultsMs: 0,
+    actions: () => idleActions,
+  } as const;
 
   it("does not fail if a server's probe happens to choose no writes", async () => {
     await expectQuiet(unlucky);

@@ -10,14 +10,14 @@ const WAIT_MS = 10_000;
 /** The power is cut at every fourth write. REPAIR_CUT_STEP=1 cuts it at each one. */
 const CUT_STEP = Number(process.env.REPAIR_CUT_STEP ?? 4);
 
-type Harm = (bytes: Buffer) => void;
+type Damage = (bytes: Buffer) => void;
 const flipIn =
-  (record: number): Harm =>
+  (record: number): Damage =>
   (log) => {
     recordsOf(log).at(record)![50]! ^= 1;
   };
-const zeroSector: Harm = (log) => void log.fill(0, 512, 1024);
-const scramble: Harm = (snapshot) => void snapshot.fill(0x55, 40, 60);
+const zeroSector: Damage = (log) => void log.fill(0, 512, 1024);
+const scramble: Damage = (snapshot) => void snapshot.fill(0x55, 40, 60);
 
 /** Runs a script on three serving members, and returns the trace. No checker may fail. */
 async function scenario(
@@ -43,10 +43,10 @@ async function write(cluster: ScriptedCluster, sizes = [400, 400, 400, 400]): Pr
 }
 
 /** Stops a member and damages one of its files. Returns the damaged bytes. */
-function damage({ world }: ScriptedCluster, member: VirtualMember, path: string, harm: Harm): Buffer {
+function damage({ world }: ScriptedCluster, member: VirtualMember, path: string, corrupt: Damage): Buffer {
   member.kill();
   const bytes = Buffer.from(member.disk.get(path)!);
-  harm(bytes);
+  corrupt(bytes);
   world.damaged(member.sid);
   member.disk.put(path, bytes);
   return bytes;
@@ -61,13 +61,13 @@ describe("a damaged member", { timeout: 120_000 }, () => {
     ["a record in the middle", flipIn(1)],
     ["the last record", flipIn(-1)],
     ["a zeroed sector before more than a write cache can lose", zeroSector],
-  ])("forms no quorum with a server that never had the txn: %s", async (_, harm) => {
+  ])("forms no quorum with a server that never had the txn: %s", async (_, corrupt) => {
     await scenario(async (cluster, lagging, damaged, holder) => {
       lagging.kill();
       await write(cluster, [400, 400, 400, 40_000]);
       holder.kill();
       const original = Buffer.from(damaged.disk.get(LOG)!);
-      const bytes = damage(cluster, damaged, LOG, harm);
+      const bytes = damage(cluster, damaged, LOG, corrupt);
       for (const member of [lagging, damaged]) member.start();
       expect(await cluster.advanceUntil(WAIT_MS, () => lagging.database !== undefined)).toBe(false);
       holder.start();
@@ -80,13 +80,13 @@ describe("a damaged member", { timeout: 120_000 }, () => {
   it.each([
     ["repairs its log", LOG, flipIn(2), "repaired the log"],
     ["takes a snapshot", SNAPSHOT, scramble, "has taken the leader's data"],
-  ])("loses power at any write while it %s", async (_, path, harm, output) => {
+  ])("loses power at any write while it %s", async (_, path, corrupt, output) => {
     let cuts = 0;
     let trace = "";
     for (let wasCut = true; wasCut; cuts += CUT_STEP) {
       trace = await scenario(async (cluster, member) => {
         await write(cluster, [20, 20, 20]);
-        const bytes = damage(cluster, member, path, harm);
+        const bytes = damage(cluster, member, path, corrupt);
         member.powerFailsAt(cuts, (cuts / CUT_STEP) % 2 === 0 ? "reordered" : "kept");
         member.start();
         expect(await cluster.settle(WAIT_MS)).toBe(true);

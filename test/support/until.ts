@@ -1,21 +1,21 @@
 const POLL_MS = 20;
 
 /**
- * Polls `look` every 20 ms, and resolves with its first value that is neither undefined nor false. An error from `look`
+ * Polls `probe` every 20 ms, and resolves with its first value that is neither undefined nor false. An error from `probe`
  * counts as "not yet".
  *
  * @throws Error with `what` and the last poll's error after `deadlineMs`
  */
 export async function until<T>(
   what: string,
-  look: () => Promise<T | undefined | false> | T | undefined | false,
+  probe: () => Promise<T | undefined | false> | T | undefined | false,
   deadlineMs: number,
 ): Promise<T> {
   const deadline = performance.now() + deadlineMs;
   for (;;) {
     let reason: unknown;
     try {
-      const value = await look();
+      const value = await probe();
       if (value !== undefined && value !== false) return value;
     } catch (error) {
       reason = error;

@@ -27,8 +27,8 @@ afterAll(() => {
   checkout.remove();
 });
 
-const zkServer = (...words: string[]): string => checkout.run("zkServer.cmd", words).text;
-const zkCli = (...words: string[]): string => checkout.run("zkCli.cmd", ["-server", server, ...words]).text;
+const zkServer = (...args: string[]): string => checkout.run("zkServer.cmd", args).text;
+const zkCli = (...args: string[]): string => checkout.run("zkCli.cmd", ["-server", server, ...args]).text;
 
 test("start, status, create, restart, get, stop", () => {
   expect(zkServer("status")).toContain("It is probably not running.\n");

@@ -50,10 +50,10 @@ export class WindowsCheckout {
   }
 
   /** Runs a command file of `bin`. Its output goes to a file, because Node cannot write to the pipes of Wine. */
-  run(name: string, words: readonly string[], input = ""): Printed {
+  run(name: string, args: readonly string[], input = ""): Printed {
     const file = join(this.root, "printed.txt");
     const output = openSync(file, "w");
-    const command = ["cmd", "/c", `${this.windowsRoot}\\bin\\${name}`, ...words];
+    const command = ["cmd", "/c", `${this.windowsRoot}\\bin\\${name}`, ...args];
     const [program = "", ...rest] = IS_WINDOWS ? command : ["wine", ...command];
     const stdin = input === "" ? "ignore" : openSync(input, "r");
     const { status } = spawnSync(program, rest, {

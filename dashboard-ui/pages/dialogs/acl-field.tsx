@@ -3,7 +3,7 @@ import { useRef } from "preact/hooks";
 import { type AclEntry, splitAclEntry } from "../../../src/subtree/acl-entry.ts";
 import { Text } from "../../components/links.tsx";
 import { about } from "../../state/visitor.ts";
-import { aclInWords } from "../../values/acl-description.ts";
+import { describeAcl } from "../../values/acl-description.ts";
 
 /** Each scheme's label, and either its fixed id or the form of its ids. */
 const SCHEMES: ReadonlyMap<string, { label: string; id?: string; example?: string }> = new Map([
@@ -51,7 +51,7 @@ export function AclField({ rows }: { rows: Signal<readonly AclEntry[]> }) {
       <div class="editor-status">
         <p class="plain">
           {entriesOf(rows.value.filter(({ scheme, id }) => id !== "" || scheme === "auth"))
-            .map(aclInWords)
+            .map(describeAcl)
             .map(({ who, may }, index) => (
               <span key={index}>
                 <Text>{who}</Text> {may}.{" "}

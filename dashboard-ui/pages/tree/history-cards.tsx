@@ -15,8 +15,16 @@ const KINDS = {
 } as const;
 
 /** The znodes of a subtree at one point in time. Those that its txn has changed are marked. */
-export function SubtreeCard({ path, zxid, past }: { path: string; zxid: string; past: Answers["past"] }) {
-  const { znodes, hasMore, changes } = past;
+export function SubtreeCard({
+  path,
+  zxid,
+  historical,
+}: {
+  path: string;
+  zxid: string;
+  historical: Answers["past"];
+}) {
+  const { znodes, hasMore, changes } = historical;
   if (znodes.length === 0) return <Card title="Subtree" note={`did not exist at ${zxid}`} />;
   const kinds = new Map(changes.map((change) => [change.path, change.kind]));
   return (
@@ -29,7 +37,7 @@ export function SubtreeCard({ path, zxid, past }: { path: string; zxid: string; 
         {znodes.map((znode) => (
           <tr key={znode.path}>
             <td>
-              <PastLink path={znode.path} zxid={zxid} /> <Kind kind={kinds.get(znode.path)} />
+              <HistoricalLink path={znode.path} zxid={zxid} /> <Kind kind={kinds.get(znode.path)} />
             </td>
             {znode.type === "hidden" ? (
               <td class="muted" colSpan={3}>
@@ -70,7 +78,7 @@ export function ChangesCard({
       {changes.map(({ kind, path: changed, zxid, before, after }, index) => (
         <div key={index} class="past-change">
           <p>
-            <Kind kind={kind} /> <PastLink path={changed} zxid={zxid} />
+            <Kind kind={kind} /> <HistoricalLink path={changed} zxid={zxid} />
           </p>
           <ZnodeDiff
             kind={kind}
@@ -89,7 +97,7 @@ export function ChangesCard({
   );
 }
 
-function PastLink({ path, zxid }: { path: string; zxid: string }) {
+function HistoricalLink({ path, zxid }: { path: string; zxid: string }) {
   return (
     <a href={hrefAt(path, zxid)}>
       <Path path={path} />

@@ -103,12 +103,12 @@ function Slider(props: { path: string; stops: readonly Stop[]; linked: number; o
         </div>
       </Card>
       <Loaded polled={polled}>
-        {(past) => (
-          <div class="znode past" aria-busy={past.stop.zxid !== stop.zxid}>
-            {past.changes.length > 0 && (
-              <ChangesCard path={path} changes={past.changes} total={past.stop.changes} />
+        {(historical) => (
+          <div class="znode past" aria-busy={historical.stop.zxid !== stop.zxid}>
+            {historical.changes.length > 0 && (
+              <ChangesCard path={path} changes={historical.changes} total={historical.stop.changes} />
             )}
-            <SubtreeCard path={path} zxid={past.stop.zxid} past={past} />
+            <SubtreeCard path={path} zxid={historical.stop.zxid} historical={historical} />
           </div>
         )}
       </Loaded>

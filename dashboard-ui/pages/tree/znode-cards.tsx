@@ -6,7 +6,7 @@ import { call } from "../../state/api.ts";
 import { useAddresses } from "../../state/use-addresses.ts";
 import { usePoll } from "../../state/use-poll.ts";
 import { about } from "../../state/visitor.ts";
-import { aclInWords } from "../../values/acl-description.ts";
+import { describeAcl } from "../../values/acl-description.ts";
 import { bytes, count, dateAndTime, plural } from "../../values/format.ts";
 
 /** The session that wrote the present data, if the server recorded that change. */
@@ -25,9 +25,9 @@ export function StatCard({ path, stat }: { path: string; stat: ZnodeStat }) {
   const author = useAuthor(path, stat.mzxid);
   const addresses = useAddresses([stat.owner, author]);
   const link = (id: string) => <SessionLink id={id} address={addresses[id]} />;
-  const line = (words: ComponentChildren, ...fields: (keyof ZnodeStat)[]) => (
+  const line = (content: ComponentChildren, ...fields: (keyof ZnodeStat)[]) => (
     <>
-      <span>{words}</span>
+      <span>{content}</span>
       <code>{fields.map((field) => `${field} ${stat[field]}`).join(" · ")}</code>
     </>
   );
@@ -58,7 +58,7 @@ export function AclCard({ acl, action }: { acl: readonly string[]; action: Compo
     <Card title="Permissions" actions={action}>
       <ul class="list spread">
         {acl.map((entry) => {
-          const { who, may } = aclInWords(entry);
+          const { who, may } = describeAcl(entry);
           return (
             <li key={entry}>
               <span>

@@ -34,19 +34,19 @@ export function epochFiles(): Target {
 const SELF = { pid: 1, startTicks: "10", scope: "boot pids", host: "here", kernel: "boot" };
 
 /** A system with one lock held by another process, without a heartbeat. No process is looked up, and no time passes. */
-function systemWith(claim: string, isAnswered: boolean | undefined): LockSystem {
+function systemWith(lockFile: string, isAnswered: boolean | undefined): LockSystem {
   return {
     self: SELF,
     uniqueSuffix: () => "own",
     list: async () => ["menagerie.lock.2.other"],
-    read: async () => claim,
+    read: async () => lockFile,
     async publish() {},
     async remove() {},
     deviceOf: async () => "5",
     listen: async () => undefined,
     isAnswered: async () => isAnswered,
     startTicksOf: async (pid) => (pid === SELF.pid ? SELF.startTicks : undefined),
-    beat: () => () => {},
+    heartbeat: () => () => {},
     modifiedAt: async () => 0,
     async sleep() {},
   };

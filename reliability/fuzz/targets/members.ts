@@ -41,7 +41,7 @@ function packetsIn(input: Buffer): QuorumPacket[] {
   return packets;
 }
 
-function say(peer: Impostor, input: Buffer): void {
+function sendBytes(peer: Impostor, input: Buffer): void {
   for (const { type, zxid, data } of packetsIn(input)) if (!peer.isClosed) peer.send(type, zxid, data);
 }
 
@@ -59,7 +59,7 @@ export function leaderPackets(): Target {
       joinRecords([...start, ...synced, ...write(EPOCH + 1), packet("PING", EPOCH + 1)]),
       joinRecords([...start, ...write(1), ...synced, ...reconfig]),
     ],
-    read: (input) => say(followImpostor({ server: { allowsReconfig: true } }).leaders[0]!, input),
+    read: (input) => sendBytes(followImpostor({ server: { allowsReconfig: true } }).leaders[0]!, input),
   };
 }
 
@@ -85,7 +85,7 @@ export function learnerPackets(): Target {
       cluster.start(2);
       voteFor(cluster, 2, 2, 1);
       cluster.until(() => cluster.peer(2).state === "leading");
-      say(cluster.intrude(2), input);
+      sendBytes(cluster.intrude(2), input);
     },
   };
 }

@@ -42,11 +42,11 @@ export function electionLink(): Target {
     rejections: [ElectionWireError, JuteError],
     read(input) {
       const reader = new ElectionWireReader(true);
-      let isGreeted = false;
+      let hasHandshake = false;
       for (const chunk of inTwoChunks(input)) {
         reader.push(chunk);
-        isGreeted ||= reader.initial() !== undefined;
-        if (isGreeted)
+        hasHandshake ||= reader.initial() !== undefined;
+        if (hasHandshake)
           for (let vote = reader.next(); vote !== undefined; vote = reader.next()) readVote(vote);
       }
     },

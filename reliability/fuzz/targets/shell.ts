@@ -33,9 +33,9 @@ const SEEDS = texts(
 );
 
 /** Whether a command could open a local file, or blocks until it is interrupted. */
-function isOnlyParsed(name: string, words: readonly string[]): boolean {
-  if (name === "reconfig") return words.some((word) => /^-.*f/s.test(word));
-  if (name === "diff") return !isHistorical(name, words);
+function isOnlyParsed(name: string, args: readonly string[]): boolean {
+  if (name === "reconfig") return args.some((word) => /^-.*f/s.test(word));
+  if (name === "diff") return !isHistorical(name, args);
   return ["export", "import", "watch"].includes(name);
 }
 

@@ -16,9 +16,9 @@ export class Logins implements Checker {
         this.#lockedOut = seen.isRight ? undefined : seen.server;
         return undefined;
       case "voted":
-        return this.#spoke(seen.from);
+        return this.#hasSentRequest(seen.from);
       case "sent":
-        return this.#spoke(seen.isFromLeader ? seen.link.leader : seen.link.learner);
+        return this.#hasSentRequest(seen.isFromLeader ? seen.link.leader : seen.link.learner);
       case "acknowledged":
       case "read":
       case "watched":
@@ -30,7 +30,7 @@ export class Logins implements Checker {
     }
   }
 
-  #spoke(server: number): string | undefined {
+  #hasSentRequest(server: number): string | undefined {
     return server === this.#lockedOut ? `server ${server} is admitted with a wrong password` : undefined;
   }
 }

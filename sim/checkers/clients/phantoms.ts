@@ -5,10 +5,10 @@ import type { Checker, Facts, Observation } from "../../observe/observation.ts";
  */
 export class Phantoms implements Checker {
   readonly name = "phantoms";
-  readonly kinds = ["rest"] as const;
+  readonly kinds = ["quiescent"] as const;
 
   see(seen: Observation, { expected }: Facts): string | undefined {
-    if (seen.kind !== "rest") return undefined;
+    if (seen.kind !== "quiescent") return undefined;
     const known = new Set(seen.sessions);
     for (const key of expected.sessions.keys())
       if (!known.has(key)) return `session ${key} lives and is nobody's`;

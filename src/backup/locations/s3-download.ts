@@ -5,7 +5,7 @@ import { IDLE_TIMEOUT_MS, type S3Responses } from "./s3-client.ts";
 import { objectReplaced } from "./s3-errors.ts";
 
 /** A download fails after this many consecutive attempts that bring no new byte. */
-const FRUITLESS_ATTEMPTS_MAX = 3;
+const STALLED_ATTEMPTS_MAX = 3;
 
 type ObjectResponse = S3Responses["getObject"];
 
@@ -27,7 +27,7 @@ export interface Download {
 export async function* download({ where, get, signal }: Download, bytesMax = Infinity): Chunks {
   let first: Extent | undefined;
   let position = 0;
-  for (let fruitless = 0; ; ) {
+  for (let stalledAttempts = 0; ; ) {
     const range = `bytes=${position}-${bytesMax === Infinity ? "" : bytesMax - 1}`;
     const answer = await get({
       ...(range !== "bytes=0-" && { Range: range }),
@@ -56,8 +56,8 @@ export async function* download({ where, get, signal }: Download, bytesMax = Inf
       answer.Body.destroy();
     }
     if (position >= end) return;
-    fruitless = position > before ? 0 : fruitless + 1;
-    if (fruitless < FRUITLESS_ATTEMPTS_MAX && !signal.aborted) continue;
+    stalledAttempts = position > before ? 0 : stalledAttempts + 1;
+    if (stalledAttempts < STALLED_ATTEMPTS_MAX && !signal.aborted) continue;
     const failure = `${where}: the download was interrupted at byte ${position} (${problem})`;
     throw new BackupRejectedError("unreachable", `${failure}. Check the network, and try again`);
   }

@@ -105,12 +105,12 @@ function withDifferences({ findings, gaps }: Examination, report: DifferenceRepo
 }
 
 function listChecks({ json }: DoctorOptions, output: Output): number {
-  const checks = ALL_CHECKS.map(({ id, level, when, meaning, remedy }) => ({
+  const checks = ALL_CHECKS.map(({ id, level, when, meaning, fix }) => ({
     id,
     level,
     when,
     meaning,
-    remedy,
+    remedy: fix,
   }));
   const lines = json
     ? [JSON.stringify({ checks })]

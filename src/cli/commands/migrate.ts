@@ -5,13 +5,13 @@ import { acceptError } from "../../tools/differences/find-differences.ts";
 import { readSetup } from "../../tools/differences/read-setup.ts";
 import { BadInputError } from "../../tools/doctor/check.ts";
 import { observeServers } from "../../tools/doctor/live/examine-servers.ts";
-import { fleetOf } from "../../tools/migrate/fleet.ts";
 import { makePlan } from "../../tools/migrate/make-plan.ts";
 import { Migration, MigrationStoppedError, type RunOptions } from "../../tools/migrate/migration.ts";
 import { type Commands, commandProblems, type OpenStep, type Plan } from "../../tools/migrate/plan.ts";
 import { PlanDirectory } from "../../tools/migrate/plan-directory.ts";
 import { planLines } from "../../tools/migrate/plan-text.ts";
 import { runCommand } from "../../tools/migrate/run-command.ts";
+import { serverPoolOf } from "../../tools/migrate/server-pool.ts";
 import { printable } from "../../tools/printable.ts";
 import { CliError } from "../frame/cli-error.ts";
 import { adminListOf } from "../frame/members.ts";
@@ -54,7 +54,7 @@ export function migratePlan(
       options.config.map((file) => readSetup(file, { variables, nowMs: wallMs() })),
     );
     const observed = await observeServers(members, () => sleep(1000).then(() => 1));
-    const states = await fleetOf(members, client).read();
+    const states = await serverPoolOf(members, client).read();
     const assessment = makePlan({ states, observed, files, templates: options, accepted });
     const hasSteps = observed.some((server) => isApache(server));
     const isPossible = assessment.blockers.length === 0;
@@ -102,7 +102,10 @@ export function migrateRun(
       return 0;
     } catch (error) {
       if (!(error instanceof MigrationStoppedError)) throw error;
-      const text = textOf([`Stopped. ${error.message}`, ...waysOn(path, plan, await directory.readStep())]);
+      const text = textOf([
+        `Stopped. ${error.message}`,
+        ...nextSteps(path, plan, await directory.readStep()),
+      ]);
       if (flags.json) throw new CliError(text.trimEnd(), 1, "STOPPED");
       output.err(text);
       return 1;
@@ -157,7 +160,7 @@ async function migrationOf(
   if (members.length !== plan.servers.length)
     throw new BadInputError("Each server in plan.json needs one address of its own.");
   return new Migration(plan, options, {
-    ...fleetOf(members, client),
+    ...serverPoolOf(members, client),
     ...io,
     readStep: () => directory.readStep(),
     writeStep: (step) => directory.writeStep(step),
@@ -166,16 +169,16 @@ async function migrationOf(
   });
 }
 
-function waysOn(path: string, plan: Plan, step: OpenStep | null): string[] {
-  const ways = [
+function nextSteps(path: string, plan: Plan, step: OpenStep | null): string[] {
+  const steps = [
     `To go on to Menagerie, remove the cause and run: menagerie migrate run ${path}`,
     `To return all servers to Apache, run: menagerie migrate run ${path} --back`,
   ];
   const server = plan.servers.find(({ id }) => id === step?.id);
-  if (server === undefined) return ["The migration has left no server stopped.", ...ways];
+  if (server === undefined) return ["The migration has left no server stopped.", ...steps];
   return [
     `Server ${server.id} may be out of service. Stop no other server until it is back.`,
-    ...ways,
+    ...steps,
     `To return only server ${server.id} by hand, run:`,
     `  ${server.commands[`stop${step!.program}`]}`,
     `  ${server.commands.startApache}`,

@@ -35,7 +35,7 @@ export async function server(
   output: Output,
 ): Promise<number> {
   const isQuickstart = options.quickstart !== undefined && args.length === 0;
-  const misplaced = isQuickstart ? undefined : optionInVain(options);
+  const misplaced = isQuickstart ? undefined : misplacedOption(options);
   if (misplaced !== undefined) {
     output.err(`${misplaced}\n`);
     return ExitCode.invalidInvocation;
@@ -61,7 +61,7 @@ function givenOptions({ port, address, data, adminPort }: ServerFlags): (readonl
 }
 
 /** Returns the error message for a quickstart option used outside quickstart mode, where it would have no effect. */
-function optionInVain(options: ServerFlags): string | undefined {
+function misplacedOption(options: ServerFlags): string | undefined {
   const [given] = givenOptions(options);
   if (given === undefined) return undefined;
   const [option, key] = given;

@@ -142,7 +142,7 @@ const cli = defineCommand({
   group: "data",
   summary: "open the interactive shell of zkCli.sh, or run one of its commands",
   details: "Flags come before the command. `menagerie cli help` lists the shell's commands.",
-  isImitation: true,
+  emulatesApache: true,
   args: [
     {
       syntax: "[command...]",

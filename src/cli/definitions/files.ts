@@ -162,7 +162,7 @@ const initialize = defineCommand({
   name: "initialize",
   group: "files",
   summary: "create an empty data directory",
-  isImitation: true,
+  emulatesApache: true,
   flags: [
     CONFIG_DIR,
     {
@@ -182,7 +182,7 @@ const purge = defineCommand({
   name: "purge",
   group: "files",
   summary: "delete old snapshots and logs; safe while the server runs",
-  isImitation: true,
+  emulatesApache: true,
   args: [
     {
       syntax: "[directories...]",
@@ -203,7 +203,7 @@ const toolkit = defineCommand({
   name: "toolkit",
   group: "files",
   summary: "run one of Apache's toolkits, with its command line",
-  isImitation: true,
+  emulatesApache: true,
   args: [
     {
       syntax: "<name>",

@@ -84,7 +84,7 @@ export interface CommandDefinition<Flags = never> {
   /** The exit code for an invalid command line, if 1 has another meaning for this command. */
   readonly usageExitCode?: number;
   /** The command imitates a program of Apache's and parses `args` itself, so `flags` only describe it. */
-  readonly isImitation?: boolean;
+  readonly emulatesApache?: boolean;
   /** Surplus arguments reach the command. Only for read-only commands that were released that way. */
   readonly allowsSurplusArgs?: boolean;
   /**

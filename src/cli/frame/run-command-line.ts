@@ -22,7 +22,7 @@ export async function runCommandLine(
   try {
     // The zk* scripts run these commands too, and there --help has to print what Apache's prints.
     const wantsHelp = /^(-h|--help)$/.test(rest[0] ?? "") && !context.variables.ZOOSCRIPT;
-    if (command.isImitation && !wantsHelp)
+    if (command.emulatesApache && !wantsHelp)
       return await command.run!({ ...context, args: rest, trailing: [], flags: {} as never });
     const { own, trailing } = splitArgs(command, rest);
     let exitCode: number = CliExit.ok;

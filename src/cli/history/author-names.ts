@@ -27,7 +27,7 @@ export class AuthorNames {
   }
 
   /** Learns the present and former members of the applications that `path` belongs to. Failures only cost names. */
-  async load(path: string, { client, ask }: HistoricalContext): Promise<void> {
+  async load(path: string, { client, sendQuery }: HistoricalContext): Promise<void> {
     if (client === undefined) return;
     const roots: string[] = [];
     for (let at: string | undefined = path; at !== undefined; at = parentOf(at)) roots.unshift(at);
@@ -55,8 +55,8 @@ export class AuthorNames {
     await mapInBatches(named, readOwner);
     for (const folder of folders.filter((_, at) => lists[at] !== undefined)) {
       try {
-        for await (const line of ask({
-          ask: "changes",
+        for await (const line of sendQuery({
+          queryType: "changes",
           path: folder,
           depth: 1,
           dataBytesMax: 0,

@@ -22,7 +22,7 @@ export async function historicalClient(
     { znode: HistoricalZnodeJson | undefined; children: string[] }
   >();
   let at = "";
-  for await (const line of context.ask(query)) {
+  for await (const line of context.sendQuery(query)) {
     if (line.type === "znode" || line.type === "hidden") {
       if (line.path !== query.path) znodes.get(parentOf(line.path))?.children.push(nameOf(line.path));
       znodes.set(line.path, { znode: line.type === "znode" ? line : undefined, children: [] });

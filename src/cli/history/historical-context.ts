@@ -8,7 +8,7 @@ export type QueryHistory = (query: HistoryQuery) => AsyncIterable<HistoryLine>;
 
 /** The context of a command that queries history. */
 export interface HistoricalContext {
-  readonly ask: QueryHistory;
+  readonly sendQuery: QueryHistory;
   /** The server on which an undo is made. Undefined if only files are read. */
   readonly client: ShellClient | undefined;
   /** Prompts the user and reads the answer. Undefined without a terminal. */

@@ -22,7 +22,7 @@ const MISSES_MAX = 10;
  * other servers of the connect string, or of an ensemble on this machine, are queried for each such session.
  */
 export function withOrigins(
-  ask: QueryHistory,
+  sendQuery: QueryHistory,
   connectString: string,
   options: ConnectOptions,
   signal: AbortSignal,
@@ -32,7 +32,7 @@ export function withOrigins(
     let members: Members | undefined;
     let misses = 0;
     try {
-      for await (const line of ask(query)) {
+      for await (const line of sendQuery(query)) {
         if (line.type !== "change" || line.session === "0x0" || line.addresses?.length) {
           yield line;
           continue;
@@ -99,7 +99,7 @@ class Members {
       await client.sync("/", { signal });
       for await (const line of sendHistoryQuery(
         client,
-        { ask: "changes", path, from, to: zxid, dataBytesMax: 0 },
+        { queryType: "changes", path, from, to: zxid, dataBytesMax: 0 },
         signal,
       ))
         if (line.type === "change" && line.addresses?.length)

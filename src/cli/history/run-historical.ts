@@ -50,7 +50,7 @@ function runHistory(args: readonly string[], context: HistoricalContext): Promis
   if (last !== undefined && !/^\d+$/.test(last))
     throw misuse("history", `--last needs a number, not "${last}"`);
   const query = {
-    ask: "changes",
+    queryType: "changes",
     path,
     depth,
     ...rangeOf(options),
@@ -67,7 +67,11 @@ function runDiff(args: readonly string[], context: HistoricalContext): Promise<v
   const options = takeLongOptions(args, ["from", "to"]);
   if (!options.has("from")) throw misuse("diff", "--from is missing");
   const [path = "/"] = parse("diff", options, [0, 1]).args;
-  return printAnswer({ ask: "diff", path: checkPath(path), ...rangeOf(options) }, "No differences.", context);
+  return printAnswer(
+    { queryType: "diff", path: checkPath(path), ...rangeOf(options) },
+    "No differences.",
+    context,
+  );
 }
 
 function runUndo(args: readonly string[], context: HistoricalContext): Promise<void> {
@@ -76,7 +80,7 @@ function runUndo(args: readonly string[], context: HistoricalContext): Promise<v
   const [first = "", path = isRange ? first : "/"] = parse("undo", options, [1, isRange ? 1 : 2]).args;
   if (!isRange && first.startsWith("/")) throw misuse("undo", "Specify what to undo: a zxid, or --from");
   return undo(
-    { ask: "undo", path: checkPath(path), zxid: isRange ? undefined : first, ...rangeOf(options) },
+    { queryType: "undo", path: checkPath(path), zxid: isRange ? undefined : first, ...rangeOf(options) },
     options,
     context,
   );
@@ -102,7 +106,7 @@ async function runRead(
   const dataBytesMax = name === "ls" || name === "tree" ? 0 : undefined;
   const path = checkPath(parsed.args[0] ?? "/");
   const client = await historicalClient(
-    { ask: "state", path, depth, dataBytesMax, at: pointInTimeOf(options.value("at")) },
+    { queryType: "state", path, depth, dataBytesMax, at: pointInTimeOf(options.value("at")) },
     context,
   );
   const out = (line: string) => (isJson ? undefined : console.out(line));
@@ -115,8 +119,8 @@ async function printAnswer(query: HistoryQuery, ifEmpty: string, context: Histor
   let isEmpty = true;
   let lacksOrigin = false;
   const names = new AuthorNames();
-  if (query.ask === "changes" && !context.isJson) await names.load(query.path, context);
-  for await (const line of context.ask(query)) {
+  if (query.queryType === "changes" && !context.isJson) await names.load(query.path, context);
+  for await (const line of context.sendQuery(query)) {
     if (line.type === "range" && isEmpty && !context.isJson) context.console.out(ifEmpty);
     // After a note about a gap or an ACL, it would be wrong to say that nothing has changed.
     isEmpty = false;

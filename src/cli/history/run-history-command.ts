@@ -68,7 +68,8 @@ async function run(
     !flags.json &&
     !flags.all &&
     (options.from ?? options.last) === undefined;
-  const limited = (ask: QueryHistory): QueryHistory => (isLimited ? newestOnly(ask, output) : ask);
+  const limited = (sendQuery: QueryHistory): QueryHistory =>
+    isLimited ? newestOnly(sendQuery, output) : sendQuery;
   const shellArgs = [...Object.entries(options).flatMap(optionArgs), "--", ...args];
   const terminal = {
     console: plainConsole(output),
@@ -82,7 +83,7 @@ async function run(
       const { signal } = new AbortController();
       await runHistorical(name, shellArgs, {
         ...terminal,
-        ask: limited(queryFiles(files)),
+        sendQuery: limited(queryFiles(files)),
         client: undefined,
         signal,
       });
@@ -97,7 +98,7 @@ async function run(
     }
     if (files !== undefined && parseConnectString(connection.connectString).chroot !== "")
       throw new CliError("The files have full paths, so --server must have no chroot");
-    const ask =
+    const sendQuery =
       files === undefined
         ? withOrigins(
             queryServer(connection.client, client, signal),
@@ -106,14 +107,14 @@ async function run(
             signal,
           )
         : queryFiles(files);
-    return runHistorical(name, shellArgs, { ...terminal, ask: limited(ask), client, signal });
+    return runHistorical(name, shellArgs, { ...terminal, sendQuery: limited(sendQuery), client, signal });
   });
 }
 
-function newestOnly(ask: QueryHistory, output: Output): QueryHistory {
+function newestOnly(sendQuery: QueryHistory, output: Output): QueryHistory {
   return async function* (query) {
     let count = 0;
-    for await (const line of ask({ ...query, last: TERMINAL_CHANGES_MAX })) {
+    for await (const line of sendQuery({ ...query, last: TERMINAL_CHANGES_MAX })) {
       if (line.type === "change") count++;
       yield line;
     }

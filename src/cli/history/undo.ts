@@ -82,7 +82,7 @@ async function showPlan(
   const totals = new Map<string, number>();
   const held: { line: HistoryLine; position: number }[] = [];
   const { client } = context;
-  const lines = context.ask(query);
+  const lines = context.sendQuery(query);
   for await (const line of client ? checkParents(obeyRedactions(lines, client), client) : lines) {
     addToPlan(plan, line);
     if (!("counter" in line) && (line.type !== "range" || query.zxid === undefined)) {

@@ -297,8 +297,9 @@ export class Shell implements ShellControl {
     const client = guardedClient(connection, timeoutMs, signal);
     const own = queryServer(connection.client, client, signal);
     const options = this.#options.optionsFor?.(connection.connectString);
-    const ask = options === undefined ? own : withOrigins(own, connection.connectString, options, signal);
-    await runHistorical(name, args, { ask, client, prompt, console, paint, isJson, signal });
+    const sendQuery =
+      options === undefined ? own : withOrigins(own, connection.connectString, options, signal);
+    await runHistorical(name, args, { sendQuery, client, prompt, console, paint, isJson, signal });
   }
 
   addWatch(path: string, mode: WatchMode): Promise<void> {

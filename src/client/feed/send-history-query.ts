@@ -1,5 +1,6 @@
 import {
   type ClosingLine,
+  encodeQuery,
   HistoryError,
   type HistoryLine,
   type HistoryQuery,
@@ -23,7 +24,7 @@ export async function* sendHistoryQuery(
 ): AsyncGenerator<HistoryLine> {
   if (client.state !== "connected")
     throw new HistoryError("UNAVAILABLE", "History needs a connection to a server that has a quorum");
-  const text = JSON.stringify({ ...query, path: withChroot(client.chroot, query.path) });
+  const text = encodeQuery({ ...query, path: withChroot(client.chroot, query.path) });
   const pages = client[HISTORY_PAGES](text, signal);
   // The connection would wait for a server forever, but a person is waiting for this result.
   const stopListening = client.on("state", () => void pages.return?.());

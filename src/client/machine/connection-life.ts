@@ -148,7 +148,7 @@ export class ConnectionLife {
       return;
     }
     if (nowMs >= this.#liveness.pingAtMs(this.#flow.lastSentMs)) this.#flow.ping(nowMs);
-    this.#judgeSession(nowMs);
+    this.#checkSession(nowMs);
     if (this.#search.isDue(nowMs)) this.probe = this.#attempts.list.after(this.#server!) ?? null;
   }
 
@@ -206,14 +206,14 @@ export class ConnectionLife {
       else if (error instanceof JuteError) this.#drop(undecodableFailure(error.message), nowMs);
       else throw error;
     }
-    this.#judgeSession(nowMs);
+    this.#checkSession(nowMs);
   }
 
   /**
    * A process that was paused for a whole session timeout may still have its connection, but not its session. The
    * client stays suspended until the server answers a request that was sent after the pause.
    */
-  #judgeSession(nowMs: number): void {
+  #checkSession(nowMs: number): void {
     if (this.#phase !== "serving" || this.#auth.isAwaited) return;
     if (nowMs < this.#flow.proof.endsMs) {
       this.#announce();

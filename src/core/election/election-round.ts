@@ -179,9 +179,9 @@ export class ElectionRound {
     wanted: ElectionVote,
     view: QuorumView = this.self.view,
   ): boolean {
-    const backers = new Set<number>();
-    for (const [sid, vote] of votes) if (agree(wanted, vote)) backers.add(sid);
-    return containsAllQuorums(view, backers);
+    const supporters = new Set<number>();
+    for (const [sid, vote] of votes) if (agree(wanted, vote)) supporters.add(sid);
+    return containsAllQuorums(view, supporters);
   }
 
   #propose({ leader, zxid, peerEpoch }: Candidate): void {

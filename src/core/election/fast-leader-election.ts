@@ -83,7 +83,7 @@ export class FastLeaderElection {
   /** See {@link historyOf}. */
   readonly #histories = new Map<number, Candidate>();
   /** The last vote of each voter during this search, unless the voter has become unreachable since. */
-  readonly #heard = new Map<number, ElectionVote>();
+  readonly #received = new Map<number, ElectionVote>();
   /** Apache's logical clock. It keeps its value from one search to the next. */
   #round = 0;
   #intervalMs = 0;
@@ -112,7 +112,7 @@ export class FastLeaderElection {
     this.#round = this.#search.round;
     this.#intervalMs = this.#options.minIntervalMs;
     this.#gone.clear();
-    this.#heard.clear();
+    this.#received.clear();
     this.#broadcast(this.#search, nowMs);
     this.#watchForQuorum(this.#search, nowMs);
   }
@@ -174,7 +174,7 @@ export class FastLeaderElection {
 
   /** Explains why the search has not ended; undefined if there is none. */
   describeSearch(): string | undefined {
-    return this.#search === null ? undefined : describeSearch(this.#search, this.#heard);
+    return this.#search === null ? undefined : describeSearch(this.#search, this.#received);
   }
 
   /** The newest history that a voter has reported of itself since this server last served. */
@@ -207,7 +207,7 @@ export class FastLeaderElection {
     if (!voters.has(fromSid)) {
       this.#answerNonVoter(fromSid, notification, nowMs);
     } else if (search !== null) {
-      this.#heard.set(fromSid, notification);
+      this.#received.set(fromSid, notification);
       if (notification.leader === fromSid) this.#noteHistory(notification);
       this.#count(search, fromSid, notification, nowMs);
     } else if (this.#serving !== undefined && notification.state === "looking") {
@@ -224,7 +224,7 @@ export class FastLeaderElection {
   unreachable(sid: number, nowMs: number): void {
     const search = this.#search;
     if (search === null) return;
-    this.#heard.delete(sid);
+    this.#received.delete(sid);
     if (search.voters.has(sid)) {
       this.#unreached.add(sid);
       this.#retryAtMs = Math.min(this.#retryAtMs, nowMs + RETRY_MS);

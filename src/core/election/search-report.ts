@@ -6,16 +6,16 @@ import { agree, type ElectionVote, NO_VOTE } from "./vote.ts";
 /**
  * Explains to an operator why a search has found no leader: which quorums are missing, and how each voter has voted.
  *
- * @param heard the last vote of each voter that is not silent
+ * @param received the last vote of each voter that is not silent
  */
-export function describeSearch(search: ElectionRound, heard: ReadonlyMap<number, ElectionVote>): string {
+export function describeSearch(search: ElectionRound, received: ReadonlyMap<number, ElectionVote>): string {
   const { self, vote: own, voters } = search;
-  const votes = new Map([...heard, [self.sid, own]]);
-  const backers = new Set(
+  const votes = new Map([...received, [self.sid, own]]);
+  const supporters = new Set(
     [...votes].filter(([, vote]) => isCast(vote) && agree(own, vote)).map(([sid]) => sid),
   );
   const missing = quorumSystemsOf(self.view).flatMap((system, index) => {
-    if (system.containsQuorum(backers)) return [];
+    if (system.containsQuorum(supporters)) return [];
     const name = index === 0 ? "the voters" : "the voters of the pending reconfig";
     return [`no quorum of ${name} (${list(system.voters)}) agrees`];
   });
@@ -24,7 +24,7 @@ export function describeSearch(search: ElectionRound, heard: ReadonlyMap<number,
     ...missing,
     ...(silent.length === 0 ? [] : [`no answer from server${silent.length > 1 ? "s" : ""} ${list(silent)}`]),
     `this server ${describeVote(own, voters)}`,
-    ...[...heard]
+    ...[...received]
       .sort(([a], [b]) => a - b)
       .map(([sid, vote]) => `server ${sid} ${describeVote(vote, voters)}`),
   ].join("; ");

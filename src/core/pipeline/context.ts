@@ -147,6 +147,6 @@ export class Context {
 
 function confirmOf({ leader, quorum }: MachineOptions): Confirm | undefined {
   if (leader !== undefined) return (_activeMs, confirmed) => leader.confirmSessions(confirmed);
-  if (quorum !== undefined) return (activeMs, confirmed) => quorum.whenHeardSince(activeMs, confirmed);
+  if (quorum !== undefined) return (activeMs, confirmed) => quorum.whenContactSince(activeMs, confirmed);
   return undefined;
 }

@@ -63,9 +63,9 @@ export interface EpochGuard {
 /** How a leader's server learns that no other leader can have replaced it. */
 export interface QuorumAccess {
   /** Whether a quorum has been heard from at or after `sinceMs`. */
-  hasHeardSince(sinceMs: number): boolean;
-  /** Calls `heard` as soon as that is true, possibly at once. Callbacks run in the order of the calls. */
-  whenHeardSince(sinceMs: number, heard: () => void): void;
+  hasContactSince(sinceMs: number): boolean;
+  /** Calls `onContact` as soon as that is true, possibly at once. Callbacks run in the order of the calls. */
+  whenContactSince(sinceMs: number, onContact: () => void): void;
 }
 
 /** How a learner's server reaches its leader. */

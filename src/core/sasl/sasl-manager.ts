@@ -19,7 +19,7 @@ export type SaslLoginStep =
   | { readonly kind: "ticket"; readonly token: Uint8Array };
 
 /** Holds the exchange of a connection. A connection has only one, so it gets no second attempt. */
-export interface SaslPlace {
+export interface SaslSlot {
   exchange: SaslAcceptor | null;
 }
 
@@ -43,7 +43,7 @@ export class SaslManager {
   }
 
   /** Takes a client's next token. Returns undefined if this server has no SASL login. */
-  answer(place: SaslPlace, token: Uint8Array, wallMs: number): SaslLoginStep | undefined {
+  answer(place: SaslSlot, token: Uint8Array, wallMs: number): SaslLoginStep | undefined {
     if (this.#login === undefined) return undefined;
     const exchange = place.exchange ?? this.#login.begin(token);
     if (exchange === "ticket") {
@@ -56,7 +56,7 @@ export class SaslManager {
   }
 
   /** Continues the exchange after the host has checked its ticket. */
-  ticketChecked(place: SaslPlace, { answer, rest }: TicketCheck): SaslLoginStep {
+  ticketChecked(place: SaslSlot, { answer, rest }: TicketCheck): SaslLoginStep {
     place.exchange = rest ?? WITHOUT_TICKET;
     return this.#interpret(answer);
   }

@@ -13,7 +13,7 @@ import { OwnerRules } from "./owner.ts";
 import { OwnerIndex } from "./owner-index.ts";
 import { CONFIG_PATH } from "./path.ts";
 import { QuotaRegistry } from "./quota.ts";
-import { type SnapshotParts, TreeSnapshotSource } from "./snapshot-source.ts";
+import { type SnapshotDeps, TreeSnapshotSource } from "./snapshot-source.ts";
 import type { SubtreeCounter } from "./subtree-counter.ts";
 import { plantSystemZnodes } from "./system-znodes.ts";
 import { TreeChanges } from "./tree-changes.ts";
@@ -179,7 +179,7 @@ export class DataTree extends ZnodeReader {
   }
 
   /** Starts a snapshot of the tree and the given sessions at `lastProcessedZxid`. */
-  snapshotSource(sessions: SnapshotParts["sessions"]): TreeSnapshotSource {
+  snapshotSource(sessions: SnapshotDeps["sessions"]): TreeSnapshotSource {
     return new TreeSnapshotSource({
       reader: this,
       store: this.store,

@@ -173,7 +173,7 @@ export class Database {
   /** Loads the snapshot's digest (`RecoveryTarget`). It may follow {@link snapshotLoaded}, but must precede replay. */
   digest(digest: ZxidDigest): void {
     this.#snapshotDigest = digest;
-    this.#judgeSnapshot();
+    this.#validateSnapshot();
   }
 
   /** Finishes loading the znodes (`RecoveryTarget`). `zxid` comes from the snapshot's file name. */
@@ -183,7 +183,7 @@ export class Database {
     this.tree.loader.finish();
     this.tree.lastProcessedZxid = zxid;
     this.#snapshotZxid = zxid;
-    this.#judgeSnapshot();
+    this.#validateSnapshot();
   }
 
   /** Applies the next log record (`RecoveryTarget`). @throws JuteError if the bytes are not a valid txn */
@@ -196,7 +196,7 @@ export class Database {
   }
 
   /** Compares the tree with the digest in the last replayed txn (`RecoveryTarget`). */
-  judgeLastTxn(): "agrees" | "differs" | "unknown" {
+  validateLastTxn(): "agrees" | "differs" | "unknown" {
     const digest = this.#lastReplayed?.digest;
     const { digests } = this.tree;
     if (digest === undefined || !digests.isEnabled || digests.fuzzyUntil !== undefined) return "unknown";
@@ -210,7 +210,7 @@ export class Database {
     this.tree.loader.begin();
   }
 
-  #judgeSnapshot(): void {
+  #validateSnapshot(): void {
     if (!this.#isLoaded || this.#snapshotZxid === undefined) return;
     this.tree.digests.snapshotLoaded(this.#snapshotZxid, this.#snapshotDigest);
   }

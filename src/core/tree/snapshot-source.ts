@@ -10,7 +10,7 @@ import { ZnodeEncoder } from "./znode-encoder.ts";
 import type { ZnodeReader } from "./znode-reader.ts";
 import type { RemovalObserver, ZnodeStore } from "./znode-store.ts";
 
-export interface SnapshotParts {
+export interface SnapshotDeps {
   readonly reader: ZnodeReader;
   readonly store: ZnodeStore;
   readonly acls: AclCache;
@@ -35,7 +35,7 @@ const BATCH_BYTES = 16 * 1024;
  */
 export class TreeSnapshotSource implements RemovalObserver {
   readonly zxid: Zxid;
-  readonly #parts: SnapshotParts;
+  readonly #parts: SnapshotDeps;
   readonly #sessions: { readonly id: SessionId; readonly timeoutMs: number }[];
   readonly #acls: AclMapRow[];
   /**
@@ -50,7 +50,7 @@ export class TreeSnapshotSource implements RemovalObserver {
   #isDone = false;
   readonly #encoder: ZnodeEncoder;
 
-  constructor(parts: SnapshotParts) {
+  constructor(parts: SnapshotDeps) {
     this.#parts = parts;
     this.zxid = parts.zxid;
     this.#czxidMax = Math.max(parts.zxid, parts.store.czxidMax);

@@ -52,8 +52,8 @@ export class OracleTakeover {
 
   /** Ends the search with this server as the leader, if the oracle and this server's data allow it. */
   attempt(): void {
-    const { partner, isStandingIn } = this.#oracle;
-    if (partner === undefined || !isStandingIn || !this.#election.lacksQuorum) return;
+    const { partner, isSubstituting } = this.#oracle;
+    if (partner === undefined || !isSubstituting || !this.#election.lacksQuorum) return;
     const rejection = this.#rejection(partner);
     if (rejection === undefined) {
       this.#isTakingOver = true;

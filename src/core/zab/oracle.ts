@@ -55,7 +55,7 @@ export class Oracle {
   }
 
   /** Whether the oracle's grant counts as the partner's vote right now. */
-  get isStandingIn(): boolean {
+  get isSubstituting(): boolean {
     const { partner } = this;
     if (partner === undefined || this.#followers.has(partner)) return false;
     return this.#isGranted && this.#member.nowMs >= this.#absentFromMs;
@@ -107,7 +107,7 @@ export class Oracle {
 
   /** Whether `sids` together with the oracle are a quorum. */
   completes(sids: ReadonlySet<number>): boolean {
-    return this.isStandingIn && this.#lacksOnlyPartner(quorumSystemsOf(this.#member.view), sids);
+    return this.isSubstituting && this.#lacksOnlyPartner(quorumSystemsOf(this.#member.view), sids);
   }
 
   /** Like {@link completes}, but also true while the partner is still being waited for. */
@@ -121,7 +121,7 @@ export class Oracle {
    * reading is missing, it is requested.
    */
   confirms(zxid: Zxid, systems: readonly QuorumSystem[], acked: ReadonlySet<number>): boolean {
-    if (!this.isStandingIn || !this.#lacksOnlyPartner(systems, acked)) return false;
+    if (!this.isSubstituting || !this.#lacksOnlyPartner(systems, acked)) return false;
     if ((this.#granted?.durable ?? ZXID_ZERO) >= zxid) return true;
     this.#sendQuery();
     return false;

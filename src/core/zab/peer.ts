@@ -253,8 +253,8 @@ export class Peer {
     const { ensemble, hold, outbox, server } = this.#context;
     const opened = this.#unserved.take(input.connection);
     if (opened !== undefined) {
-      const isWelcome = server === null ? hold.isActive : ensemble.holdTimeMs > 0 && this.#takesClients;
-      if (!isWelcome) {
+      const isAccepted = server === null ? hold.isActive : ensemble.holdTimeMs > 0 && this.#takesClients;
+      if (!isAccepted) {
         outbox.reject(input.connection);
         return;
       }

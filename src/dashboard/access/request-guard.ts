@@ -15,12 +15,10 @@ export async function guardCall(request: IncomingMessage, site: Site): Promise<v
     throw new CallRejectedError("FOREIGN", "Only the dashboard's own pages may make this call.", 403);
   if (hasKnownHost(request, []) || hasKnownHost(request, await site.allowedHosts())) return;
   const name = hostNameOf(request);
-  const remedy = site.isEmbedded
-    ? "add the name to admin.dashboardHosts"
-    : "allow the name with --allow-host";
+  const fix = site.isEmbedded ? "add the name to admin.dashboardHosts" : "allow the name with --allow-host";
   throw new CallRejectedError(
     "HOST",
-    `The dashboard does not know the host name "${name}". Open it by IP address, or ${remedy}.`,
+    `The dashboard does not know the host name "${name}". Open it by IP address, or ${fix}.`,
     403,
   );
 }

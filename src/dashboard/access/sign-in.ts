@@ -42,7 +42,7 @@ export class SignIn {
   async attempt(caller: Caller, credentials: Credentials, isLocal: boolean): Promise<string> {
     const isAnonymous = credentials.scheme === "none";
     if (isAnonymous && !isLocal) throw new CallRejectedError("UNPROVEN", NOT_LOCAL);
-    const forgive = this.#count(caller.address);
+    const uncount = this.#count(caller.address);
     const client = caller.connect({ ...CLIENT_OPTIONS, ...optionsOf(credentials) });
     try {
       await connected(client);
@@ -54,16 +54,16 @@ export class SignIn {
           { user: "Local user", isVerified: false, isAnonymous },
           client,
         );
-        forgive();
+        uncount();
         return token;
       }
-      const isCertified = credentials.scheme === "certificate";
-      const user = isCertified ? await certifiedUser(client, caller) : credentials.user;
-      const proof = isCertified ? "right" : await this.#prove(client, caller, credentials);
+      const hasCertificate = credentials.scheme === "certificate";
+      const user = hasCertificate ? await certifiedUser(client, caller) : credentials.user;
+      const proof = hasCertificate ? "right" : await this.#prove(client, caller, credentials);
       if (proof === "wrong") throw new CallRejectedError("AUTHFAILED", WRONG);
       if (proof === "unknown" && !isLocal) throw new CallRejectedError("UNPROVEN", UNPROVEN);
       const token = this.#visitors.admit(caller, { user, isVerified: proof === "right" }, client);
-      forgive();
+      uncount();
       return token;
     } catch (error) {
       await client.close();

@@ -15,7 +15,7 @@ export async function readStops(client: Client, path: string, to: string): Promi
   const stops: Stop[] = [];
   const notes: string[] = [];
   for await (const line of sendHistoryQuery(client, {
-    ask: "changes",
+    queryType: "changes",
     path,
     depth: -1,
     to,
@@ -34,7 +34,14 @@ export async function readStops(client: Client, path: string, to: string): Promi
 /** The newest changes of one znode up to `to`, newest first and without their data. */
 export async function readVersions(client: Client, path: string, to: string): Promise<Answers["versions"]> {
   const versions: ChangeLine[] = [];
-  const query = { ask: "changes", path, depth: 0, to, last: VERSIONS_MAX + 1, dataBytesMax: 0 } as const;
+  const query = {
+    queryType: "changes",
+    path,
+    depth: 0,
+    to,
+    last: VERSIONS_MAX + 1,
+    dataBytesMax: 0,
+  } as const;
   for await (const line of sendHistoryQuery(client, query)) if (line.type === "change") versions.push(line);
   return { versions: versions.slice(-VERSIONS_MAX).reverse(), hasMore: versions.length > VERSIONS_MAX };
 }
@@ -59,7 +66,7 @@ export async function readHistorical(
 async function readZnodes(client: Client, path: string, at: string): Promise<Answers["past"]["znodes"]> {
   const znodes: Answers["past"]["znodes"][number][] = [];
   for await (const line of sendHistoryQuery(client, {
-    ask: "state",
+    queryType: "state",
     path,
     depth: -1,
     at,
@@ -80,7 +87,7 @@ async function readChanges(
 ): Promise<ChangeLine[]> {
   const changes: ChangeLine[] = [];
   for await (const line of sendHistoryQuery(client, {
-    ask: "changes",
+    queryType: "changes",
     path,
     depth,
     from,

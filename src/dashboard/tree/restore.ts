@@ -94,7 +94,13 @@ async function planRestore(
   const [omissions, notes]: [Omission[], string[]] = [[], []];
   const hash = createHash("sha256");
   let bytes = 0;
-  const lines = sendHistoryQuery(client, { ask: "undo", path, depth: scope === "znode" ? 0 : -1, from, to });
+  const lines = sendHistoryQuery(client, {
+    queryType: "undo",
+    path,
+    depth: scope === "znode" ? 0 : -1,
+    from,
+    to,
+  });
   for await (const line of checkParents(lines, client)) {
     addToPlan(plan, line);
     if (line.type === "step") {
@@ -132,7 +138,7 @@ async function startOfDeletion(client: Client, path: string): Promise<ChangeLine
   const last = 2 * LIMITS.subtreeZnodesMax;
   let first: ChangeLine | undefined;
   for await (const line of sendHistoryQuery(client, {
-    ask: "changes",
+    queryType: "changes",
     path,
     depth: -1,
     last,

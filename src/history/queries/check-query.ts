@@ -2,7 +2,7 @@ import type { HistoryQuery } from "../../protocol/history.ts";
 import { validatePath } from "../../protocol/path.ts";
 import { InvalidQueryError } from "../history-errors.ts";
 
-const PARAMETERS: Readonly<Record<HistoryQuery["ask"], readonly string[]>> = {
+const PARAMETERS: Readonly<Record<HistoryQuery["queryType"], readonly string[]>> = {
   changes: ["path", "depth", "from", "to", "last", "dataBytesMax"],
   state: ["path", "depth", "at", "dataBytesMax"],
   diff: ["path", "depth", "from", "to", "dataBytesMax"],
@@ -18,32 +18,32 @@ const NUMBERS: Readonly<Record<string, readonly [number, number]>> = {
 
 /** Validates an untrusted query. Numbers may be given as text, as in a URL. @throws InvalidQueryError */
 export function checkQuery(given: object): HistoryQuery {
-  const { ask, ...parameters } = given as HistoryQuery;
-  if (typeof ask !== "string" || !Object.hasOwn(PARAMETERS, ask)) {
+  const { queryType, ...parameters } = given as HistoryQuery;
+  if (typeof queryType !== "string" || !Object.hasOwn(PARAMETERS, queryType)) {
     throw new InvalidQueryError(`Unknown query. Use one of: ${Object.keys(PARAMETERS).join(", ")}`);
   }
   const entries = Object.entries(parameters).filter(([, value]) => value !== undefined);
   const query: HistoryQuery = {
-    ask,
+    queryType,
     path: "/",
-    ...Object.fromEntries(entries.map(([name, value]) => [name, checkParameter(ask, name, value)])),
+    ...Object.fromEntries(entries.map(([name, value]) => [name, checkParameter(queryType, name, value)])),
   };
   const { path, from, to, zxid } = query;
   const problem = validatePath(path);
   if (problem !== undefined)
     throw new InvalidQueryError(`The path ${JSON.stringify(path)} is invalid: ${problem}`);
-  if (ask === "diff" && from === undefined)
+  if (queryType === "diff" && from === undefined)
     throw new InvalidQueryError('diff needs "from": a zxid or a time');
-  if (ask === "undo" && (zxid === undefined ? from === undefined : (from ?? to) !== undefined)) {
+  if (queryType === "undo" && (zxid === undefined ? from === undefined : (from ?? to) !== undefined)) {
     throw new InvalidQueryError('undo needs either the zxid of one txn, or a range with "from" and "to"');
   }
   return query;
 }
 
-function checkParameter(ask: HistoryQuery["ask"], name: string, value: unknown): string | number {
-  const known = PARAMETERS[ask];
+function checkParameter(queryType: HistoryQuery["queryType"], name: string, value: unknown): string | number {
+  const known = PARAMETERS[queryType];
   if (!known.includes(name))
-    throw new InvalidQueryError(`${ask} has no parameter "${name}". It takes: ${known.join(", ")}`);
+    throw new InvalidQueryError(`${queryType} has no parameter "${name}". It takes: ${known.join(", ")}`);
   if (typeof value !== "string" && typeof value !== "number")
     throw new InvalidQueryError(`"${name}" must have one value`);
   const [text, range] = [String(value), NUMBERS[name]];

@@ -33,17 +33,22 @@ const COPIES = { changes: 1, state: 1, diff: 2, undo: 3 };
 /** Runs a history query. Every interface goes through this function. @throws HistoryError, DiskError */
 export async function* runQuery(given: HistoryQuery, options: QueryOptions): AsyncGenerator<HistoryLine> {
   const query = checkQuery(given);
-  const { ask, path, dataBytesMax, depth = ask === "diff" || ask === "undo" ? -1 : 0 } = query;
+  const {
+    queryType,
+    path,
+    dataBytesMax,
+    depth = queryType === "diff" || queryType === "undo" ? -1 : 0,
+  } = query;
   const { machine, viewer, findActor, nowMs, nextTurn, bytesMax = Infinity } = options;
-  const archive = await machine.open(Math.floor(bytesMax / COPIES[ask]));
+  const archive = await machine.open(Math.floor(bytesMax / COPIES[queryType]));
   const { from, to } = await rangeOf(query, archive, nowMs);
   const scope = { path, depth: depth < 0 ? Infinity : depth };
   const access = await HistoricalAccess.of(viewer, archive, scope, Math.min(from, to) as Zxid);
   const queryContext: QueryContext = { archive, scope, access, dataBytesMax, nextTurn };
-  if (ask === "changes") yield* new ChangeList(queryContext, findActor, to).lines(from, query.last);
+  if (queryType === "changes") yield* new ChangeList(queryContext, findActor, to).lines(from, query.last);
   else {
-    if (ask === "state") yield* stateLines(queryContext, to);
-    else if (ask === "diff") yield* differenceLines(queryContext, from, to);
+    if (queryType === "state") yield* stateLines(queryContext, to);
+    else if (queryType === "diff") yield* differenceLines(queryContext, from, to);
     else if (query.zxid === undefined) yield* undoLines(queryContext, from, to);
     else yield* undoLines({ ...queryContext, focus: await focusOn(archive, scope, to) }, from, to);
     yield { type: "range", from: zxidText(from), to: zxidText(to) };
@@ -60,24 +65,24 @@ async function rangeOf(
   archive: Archive,
   nowMs: number,
 ): Promise<{ from: Zxid; to: Zxid }> {
-  const { ask, at, zxid } = query;
+  const { queryType, at, zxid } = query;
   const resolve = async (text: string, side: "start" | "end"): Promise<Zxid> => {
     const point = text === "now" ? { zxid: archive.present } : parsePointInTime(text, nowMs);
     if ("timeMs" in point) {
       if (zxid !== undefined)
         throw new InvalidQueryError(`"${zxid}" is not a zxid. To undo what came after a time, use "from"`);
       // A list reports its own gaps, so it may begin at a time for which there is no data.
-      return zxidAtTime(archive, point.timeMs, ask === "changes" && side === "start");
+      return zxidAtTime(archive, point.timeMs, queryType === "changes" && side === "start");
     }
     rejectFuture(archive, point.zxid);
-    if (ask !== "changes") await rejectUnused(archive, point.zxid);
+    if (queryType !== "changes") await rejectUnused(archive, point.zxid);
     return point.zxid;
   };
   const to = await resolve(zxid ?? at ?? query.to ?? "now", "end");
-  if (ask === "state") return { from: to, to };
+  if (queryType === "state") return { from: to, to };
   if (zxid !== undefined) return { from: (to - 1) as Zxid, to };
   const from = query.from === undefined ? ZXID_ZERO : await resolve(query.from, "start");
-  if (from <= to || ask === "diff") return { from, to };
+  if (from <= to || queryType === "diff") return { from, to };
   throw new InvalidQueryError(
     `"from" (${zxidText(from)}) is later than "to" (${zxidText(to)}). Exchange them`,
   );

@@ -30,7 +30,7 @@ interface Case {
   isPostponed: boolean;
   hasCounterNote: boolean;
   /** How many of its current children the walk has visited. */
-  childrenMet: number;
+  childrenVisited: number;
   /** How many of those did not exist before the range. */
   childrenNew: number;
   childrenRemoved: number;
@@ -89,7 +89,7 @@ function caseOf(
 ): Case {
   const [was, became, now] = znodes;
   if (parent !== undefined && now !== undefined) {
-    parent.childrenMet++;
+    parent.childrenVisited++;
     if (was === undefined) parent.childrenNew++;
   }
   return {
@@ -101,7 +101,7 @@ function caseOf(
     acl: parentAclOf(now),
     isPostponed: parent?.isPostponed ?? false,
     hasCounterNote: false,
-    childrenMet: 0,
+    childrenVisited: 0,
     childrenNew: 0,
     childrenRemoved: 0,
   };
@@ -211,8 +211,11 @@ class UndoPlan {
     return this.#outerParent;
   }
 
-  async #countNewChildren({ path, childrenMet, childrenNew }: Case, now: HistoricalZnode): Promise<number> {
-    if (childrenMet === now.stat.numChildren) return childrenNew;
+  async #countNewChildren(
+    { path, childrenVisited, childrenNew }: Case,
+    now: HistoricalZnode,
+  ): Promise<number> {
+    if (childrenVisited === now.stat.numChildren) return childrenNew;
     // The walk has left out the children that the txn did not change, or that lie below the scope.
     const [then, present] = await this.#thenAndNow({ path, depth: 1 });
     return present.childNames(path).filter((name) => then.aclOf(childOf(path, name)) === null).length;

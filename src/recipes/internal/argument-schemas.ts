@@ -50,7 +50,7 @@ export const aFunction: Schema<(...args: never[]) => unknown> = callable();
  * Validates the client and path arguments that every recipe takes. `call` names the recipe in error messages.
  * @throws MisuseError if either is invalid
  */
-export function checkPlace(call: string, client: unknown, path: unknown): void {
+export function checkClientAndPath(call: string, client: unknown, path: unknown): void {
   aClient.check(client, call, "client");
   znodePath.check(path, call, "path");
 }

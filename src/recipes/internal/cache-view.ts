@@ -1,6 +1,6 @@
 import type { Client } from "../../client/index.ts";
 import { type CacheEvent, TreeCache } from "../tree-cache.ts";
-import { checkPlace } from "./argument-schemas.ts";
+import { checkClientAndPath } from "./argument-schemas.ts";
 import type { WaitOptions } from "./deadline.ts";
 
 /** The base class of `NodeCache` and `ChildrenCache`. It wraps a {@link TreeCache} of limited depth. */
@@ -12,7 +12,7 @@ export abstract class CacheView implements AsyncDisposable {
 
   /** @internal */
   constructor(name: string, client: Client, path: string, depth: number) {
-    checkPlace(name, client, path);
+    checkClientAndPath(name, client, path);
     this.path = path;
     this.cache = new TreeCache(client, path, { depth });
   }

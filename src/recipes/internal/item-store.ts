@@ -184,7 +184,7 @@ export class ItemStore {
 
   /** Reads and deletes an item. Resolves with its data, or with undefined if another consumer took it. */
   async #remove(path: string, deadline: Deadline, options: TakeOptions): Promise<Uint8Array | undefined> {
-    let isUnsure = false;
+    let isUncertain = false;
     try {
       const { data } = await retryAcrossSessions(this.#client, () =>
         this.#client.get(path, deadline.options),
@@ -194,10 +194,10 @@ export class ItemStore {
           await this.#client.delete(path, deadline.options);
           return data ?? new Uint8Array(0);
         } catch (error) {
-          if (isCode(error, "NONODE") && isUnsure && options.onLoss !== "drop")
+          if (isCode(error, "NONODE") && isUncertain && options.onLoss !== "drop")
             return data ?? new Uint8Array(0);
           if (!isConnectionLost(error) && !isSessionRenewed(this.#client, error)) throw error;
-          isUnsure ||= outcomeOf(error) === "unknown";
+          isUncertain ||= outcomeOf(error) === "unknown";
         }
       }
     } catch (error) {

@@ -10,7 +10,7 @@ import { textOf } from "./znode-path.ts";
  * Tries to create an ephemeral znode that other clients compete for, and resolves with undefined if one of them owns
  * it. The unique `id` is stored as its data and identifies the owner after a lost reply. The parent must exist.
  */
-export async function claim(
+export async function tryCreateOwned(
   client: Client,
   path: string,
   id: string,

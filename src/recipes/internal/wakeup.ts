@@ -8,8 +8,8 @@ import type { Deadline } from "./deadline.ts";
 export class Wakeup {
   /** The paths passed to {@link at}, whose watches have to be removed at the end. */
   readonly #paths = new Set<string>();
-  #isRung = false;
-  #answer: (() => void) | undefined;
+  #isNotified = false;
+  #resolve: (() => void) | undefined;
 
   /** Returns a watch callback that notifies, and records `path` for the cleanup function of {@link notifyOnEnd}. */
   at(path: string): () => void {
@@ -18,24 +18,24 @@ export class Wakeup {
   }
 
   readonly notify = (): void => {
-    this.#isRung = true;
-    this.#answer?.();
+    this.#isNotified = true;
+    this.#resolve?.();
   };
 
   /** Resolves at the next notification, or immediately if there has been one since the last wait. */
   async wait(deadline: Deadline): Promise<void> {
-    if (!this.#isRung) {
+    if (!this.#isNotified) {
       try {
         await deadline.until(
           new Promise<void>((resolve) => {
-            this.#answer = resolve;
+            this.#resolve = resolve;
           }),
         );
       } finally {
-        this.#answer = undefined;
+        this.#resolve = undefined;
       }
     }
-    this.#isRung = false;
+    this.#isNotified = false;
   }
 
   /**

@@ -2,7 +2,7 @@ import type { Backups } from "../../admin/backups.ts";
 import type { DashboardPlugin } from "../../admin/dashboard-plugin.ts";
 import type { Config } from "../../config/config.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
-import type { CommandWords } from "../../transport/client-connection.ts";
+import type { FourLetterWordParser } from "../../transport/client-connection.ts";
 import type { Gateway } from "../clients/gateway.ts";
 import type { HoldGate } from "../clients/hold-gate.ts";
 import type { OpenStorage, StoragePorts } from "../disk/open-storage.ts";
@@ -30,7 +30,7 @@ export interface AdminContext {
   readonly machine: () => ServerMachine;
   readonly hold?: HoldGate | undefined;
   readonly gateway: Gateway;
-  readonly words: CommandWords;
+  readonly words: FourLetterWordParser;
   readonly timeline: Timeline;
   readonly traffic: TrafficMeter;
   readonly hub: FeedHub;

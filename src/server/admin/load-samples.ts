@@ -8,7 +8,7 @@ import { repeat } from "../repeat.ts";
 
 const SAMPLES_MAX = 3_600_000 / LOAD_SAMPLE_INTERVAL_MS;
 /** The period of the timer whose delay shows that the process did not run. */
-const BEAT_MS = 500;
+const HEARTBEAT_MS = 500;
 const PAUSE_EVENT_MS = 1_000;
 /** A storm is at least this many handshakes in one interval, and at least half of all connections. */
 const STORM_HANDSHAKES_MIN = 100;
@@ -50,7 +50,7 @@ export class LoadSamples {
   constructor(sources: LoadSources) {
     this.#sources = sources;
     this.#sampledAtMs = sources.clock.now().elapsedMs;
-    this.stop = repeat(sources, BEAT_MS, (lateMs) => this.#beat(lateMs));
+    this.stop = repeat(sources, HEARTBEAT_MS, (lateMs) => this.#tick(lateMs));
   }
 
   /** Oldest first. */
@@ -58,13 +58,13 @@ export class LoadSamples {
     return this.#samples;
   }
 
-  #beat(pauseMs: number): void {
+  #tick(pauseMs: number): void {
     const { clock, timeline } = this.#sources;
     const { elapsedMs, wallMs } = clock.now();
     this.#pauseMaxMs = Math.max(this.#pauseMaxMs, pauseMs);
     if (pauseMs >= PAUSE_EVENT_MS)
       timeline.add("pause", "warn", `The server paused for at least ${pauseMs} ms`);
-    if (elapsedMs - this.#sampledAtMs >= LOAD_SAMPLE_INTERVAL_MS - BEAT_MS / 2)
+    if (elapsedMs - this.#sampledAtMs >= LOAD_SAMPLE_INTERVAL_MS - HEARTBEAT_MS / 2)
       this.#endInterval(elapsedMs, wallMs);
   }
 

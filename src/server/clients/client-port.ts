@@ -1,6 +1,6 @@
 import type { Log, Timer } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
-import type { CommandWords } from "../../transport/client-connection.ts";
+import type { FourLetterWordParser } from "../../transport/client-connection.ts";
 import type { ClientPortTls, HandshakeCounts } from "../../transport/client-handshakes.ts";
 import type { ClientListener, ClientListenerOptions } from "../../transport/client-listener.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
@@ -18,7 +18,7 @@ export interface ClientPortOptions {
   /** The parts of the server that handle connections and four-letter words. */
   readonly clients: {
     readonly gateway: Gateway;
-    readonly words: CommandWords;
+    readonly words: FourLetterWordParser;
     readonly view: { isServing(): boolean };
     readonly hold?: { readonly isHolding: boolean } | undefined;
   };

@@ -2,7 +2,7 @@ import type { Log } from "../../base/ports.ts";
 import type { ServerStats } from "../../core/pipeline/accounting/server-stats.ts";
 import { parseLimitRules } from "../../core/pipeline/fairness/limit-rules.ts";
 import type { Input } from "../../core/ready.ts";
-import type { CommandWords } from "../../transport/client-connection.ts";
+import type { FourLetterWordParser } from "../../transport/client-connection.ts";
 import { countLocality, ServerView, type ServerViewDeps } from "../admin/server-view.ts";
 import type { ServerFeed } from "../feed/start-feed.ts";
 import type { HistoryService } from "../history/history-service.ts";
@@ -14,7 +14,7 @@ import type { Timeline } from "../observability/timeline.ts";
 import { TrafficMeter } from "../observability/traffic/traffic-meter.ts";
 import type { IoHandlers } from "../replica.ts";
 import type { ServerContext } from "../server-context.ts";
-import { AdminBeacon } from "./admin-beacon.ts";
+import { AdminEndpoint } from "./admin-endpoint.ts";
 import { commandAnswers } from "./command-answers.ts";
 import { Gateway } from "./gateway.ts";
 import { HoldGate, type HoldSource } from "./hold-gate.ts";
@@ -27,8 +27,8 @@ const WORD_BYTES = 4;
 export interface ClientServices {
   readonly gateway: Gateway;
   readonly view: ServerView;
-  readonly words: CommandWords;
-  readonly beacon: AdminBeacon;
+  readonly words: FourLetterWordParser;
+  readonly adminEndpoint: AdminEndpoint;
   readonly audit: AuditLog;
   readonly tickets: TicketChecker;
   readonly feed: Lazy<ServerFeed>;
@@ -64,9 +64,9 @@ export function createClientServices(context: ClientServicesContext): ClientServ
     dropped: () => metrics.connectionDropped(),
   });
   const view = createView(context, gateway, audit);
-  const beacon = new AdminBeacon(config.admin);
+  const adminEndpoint = new AdminEndpoint(config.admin);
   const commands = commandAnswers({
-    beacon,
+    adminEndpoint,
     config,
     view,
     timer,
@@ -74,8 +74,8 @@ export function createClientServices(context: ClientServicesContext): ClientServ
     count(connection, packets) {
       stats[packets]++;
       if (packets === "packetsReceived") stats.counters.bytes_received_count += WORD_BYTES;
-      const asked = machine().connections.get(connection);
-      if (asked !== undefined) asked.stats[packets]++;
+      const requester = machine().connections.get(connection);
+      if (requester !== undefined) requester.stats[packets]++;
     },
   });
   metrics.bind(machine, stats, {
@@ -104,7 +104,7 @@ export function createClientServices(context: ClientServicesContext): ClientServ
     gateway,
     view,
     words: commands.words,
-    beacon,
+    adminEndpoint,
     feed,
     history,
     tickets: new TicketChecker(config.auth, step),

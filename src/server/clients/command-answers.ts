@@ -6,14 +6,14 @@ import { fourLetterWordOf } from "../../admin/four-letter-words/word-table.ts";
 import type { Log, Timer } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import { ADMIN_WORD } from "../../protocol/admin-location.ts";
-import type { CommandWords } from "../../transport/client-connection.ts";
-import type { AdminBeacon } from "./admin-beacon.ts";
+import type { FourLetterWordParser } from "../../transport/client-connection.ts";
+import type { AdminEndpoint } from "./admin-endpoint.ts";
 import type { CommandHandler } from "./gateway.ts";
 
 const ADMIN_CODE = Buffer.from(ADMIN_WORD).readInt32BE();
 
 export interface CommandAnswersOptions {
-  readonly beacon: AdminBeacon;
+  readonly adminEndpoint: AdminEndpoint;
   readonly config: Config;
   readonly view: AdminView;
   readonly timer: Timer;
@@ -24,10 +24,10 @@ export interface CommandAnswersOptions {
 
 /** Returns the functions with which the client port recognises and answers four-letter words. */
 export function commandAnswers(options: CommandAnswersOptions): {
-  readonly words: CommandWords;
+  readonly words: FourLetterWordParser;
   readonly answer: CommandHandler;
 } {
-  const { config, view, timer, log, count, beacon } = options;
+  const { config, view, timer, log, count, adminEndpoint } = options;
   const whitelist = whitelistOf(config.admin.fourLetterWords, config.requests.hasReadOnlyMode);
   const nextTurn = (): Promise<void> => new Promise((resolve) => timer.soon(resolve));
   return {
@@ -43,7 +43,7 @@ export function commandAnswers(options: CommandAnswersOptions): {
       };
       try {
         // The command line depends on this word as zkServer.sh does on `srvr`, so the whitelist does not apply.
-        if (word === ADMIN_WORD) await write(`${JSON.stringify(beacon.location)}\n`);
+        if (word === ADMIN_WORD) await write(`${JSON.stringify(adminEndpoint.location)}\n`);
         else await runFourLetterWord(word, argument, view, { whitelist, nextTurn }, write);
       } catch (error) {
         log.error(

@@ -38,7 +38,7 @@ export class SnapshotInterval {
    *
    * @param logBytes the size of the txns since the last one was due
    */
-  putsOff(logBytes: number): boolean {
+  defers(logBytes: number): boolean {
     this.#logBytes += logBytes;
     const leftMs = this.#endsAtMs - this.#options.clock.now().elapsedMs;
     if (leftMs <= 0 || this.#logBytes >= this.#snapshotBytes) return false;

@@ -38,7 +38,7 @@ export interface NewestSnapshot {
  */
 export class SnapshotWorker {
   readonly #options: SnapshotWorkerOptions;
-  readonly #rest: SnapshotInterval;
+  readonly #interval: SnapshotInterval;
   #running: Promise<void> | undefined;
   #last: NewestSnapshot | undefined;
 
@@ -46,7 +46,7 @@ export class SnapshotWorker {
     this.#options = options;
     this.#last = options.newest;
     const { minIntervalMs, clock, timer } = options;
-    this.#rest = new SnapshotInterval({ minIntervalMs, clock, timer, tryStart: () => this.#tryStart() });
+    this.#interval = new SnapshotInterval({ minIntervalMs, clock, timer, tryStart: () => this.#tryStart() });
   }
 
   /** The newest snapshot that is known to be good. */
@@ -58,12 +58,12 @@ export class SnapshotWorker {
    * Starts a snapshot now or after the minimum interval. `logBytes` is the size of the txns since the last one was due.
    */
   due(logBytes: number): void {
-    if (!this.#rest.putsOff(logBytes)) this.start();
+    if (!this.#interval.defers(logBytes)) this.start();
   }
 
   /** From now on, no deferred snapshot begins. */
   stopWaiting(): void {
-    this.#rest.stop();
+    this.#interval.stop();
   }
 
   /** Starts a snapshot. It is skipped if the previous one is still being written. */
@@ -112,14 +112,14 @@ export class SnapshotWorker {
     return this.exclusively(async () => {
       const file = await this.#measured(write);
       // A request that is rejected or fails must not replace the snapshot that is waiting.
-      this.#rest.began();
+      this.#interval.began();
       return file;
     });
   }
 
   async #write(source: SnapshotSource): Promise<void> {
     const { store, log, failed } = this.#options;
-    this.#rest.began();
+    this.#interval.began();
     try {
       await this.#measured(() => store.write(source));
     } catch (error) {
@@ -132,7 +132,7 @@ export class SnapshotWorker {
     const { clock, log, observe } = this.#options;
     const startedMs = clock.now().elapsedMs;
     const file = await write();
-    this.#rest.wrote(file.bytes);
+    this.#interval.wrote(file.bytes);
     const elapsedMs = clock.now().elapsedMs - startedMs;
     this.written(file.zxid);
     observe(elapsedMs, file);

@@ -39,7 +39,7 @@ export class DurableQueue {
   #head = 0;
   #isBusy = false;
   /** The entry that is being performed. It never rejects. */
-  #underWay: Promise<void> = Promise.resolve();
+  #inProgress: Promise<void> = Promise.resolve();
   #isStopped = false;
   /** A job can truncate the log, so zxids may go back. They are compared only within one generation. */
   #generation = 0;
@@ -80,7 +80,7 @@ export class DurableQueue {
     this.#isStopped = true;
     this.#items = [];
     this.#head = 0;
-    await this.#underWay;
+    await this.#inProgress;
   }
 
   #run(): void {
@@ -92,7 +92,7 @@ export class DurableQueue {
         this.#options.send(work.sendAfterPersist);
       } else {
         this.#isBusy = true;
-        this.#underWay = this.#perform(work);
+        this.#inProgress = this.#perform(work);
       }
     }
     if (this.#head === this.#items.length || this.#head > DONE_MAX) {

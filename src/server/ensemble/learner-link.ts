@@ -50,7 +50,7 @@ export class LearnerLink implements NetLinkHandler {
   /** The database into which a snapshot is being read, and the zxid from its SNAP packet. */
   #snapshot: { readonly database: Database; readonly zxid: Zxid } | undefined;
   #progressReportedMs: number;
-  #hasSpoken = false;
+  #hasSentPacket = false;
   #isOver = false;
 
   constructor(id: LinkId, net: NetLink, context: LinkContext) {
@@ -80,8 +80,8 @@ export class LearnerLink implements NetLinkHandler {
   }
 
   /** Whether a packet has arrived. */
-  get hasSpoken(): boolean {
-    return this.#hasSpoken;
+  get hasSentPacket(): boolean {
+    return this.#hasSentPacket;
   }
 
   get traffic(): LinkTraffic {
@@ -132,7 +132,7 @@ export class LearnerLink implements NetLinkHandler {
   }
 
   #givePacket(packet: QuorumPacket): void {
-    this.#hasSpoken = true;
+    this.#hasSentPacket = true;
     this.#input.packet = packet;
     this.#context.step(this.#input);
     // Only a leader is dialed, and only a leader sends snapshots.

@@ -65,7 +65,7 @@ export class LearnerLinks {
 
   /** The oldest accepted link on which no packet has arrived. */
   #silent(): LearnerLink | undefined {
-    for (const link of this.#links.values()) if (link.id > 0 && !link.hasSpoken) return link;
+    for (const link of this.#links.values()) if (link.id > 0 && !link.hasSentPacket) return link;
     return undefined;
   }
 

@@ -157,9 +157,9 @@ export class FeedReader {
     this.#isLoading = true;
     void history
       .load(scope, after, recorder.span.through, () => this.#end === undefined)
-      .then((whyGone) => {
-        if (whyGone !== undefined)
-          this.#reset(`This server does not have the changes after ${zxidText(after)}: ${whyGone}`);
+      .then((endReason) => {
+        if (endReason !== undefined)
+          this.#reset(`This server does not have the changes after ${zxidText(after)}: ${endReason}`);
         this.#isLoading = false;
         turns.wake();
       })

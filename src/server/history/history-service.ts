@@ -7,6 +7,7 @@ import { HistoryReader } from "../../history/history-reader.ts";
 import { runQuery } from "../../history/queries/run-query.ts";
 import {
   type ClosingLine,
+  decodeQuery,
   HistoryError,
   type HistoryLine,
   type HistoryQuery,
@@ -43,7 +44,7 @@ export class HistoryService {
    * @throws SyntaxError if the query is not JSON
    */
   open(connection: Connection, json: string): QueryPages {
-    return new QueryPages(this.#context, connection, this.#run({ ...JSON.parse(json) }, connection.ids));
+    return new QueryPages(this.#context, connection, this.#run(decodeQuery(json), connection.ids));
   }
 
   /** Runs the query of a client with the identities `ids`. The last line says whether the result is complete. */

@@ -88,7 +88,7 @@ class Admission {
     if ([...seeds.values()].some(showsEnsemble)) this.#isNew = false;
     const serving = [...seeds].filter(([, probe]) => isServingMember(probe)).map(([seed]) => seed);
     if (serving.length === 0) return await this.#tryToFound(seeds);
-    const current = await this.#context.attempt(serving, (client) => this.#enrol(client));
+    const current = await this.#context.attempt(serving, (client) => this.#register(client));
     if (current === undefined) return undefined;
     if (!this.#hasData) await this.#files.awaitLeader(epochOf(current.zxid));
     this.#ports.log.info({}, "this server is listed in the ensemble, and takes its data from the leader");
@@ -110,7 +110,7 @@ class Admission {
   }
 
   /** Resolves with a configuration that lists this server, or undefined if it has to wait. */
-  async #enrol(client: Client): Promise<CurrentMembers | undefined> {
+  async #register(client: Client): Promise<CurrentMembers | undefined> {
     const current = await readCurrentMembers(client);
     const step = admissionStep(this.#context.joining.own, current.membership);
     if (step.kind === "wait") return void this.#context.explain(step.reason);

@@ -57,9 +57,9 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
   try {
     await requireDirectory(disk, snapDir, isAutocreated, "dataDir");
     if (logDir !== snapDir) await requireDirectory(disk, logDir, isAutocreated, "dataLogDir");
-    locks.push(await claim(disk, dataDir, "dataDir"));
+    locks.push(await lockDirectory(disk, dataDir, "dataDir"));
     if (logDir !== snapDir) {
-      locks.push(await claim(disk, dataLogDir, "dataLogDir"));
+      locks.push(await lockDirectory(disk, dataLogDir, "dataLogDir"));
       await rejectMisplacedFiles(disk, snapDir, logDir);
     }
   } catch (error) {
@@ -108,7 +108,7 @@ async function isThere(disk: Disk, directory: string, isAutocreated: boolean, ke
   }
 }
 
-async function claim(disk: Disk, directory: string, key: string): Promise<DiskLock> {
+async function lockDirectory(disk: Disk, directory: string, key: string): Promise<DiskLock> {
   try {
     return await disk.lock(directory);
   } catch (error) {

@@ -43,8 +43,8 @@ export interface LockSystem {
   isAnswered(directory: string, name: string): Promise<boolean | undefined>;
   /** Returns the start time of process `pid` in our own scope, or undefined if there is no such process. */
   startTicksOf(pid: number): Promise<string | undefined>;
-  /** Starts a heartbeat that updates the file's mtime every {@link BEAT_MS}. The returned function stops it. */
-  beat(path: string): () => void;
+  /** Starts a heartbeat that updates the file's mtime every {@link HEARTBEAT_MS}. The returned function stops it. */
+  heartbeat(path: string): () => void;
   modifiedAt(path: string): Promise<number | undefined>;
   sleep(ms: number): Promise<void>;
 }
@@ -57,9 +57,9 @@ const SOCKET_PREFIX = "menagerie.alive.";
 /**
  * The heartbeat interval. Processes that can check neither our socket nor our pid watch the lock file's mtime instead.
  */
-export const BEAT_MS = 2_000;
+export const HEARTBEAT_MS = 2_000;
 /** A lock file is considered dead after we have watched it for this long without seeing a heartbeat. */
-const SILENCE_MS = 3 * BEAT_MS + 500;
+const SILENCE_MS = 3 * HEARTBEAT_MS + 500;
 /** When two processes start together, the one with priority waits this long for the other to remove its lock file. */
 const STEP_BACK_MS = 1_000;
 const POLL_MS = 50;
@@ -89,9 +89,9 @@ export async function lockDirectory(
   // Listen before publishing the lock file, or another process could see the file and consider it dead.
   const stopListening = await system.listen(directory, socketOf(name));
   const device = stopListening === undefined ? "" : await system.deviceOf(directory);
-  let stopBeating = (): void => {};
+  let stopHeartbeat = (): void => {};
   const release = async (): Promise<void> => {
-    stopBeating();
+    stopHeartbeat();
     await system.remove(path);
     await stopListening?.();
   };
@@ -99,8 +99,8 @@ export async function lockDirectory(
     const publish = (isHeld: boolean): Promise<void> =>
       system.publish(path, JSON.stringify({ ...system.self, device, isHeld, since: name }));
     await publish(false);
-    stopBeating = system.beat(path);
-    await new Rivals(system, directory, name, log).expel();
+    stopHeartbeat = system.heartbeat(path);
+    await new Contenders(system, directory, name, log).resolveContention();
     await publish(true);
   } catch (error) {
     await release();
@@ -110,13 +110,13 @@ export async function lockDirectory(
 }
 
 /** Examines the lock files that compete with ours for a directory. */
-class Rivals {
+class Contenders {
   readonly #system: LockSystem;
   readonly #directory: string;
   readonly #own: string;
   readonly #log: Pick<Log, "info">;
   /** Lock files already found to be alive. Checking again could take seconds, and a released lock's file disappears. */
-  readonly #living = new Map<string, LockFile>();
+  readonly #alive = new Map<string, LockFile>();
 
   constructor(system: LockSystem, directory: string, own: string, log: Pick<Log, "info">) {
     this.#system = system;
@@ -126,16 +126,16 @@ class Rivals {
   }
 
   /** Removes dead lock files and resolves once ours is the only one. Throws if a live process keeps its lock. */
-  async expel(): Promise<void> {
+  async resolveContention(): Promise<void> {
     for (let waitedMs = 0; ; waitedMs += POLL_MS) {
-      const living = await this.#removeDead();
-      if (living === undefined) return;
+      const alive = await this.#removeDead();
+      if (alive === undefined) return;
       // If the other process is also just starting, it will see our lock file and withdraw. Only the process with the
       // smaller file name waits for that.
-      const mayStepBack = this.#own < living.name && living.holder?.isHeld !== true;
-      if (!mayStepBack || waitedMs >= STEP_BACK_MS) throw this.#inUse(living);
+      const mayStepBack = this.#own < alive.name && alive.holder?.isHeld !== true;
+      if (!mayStepBack || waitedMs >= STEP_BACK_MS) throw this.#inUse(alive);
       if (waitedMs === 0)
-        this.#report(living, `waiting up to ${STEP_BACK_MS / 1000} s for it to release its lock`);
+        this.#report(alive, `waiting up to ${STEP_BACK_MS / 1000} s for it to release its lock`);
       await this.#system.sleep(POLL_MS);
     }
   }
@@ -145,20 +145,20 @@ class Rivals {
     const names = await this.#system.list(this.#directory);
     const others = names.filter((name) => isLockFile(name) && name !== this.#own);
     const found = await Promise.all(others.map((name) => this.#judge(name)));
-    const living = found.find((lockFile) => lockFile !== undefined);
-    if (living === undefined) await this.#removeStraySockets(names);
-    return living;
+    const alive = found.find((lockFile) => lockFile !== undefined);
+    if (alive === undefined) await this.#removeStraySockets(names);
+    return alive;
   }
 
   /** Returns the lock file if its process is alive. Otherwise deletes it, if it still exists, and returns undefined. */
   async #judge(name: string): Promise<LockFile | undefined> {
-    const known = this.#living.get(name);
+    const known = this.#alive.get(name);
     if (known !== undefined) return known;
     const text = await this.#system.read(this.#path(name));
     if (text === undefined) return undefined;
     const lockFile = { name, holder: holderIn(text) };
     if (await this.#isAlive(lockFile)) {
-      this.#living.set(name, lockFile);
+      this.#alive.set(name, lockFile);
       return lockFile;
     }
     await this.#system.remove(this.#path(name));

@@ -92,7 +92,7 @@ export class LogScanner {
 
   /** Classifies the tail at the end of the file. Returns the last record if it lacks only its end byte. */
   #judge(tail: LogTailGatherer): LogRecord | undefined {
-    this.#end = this.#isHeaderRead ? tail.judge() : tail.judgeHeader(EXPECTED_START);
+    this.#end = this.#isHeaderRead ? tail.judge() : tail.classifyHeader(EXPECTED_START);
     return this.#end.kind === "unterminated" ? tail.unterminated() : undefined;
   }
 

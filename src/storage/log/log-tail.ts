@@ -88,7 +88,7 @@ export class LogTailGatherer {
   }
 
   /** Like {@link judge}, for a file without a valid header. Either its creation was interrupted or it is not a log. */
-  judgeHeader(expected: Buffer): LogEnd {
+  classifyHeader(expected: Buffer): LogEnd {
     const there = this.#kept.subarray(0, Math.min(this.#length, expected.length));
     const isBegun = there.equals(expected.subarray(0, there.length)) && this.#length < LOG_HEADER_BYTES;
     const end = { offset: 0, recordsBehind: 0 };

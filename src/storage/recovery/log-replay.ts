@@ -2,10 +2,10 @@ import type { Disk } from "../../base/ports.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import { epochOf, follows, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { type LogName, pathIn } from "../directory/file-names.ts";
+import { hasIdenticalRecord } from "../log/identical-record.ts";
 import type { LogEnd, LogRecord } from "../log/log-format.ts";
 import { LogFileReader } from "../log/log-reader.ts";
 import type { LogTail } from "../log/log-tail-repair.ts";
-import { hasIdenticalRecord } from "../log/log-twin.ts";
 import type { DigestVerdict, RecoveryTarget } from "../snapshot/snapshot-port.ts";
 import type { StartRejectedError } from "../start-rejected-error.ts";
 import { type EpochGap, EpochGapFinder } from "./epoch-gap.ts";
@@ -122,7 +122,7 @@ class LogReplay {
     if (isNewEpoch && !wasStandalone) this.#gaps.epochBegins({ path, after: last });
     this.#replay(record, path);
     this.#gaps.replayed();
-    if (isNewEpoch) this.#judgeEpoch(record, path, { isNext, before, bridge });
+    if (isNewEpoch) this.#checkEpoch(record, path, { isNext, before, bridge });
     // Zxids do not show whether the end of an epoch is missing, so only a record of the same epoch settles the doubt.
     if (this.#zeroed?.after === last && !isNewEpoch) this.#zeroed = undefined;
     this.#tornBefore = undefined;
@@ -131,7 +131,7 @@ class LogReplay {
   }
 
   #judge(): DigestVerdict {
-    return this.#options.target.judgeLastTxn?.() ?? "unknown";
+    return this.#options.target.validateLastTxn?.() ?? "unknown";
   }
 
   #replay(record: LogRecord, path: string): void {
@@ -153,7 +153,7 @@ class LogReplay {
    * its first txn, if an unreadable snapshot lies between the two records, if the file before ends inside a record, or
    * if there is no snapshot at all. In those cases only the tree digest can show whether the log is complete.
    */
-  #judgeEpoch(
+  #checkEpoch(
     record: LogRecord,
     path: string,
     {

@@ -20,8 +20,8 @@ const BEGIN_EMPTY =
   "begins empty: everything is lost permanently.";
 
 /** Formats a numbered list of remedies. Pass the one that loses the least data first. */
-function waysOut(...ways: readonly string[]): string {
-  return `${NOTHING_CHANGED} What can be done: ${ways.map((way, at) => `(${at + 1}) ${way}`).join(" ")}`;
+function formatFixes(...fixes: readonly string[]): string {
+  return `${NOTHING_CHANGED} What can be done: ${fixes.map((way, at) => `(${at + 1}) ${way}`).join(" ")}`;
 }
 
 /** Returns the part of a rejection's message that says what is wrong, without the remedies. */
@@ -69,7 +69,7 @@ export function rejectDamage(
     "log-corrupt",
     `the transaction log ${file} is damaged at offset ${offset}${at}: ${detail}. Txns up to ${zxidText(lastZxid)} are readable; later ` +
       `ones may have been acknowledged.${showSkipped(context)} ` +
-      waysOut(
+      formatFixes(
         FROM_THE_LEADER,
         "A single server: put this file back from a backup that has it intact.",
         goOnWithout(context, place),
@@ -105,7 +105,7 @@ export function rejectGap(
     "log-gap",
     `txns are missing: ${zxidText(lastZxid)} is followed by ${zxidText(record.zxid)}, at offset ${offset} of ${file}.` +
       `${cause}${showSkipped(context)} ` +
-      waysOut(
+      formatFixes(
         FROM_THE_LEADER,
         "A single server: the log must continue where the snapshot ends, even if they come from a backup. Look there, and wherever files " +
           `were moved to, for the log files with the txns from ${zxidText(nextZxid(lastZxid))} on, or for a newer snapshot, put them ` +
@@ -129,7 +129,7 @@ export function rejectOrder(
     `the transaction log goes back: ${zxidText(lastZxid)} is followed by a different ${zxidText(record.zxid)}, at offset ` +
       `${offset} of ${file}. Files of two histories seem to be mixed, such as those of a backup and those written since.` +
       `${showSkipped(context)} ` +
-      waysOut(
+      formatFixes(
         FROM_THE_LEADER,
         "A single server: decide which history is to stay, move the logs and snapshots of the other one out of version-2, and start again.",
         goOnWithout(context, { file, offset, lastZxid }),
@@ -152,12 +152,12 @@ export function rejectNewer(file: string, end: LogEnd): StartRejectedError {
  * - `late`: earlier txns are missing.
  * - `unknown`: it starts with the first txn of an epoch and has no digest to show whether any came before.
  */
-export type LogBeginning = "whole" | "late" | "unknown";
+export type LogStart = "whole" | "late" | "unknown";
 
 const TRUST_ONCE = "start once with zookeeper.snapshot.trust.empty=true";
 
 /** Describes the remedy that is left when there is only the log and no snapshot. */
-function fromLogAlone(beginning: LogBeginning | undefined): string {
+function fromLogAlone(beginning: LogStart | undefined): string {
   switch (beginning) {
     case "whole":
       return `A single server without a backup: the log begins with the first txn, so nothing is missing if it is replayed on an empty tree: ${TRUST_ONCE}.`;
@@ -176,14 +176,14 @@ function fromLogAlone(beginning: LogBeginning | undefined): string {
 export function rejectSnapshots(
   directory: string,
   skipped: readonly SkippedSnapshot[],
-  beginning: LogBeginning | undefined,
+  beginning: LogStart | undefined,
 ): StartRejectedError {
   const isLogEnough = beginning === "whole" || beginning === "unknown";
   const aside = isLogEnough ? ` Move the damaged snapshots out of ${directory} before that.` : "";
   return new StartRejectedError(
     "snapshots-unreadable",
     `none of the snapshots in ${directory} can be read.${listSkipped(skipped)} ` +
-      waysOut(
+      formatFixes(
         FROM_THE_LEADER,
         "A single server: put a snapshot from a backup there, and beside it all logs that were written since.",
         fromLogAlone(beginning) + aside,
@@ -196,7 +196,7 @@ export function rejectSnapshots(
 export function rejectMissingSnapshot(
   logDir: string,
   snapDir: string,
-  beginning: LogBeginning,
+  beginning: LogStart,
   skipped: readonly SkippedSnapshot[],
 ): StartRejectedError {
   const isLate = beginning === "late";
@@ -205,7 +205,7 @@ export function rejectMissingSnapshot(
     `No snapshot found, but there are log entries: ${logDir} has txns and ${snapDir} has no usable snapshot.` +
       `${listSkipped(skipped)}${isLate ? " The log does not begin with the first txn, so it is not enough by itself." : ""} ` +
       "Is dataDir right, is its disk mounted? " +
-      waysOut(
+      formatFixes(
         FROM_THE_LEADER,
         `A single server: put a snapshot from a backup into ${snapDir}; the log must reach back to it.`,
         fromLogAlone(beginning),

@@ -21,7 +21,7 @@ import type { RecoveryTarget, SnapshotSource } from "../snapshot/snapshot-port.t
 import { StartRejectedError } from "../start-rejected-error.ts";
 import { type Replayed, replayLog } from "./log-replay.ts";
 import {
-  type LogBeginning,
+  type LogStart,
   rejectInaccessible,
   rejectMissingSnapshot,
   rejectSnapshots,
@@ -176,7 +176,7 @@ async function recoverWithoutSnapshot<T extends Target>(
   const { directory, isEmptySnapshotTrusted = false, isDbAutocreated = true } = options;
   const { snapDir, logDir } = directory;
   const { skipped } = search;
-  const beginning = await judgeBeginning(options, logs);
+  const beginning = await classifyLogStart(options, logs);
   if (skipped.some((snapshot) => snapshot.wasComplete)) throw rejectSnapshots(snapDir, skipped, beginning);
   if (beginning !== undefined) {
     if (!isEmptySnapshotTrusted || beginning === "late") {
@@ -208,16 +208,16 @@ async function recoverWithoutSnapshot<T extends Target>(
  * with the first txn of an epoch may be the whole history or what a purge left. That txn's digest shows whether it was
  * applied to an empty tree.
  */
-async function judgeBeginning<T extends Target>(
+async function classifyLogStart<T extends Target>(
   { disk, directory, recordBytesMax, createTarget }: RecoverOptions<T>,
   logs: readonly LogName[],
-): Promise<LogBeginning | undefined> {
+): Promise<LogStart | undefined> {
   for (const { name } of logs) {
     const file = await LogFileReader.open(disk, pathIn(directory.logDir, name), recordBytesMax);
     try {
       do {
         const record = file.next();
-        if (record !== undefined) return judgeFirst(record, createTarget());
+        if (record !== undefined) return classifyFirstRecord(record, createTarget());
       } while (await file.read());
     } finally {
       await file.close();
@@ -226,7 +226,7 @@ async function judgeBeginning<T extends Target>(
   return undefined;
 }
 
-function judgeFirst({ zxid, bytes }: LogRecord, empty: RecoveryTarget): LogBeginning {
+function classifyFirstRecord({ zxid, bytes }: LogRecord, empty: RecoveryTarget): LogStart {
   if (!follows(ZXID_ZERO, zxid)) return "late";
   if (epochOf(zxid) === 0) return "whole";
   try {
@@ -235,7 +235,7 @@ function judgeFirst({ zxid, bytes }: LogRecord, empty: RecoveryTarget): LogBegin
     if (error instanceof JuteError) return "unknown";
     throw error;
   }
-  const verdict = empty.judgeLastTxn?.() ?? "unknown";
+  const verdict = empty.validateLastTxn?.() ?? "unknown";
   return verdict === "unknown" ? verdict : verdict === "agrees" ? "whole" : "late";
 }
 

@@ -46,7 +46,7 @@ export interface RecoveryTarget extends SnapshotSink {
   /** Applies the next log record after the snapshot. `bytes` is a temporary view of its payload. */
   replay(bytes: Uint8Array): void;
   /** Compares the tree with the digest of the last replayed record. A target without digests omits this method. */
-  judgeLastTxn?(): DigestVerdict;
+  validateLastTxn?(): DigestVerdict;
 }
 
 /**

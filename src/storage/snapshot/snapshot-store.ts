@@ -127,13 +127,13 @@ export class SnapshotStore {
     // Two buffers alternate: one is filled while the other is written. Allocating per write would create 200 MB of
     // off-heap garbage for a million znodes, which makes V8 run about ten full collections per second.
     let gathered = new JuteWriter();
-    let onItsWay = new JuteWriter();
+    let inFlight = new JuteWriter();
     let isDone = false;
     while (!isDone) {
       isDone = encoder.step(gathered, sliceBytes);
       if (isDone || gathered.length >= gatheredMax) {
         await output.write(await compressor.encode(gathered.bytes()));
-        [gathered, onItsWay] = [onItsWay, gathered];
+        [gathered, inFlight] = [inFlight, gathered];
         gathered.reset();
       }
       if (!isDone) await new Promise<void>((resolve) => timer.soon(resolve));

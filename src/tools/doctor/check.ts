@@ -15,7 +15,7 @@ export interface CheckText {
   /** The condition, with its threshold. */
   readonly when: string;
   readonly meaning: string;
-  readonly remedy: string;
+  readonly fix: string;
 }
 
 type Problem = string | false | undefined;
@@ -49,8 +49,8 @@ export function runChecks<Facts>(checks: readonly Check<Facts>[], facts: Facts):
     const all = [...new Set(problemsOf(check, facts))];
     const problems = all.slice(0, PROBLEMS_MAX);
     if (all.length > PROBLEMS_MAX) problems.push(`There are ${all.length - PROBLEMS_MAX} more.`);
-    const { id, level, meaning, remedy } = check;
-    return all.length === 0 ? [] : [{ id, level, problems, meaning, remedy }];
+    const { id, level, meaning, fix } = check;
+    return all.length === 0 ? [] : [{ id, level, problems, meaning, fix }];
   });
 }
 

@@ -22,7 +22,7 @@ export const THIS_MACHINE: HostMachine = {
 };
 
 /** Whether the mode of a file gives every user this right. Modes mean nothing on Windows. */
-export function everybodyMay(right: "read" | "write", stats: Stats | undefined): boolean {
+export function allowsEveryone(right: "read" | "write", stats: Stats | undefined): boolean {
   return process.platform !== "win32" && ((stats?.mode ?? 0) & (right === "read" ? 0o004 : 0o002)) !== 0;
 }
 

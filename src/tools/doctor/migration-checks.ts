@@ -8,7 +8,7 @@ export const MIGRATION_CHECKS: readonly Check<readonly FoundDifference[]>[] = [
     level: "warning",
     when: "The set-up relies on something that Menagerie does not do.",
     meaning: "It works on Apache ZooKeeper, and fails on Menagerie.",
-    remedy: "Change it before you migrate. docs/compatibility.md has the reasons.",
+    fix: "Change it before you migrate. docs/compatibility.md has the reasons.",
     find: (found) => found.map(({ impact, text }) => impact !== "note" && text),
   },
   {
@@ -16,7 +16,7 @@ export const MIGRATION_CHECKS: readonly Check<readonly FoundDifference[]>[] = [
     level: "advice",
     when: "The set-up uses a feature that works differently in Menagerie.",
     meaning: "It keeps working, but scripts and habits may depend on Apache's behaviour.",
-    remedy: "Read its row in docs/compatibility.md before you migrate.",
+    fix: "Read its row in docs/compatibility.md before you migrate.",
     find: (found) => found.map(({ impact, text }) => impact === "note" && text),
   },
 ];

@@ -21,8 +21,11 @@ export function reportOf(
   );
   const shown = [...errors, ...warnings, ...(options.advice ? advice : [])];
   const exitCode = errors.length > 0 ? 2 : Math.min(warnings.length, 1);
-  if (options.json)
-    return { text: `${JSON.stringify({ target, exitCode, findings: shown, gaps })}\n`, exitCode };
+  if (options.json) {
+    // Scripts read the fix under its released name.
+    const listed = shown.map(({ fix, ...finding }) => ({ ...finding, remedy: fix }));
+    return { text: `${JSON.stringify({ target, exitCode, findings: listed, gaps })}\n`, exitCode };
+  }
   const counts = `${counted(errors.length, "error")} and ${counted(warnings.length, "warning")}`;
   const lines = [
     ...shown.flatMap(linesOf),
@@ -39,12 +42,12 @@ function verdictOf(target: string, gapCount: number): string {
   return `Incomplete: ${counted(gapCount, "part")} of ${target} could not be examined. The rest showed no error or warning.`;
 }
 
-function linesOf({ id, level, problems, meaning, remedy }: Finding): string[] {
+function linesOf({ id, level, problems, meaning, fix }: Finding): string[] {
   return [
     `${level.toUpperCase()} ${id}`,
     ...problems.map((problem) => `  ${problem}`),
     `  What it means: ${meaning}`,
-    `  What to do: ${remedy}`,
+    `  What to do: ${fix}`,
     "",
   ];
 }

@@ -1,11 +1,11 @@
 import { hasReached, isServing } from "../../monitor/health-rules.ts";
 import type { ServerReport } from "../../monitor/server-state.ts";
-import type { Fleet } from "./fleet.ts";
 import type { CommandName, OpenStep, Plan, PlannedServer, Program } from "./plan.ts";
 import { programOf, readinessProblems, remaining } from "./readiness.ts";
+import type { ServerPool } from "./server-pool.ts";
 
 /** Everything outside of the migration's own logic. */
-export interface MigrationPorts extends Fleet {
+export interface MigrationPorts extends ServerPool {
   /** Runs a shell command. Resolves with the reason if it fails. */
   execute(command: string): Promise<string | undefined>;
   readStep(): Promise<OpenStep | null>;
@@ -81,7 +81,7 @@ export class Migration {
 
   /** Finishes the step that an earlier run left open, in the direction of this run. Returns whether there was one. */
   async #resume(): Promise<boolean> {
-    const step = (await this.#ports.readStep()) ?? (await this.#casualty());
+    const step = (await this.#ports.readStep()) ?? (await this.#interruptedStep());
     if (step === null) return false;
     const server = this.#serverOf(step.id);
     this.#ports.print(`Resuming at server ${server.id}.`);
@@ -91,7 +91,7 @@ export class Migration {
       if (!isServing(own) || own.role === "standalone") return readinessProblems(this.#plan, all, server.id);
       return readinessProblems(
         this.#plan,
-        all.map((each) => (each === own ? this.#excused(own, server, all) : each)),
+        all.map((each) => (each === own ? this.#withoutOwnDowntime(own, server, all) : each)),
       );
     });
     const state = this.#stateOf(server, states);
@@ -103,7 +103,7 @@ export class Migration {
   }
 
   /** The usual reason to go back is a new server that has failed after its step. The way back then begins there. */
-  async #casualty(): Promise<OpenStep | null> {
+  async #interruptedStep(): Promise<OpenStep | null> {
     if (this.#options.target !== "Apache") return null;
     const states = await this.#ports.read();
     const [failed, ...more] = this.#plan.servers.filter(
@@ -113,7 +113,7 @@ export class Migration {
   }
 
   /** The state of a server without the problems that only concern itself: wrong data, or disabled four-letter words. */
-  #excused(own: ServerReport, { id }: PlannedServer, all: States): ServerReport {
+  #withoutOwnDowntime(own: ServerReport, { id }: PlannedServer, all: States): ServerReport {
     const { membership } = all.find((other) => other !== own) ?? own;
     const numbers = { watch_count: 0, ...own.numbers, digest_mismatches_count: 0 };
     return { ...own, serverId: own.serverId ?? id, membership, numbers };
@@ -139,12 +139,12 @@ export class Migration {
    * find no leader without the stopped server, its old program is started again to restore the quorum.
    */
   async #awaitDown(server: PlannedServer, stopped: Program): Promise<void> {
-    const rescueAtMs = this.#ports.elapsedMs() + Math.min(ELECTION_MS_MAX, this.#options.timeoutMs / 2);
+    const restartAtMs = this.#ports.elapsedMs() + Math.min(ELECTION_MS_MAX, this.#options.timeoutMs / 2);
     await this.#await(`server ${server.id} is down and the others serve without it`, async (all) => {
       if (!isDown(this.#stateOf(server, all)))
         return [`${server.address} does not refuse connections. Check the stop command.`];
       const problems = readinessProblems(this.#plan, all, server.id);
-      if (all.some(isServing) || this.#ports.elapsedMs() < rescueAtMs) return problems;
+      if (all.some(isServing) || this.#ports.elapsedMs() < restartAtMs) return problems;
       await this.#command(server, `start${stopped}`);
       throw new MigrationStoppedError(
         `The others have no leader, so ${stopped} was started again on server ${server.id}. ${problems.join(" ")}`,

@@ -10,7 +10,7 @@ import { isCoveredBy, makeSeed } from "./seed.ts";
 import { membersFileOf, ownVoterLine } from "./single-voter.ts";
 
 /** The members that a choice concerns. */
-export interface Situation {
+export interface RecoveryInput {
   readonly local: readonly InspectedMember[];
   /** The reports of all members, including the local ones. */
   readonly members: readonly MemberReport[];
@@ -37,14 +37,14 @@ export interface KeepOptions {
 
 /** Plans to continue with one member's tree. `database` is that tree, and becomes the seed. @throws ToolkitError */
 export function planKeep(
-  situation: Situation,
+  input: RecoveryInput,
   database: Database | undefined,
   options: KeepOptions,
 ): RecoveryPlan {
-  const { local, members } = situation;
+  const { local, members } = input;
   const { keep, without = [], forceNewCluster = false } = options;
-  const kept = localMember(situation, keep, "--keep");
-  const report = reportOf(situation, kept);
+  const kept = localMember(input, keep, "--keep");
+  const report = reportOf(input, kept);
   if (database === undefined) throw new ToolkitError(`Server ${keep} has no readable data to keep.`);
   requireStopped(members);
   const missing = missingIds(members);
@@ -110,10 +110,10 @@ export function planKeep(
 }
 
 /** Plans to give the local members the tree that was kept on another machine. @throws ToolkitError */
-export function planSeed(situation: Situation, database: Database): RecoveryPlan {
-  const { local } = situation;
+export function planSeed(input: RecoveryInput, database: Database): RecoveryPlan {
+  const { local } = input;
   if (local.length === 0) throw new ToolkitError("--seed needs the zoo.cfg or data directory of a member.");
-  const reports = local.map((member) => reportOf(situation, member));
+  const reports = local.map((member) => reportOf(input, member));
   requireStopped(reports);
   const zxid = database.lastProcessedZxid;
   const ahead = reports.find((report) => !isCoveredBy(database, report));
@@ -131,17 +131,17 @@ export function planSeed(situation: Situation, database: Database): RecoveryPlan
 }
 
 /** Plans to empty members, which then get the leader's data. @throws ToolkitError */
-export function planDiscard(situation: Situation, ids: readonly number[]): RecoveryPlan {
-  const discarded = [...new Set(ids)].map((id) => localMember(situation, id, "--discard"));
-  requireStopped(discarded.map((member) => reportOf(situation, member)));
-  const remaining = situation.members.filter(({ id }) => !ids.includes(id));
+export function planDiscard(input: RecoveryInput, ids: readonly number[]): RecoveryPlan {
+  const discarded = [...new Set(ids)].map((id) => localMember(input, id, "--discard"));
+  requireStopped(discarded.map((member) => reportOf(input, member)));
+  const remaining = input.members.filter(({ id }) => !ids.includes(id));
   const lines = discarded.flatMap((member) => {
     if (!hasOtherVoters(member)) {
       throw new ToolkitError(
         `Server ${member.id} has no other voter to get data from. Use --keep ${member.id}, or restore a backup.`,
       );
     }
-    const report = reportOf(situation, member);
+    const report = reportOf(input, member);
     const outcome = `Server ${member.id} is emptied, and does not vote until it has the data of a leader.`;
     if (report.tree === null && report.txns.length === 0) return [outcome];
     if (remaining.length === 0)
@@ -168,7 +168,7 @@ function hasOtherVoters(member: InspectedMember): boolean {
   return [...quorumSystemOf(membership).voters].some((id) => id !== member.id);
 }
 
-function localMember({ local, members }: Situation, id: number, flag: string): InspectedMember {
+function localMember({ local, members }: RecoveryInput, id: number, flag: string): InspectedMember {
   const member = local.find((each) => each.id === id);
   if (member !== undefined) return member;
   throw new ToolkitError(
@@ -178,7 +178,7 @@ function localMember({ local, members }: Situation, id: number, flag: string): I
   );
 }
 
-function reportOf({ members }: Situation, { id }: InspectedMember): MemberReport {
+function reportOf({ members }: RecoveryInput, { id }: InspectedMember): MemberReport {
   return members.find((member) => member.id === id)!;
 }
 

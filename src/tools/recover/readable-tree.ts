@@ -55,7 +55,7 @@ export async function readTree(
     const shortened = cutAt(files, outcome);
     // The snapshot may cover the damaged records. The digest then proves that the later logs fit.
     const bridged = await attempt(shortened);
-    if (!(bridged instanceof StartRejectedError) && bridged.target.judgeLastTxn() === "agrees")
+    if (!(bridged instanceof StartRejectedError) && bridged.target.validateLastTxn() === "agrees")
       return found(bridged);
     files = new Map([...shortened].filter(([path]) => !(logStart(path) > logStart(outcome.file!))));
   }

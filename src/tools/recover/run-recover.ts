@@ -23,8 +23,8 @@ import {
   planDiscard,
   planKeep,
   planSeed,
+  type RecoveryInput,
   type RecoveryPlan,
-  type Situation,
   servers,
 } from "./plan.ts";
 import { choicesOf, lossLines, memberLines, missingIds } from "./report-text.ts";
@@ -141,17 +141,17 @@ function overview(members: readonly MemberReport[]): string {
 
 async function choose(
   disk: Disk,
-  situation: Situation,
+  input: RecoveryInput,
   kept: Database | undefined,
   options: RecoverCommandOptions,
   terminal: Terminal,
 ): Promise<number> {
   const { keep, seed, discard = [] } = options;
-  terminal.out(situation.members.map((member) => `${memberLines(member).join("\n")}\n\n`).join(""));
+  terminal.out(input.members.map((member) => `${memberLines(member).join("\n")}\n\n`).join(""));
   let plan: RecoveryPlan;
-  if (keep !== undefined) plan = planKeep(situation, kept, { ...options, keep });
-  else if (seed !== undefined) plan = planSeed(situation, await loadSeed(disk, seed));
-  else plan = planDiscard(situation, discard);
+  if (keep !== undefined) plan = planKeep(input, kept, { ...options, keep });
+  else if (seed !== undefined) plan = planSeed(input, await loadSeed(disk, seed));
+  else plan = planDiscard(input, discard);
   // A configuration is often mounted read-only. That must show before the data changes.
   const config = plan.singleVoter?.config;
   const configFile = config?.joining === undefined ? config?.files.configFile : undefined;
@@ -166,14 +166,14 @@ async function choose(
     if ((await terminal.readLine())?.trim().toLowerCase() !== "yes")
       throw new ToolkitError("Not confirmed, so nothing was changed. In a script, add --yes.");
   }
-  await carryOut(disk, plan, situation, terminal);
+  await carryOut(disk, plan, input, terminal);
   return 0;
 }
 
 async function carryOut(
   disk: Disk,
   plan: RecoveryPlan,
-  { members }: Situation,
+  { members }: RecoveryInput,
   terminal: Terminal,
 ): Promise<void> {
   const prefix = replacedPrefix(Date.now());

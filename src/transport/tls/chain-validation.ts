@@ -177,14 +177,14 @@ function weakness(
 
 function unknownCa(chain: readonly X509Certificate[], trust: Trust, use: CertificateUse): Rejection {
   const leaf = chain[0]!;
-  const namesake = trust.anchors.find(({ subject }) => chain.some(({ issuer }) => issuer === subject));
+  const sameSubject = trust.anchors.find(({ subject }) => chain.some(({ issuer }) => issuer === subject));
   const code = "UNABLE_TO_VERIFY_LEAF_SIGNATURE";
-  if (namesake === undefined) return certificateRejection({ code, message: code }, leaf, use.nowMs);
+  if (sameSubject === undefined) return certificateRejection({ code, message: code }, leaf, use.nowMs);
   return {
     code: "CERT_SIGNATURE_FAILURE",
     reason:
       `${named("its certificate", leaf)} comes from an unknown CA: the trust store has ` +
-      `${named("a certificate of that name", namesake)}, but with another key`,
+      `${named("a certificate of that name", sameSubject)}, but with another key`,
   };
 }
 

@@ -65,9 +65,9 @@ class Kafka implements Application {
 
   async #request(command: string, topic: string, ...records: string[]): Promise<string[]> {
     const answer = await this.processes.at(-1)!.request([command, topic, ...records].join(" "));
-    const [status, ...words] = answer.trim().split(" ");
+    const [status, ...args] = answer.trim().split(" ");
     if (status !== "ok") throw new Error(`${command} ${topic}: ${answer}`);
-    return words;
+    return args;
   }
 }
 

@@ -29,8 +29,8 @@ export class JavaProcess {
   constructor(application: string, directory: string, args: readonly string[]) {
     this.#logFile = join(directory, "java.log");
     const classPath = `${join(CACHE, `${application}-classes`)}:${join(CACHE, application, "*")}`;
-    const [command, ...words] = [...LAUNCHER, "java", ...JVM_FLAGS, "-cp", classPath, ...args];
-    this.#child = spawn(command!, words, { cwd: directory });
+    const [command, ...commandArgs] = [...LAUNCHER, "java", ...JVM_FLAGS, "-cp", classPath, ...args];
+    this.#child = spawn(command!, commandArgs, { cwd: directory });
     const log = (chunk: string | Buffer): void => appendFileSync(this.#logFile, chunk);
     log("");
     this.#child.stderr!.on("data", log);

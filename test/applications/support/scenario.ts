@@ -80,6 +80,6 @@ async function runFaults(application: Application, ensemble: EnsembleProcesses):
 
 async function areConnected(ensemble: EnsembleProcesses, sessions: readonly bigint[]): Promise<boolean> {
   const running = ensemble.members.filter((each) => each.isRunning);
-  const connections = (await Promise.all(running.map((each) => each.ask("cons")))).join("");
+  const connections = (await Promise.all(running.map((each) => each.sendCommand("cons")))).join("");
   return sessions.every((id) => connections.includes(`sid=0x${id.toString(16)},`));
 }

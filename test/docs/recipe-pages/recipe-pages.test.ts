@@ -56,7 +56,7 @@ it.each(Object.entries(TABLES))("%s: the option tables match the schemas", async
 });
 
 /** Converts a znode in a page's notation, `<path>/<uuid>-<seq>`, to a pattern. `paths` are those of the program. */
-function patternOf(words: string, paths: readonly string[]): RegExp {
+function patternOf(args: string, paths: readonly string[]): RegExp {
   const parts: Readonly<Record<string, string>> = {
     path: `(${paths.join("|")})`,
     uuid: "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}",
@@ -64,7 +64,7 @@ function patternOf(words: string, paths: readonly string[]): RegExp {
     seq: "\\d{10}",
     ppp: "\\d{3}",
   };
-  const escaped = words.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
+  const escaped = args.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
   return new RegExp(`^${escaped.replace(/<([^>]+)>/g, (_, part) => parts[part] ?? "[^/]+")}$`);
 }
 

@@ -24,12 +24,12 @@ test.each(["apache-3.8", "apache-3.9"] as const)(
     };
     await write("/first");
     expect(await menagerie(["backup", file, "--data-dir", dataDir])).toContain("Wrote the full");
-    const moment = await write("/second");
+    const point = await write("/second");
     const tree = await walkTree(port);
     const last = await write("/third");
     expect(await menagerie(["backup", file, "--data-dir", dataDir])).toContain("Wrote the incremental");
 
-    await menagerie(["restore", file, "--at", `${moment}`, "--data-dir", newDir]);
+    await menagerie(["restore", file, "--at", `${point}`, "--data-dir", newDir]);
     const restored = await serve(kind, { ...options, dataDir: newDir });
     expect(await walkTree(restored.port)).toEqual(tree);
     expect((await restored.zk.set("/first", "later")).mzxid).toBeGreaterThan(last);

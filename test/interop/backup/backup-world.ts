@@ -17,8 +17,8 @@ import { getCommand } from "../support/admin-answers.ts";
 const PROGRAM = join(import.meta.dirname, "../../../dist/bin/menagerie.js");
 
 /** Runs the built program with only this environment, and returns its output. Rejects unless it succeeds. */
-export async function menagerie(words: readonly string[], env: Record<string, string> = {}): Promise<string> {
-  return (await promisify(execFile)(process.execPath, [PROGRAM, ...words], { env })).stdout;
+export async function menagerie(args: readonly string[], env: Record<string, string> = {}): Promise<string> {
+  return (await promisify(execFile)(process.execPath, [PROGRAM, ...args], { env })).stdout;
 }
 
 /** A directory that is removed after the test. */

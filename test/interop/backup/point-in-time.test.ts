@@ -114,13 +114,13 @@ test(`backups of ${ZNODES} changing znodes restore to ${POINTS_IN_TIME} random p
   );
   const rng = createPrng(ZNODES);
   for (let count = 0; count < POINTS_IN_TIME; count++) {
-    const moment = inside[rng.below(inside.length)]!;
+    const point = inside[rng.below(inside.length)]!;
     const by = count % 2 === 0 ? "zxid" : "timeMs";
-    const at = by === "zxid" ? `${moment.zxid}` : new Date(moment.timeMs).toISOString();
+    const at = by === "zxid" ? `${point.zxid}` : new Date(point.timeMs).toISOString();
     await menagerie(["restore", backups, "--at", at, "--data-dir", target]);
     await expectData(
       target,
-      writes.filter((write) => write[by] <= moment[by]),
+      writes.filter((write) => write[by] <= point[by]),
     );
     rmSync(join(target, "version-2"), { recursive: true });
   }

@@ -86,7 +86,7 @@ test("encrypted backups round-trip through an S3 server", async () => {
     AWS_REGION: "us-east-1",
     AWS_EC2_METADATA_DISABLED: "true",
   };
-  const run = (...words: string[]) => menagerie([...words, ...store], env);
+  const run = (...args: string[]) => menagerie([...args, ...store], env);
   const { zk, admin } = await serveWithAdmin();
   // This much data needs a multipart upload.
   for (let at = 0; at < 10; at++) await zk.create(`/big${at}`, { data: randomBytes(1_000_000) });

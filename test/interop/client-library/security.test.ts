@@ -179,8 +179,8 @@ describe("TLS to Apache 3.9 (Netty)", () => {
     ].map((property) => `-Dzookeeper.ssl.${property}`);
     const env = { ...process.env, CLIENT_JVMFLAGS: ["-Dzookeeper.client.secure=true", ...stores].join(" ") };
     const shell = join(REPOSITORY, "dist/bin/zk-cli.cjs");
-    const words = [shell, "-server", `localhost:${securePort}`, "ls", "/"];
-    expect(execFileSync(process.execPath, words, { env, encoding: "utf8" })).toContain("[zookeeper]");
+    const args = [shell, "-server", `localhost:${securePort}`, "ls", "/"];
+    expect(execFileSync(process.execPath, args, { env, encoding: "utf8" })).toContain("[zookeeper]");
   });
 
   it("rejects a server with an unknown CA or the wrong name", async () => {

@@ -31,7 +31,7 @@ describe("the table of divergences", () => {
       const isKnown = (name: string): boolean =>
         typeof scenario === "string" ? name === scenario : scenario.test(name);
       expect(
-        SCENARIOS.some((scene) => isKnown(scene.name)),
+        SCENARIOS.some((each) => isKnown(each.name)),
         String(scenario),
       ).toBe(true);
       expect(ours).not.toBe(theirs);

@@ -18,9 +18,9 @@ import { peers, REPOSITORY } from "../support/peers.ts";
 const directory = mkdtempSync(join(tmpdir(), "interop-certificates-"));
 
 /** The built `menagerie certs`. */
-function certs(...words: string[]): string {
+function certs(...args: string[]): string {
   const program = join(REPOSITORY, "dist/bin/menagerie.js");
-  return execFileSync(process.execPath, [program, "certs", ...words], { cwd: directory, encoding: "utf8" });
+  return execFileSync(process.execPath, [program, "certs", ...args], { cwd: directory, encoding: "utf8" });
 }
 
 /** The output under a heading, up to the next blank line. */
@@ -85,20 +85,20 @@ describe.each<SubjectKind>(["menagerie", "apache-3.8", "apache-3.9"])(
       const file = join(directory, "client.properties");
       writeFileSync(file, printedUnder(/^Java.*:$/m, client));
       const [, address] = /"(localhost:\d+)"/.exec(client)!;
-      const words = ["-server", address!, "-client-configuration", file, "ls", "/"];
+      const args = ["-server", address!, "-client-configuration", file, "ls", "/"];
       // The newer Apache version supports only TLS 1.3, and the older one only 1.2.
       for (const version of ["apache-3.8", "apache-3.9"] as const) {
         if (kind !== "menagerie" && kind !== version) continue;
         const java = ["-cp", classPath(version), "org.apache.zookeeper.ZooKeeperMain"];
         // Another thread prints the first watch event, sometimes in the middle of the listing.
-        const output = (await run("java", [...java, ...words])).replace(
+        const output = (await run("java", [...java, ...args])).replace(
           /\s*(WATCHER::|WatchedEvent .*)\s*/g,
           "",
         );
         expect(output).toContain("[zookeeper]");
       }
       const ours = join(REPOSITORY, "dist/bin/zk-cli.cjs");
-      expect(await run(process.execPath, [ours, ...words])).toContain("[zookeeper]");
+      expect(await run(process.execPath, [ours, ...args])).toContain("[zookeeper]");
     });
 
     it("in kazoo", async () => {
@@ -140,16 +140,16 @@ describe("the stores that are not PEM", () => {
   const passwordFile = (name: string) => join(directory, "certs", name, "password");
 
   it.each(["p12", "jks"])("keytool lists them: %s", async (format) => {
-    const words = (path: string) => ["-list", "-keystore", path, "-storepass:file", passwordFile("alice")];
-    const own = await run("keytool", words(store("alice", format)));
+    const args = (path: string) => ["-list", "-keystore", path, "-storepass:file", passwordFile("alice")];
+    const own = await run("keytool", args(store("alice", format)));
     expect(own).toMatch(/contains 1 entry\s+alice, .*PrivateKeyEntry/);
-    const trusted = await run("keytool", words(store("alice", format).replace("keystore", "truststore")));
+    const trusted = await run("keytool", args(store("alice", format).replace("keystore", "truststore")));
     expect(trusted).toMatch(/contains 1 entry\s+authority, .*trustedCertEntry/);
   });
 
   it("openssl lists them", async () => {
-    const words = ["pkcs12", "-info", "-noout", "-passin", `file:${passwordFile("alice")}`, "-in"];
-    expect(await run("openssl", [...words, store("alice", "p12")])).toMatch(/AES-256-CBC/);
+    const args = ["pkcs12", "-info", "-noout", "-passin", `file:${passwordFile("alice")}`, "-in"];
+    expect(await run("openssl", [...args, store("alice", "p12")])).toMatch(/AES-256-CBC/);
   });
 
   it.each<[SubjectKind, string]>([

@@ -52,8 +52,8 @@ describe("zkCli.sh of the package, one command at a time", () => {
     ["create -e /gone-with-the-session x"],
     ["ls /"],
   ])("%s", async (...typed) => {
-    const words = typed.flatMap((part) => part.split(" "));
-    const shots = await Promise.all(subjects.map((subject) => zkCliScript(subject.address, words)));
+    const args = typed.flatMap((part) => part.split(" "));
+    const shots = await Promise.all(subjects.map((subject) => zkCliScript(subject.address, args)));
     expect(shots[0]).toEqual(shots[1]);
     expect(shots[0]!.printed.length).toBeGreaterThan(0);
   });

@@ -43,9 +43,9 @@ async function stored(path: string): Promise<string> {
   return Buffer.from((await cast.alice.get(path)).data!).toString();
 }
 
-async function shell(...words: string[]): Promise<string> {
+async function shell(...args: string[]): Promise<string> {
   const program = ["dist/bin/zk-cli.cjs", "-server", stage.ensemble.member(1).address];
-  return (await promisify(execFile)(process.execPath, [...program, ...words])).stdout;
+  return (await promisify(execFile)(process.execPath, [...program, ...args])).stdout;
 }
 
 const rowsOf = async (tab: Tab, card: string): Promise<string> =>

@@ -76,12 +76,12 @@ test("an export reports each znode whose ACL may be read but whose data may not"
 });
 
 test("a search text and a session filter may have 250 characters", async () => {
-  for (const ask of [
+  for (const submit of [
     (text: string) => api.pieces("search", { text }),
     (filter: string) => api.call("sessions", { filter }),
   ]) {
-    await ask("x".repeat(250));
-    await expect(ask("x".repeat(251))).rejects.toThrow("at most 250 characters");
+    await submit("x".repeat(250));
+    await expect(submit("x".repeat(251))).rejects.toThrow("at most 250 characters");
   }
 });
 

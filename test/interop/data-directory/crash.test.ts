@@ -25,7 +25,7 @@ async function writeUntilTheEnd(
   onProgress: (acknowledged: number) => void,
 ): Promise<number> {
   const session = await WireSession.open(port);
-  await session.ask(create(path, { data: "0" }));
+  await session.sendRequest(create(path, { data: "0" }));
   let acknowledged = 0;
   try {
     for (;;) {
@@ -46,8 +46,8 @@ function sample(names: readonly string[]): string[] {
   return names.filter((_, index) => index % stride === 0 || index === names.length - 1);
 }
 
-async function apacheTool(...words: string[]): Promise<string> {
-  const java = ["-XX:TieredStopAtLevel=1", "-cp", peers().apache39ClassPath, ...words];
+async function apacheTool(...args: string[]): Promise<string> {
+  const java = ["-XX:TieredStopAtLevel=1", "-cp", peers().apache39ClassPath, ...args];
   return (await promisify(execFile)("java", java, { maxBuffer: 1 << 28 })).stdout;
 }
 

@@ -102,7 +102,7 @@ async function sessions(port: number, home: string): Promise<SessionKey> {
   const short = await WireSession.open(port);
   await short.must(create(`${home}/short`, { flags: 1 }));
   await short.must(create(`${home}/short-`, { flags: 3 }));
-  await short.ask(closeSession);
+  await short.sendRequest(closeSession);
   short.drop();
   const long = await WireSession.open(port, LONG_SESSION_MS);
   await long.must(create(`${home}/alive`, { flags: 1, data: "alive" }));
@@ -120,7 +120,7 @@ export async function writeEverything(port: number, home: string): Promise<Sessi
   await quotas(s, home);
   await manyWrites(s, home);
   const key = await sessions(port, home);
-  await s.ask(closeSession);
+  await s.sendRequest(closeSession);
   s.drop();
   return key;
 }
@@ -129,7 +129,7 @@ export async function writeEverything(port: number, home: string): Promise<Sessi
 export async function changeEarlier(port: number, home: string, key: SessionKey): Promise<void> {
   const successor = await WireSession.open(port, LONG_SESSION_MS, key);
   await successor.must(setData(`${home}/alive`, "seen by the next server"));
-  await successor.ask(closeSession);
+  await successor.sendRequest(closeSession);
   successor.drop();
   const s = await WireSession.open(port);
   await s.must(setData(`${home}/plain`, "by the next server", 1));
@@ -139,6 +139,6 @@ export async function changeEarlier(port: number, home: string, key: SessionKey)
   await s.must(setData(`${home}/large`, reply.string() ?? ""));
   await s.must(auth("digest", "ann:pw"));
   await s.must(setAcl(`${home}/mine`, OPEN, 0));
-  await s.ask(closeSession);
+  await s.sendRequest(closeSession);
   s.drop();
 }

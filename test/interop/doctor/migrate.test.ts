@@ -35,7 +35,7 @@ const control = createServer(async (request, response) => {
   if (verb === "stop") {
     const answers = ensemble.members
       .filter((other) => other !== member)
-      .map((other) => other.ask("srvr").catch(() => ""));
+      .map((other) => other.sendCommand("srvr").catch(() => ""));
     othersServing.push((await Promise.all(answers)).filter((answer) => answer.includes("Mode: ")).length);
     if (member.kind.startsWith(program)) await member.stop();
   } else if (await beforeStart()) {
@@ -45,8 +45,8 @@ const control = createServer(async (request, response) => {
   response.end();
 });
 
-async function menagerie(...words: string[]): Promise<{ code: number | null; text: string }> {
-  const child = (lastChild = spawn(process.execPath, [join(REPOSITORY, "dist/bin/menagerie.js"), ...words]));
+async function menagerie(...args: string[]): Promise<{ code: number | null; text: string }> {
+  const child = (lastChild = spawn(process.execPath, [join(REPOSITORY, "dist/bin/menagerie.js"), ...args]));
   let text = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (piece) => (text += piece));
   const [code] = await once(child, "close");

@@ -10,8 +10,8 @@ import { REPOSITORY } from "../support/peers.ts";
 it("menagerie top monitors an Apache server in tmux, and restores the terminal", async () => {
   const server = await startSubject("apache-3.9");
   onTestFinished(() => server.dispose());
-  const tmux = async (...words: string[]) =>
-    (await promisify(execFile)("tmux", ["-S", join(server.dataDir, "tmux"), "-f", "/dev/null", ...words]))
+  const tmux = async (...args: string[]) =>
+    (await promisify(execFile)("tmux", ["-S", join(server.dataDir, "tmux"), "-f", "/dev/null", ...args]))
       .stdout;
   const shows = (pattern: RegExp) =>
     until(

@@ -97,7 +97,7 @@ describe.each([SUBJECT, APACHE_KINDS.at(-1)!])("%s", (kind) => {
     }
     const resets = ensemble.members.map(saveConfiguration);
     await ensemble.startAll(3);
-    expect(await ensemble.member(1).ask("conf")).toContain("server.3=0.0.0.0:");
+    expect(await ensemble.member(1).sendCommand("conf")).toContain("server.3=0.0.0.0:");
     for (const sid of [3, 1, 2]) {
       await ensemble.stop(sid);
       // Server 1 keeps its stored configuration, so it no longer knows the host of server 3.

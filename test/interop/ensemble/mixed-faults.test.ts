@@ -1,8 +1,8 @@
 import { defineFaultSuite } from "../../support/ensemble/ensemble-fault-suite.ts";
-import { CHIEF_FAULTS, cutFollower, deafenLeader } from "../../support/ensemble/ensemble-faults.ts";
+import { blockLeaderInput, cutFollower, MAIN_FAULTS } from "../../support/ensemble/ensemble-faults.ts";
 import { SUBJECT } from "../support/suite.ts";
 
-const FAULTS = [cutFollower, deafenLeader, ...CHIEF_FAULTS];
+const FAULTS = [cutFollower, blockLeaderInput, ...MAIN_FAULTS];
 
 // Not with 3.8.0: under faults, even two 3.8.0 servers' logs diverge (ZOOKEEPER-3911, -4394, -4643, -4712).
 defineFaultSuite("two servers of ours and Apache's under load and faults", {

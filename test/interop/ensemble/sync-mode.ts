@@ -16,7 +16,7 @@ export async function syncModeOf(learner: Member, start: () => Promise<void>): P
   let last: SyncMode | undefined;
   const output = learner.log().slice(before);
   for (const line of output.split("\n")) {
-    for (const [mode, words] of WORDS) if (words.test(line)) last = mode;
+    for (const [mode, args] of WORDS) if (args.test(line)) last = mode;
   }
   if (last === undefined)
     throw new Error(`server ${learner.sid} says nothing of a synchronisation\n${output}`);

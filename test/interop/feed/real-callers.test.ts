@@ -17,8 +17,8 @@ beforeAll(async () => {
 
 afterAll(() => stage?.[Symbol.asyncDispose]());
 
-async function curl(sid: number, path: string, ...words: string[]) {
-  const { stdout } = await promisify(execFile)("curl", [...CURL, `${stage.urlOf(sid)}v1/${path}`, ...words]);
+async function curl(sid: number, path: string, ...args: string[]) {
+  const { stdout } = await promisify(execFile)("curl", [...CURL, `${stage.urlOf(sid)}v1/${path}`, ...args]);
   return JSON.parse(stdout);
 }
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { OMITTED_METRICS } from "../../../src/metrics/omitted-metrics.ts";
-import { EnsembleProcesses, type Member, type Standing } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses, type Member, type ServerMode } from "../../support/ensemble/ensemble.ts";
 import { freePort, type SubjectKind } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import { type AdminReply, getCommand, shape } from "../support/admin-answers.ts";
@@ -46,7 +46,7 @@ class Observed {
   }
 
   /** The first member with this role. */
-  async member(standing: Standing): Promise<Member> {
+  async member(standing: ServerMode): Promise<Member> {
     for (const member of this.ensemble.members) if ((await member.standing()) === standing) return member;
     throw new Error(`there is no ${standing}`);
   }
@@ -83,7 +83,7 @@ function labelsOf(answer: string): string[] {
 describe.each(ROLES)("a %s responds as Apache's does", (role) => {
   async function both(word: string): Promise<[string, string]> {
     const [a, b] = [await ours.member(role), await theirs.member(role)];
-    return Promise.all([a.ask(word), b.ask(word)]);
+    return Promise.all([a.sendCommand(word), b.sendCommand(word)]);
   }
 
   test("conf", async () => {
@@ -171,7 +171,7 @@ describe("a server without a quorum responds as Apache's does", () => {
   test.each(["conf", "cons", "dump", "hash", "isro", "mntr", "ruok", "srvr", "stat", "wchs", "dirs", "gtmk"])(
     "%s",
     async (word) => {
-      const [mine, apaches] = await Promise.all(alone.map((member) => member.ask(word)));
+      const [mine, apaches] = await Promise.all(alone.map((member) => member.sendCommand(word)));
       expect(mine).toBe(apaches);
     },
   );

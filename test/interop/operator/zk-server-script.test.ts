@@ -25,12 +25,12 @@ describe("zkServer.sh as used in tutorials", () => {
     checkout.dispose();
   });
 
-  function zkServer(...words: string[]): Promise<CommandResult> {
-    return checkout.run("bin/zkServer.sh", words, { ZOO_LOG_DIR: join(checkout.directory, "logs") });
+  function zkServer(...args: string[]): Promise<CommandResult> {
+    return checkout.run("bin/zkServer.sh", args, { ZOO_LOG_DIR: join(checkout.directory, "logs") });
   }
 
-  async function zkCli(...words: string[]): Promise<string> {
-    return (await zkCliScript(`127.0.0.1:${port}`, words)).printed.join("\n");
+  async function zkCli(...args: string[]): Promise<string> {
+    return (await zkCliScript(`127.0.0.1:${port}`, args)).printed.join("\n");
   }
 
   test("cp conf/zoo_sample.cfg conf/zoo.cfg, set dataDir", async () => {

@@ -178,7 +178,7 @@ function compileSaslC(cache, secureC) {
     // These files depend on the layout of the handle, which SASL extends. The library has the others.
     const files = ["zookeeper", "zk_sasl", "zk_hashtable", "mt_adaptor"].map((name) => `src/${name}.c`);
     const libraries = ["libzookeeper.a", "-lsasl2", "-lssl", "-lcrypto", "-lpthread", "-lm"];
-    const words = [
+    const args = [
       "-w",
       ...defines,
       ...folders,
@@ -188,7 +188,7 @@ function compileSaslC(cache, secureC) {
       ...files,
       ...libraries,
     ];
-    run("C client with SASL", "cc", words, { cwd: secureC });
+    run("C client with SASL", "cc", args, { cwd: secureC });
   });
 }
 

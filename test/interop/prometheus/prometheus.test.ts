@@ -41,8 +41,8 @@ async function client(address: string, options = {}): Promise<Client> {
   return zk;
 }
 
-function setQuota(address: string, ...words: string[]): void {
-  execFileSync(process.execPath, ["dist/bin/zk-cli.cjs", "-server", address, "setquota", ...words], {
+function setQuota(address: string, ...args: string[]): void {
+  execFileSync(process.execPath, ["dist/bin/zk-cli.cjs", "-server", address, "setquota", ...args], {
     stdio: "ignore",
   });
 }

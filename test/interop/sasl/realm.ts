@@ -112,13 +112,13 @@ export function shellWhoAmI(
   server: Subject,
   flags: readonly string[],
 ): Promise<string> {
-  const [program, ...words] =
+  const [program, ...args] =
     whose === "ours"
       ? [process.execPath, join(REPOSITORY, "dist/bin/zk-cli.cjs")]
       : [...JAVA, ...flags, "-cp", peers().zkCliClassPath, "org.apache.zookeeper.ZooKeeperMain"];
   const options = { env: { ...process.env, CLIENT_JVMFLAGS: flags.join(" ") }, timeout: 90_000 };
   return new Promise((resolve) => {
-    execFile(program!, [...words, "-server", server.address, "whoami"], options, (_error, out, err) =>
+    execFile(program!, [...args, "-server", server.address, "whoami"], options, (_error, out, err) =>
       resolve(out + err),
     );
   });

@@ -122,10 +122,10 @@ describe("one command at a time, like Apache's zkCli.sh", () => {
     ["setquota -n"],
     ["getAcl /"],
   ])("%s", async (...typed) => {
-    const words = typed.flatMap((part) => part.split(" "));
+    const args = typed.flatMap((part) => part.split(" "));
     const [theirs, ours] = await Promise.all([
-      zkCliScript(servers[0]!.address, words),
-      oneShot(servers[1]!.address, words),
+      zkCliScript(servers[0]!.address, args),
+      oneShot(servers[1]!.address, args),
     ]);
     expect(withoutZxids(ours)).toEqual(withoutZxids(theirs));
   });
@@ -141,18 +141,18 @@ function withoutZxids({ printed, exitCode }: OneShot): OneShot {
   };
 }
 
-function oneShot(address: string, words: readonly string[]): Promise<OneShot> {
+function oneShot(address: string, args: readonly string[]): Promise<OneShot> {
   return new Promise((resolve, reject) => {
-    const args = [
+    const shellArgs = [
       "-c",
       'exec "$@" 2>&1',
       "sh",
       join(REPOSITORY, "bin/zkCli.sh"),
       "-server",
       address,
-      ...words,
+      ...args,
     ];
-    execFile("sh", args, { timeout: 30_000 }, (error, stdout) => {
+    execFile("sh", shellArgs, { timeout: 30_000 }, (error, stdout) => {
       if (error !== null && typeof error.code !== "number") return reject(error);
       const isNoise = /^(WATCHER::|WatchedEvent .*type:None|$)/;
       const printed = stdout

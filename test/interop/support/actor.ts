@@ -117,8 +117,8 @@ export class Actor {
       this.isSessionClosed = true;
     }
     done?.();
-    const words = options.areEventsUnordered === true ? sortEvents(seen) : seen;
-    const seenText = words.join(" | ");
+    const args = options.areEventsUnordered === true ? sortEvents(seen) : seen;
+    const seenText = args.join(" | ");
     const text = options.mask === undefined ? seenText : options.mask(seenText);
     this.#transcript.add(`${this.name}: ${options.as ?? request.label}`, text);
     return text;
@@ -185,8 +185,8 @@ export class Actor {
   async receive(count: number, as = "receives", options: CallOptions = {}): Promise<void> {
     const seen: string[] = [];
     for (let i = 0; i < count; i++) seen.push(this.#describe(await this.connection.next()));
-    const words = options.areEventsUnordered === true ? sortEvents(seen) : seen;
-    this.#transcript.add(`${this.name}: ${as}`, words.join(" | "));
+    const args = options.areEventsUnordered === true ? sortEvents(seen) : seen;
+    this.#transcript.add(`${this.name}: ${as}`, args.join(" | "));
   }
 
   /** Sends a ping, whose reply follows every event that is already in flight. */

@@ -42,8 +42,8 @@ export class Kdc {
   async start(): Promise<void> {
     const log = join(this.directory, "kdc.log");
     writeFileSync(log, "");
-    const words = ["--pdeathsig", "KILL", "/usr/sbin/krb5kdc", "-n"];
-    this.#process = spawn("setpriv", words, { env: { ...process.env, ...this.env }, stdio: "ignore" });
+    const args = ["--pdeathsig", "KILL", "/usr/sbin/krb5kdc", "-n"];
+    this.#process = spawn("setpriv", args, { env: { ...process.env, ...this.env }, stdio: "ignore" });
     await until(
       `the KDC starts (${log})`,
       () => readFileSync(log, "utf8").includes("commencing operation"),
@@ -52,8 +52,8 @@ export class Kdc {
   }
 
   /** Runs a command of `kadmin`. */
-  admin(...words: string[]): void {
-    this.#run("/usr/sbin/kadmin.local", ...words);
+  admin(...args: string[]): void {
+    this.#run("/usr/sbin/kadmin.local", ...args);
   }
 
   /** Returns a new keytab with the current keys of the principals, and creates those that do not exist. */
@@ -107,8 +107,8 @@ export class Kdc {
     return join(this.directory, `${++this.#fileCount}.${extension}`);
   }
 
-  #run(program: string, ...words: string[]): void {
-    execFileSync(program, words, { env: { ...process.env, ...this.env }, stdio: "pipe" });
+  #run(program: string, ...args: string[]): void {
+    execFileSync(program, args, { env: { ...process.env, ...this.env }, stdio: "pipe" });
   }
 }
 

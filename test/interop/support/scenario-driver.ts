@@ -31,11 +31,11 @@ export class ScenarioDriver {
     const answer = await connection.next();
     if (typeof answer === "string") throw new Error(`handshake of the stagehand: ${answer}`);
     const driver = new ScenarioDriver(connection);
-    await driver.ask(auth("digest", "super:secret"));
+    await driver.sendRequest(auth("digest", "super:secret"));
     return driver;
   }
 
-  async ask(request: WireRequest): Promise<Reply> {
+  async sendRequest(request: WireRequest): Promise<Reply> {
     this.#connection.send(frame(new Packer().int(1).int(request.op).raw(request.body).done()));
     const answer = await this.#connection.next();
     if (typeof answer === "string") throw new Error(`${request.label}: ${answer}`);
@@ -45,34 +45,34 @@ export class ScenarioDriver {
   }
 
   async lastZxid(): Promise<bigint> {
-    return (await this.ask(ping)).zxid;
+    return (await this.sendRequest(ping)).zxid;
   }
 
   /** Deletes a znode with everything below it, whatever its ACL; a missing one is fine. */
   async removeTree(path: string): Promise<void> {
-    const listing = await this.ask(getChildren(path));
+    const listing = await this.sendRequest(getChildren(path));
     if (listing.err !== 0) return;
     for (const name of listing.body.vector(() => listing.body.string()) ?? []) {
       await this.removeTree(`${path}/${name}`);
     }
-    await this.ask(remove(path));
+    await this.sendRequest(remove(path));
   }
 
   /** Resets `/t` to an empty znode with an open ACL and no quota. */
   async clear(): Promise<void> {
     await this.removeTree("/t");
     await this.removeTree("/zookeeper/quota/t");
-    await this.ask(setAcl("/"));
+    await this.sendRequest(setAcl("/"));
   }
 
   async setStage(): Promise<void> {
     await this.clear();
-    const { err } = await this.ask(create("/t", { data: "" }));
+    const { err } = await this.sendRequest(create("/t", { data: "" }));
     if (err !== 0) throw new Error(`create /t: error ${err}`);
   }
 
   async leave(): Promise<void> {
-    await this.ask(closeSession);
+    await this.sendRequest(closeSession);
     this.#connection.destroy();
   }
 }

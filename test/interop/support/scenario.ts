@@ -38,7 +38,7 @@ async function endSession(actor: Actor): Promise<void> {
 }
 
 /** Runs one scenario on one server, restores the server's state, and returns what its clients saw. */
-export async function play(scene: Scenario, subject: Subject): Promise<readonly Step[]> {
+export async function play(each: Scenario, subject: Subject): Promise<readonly Step[]> {
   const driver = await ScenarioDriver.enter(subject.port);
   await driver.setStage();
   const transcript = new Transcript(await driver.lastZxid());
@@ -54,7 +54,7 @@ export async function play(scene: Scenario, subject: Subject): Promise<readonly 
     return actor;
   };
   try {
-    await scene.play({ subject, transcript, open, connect });
+    await each.play({ subject, transcript, open, connect });
     return [...transcript.steps];
   } finally {
     for (const actor of actors) await endSession(actor);

@@ -53,17 +53,17 @@ export function defineDifferentialSuite(
       await Promise.all(subjects.map((subject) => subject.dispose()));
     });
 
-    for (const scene of scenarios) {
-      test(scene.name, async () => {
-        const [ours, ...others] = await Promise.all(subjects.map((subject) => play(scene, subject)));
+    for (const each of scenarios) {
+      test(each.name, async () => {
+        const [ours, ...others] = await Promise.all(subjects.map((subject) => play(each, subject)));
         expect(ours!.length).toBeGreaterThan(0);
         const problems: string[] = [];
         for (const [index, theirs] of others.entries()) {
           const peer = subjects[index + 1]!.kind;
-          const comparison = new Comparison(scene.name, peer, DIVERGENCES, GENERAL_DIVERGENCES);
+          const comparison = new Comparison(each.name, peer, DIVERGENCES, GENERAL_DIVERGENCES);
           for (const mismatch of comparison.run(ours!, theirs).mismatches) {
             problems.push(explain(peer, mismatch));
-            record({ scenario: scene.name, peer, ...mismatch });
+            record({ scenario: each.name, peer, ...mismatch });
           }
           for (const id of comparison.met) met.add(id);
         }
@@ -72,7 +72,7 @@ export function defineDifferentialSuite(
     }
 
     test("scenario names are unique", () => {
-      expect(new Set(scenarios.map((scene) => scene.name)).size).toBe(scenarios.length);
+      expect(new Set(scenarios.map((each) => each.name)).size).toBe(scenarios.length);
     });
   });
   return met;

@@ -46,7 +46,7 @@ export async function walkTree(port: number): Promise<Map<string, WalkedNode>> {
     for (const name of (listing.vector(() => listing.string()) ?? []).sort())
       pending.push(`${prefix}/${name}`);
   }
-  await session.ask({ op: -11, label: "closeSession", body: Buffer.alloc(0) });
+  await session.sendRequest({ op: -11, label: "closeSession", body: Buffer.alloc(0) });
   session.drop();
   return new Map([...nodes].sort(([a], [b]) => (a < b ? -1 : 1)));
 }

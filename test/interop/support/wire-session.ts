@@ -40,7 +40,7 @@ export class WireSession {
   }
 
   /** Sends a request and returns its reply, skipping any notifications. */
-  async ask(request: WireRequest): Promise<WireReply> {
+  async sendRequest(request: WireRequest): Promise<WireReply> {
     const replies = await this.sendAll([request]);
     return replies[0]!;
   }
@@ -66,9 +66,9 @@ export class WireSession {
     return replies;
   }
 
-  /** Like {@link ask}, but throws for an error code. */
+  /** Like {@link sendRequest}, but throws for an error code. */
   async must(request: WireRequest): Promise<Unpacker> {
-    const reply = await this.ask(request);
+    const reply = await this.sendRequest(request);
     if (reply.err !== 0) throw new Error(`${request.label}: error ${reply.err}`);
     return reply.body;
   }

@@ -64,8 +64,8 @@ export class ZkCli {
     options: readonly string[] = [],
     command: readonly string[] = apacheCommand(),
   ): Promise<ZkCli> {
-    const words = [...command, "-server", address, ...options];
-    const child = spawn("sh", ["-c", 'exec "$@" 2>&1', "sh", ...words], {
+    const args = [...command, "-server", address, ...options];
+    const child = spawn("sh", ["-c", 'exec "$@" 2>&1', "sh", ...args], {
       stdio: ["pipe", "pipe", "inherit"],
     });
     const cli = new ZkCli(child, createInterface({ input: child.stdout }));
@@ -126,12 +126,12 @@ export interface OneShot {
 }
 
 /** Runs the Debian package's `zkCli.sh -server ADDRESS args…`, and returns the output of both streams. */
-export function zkCliScript(address: string, words: readonly string[]): Promise<OneShot> {
+export function zkCliScript(address: string, args: readonly string[]): Promise<OneShot> {
   const script = "/usr/share/zookeeper/bin/zkCli.sh";
   return new Promise((resolve, reject) => {
-    const args = ["-c", 'exec "$@" 2>&1', "sh", script, "-server", address, ...words];
+    const shellArgs = ["-c", 'exec "$@" 2>&1', "sh", script, "-server", address, ...args];
     const env = { ...process.env, CLIENT_JVMFLAGS: "-XX:TieredStopAtLevel=1" };
-    execFile("sh", args, { env, timeout: TIMEOUT_MS }, (error, stdout) => {
+    execFile("sh", shellArgs, { env, timeout: TIMEOUT_MS }, (error, stdout) => {
       if (error !== null && typeof error.code !== "number") return reject(error);
       const lines = stdout.split("\n").map(maskCli);
       const isNoise = /^(SLF4J|log4j|WATCHER::|WatchedEvent .*type:None|$)/;

@@ -111,12 +111,12 @@ async function pods() {
     all.push({
       start: () => image.start(`pod-${id}`, { ...variables, ...own }),
       run,
-      shell: (...words: string[]) => run("zkCli.sh", "-server", `127.0.0.1:${port}`, ...words),
+      shell: (...args: string[]) => run("zkCli.sh", "-server", `127.0.0.1:${port}`, ...args),
       passes(probe: string): boolean {
-        const [program, ...words] = container[probe].exec.command.map((word: string) =>
+        const [program, ...args] = container[probe].exec.command.map((word: string) =>
           word.replace("2181", port),
         );
-        return spawnSync(program, words).status === 0;
+        return spawnSync(program, args).status === 0;
       },
     });
   }

@@ -35,8 +35,8 @@ afterAll(() => rmSync(home, { recursive: true, force: true }));
 
 /** Only the executable and its links are on the PATH. */
 const withoutNode = () => ({ cwd: home, env: { PATH: join(home, "bin"), ZK_SERVER_HEAP: "300" } });
-const run = (program: string, ...words: string[]) =>
-  execFileSync(program, words, { ...withoutNode(), encoding: "utf8", stdio: "pipe" });
+const run = (program: string, ...args: string[]) =>
+  execFileSync(program, args, { ...withoutNode(), encoding: "utf8", stdio: "pipe" });
 
 test("runs a server in the background, its dashboard, the shell and a toolkit", async () => {
   const [port, adminPort] = [await freePort(), await freePort()];

@@ -45,15 +45,15 @@ const CALLS: readonly (readonly [string, ...string[]])[] = [
   ...["-z 0x10", "--zxid=010", "-z5", "-z 0", "-z 9999"].map(
     (zxid) => [`zkTxnLogToolkit -c ${zxid} @${BASIC_LOG}`] as const,
   ),
-  ...["", " -h", " -x", " -c -z"].map((words) => [`zkTxnLogToolkit${words}`] as const),
+  ...["", " -h", " -x", " -c -z"].map((args) => [`zkTxnLogToolkit${args}`] as const),
   ...["@missing", "@releases", "-d -json @odd.snapshot"].map(
-    (words) => [`zkSnapShotToolkit ${words}`] as const,
+    (args) => [`zkSnapShotToolkit ${args}`] as const,
   ),
   ...["/ 1", "/ -1", "/zookeeper 2", "/zookeeper/quota 0"].map(
-    (words) => [`zkSnapshotRecursiveSummaryToolkit @odd.snapshot ${words}`] as const,
+    (args) => [`zkSnapshotRecursiveSummaryToolkit @odd.snapshot ${args}`] as const,
   ),
   ...["-b 2 -n 1", "-b 0 -n 0 -d", "-b -1 -n 100", "-b 1", "-d"].map(
-    (words) => [`zkSnapshotComparer ${PAIR} ${words}`] as const,
+    (args) => [`zkSnapshotComparer ${PAIR} ${args}`] as const,
   ),
   [`zkSnapshotComparer -l ${FUZZY}.4f2 -r ${FUZZY}.22e -b 3 -n 1 -d`],
   [`zkSnapshotComparer ${PAIR} -b 2 -n 1 -i`, "", "/seq", "/", "/none", "99", "x", "2", ...Array(9).fill("")],
@@ -103,8 +103,8 @@ beforeAll(async () => {
   await writeOddFiles(ours);
   cpSync(ours, join(root, "apache"), { recursive: true });
   const calls = CALLS.map(([line, ...input]) => {
-    const [name, ...words] = wordsFor("apache", line);
-    return [CLASSES[name!], `${input.join("\n")}\n`, ...words];
+    const [name, ...args] = wordsFor("apache", line);
+    return [CLASSES[name!], `${input.join("\n")}\n`, ...args];
   });
   const flags = [
     "-XX:TieredStopAtLevel=1",

@@ -111,8 +111,8 @@ export class KubeCluster {
 }
 
 /** Like `until`, with a slower poll for conditions that load the API server or start a process. */
-export function eventually<T>(what: string, look: () => Promise<T | false | undefined>): Promise<T> {
-  return until(what, () => delay(500).then(look), DEADLINE_MS);
+export function eventually<T>(what: string, probe: () => Promise<T | false | undefined>): Promise<T> {
+  return until(what, () => delay(500).then(probe), DEADLINE_MS);
 }
 
 /** The name of a release's client Service, or of one of its pods. */

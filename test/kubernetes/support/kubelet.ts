@@ -11,7 +11,7 @@ const NODE = "node";
 const POLL_MS = 500;
 
 /** What the stand-in works with. Every image name stands for `image`. */
-export interface KubeletParts {
+export interface KubeletDeps {
   readonly api: ControlPlane;
   readonly network: PodNetwork;
   readonly image: Pick<ContainerPlan, "root" | "env" | "mounts">;
@@ -32,12 +32,12 @@ export interface StartedPod {
 export class Kubelet {
   /** Every pod so far by its uid, oldest first. */
   readonly pods = new Map<string, StartedPod>();
-  readonly #parts: KubeletParts;
+  readonly #parts: KubeletDeps;
   #sources: PodSources = { secrets: [], configmaps: [], claims: [] };
   #loop: Promise<void> | undefined;
   #isStopped = false;
 
-  constructor(parts: KubeletParts) {
+  constructor(parts: KubeletDeps) {
     this.#parts = parts;
   }
 

@@ -24,9 +24,9 @@ export function environment({ node = process.execPath, env = {} }: Omit<Place, "
 const RUN_MS_MAX = 5 * 60_000;
 
 /** Runs a program to completion. Resolves with its output, or rejects with the output if it fails. */
-export function run(program: string, words: readonly string[], place: Place): Promise<string> {
+export function run(program: string, args: readonly string[], place: Place): Promise<string> {
   return new Promise((resolve, reject) => {
-    const child = spawn(program, words, {
+    const child = spawn(program, args, {
       cwd: place.cwd,
       env: environment(place),
       stdio: ["ignore", "pipe", "pipe"],
@@ -46,7 +46,7 @@ export function run(program: string, words: readonly string[], place: Place): Pr
     child.once("close", (code, signal) => {
       clearTimeout(limit);
       if (code === 0) resolve(output);
-      else reject(new Error(`${program} ${words.join(" ")} ended with ${signal ?? code}:\n${output}`));
+      else reject(new Error(`${program} ${args.join(" ")} ended with ${signal ?? code}:\n${output}`));
     });
   });
 }

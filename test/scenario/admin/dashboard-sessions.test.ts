@@ -89,10 +89,10 @@ test("history names an author whose session has ended, unless its znode is forbi
   const { client, open, ids } = await start();
   await open.close();
   const reader = await client();
-  const ask: HistoricalContext["ask"] = (query) =>
+  const sendQuery: HistoricalContext["sendQuery"] = (query) =>
     sendHistoryQuery(reader, query, new AbortController().signal);
   const names = new AuthorNames();
-  await names.load("/controller", { client: reader, ask } as unknown as HistoricalContext);
+  await names.load("/controller", { client: reader, sendQuery } as unknown as HistoricalContext);
   expect(ids.map((id) => names.get(id))).toEqual(["Kafka broker 1", undefined]);
 });
 

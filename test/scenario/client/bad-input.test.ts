@@ -9,8 +9,8 @@ import { startTestServer } from "../../../src/testing/index.ts";
 import { UnknownNames } from "../../support/clients/unknown-names.ts";
 import { freePort } from "../../support/free-port.ts";
 import { ClientTestServer } from "../../support/servers/client-server.ts";
+import { FrozenTime } from "../../support/servers/frozen-time.ts";
 import { eventually } from "../../support/servers/recipe-world.ts";
-import { StandingTime } from "../../support/servers/standing-time.ts";
 
 /** A server that greets with these bytes, stays silent, or closes the connection. */
 async function strangeServer(greet: (socket: Socket) => void): Promise<Server> {
@@ -46,7 +46,7 @@ describe("invalid input is rejected with a reason", () => {
     options: Parameters<typeof connect>[1] = {},
     hasFailed: (zk: Client) => boolean = (zk) => zk.connectionFailures.length === address.split(",").length,
   ): Promise<Error> => {
-    using time = new StandingTime();
+    using time = new FrozenTime();
     const when = vi.spyOn(Client.prototype, "when");
     let error: Error | undefined;
     const ended = connect(address, { connectDeadlineMs: 400, ...options })

@@ -17,9 +17,8 @@ function configure(more: string): void {
   checkout.write("conf/zoo.cfg", `dataDir=${checkout.path("data")}\n${more}`);
 }
 
-const initialize = (...words: string[]): Promise<Outcome> =>
-  checkout.run("bin/zkServer-initialize.sh", words);
-const cleanup = (...words: string[]): Promise<Outcome> => checkout.run("bin/zkCleanup.sh", words);
+const initialize = (...args: string[]): Promise<Outcome> => checkout.run("bin/zkServer-initialize.sh", args);
+const cleanup = (...args: string[]): Promise<Outcome> => checkout.run("bin/zkCleanup.sh", args);
 
 describe("zkServer-initialize.sh", () => {
   test("creates an empty data directory", async () => {

@@ -21,9 +21,9 @@ afterAll(removeServerProgram);
 async function startInContainer(): Promise<ServerProcess> {
   const server = await ServerProcess.start(await freePort(), dataDir);
   processes.push(server);
-  const claim = join(dataDir, readdirSync(dataDir).find((name) => name.startsWith("menagerie.lock."))!);
-  const { scope, ...holder } = JSON.parse(readFileSync(claim, "utf8"));
-  writeFileSync(claim, JSON.stringify({ ...holder, pid: 1, scope: scope.replace(/pid:.*/, "pid:[1]") }));
+  const lockFile = join(dataDir, readdirSync(dataDir).find((name) => name.startsWith("menagerie.lock."))!);
+  const { scope, ...holder } = JSON.parse(readFileSync(lockFile, "utf8"));
+  writeFileSync(lockFile, JSON.stringify({ ...holder, pid: 1, scope: scope.replace(/pid:.*/, "pid:[1]") }));
   return server;
 }
 

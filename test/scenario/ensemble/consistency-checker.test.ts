@@ -47,7 +47,7 @@ beforeAll(async () => {
     [1, tree],
     [2, new Map(tree)],
   ]);
-  honest = { history: workload.history, trees, livingSessions: new Set(living) };
+  honest = { history: workload.history, trees, liveSessions: new Set(living) };
   await workload.close();
 });
 
@@ -57,14 +57,14 @@ function judge(tamper: (evidence: Loose) => void): string[] {
     reads: [...honest.history.reads],
     tree: new Map(honest.trees.get(1)),
     other: new Map(honest.trees.get(2)),
-    living: new Set(honest.livingSessions),
+    living: new Set(honest.liveSessions),
   };
   tamper(loose);
   const trees = new Map([
     [1, loose.tree],
     [2, loose.other],
   ]);
-  return checkHistory({ history: loose, trees, livingSessions: loose.living });
+  return checkHistory({ history: loose, trees, liveSessions: loose.living });
 }
 
 /** The last acknowledged write with such an action whose znode exists. */

@@ -51,13 +51,13 @@ function stage() {
     const server = startServer(config, { log, signal: ended.signal });
     starts.push(server);
     server.catch(() => {});
-    const says = (text: string) =>
+    const logs = (text: string) =>
       until(
         `${name} logs "${text}"`,
         () => log.lines.some(({ message }) => message.includes(text)),
         DEADLINE_MS,
       );
-    return { server, says, dataDir };
+    return { server, logs, dataDir };
   };
   return { file, start };
 }
@@ -77,13 +77,13 @@ it("keeps a server without a credential out until an operator adds and promotes 
   });
   const member = (...args: string[]) => runMenagerie(["member", ...args, "--server", seed]);
   const one = start("one", entries(1, first));
-  await one.says('create the empty file "initialize"');
+  await one.logs('create the empty file "initialize"');
   writeFileSync(join(one.dataDir, "initialize"), "");
-  await one.says("has joined");
+  await one.logs("has joined");
 
   const admin = { "admin.enableServer": "true", "admin.serverAddress": "127.0.0.1", "admin.serverPort": "0" };
   const two = start("two", { ...entries(2, second), ...admin });
-  await two.says("it is not authorised");
+  await two.logs("it is not authorised");
   expect(await member("add", "2", line(second))).toMatchObject({
     code: 1,
     err: expect.stringContaining("write permission"),
@@ -106,7 +106,7 @@ it("keeps a server without a credential out until an operator adds and promotes 
   );
 
   // A second machine cannot take an id that is in use.
-  await start("twin", entries(2, await ports())).says("which is not member.address");
+  await start("twin", entries(2, await ports())).logs("which is not member.address");
 }, 120_000);
 
 it("keeps a member that has lost only its dataLogDir from electing one that lacks a write", async () => {
@@ -126,7 +126,7 @@ it("keeps a member that has lost only its dataLogDir from electing one that lack
   const stop = async ({ server }: ReturnType<typeof member>) => (await server).close();
   const session = (id: number) => connect(`127.0.0.1:${bases[id - 1]}`, { connectDeadlineMs: DEADLINE_MS });
   const [one, two, three] = [member(1), member(2), member(3)];
-  await Promise.all([one, two, three].map(({ says }) => says("has joined")));
+  await Promise.all([one, two, three].map(({ logs }) => logs("has joined")));
   await stop(three);
   const writer = await session(1);
   await writer.create("/acknowledged");
@@ -143,11 +143,11 @@ it("keeps a member that has lost only its dataLogDir from electing one that lack
   const returned = member(1);
   const outcome = await Promise.race([
     returned.server.then(() => "started"),
-    returned.says("may have lost acknowledged writes").then(() => "waits"),
+    returned.logs("may have lost acknowledged writes").then(() => "waits"),
   ]);
   expect(outcome).toBe("waits");
   member(2);
-  await returned.says("has joined");
+  await returned.logs("has joined");
   await using reader = await session(1);
   expect(await reader.exists("/acknowledged")).not.toBeNull();
 }, 120_000);
@@ -176,7 +176,7 @@ it("joins an ensemble that accepts only TLS and SASL", async () => {
       "member.address": line(port).replace(";", ";;"),
     }),
   );
-  await Promise.all(servers.map(({ says }) => says("has joined")));
+  await Promise.all(servers.map(({ logs }) => logs("has joined")));
   expect((await servers[1]!.server).view.quorum()!.votingView).toHaveLength(2);
 }, 120_000);
 
@@ -222,7 +222,7 @@ it.each(["member", "standalone server"])(
     }
 
     start("one", { ...former, ...entries(1, first) });
-    await start("two", entries(2, second)).says("has joined");
+    await start("two", entries(2, second)).logs("has joined");
     await using reader = await connect(`127.0.0.1:${second}`, { connectDeadlineMs: DEADLINE_MS });
     expect(await reader.exists("/kept")).not.toBeNull();
   },
@@ -272,9 +272,9 @@ it("finds servers whose names resolve late, and later to other addresses", async
       "member.authFile": file("login", LOGIN),
     });
   const pods = [0, 1, 2].map(startPod);
-  await pods[0]!.says("Unreachable: zk-0");
+  await pods[0]!.logs("Unreachable: zk-0");
   for (const at of pods.keys()) addresses.set(host(at), `127.0.0.${10 + at}`);
-  await Promise.all(pods.map(({ says }) => says("has joined")));
+  await Promise.all(pods.map(({ logs }) => logs("has joined")));
 
   // Server 1 keeps running, and must forget the addresses that it has used.
   for (const at of [1, 2]) {
@@ -282,9 +282,9 @@ it("finds servers whose names resolve late, and later to other addresses", async
     addresses.delete(host(at));
     pods[at] = startPod(at);
   }
-  await Promise.all([1, 2].map((at) => pods[at]!.says("the election port cannot be opened")));
+  await Promise.all([1, 2].map((at) => pods[at]!.logs("the election port cannot be opened")));
   for (const at of [1, 2]) addresses.set(host(at), `127.0.0.${20 + at}`);
-  await Promise.all(pods.map(({ says }) => says("has joined")));
+  await Promise.all(pods.map(({ logs }) => logs("has joined")));
   await using zk = await connect(`${host(0)}:${bases[0]}`, { connectDeadlineMs: DEADLINE_MS });
   await zk.create("/moved");
 }, 120_000);

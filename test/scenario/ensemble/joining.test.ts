@@ -77,7 +77,7 @@ class Container {
     rmSync(this.#directory, { recursive: true });
   }
 
-  async says(text: string): Promise<void> {
+  async logs(text: string): Promise<void> {
     await until(`server ${this.id} logs "${text}"`, () => this.output.includes(text), DEADLINE_MS).catch(
       (error: Error) => Promise.reject(new Error(`${error.message}\n${this.output}`)),
     );
@@ -104,7 +104,7 @@ it("creates, grows, shrinks and repairs an ensemble of processes without losing 
     const { members } = JSON.parse((await member("list", "--json")).out);
     return members.flatMap((each: { id: number; role: string }) => (each.role === "voter" ? [each.id] : []));
   };
-  const joined = (...those: Container[]) => Promise.all(those.map((each) => each.says("has joined")));
+  const joined = (...those: Container[]) => Promise.all(those.map((each) => each.logs("has joined")));
   const written: string[] = [];
   const write = async (name: string): Promise<void> => {
     await using zk = await connect(seeds, { connectDeadlineMs: DEADLINE_MS });
@@ -114,7 +114,7 @@ it("creates, grows, shrinks and repairs an ensemble of processes without losing 
 
   // No ensemble is created while a seed is unresponsive.
   await start(one, two);
-  await one.says("only when every seed has answered that it is empty");
+  await one.logs("only when every seed has answered that it is empty");
   expect(await sendFourLetterWord("127.0.0.1", one.port, "ruok", DEADLINE_MS)).toBe("imok");
   await start(three);
   await joined(one, two, three);
@@ -161,7 +161,7 @@ it("creates, grows, shrinks and repairs an ensemble of processes without losing 
   );
   await Promise.all([one.loseDisk(), two.loseDisk()]);
   await start(one, two);
-  await Promise.all([one, two].map((server) => server.says("run `menagerie recover`")));
+  await Promise.all([one, two].map((server) => server.logs("run `menagerie recover`")));
   await three.kill();
   const recovery = [
     "recover",

@@ -26,9 +26,9 @@ class Ensemble {
   readonly exited: Promise<unknown[]>;
   output = "";
 
-  constructor(...words: string[]) {
+  constructor(...args: string[]) {
     const program = checkout.path("dist/bin/menagerie.js");
-    this.child = spawn(process.execPath, [program, "ensemble", ...words], { cwd: checkout.root });
+    this.child = spawn(process.execPath, [program, "ensemble", ...args], { cwd: checkout.root });
     this.exited = once(this.child, "close");
     for (const stream of [this.child.stdout, this.child.stderr]) {
       stream?.on("data", (piece) => {
@@ -125,8 +125,8 @@ describe("menagerie ensemble", () => {
     [["3", "--dir", ""], "--data-dir is empty: name a directory"],
     [["3", "--dir", "bin/zkServer.sh"], "the ensemble cannot be kept in bin/zkServer.sh: ENOTDIR"],
     [["3", "--base-port", "70000"], '--base-port is "70000": it must be 1 to'],
-  ])("refuses %j", async (words, reported) => {
-    const ensemble = new Ensemble(...words);
+  ])("refuses %j", async (args, reported) => {
+    const ensemble = new Ensemble(...args);
     expect(await ensemble.exited).toEqual([2, null]);
     expect(ensemble.output).toContain(reported);
     expect(existsSync(checkout.path("data-ensemble"))).toBe(false);

@@ -24,7 +24,7 @@ afterEach(() => {
     checkout.remove(name);
 });
 
-const zkServer = (...words: string[]): Promise<Outcome> => checkout.run("bin/zkServer.sh", words);
+const zkServer = (...args: string[]): Promise<Outcome> => checkout.run("bin/zkServer.sh", args);
 
 /** The tutorial setup: three directories, three `myid` files and three zoo.cfg files. Returns the client ports. */
 async function tutorial({ hasClientParts = false, more = "" } = {}): Promise<number[]> {

@@ -20,8 +20,8 @@ import {
   TwoPhaseCommit,
   UniqueIds,
 } from "../../../src/recipes/index.ts";
+import { FrozenTime } from "../../support/servers/frozen-time.ts";
 import { eventually, RecipeWorld } from "../../support/servers/recipe-world.ts";
-import { StandingTime } from "../../support/servers/standing-time.ts";
 
 type Wait = (zk: Client, deadline: { deadlineMs: number }) => Promise<unknown>;
 type Blocker = (zk: Client) => Promise<{ readonly path: string } | undefined>;
@@ -82,7 +82,7 @@ async function leading(zk: Client, deadline: { deadlineMs: number }): Promise<vo
 
 describe("a cancelled wait", () => {
   it.each(WAITS)("of a %s leaves no watch behind", async (_name, block, wait, watched) => {
-    using time = new StandingTime();
+    using time = new FrozenTime();
     await using world = await RecipeWorld.start();
     const [holder, waiter] = await Promise.all([world.client(), world.client()]);
     const hold = await block(holder);
@@ -96,7 +96,7 @@ describe("a cancelled wait", () => {
   });
 
   it.each(WAITS)("of a %s ends on time without a connection", async (_name, block, wait, watched) => {
-    using time = new StandingTime();
+    using time = new FrozenTime();
     await using world = await RecipeWorld.start();
     const [holder, waiter] = await Promise.all([world.client(), world.faulty()]);
     const hold = await block(holder);
@@ -246,7 +246,7 @@ describe("a release without a connection", () => {
   it.each(ENDS)(
     "%s: blocks no longer than the session timeout, and completes after the reconnect",
     async (_, begin) => {
-      using time = new StandingTime();
+      using time = new FrozenTime();
       await using world = await RecipeWorld.start();
       const zk = await world.faulty({ sessionTimeoutMs: 10_000 });
       const end = await begin(zk);

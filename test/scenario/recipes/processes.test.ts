@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { type FaultProxy, startFaultProxy } from "../../../src/testing/index.ts";
 import { Changes } from "../../support/data/changes.ts";
-import type { Told } from "../../support/processes/holder.ts";
+import type { HolderEvent } from "../../support/processes/holder.ts";
 import { bundle } from "../../support/repository/bundle.ts";
 import { RecipeWorld } from "../../support/servers/recipe-world.ts";
 
@@ -36,14 +36,14 @@ class Holder {
   readonly proxy: FaultProxy;
   readonly child: ChildProcess;
   readonly #changes = new Changes();
-  told: Told[] = [];
+  delivered: HolderEvent[] = [];
 
   private constructor(proxy: FaultProxy, name: string) {
     this.proxy = proxy;
     this.child = fork(join(directory, "holder.mjs"), [proxy.connectString, name]);
     running.add(this.child);
-    this.child.on("message", (told) => {
-      this.told.push(told as Told);
+    this.child.on("message", (delivered) => {
+      this.delivered.push(delivered as HolderEvent);
       this.#changes.note();
     });
   }
@@ -53,12 +53,12 @@ class Holder {
   }
 
   /** The kinds that have reported this event. */
-  of(event: Told["event"]): string[] {
-    return this.told.flatMap((told) => (told.event === event ? [told.what] : []));
+  of(event: HolderEvent["event"]): string[] {
+    return this.delivered.flatMap((delivered) => (delivered.event === event ? [delivered.what] : []));
   }
 
   /** Resolves when every kind has reported this event. */
-  async all(event: Told["event"]): Promise<void> {
+  async all(event: HolderEvent["event"]): Promise<void> {
     await this.#changes.until(() => KINDS.every((kind) => this.of(event).includes(kind)));
   }
 }
@@ -88,7 +88,7 @@ it.each(Object.entries(FAULTS))(
     // Unless it is still running, all its reports so far precede the next holder's acquisition.
     if (!name.startsWith("stands still"))
       expect(first.of("lost").sort()).toEqual(name === "is killed" ? [] : [...KINDS].sort());
-    first.told = [];
+    first.delivered = [];
     if (name === "is killed") return;
     first.child.kill("SIGCONT");
     if (name.startsWith("stands still")) await first.all("lost");

@@ -197,7 +197,7 @@ const WAYS: Record<string, (fixture: Fixture, caller: Caller) => Promise<unknown
   },
   async history({ connect }, caller) {
     const lines = [];
-    for await (const line of sendHistoryQuery(await connect(caller), { ask: "changes", path: "/z" }))
+    for await (const line of sendHistoryQuery(await connect(caller), { queryType: "changes", path: "/z" }))
       lines.push(line);
     return lines;
   },

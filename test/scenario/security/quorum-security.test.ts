@@ -32,10 +32,10 @@ async function start(...settings: Settings[]): Promise<InProcessEnsemble> {
   return ensemble;
 }
 
-function warned(ensemble: InProcessEnsemble, id: number, words: string): Promise<void> {
+function warned(ensemble: InProcessEnsemble, id: number, args: string): Promise<void> {
   const { log } = ensemble.member(id);
-  return ensemble.until(`server ${id} warns: ${words}`, () =>
-    log.messages("warn").some((line) => line.includes(words)),
+  return ensemble.until(`server ${id} warns: ${args}`, () =>
+    log.messages("warn").some((line) => line.includes(args)),
   );
 }
 
@@ -62,7 +62,7 @@ describe.each([1, 2])("server %i rejects the other, and both log why", (strict) 
     "ssl.quorum.crl": "true",
     "ssl.quorum.crl.location": secrets.write(secrets.testCa.revocationList([bad.revoked.pem])),
   };
-  type Case = [name: string, here: Settings, there: Settings, saidHere: string, saidThere: string];
+  type Case = [name: string, here: Settings, there: Settings, localLines: string, remoteLines: string];
   const cases: Case[] = [
     ["no TLS", TLS, {}, "Set sslQuorum=true there", "it speaks TLS"],
     ["no SASL", SASL, {}, "it did not log in by SASL", "accepts election connections but does not answer"],
@@ -73,21 +73,21 @@ describe.each([1, 2])("server %i rejects the other, and both log why", (strict) 
       "its SASL login failed",
       "wrong password",
     ],
-    ...Object.entries(bad).map(([name, { pem, words }]): Case => {
+    ...Object.entries(bad).map(([name, { pem, words: args }]): Case => {
       return [
         name,
         name === "revoked" ? revoking : TLS,
         secrets.tls(pem),
-        words,
+        args,
         "it refused our certificate, which",
       ];
     }),
   ];
 
-  it.each(cases)("%s", async (_, here, there, saidHere, saidThere) => {
+  it.each(cases)("%s", async (_, here, there, localLines, remoteLines) => {
     const ensemble = await (strict === 1 ? start(here, there) : start(there, here));
-    await warned(ensemble, strict, saidHere);
-    await warned(ensemble, 3 - strict, saidThere);
+    await warned(ensemble, strict, localLines);
+    await warned(ensemble, 3 - strict, remoteLines);
     expect(ensemble.roles()).toEqual({ 1: "looking", 2: "looking" });
   });
 });
@@ -148,8 +148,8 @@ describe("an invalid setting", () => {
     [SASL_REQUIRED, "-Djava.security.auth.login.config=FILE"],
     [{ ...SASL, "quorum.auth.learner.saslLoginContext": "Other" }, `Add that section to ${SASL[JAAS]}`],
     [{ ...SASL, "quorum.auth.learner.saslLoginContext": "QuorumServer" }, "with username and password"],
-  ])("fails the start (%#)", async (settings, words) => {
-    await expect(start(settings)).rejects.toThrow(words);
+  ])("fails the start (%#)", async (settings, args) => {
+    await expect(start(settings)).rejects.toThrow(args);
   });
 
   it("is only a warning while nothing is required", async () => {

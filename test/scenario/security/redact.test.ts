@@ -37,16 +37,16 @@ async function clientOf(server: RunningServer, auth: string): Promise<Client> {
   return client;
 }
 
-async function redact(address: string, words: string, auth = "ann:pw") {
-  let said = "";
-  const print = (text: string) => (said += text);
-  const input = Readable.from([`addauth digest ${auth}\nredact ${words}\n`]);
+async function redact(address: string, args: string, auth = "ann:pw") {
+  let output = "";
+  const print = (text: string) => (output += text);
+  const input = Readable.from([`addauth digest ${auth}\nredact ${args}\n`]);
   const code = await runZkCli(
     ["-server", address],
     {},
     { input, output: { out: print, err: print }, isTerminal: false },
   );
-  return { code, said };
+  return { code, output };
 }
 
 /** A value that was written to `path` by the txn `zxid`, and removed by the txn `removedBy`. */
@@ -90,8 +90,8 @@ async function waysToRead(server: RunningServer, leaks: readonly Leak[], auth = 
           "/v1/history",
           await (await fetch(`${api}/history/${query}&path=${encodeURIComponent(top)}`, { headers })).text(),
         );
-      const past = dashboard.call("past", { path: top, at, after: String(zxid - 1) });
-      add("dashboard", await past.then(JSON.stringify, String));
+      const historical = dashboard.call("past", { path: top, at, after: String(zxid - 1) });
+      add("dashboard", await historical.then(JSON.stringify, String));
     }
   }
   return WAYS.filter((way) => seen.get(way)!.includes("SECRET"));
@@ -272,7 +272,7 @@ describe("redact", () => {
     const [ann, bob] = [await clientOf(server, "ann:pw"), await clientOf(server, "bob:pw")];
     const shared = [...CREATOR_ACL, ...parseAcl("world:anyone:crw")];
     await ann.create("/ann", { acl: shared });
-    const failure = (text: string) => ({ code: 1, said: expect.stringContaining(text) });
+    const failure = (text: string) => ({ code: 1, output: expect.stringContaining(text) });
     const address = addressOf(server);
     for (const path of ["/ann", "/ann/gone/too"])
       expect(await redact(address, path, "bob:pw")).toMatchObject(failure("You need ADMIN"));

@@ -78,13 +78,13 @@ describe("the secure port", () => {
   });
 
   it("drops handshakes early while the server is not serving", async () => {
-    const { server, secure, ask } = await secureServer({
+    const { server, secure, sendCommand } = await secureServer({
       "netty.server.earlyDropSecureConnectionHandshakes": "true",
     });
     const isServing = vi.spyOn(server.view, "isServing").mockReturnValue(false);
     expect(await firstFailure(secure, alice)).toContain("during the handshake");
     isServing.mockRestore();
-    expect(await ask("mntr")).toMatch(/cnxn_closed_without_zk_server_running\t[1-9]/);
+    expect(await sendCommand("mntr")).toMatch(/cnxn_closed_without_zk_server_running\t[1-9]/);
     await (await connect(secure, { tls: alice })).close();
   });
 
@@ -109,8 +109,8 @@ describe("the secure port", () => {
     const environment = scriptEnvironment(parseCall(["status", write("zoo", text.join("\n"))]), {});
     const run = async () => {
       const messages: string[] = [];
-      const say = (line: string) => void messages.push(line);
-      return `${await status({ environment, output: { out: say, err: say } })} ${messages.join("")}`;
+      const print = (line: string) => void messages.push(line);
+      return `${await status({ environment, output: { out: print, err: print } })} ${messages.join("")}`;
     };
     expect(await run()).toMatch(/^0 .*Client SSL: true.\nMode: standalone\n$/s);
     vi.stubEnv("CLIENT_JVMFLAGS", `-Dzookeeper.ssl.trustStore.location=${paths["ssl.trustStore.location"]}`);
@@ -121,12 +121,12 @@ describe("the secure port", () => {
 
 it("a unified port serves both kinds, and cons, stat and the audit log distinguish them", async () => {
   const settings = { "client.portUnification": "true", "audit.enable": "true", "ssl.clientAuth": "want" };
-  const { plain, ask, expectLine } = await secureServer(settings);
+  const { plain, sendCommand, expectLine } = await secureServer(settings);
   await using open = await connect(plain);
   await using named = await connect(plain, { tls: { ...alice, cipherSuites: ["TLS_AES_128_GCM_SHA256"] } });
   await using anonymous = await connect(plain, { tls: { ...tlsAs(), maxVersion: "TLSv1.2" } });
   await Promise.all([open.create("/open"), named.create("/named"), anonymous.create("/anonymous")]);
-  for (const answer of [await ask("cons"), await ask("stat")]) {
+  for (const answer of [await sendCommand("cons"), await sendCommand("stat")]) {
     expect(answer).toMatch(/\) tls=TLSv1.3 cipher=TLS_AES_128_GCM_SHA256 x509="CN=alice"$/m);
     expect(answer).toMatch(/\) tls=TLSv1.2 cipher=\w+$/m);
     expect(answer.match(/ tls=/g)).toHaveLength(2);
@@ -142,7 +142,7 @@ describe("each side reports in one line why the connection failed", () => {
   const bad = badKeyStores(testCa);
   const crl = testCa.revocationList([bad.revoked.pem]);
 
-  it.each(Object.entries(bad))("the client's certificate: %s", async (_, { pem, words }) => {
+  it.each(Object.entries(bad))("the client's certificate: %s", async (_, { pem, words: args }) => {
     const { secure, lines, expectLine } = await secureServer(
       { "ssl.clientHostnameVerification": "true" },
       { "ssl.crl.location": crl },
@@ -150,19 +150,19 @@ describe("each side reports in one line why the connection failed", () => {
     for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
       lines.length = 0;
       expect(await firstFailure(secure, { ...tlsAs(pem), maxVersion })).toMatch(
-        new RegExp(`^.*it refused our certificate, which .*${words}.*$`),
+        new RegExp(`^.*it refused our certificate, which .*${args}.*$`),
       );
-      await expectLine(new RegExp(`^refused a TLS connection: its certificate .*${words}`, "m"));
+      await expectLine(new RegExp(`^refused a TLS connection: its certificate .*${args}`, "m"));
     }
   });
 
-  it.each(Object.entries(bad))("the server's certificate: %s", async (_, { pem, words }) => {
+  it.each(Object.entries(bad))("the server's certificate: %s", async (_, { pem, words: args }) => {
     const { secure, expectLine } = await secureServer({}, { "ssl.keyStore.location": pem });
     expect(await firstFailure(secure, { ...alice, crl })).toMatch(
-      new RegExp(`^.*its certificate .*${words}.*$`),
+      new RegExp(`^.*its certificate .*${args}.*$`),
     );
     await expectLine(
-      new RegExp(`^a TLS client cannot connect: it refused our certificate, which .*${words}`, "m"),
+      new RegExp(`^a TLS client cannot connect: it refused our certificate, which .*${args}`, "m"),
     );
   });
 

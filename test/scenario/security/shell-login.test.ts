@@ -37,11 +37,11 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-async function run(flags: string, ...words: string[]) {
+async function run(flags: string, ...args: string[]) {
   let [out, err] = ["", ""];
   const output = { out: (text: string) => void (out += text), err: (text: string) => void (err += text) };
   const streams = { input: Readable.from([]), output, isTerminal: false };
-  const exitCode = await runZkCli(["-server", server.address, ...words], { CLIENT_JVMFLAGS: flags }, streams);
+  const exitCode = await runZkCli(["-server", server.address, ...args], { CLIENT_JVMFLAGS: flags }, streams);
   return { out, err, exitCode };
 }
 

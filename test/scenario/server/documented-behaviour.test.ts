@@ -13,8 +13,8 @@ import {
   TreeCache,
 } from "../../../src/recipes/index.ts";
 import { SocketLink } from "../../../src/transport/socket-link.ts";
+import { FrozenTime } from "../../support/servers/frozen-time.ts";
 import { eventually, RecipeWorld } from "../../support/servers/recipe-world.ts";
-import { StandingTime } from "../../support/servers/standing-time.ts";
 
 /** Guarantees that are easily broken by a badly timed expiry, close or connection loss. */
 describe("client", () => {
@@ -30,7 +30,7 @@ describe("client", () => {
   });
 
   it("a protected create that was sent but not found before the deadline has an unknown outcome", async () => {
-    using time = new StandingTime();
+    using time = new FrozenTime();
     await using world = await RecipeWorld.start();
     const zk = await world.faulty();
     world.proxy.drop("toClient");
@@ -117,7 +117,7 @@ describe("holds", () => {
 
 describe("values", () => {
   it("a change whose reply was lost has an unknown outcome, even if the follow-up check is cancelled", async () => {
-    using time = new StandingTime();
+    using time = new FrozenTime();
     await using world = await RecipeWorld.start();
     const zk = await world.faulty();
     const direct = await world.client();

@@ -18,8 +18,8 @@ afterEach(() => {
   checkout.remove("data");
 });
 
-function menagerie(...words: string[]): ChildProcess {
-  const child = spawn(process.execPath, [checkout.path("dist/bin/menagerie.js"), ...words], {
+function menagerie(...args: string[]): ChildProcess {
+  const child = spawn(process.execPath, [checkout.path("dist/bin/menagerie.js"), ...args], {
     cwd: checkout.root,
   });
   processes.push(child);
@@ -74,8 +74,8 @@ For the menagerie commands, set MENAGERIE_SERVER=127.0.0.1:${port}
 
   test("--address 0.0.0.0 serves all interfaces; a disabled AdminServer is not printed", async () => {
     const port = await freePort();
-    const words = ["--port", `${port}`, "--address", "0.0.0.0", "-Dzookeeper.admin.enableServer=false"];
-    const child = menagerie("server", "--quickstart", ...words);
+    const args = ["--port", `${port}`, "--address", "0.0.0.0", "-Dzookeeper.admin.enableServer=false"];
+    const child = menagerie("server", "--quickstart", ...args);
     expect(await firstLines(child, 2)).toBe(
       `Ready: connect ZooKeeper clients to 127.0.0.1:${port}; data in ${checkout.path("data")}, Ctrl-C stops.\nopen ports: client *:${port} (network, plain, no authentication)\n`,
     );
@@ -102,11 +102,8 @@ For the menagerie commands, set MENAGERIE_SERVER=127.0.0.1:${port}
     await once(other, "listening");
     const { port } = other.address() as AddressInfo;
     try {
-      const words = ["server", "--quickstart", "--port", "0", "--admin-port", `${port}`];
-      const outcome = await checkout.run(process.execPath, [
-        checkout.path("dist/bin/menagerie.js"),
-        ...words,
-      ]);
+      const args = ["server", "--quickstart", "--port", "0", "--admin-port", `${port}`];
+      const outcome = await checkout.run(process.execPath, [checkout.path("dist/bin/menagerie.js"), ...args]);
       expect(outcome.code).toBe(4);
       expect(outcome.stdout).toContain("the port is in use");
       expect(outcome.stdout).not.toContain("Ready");
@@ -154,8 +151,8 @@ test.each([
   [["server", "zoo.cfg", "--address", "::1"], 2, "set clientPortAddress in it"],
   [["server", "status"], 1, "zoo.cfg: no such file"],
   [["nonsense"], 1, "unknown command 'nonsense'"],
-])("menagerie %j exits with %i", async (words, code, reported) => {
-  const outcome = await checkout.run(process.execPath, [checkout.path("dist/bin/menagerie.js"), ...words]);
+])("menagerie %j exits with %i", async (args, code, reported) => {
+  const outcome = await checkout.run(process.execPath, [checkout.path("dist/bin/menagerie.js"), ...args]);
   expect(outcome.code).toBe(code);
   expect(outcome.stderr).toContain(reported);
 });

@@ -45,9 +45,9 @@ function configure(more = ""): void {
   checkout.write("conf/zoo.cfg", text + more);
 }
 
-const zkServer = (...words: string[]): Promise<Outcome> => checkout.run("bin/zkServer.sh", words);
-const zkServerWith = (variables: Record<string, string>, ...words: string[]): Promise<Outcome> =>
-  checkout.run("bin/zkServer.sh", words, variables);
+const zkServer = (...args: string[]): Promise<Outcome> => checkout.run("bin/zkServer.sh", args);
+const zkServerWith = (variables: Record<string, string>, ...args: string[]): Promise<Outcome> =>
+  checkout.run("bin/zkServer.sh", args, variables);
 const pid = (): number => Number(checkout.read("data/zookeeper_server.pid"));
 const header = (configFile = "conf/zoo.cfg"): string =>
   `ZooKeeper JMX enabled by default\nUsing config: ${checkout.root}/bin/../${configFile}\n`;
@@ -260,8 +260,8 @@ describe("environment", () => {
   });
 
   test("--config, ZOOCFGDIR, ZOOCFG and a second argument select the configuration", async () => {
-    const used = async (variables: Record<string, string>, ...words: string[]): Promise<string | undefined> =>
-      (await zkServerWith(variables, ...words)).stderr.split("\n")[1];
+    const used = async (variables: Record<string, string>, ...args: string[]): Promise<string | undefined> =>
+      (await zkServerWith(variables, ...args)).stderr.split("\n")[1];
     expect(await used({}, "--config", "/etc/zk", "version")).toBe("Using config: /etc/zk/zoo.cfg");
     expect(await used({ ZOOCFGDIR: "/etc/zk" }, "version")).toBe("Using config: /etc/zk/zoo.cfg");
     expect(await used({ ZOOCFG: "x.cfg", ZOOCFGDIR: "/etc/zk" }, "version")).toBe(
@@ -361,8 +361,8 @@ describe("other verbs", () => {
   });
 
   test("any other command prints the usage, and exits with 0", async () => {
-    for (const words of [[], ["upgrade"], ["constructor"]]) {
-      const { code, stdout, stderr } = await zkServer(...words);
+    for (const args of [[], ["upgrade"], ["constructor"]]) {
+      const { code, stdout, stderr } = await zkServer(...args);
       expect([code, stdout]).toEqual([0, ""]);
       expect(stderr).toContain(
         "Usage: bin/zkServer.sh [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|print-cmd}\n",

@@ -50,12 +50,12 @@ export function* invented({ nodes, writes }: OperationIndex): Generator<string> 
     const record = writes[node.writer];
     if (record === undefined) yield `${node.path} holds the data of write ${node.writer}, which nobody made`;
     else if (!mayHaveHappened(record)) yield `${node.path} holds the data of ${describeWrite(record)}`;
-    else if (!asksFor(record, node))
+    else if (!requestsFor(record, node))
       yield `${node.path} is not what was asked for by ${describeWrite(record)}`;
   }
 }
 
-function asksFor(record: WriteRecord, { path, stat }: LoadNode): boolean {
+function requestsFor(record: WriteRecord, { path, stat }: LoadNode): boolean {
   return record.actions.some((action, place) => {
     switch (action.kind) {
       case "create":

@@ -13,7 +13,7 @@ export interface Evidence {
   /** By server, after a sync. */
   readonly trees: ReadonlyMap<number, ServerTree>;
   /** The hex ids of the live sessions. */
-  readonly livingSessions: ReadonlySet<string>;
+  readonly liveSessions: ReadonlySet<string>;
 }
 
 const CHECKS = {
@@ -38,13 +38,13 @@ export function checkHistory(evidence: Evidence): string[] {
 }
 
 /** The findings of {@link checkHistory}, by the name of the check. */
-export function findingsByCheck({ history, trees, livingSessions }: Evidence): Record<string, string[]> {
+export function findingsByCheck({ history, trees, liveSessions }: Evidence): Record<string, string[]> {
   const [first] = trees.values();
   if (first === undefined) return { equalTrees: ["no server was read"] };
   const index = indexHistory(history, first);
   return {
     equalTrees: [...equalTrees(trees)],
-    ephemerals: [...ephemerals(index, livingSessions)],
+    ephemerals: [...ephemerals(index, liveSessions)],
     ...Object.fromEntries(Object.entries(CHECKS).map(([name, check]) => [name, [...check(index)]])),
   };
 }

@@ -9,6 +9,6 @@ export async function expectQuiet(options: EnsembleRunOptions): Promise<Ensemble
   const mode = options.mode === undefined ? "" : ` --mode ${options.mode}`;
   const foreign = options.isForeign ? " --foreign" : "";
   const command = `npm run sim -- --seed ${options.seed} --servers ${options.servers ?? 3}${shape}${mode}${foreign}`;
-  expect(violation && `${command}: ${violation.checker} rang: ${violation.message}`).toBeUndefined();
+  expect(violation && `${command}: ${violation.checker} failed: ${violation.message}`).toBeUndefined();
   return run;
 }

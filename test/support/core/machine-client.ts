@@ -25,7 +25,7 @@ export class MachineClient {
   readonly machine: ClientMachine;
   nowMs = 1000;
   /** Everything that it has reported, in order. */
-  readonly told: Delivery[] = [];
+  readonly delivered: Delivery[] = [];
   readonly dials: string[] = [];
   readonly hangUps: number[] = [];
   readonly probes: string[] = [];
@@ -71,7 +71,7 @@ export class MachineClient {
     if (ready.output !== null) this.#frames.push(ready.output);
     for (let frame = this.#frames.next(); frame !== undefined; frame = this.#frames.next())
       this.#sent.push(frame);
-    this.told.push(...ready.deliveries);
+    this.delivered.push(...ready.deliveries);
     if (ready.hangUp !== 0) this.hangUps.push(ready.hangUp);
     if (ready.probe !== null) this.probes.push(ready.probe.host);
     if (ready.dial !== null) {
@@ -93,7 +93,7 @@ export class MachineClient {
   }
 
   get states(): string[] {
-    return this.told.flatMap((delivery) => (delivery.kind === "state" ? [delivery.state] : []));
+    return this.delivered.flatMap((delivery) => (delivery.kind === "state" ? [delivery.state] : []));
   }
 
   /** Dials, opens, and returns the ConnectRequest. Earlier output on the connection is discarded. */

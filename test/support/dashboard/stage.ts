@@ -57,7 +57,7 @@ export class Stage implements AsyncDisposable {
 
   /** Runs the built `menagerie dashboard` for this ensemble, and resolves with the URL that it prints. */
   async standalone(admin: string = this.adminPorts.join(",")): Promise<string> {
-    const words = [
+    const args = [
       "dist/bin/menagerie.js",
       "dashboard",
       this.ensemble.connectString,
@@ -66,7 +66,7 @@ export class Stage implements AsyncDisposable {
       "--admin",
       admin,
     ];
-    const child = spawn(process.execPath, words, { stdio: ["ignore", "pipe", "inherit"] });
+    const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
     const ended = once(child, "exit");
     this.#endings.push(async () => child.kill() && ended);
     const [output] = await Promise.race([once(child.stdout, "data"), ended]);

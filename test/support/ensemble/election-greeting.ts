@@ -9,9 +9,9 @@ const HEADER_BYTES = 20;
  */
 export function redirectReplies(from: Socket, replyPort: number, take: (bytes: Buffer) => void): void {
   let seen = Buffer.alloc(0);
-  let isGreeted = false;
+  let hasHandshake = false;
   from.on("data", (bytes) => {
-    if (isGreeted) {
+    if (hasHandshake) {
       take(bytes);
       return;
     }
@@ -19,7 +19,7 @@ export function redirectReplies(from: Socket, replyPort: number, take: (bytes: B
     if (seen.length < HEADER_BYTES) return;
     const length = seen.readInt32BE(16);
     if (seen.length < HEADER_BYTES + length) return;
-    isGreeted = true;
+    hasHandshake = true;
     const address = Buffer.from(`127.0.0.1:${replyPort}`);
     const header = Buffer.from(seen.subarray(0, HEADER_BYTES));
     header.writeInt32BE(address.length, 16);

@@ -85,7 +85,7 @@ const silenceLeader = leaderScript("the leader's links fall silent", ({ sid }, e
 const muteLeader = leaderScript("nobody hears the leader any more", ({ sid }, ensemble) => {
   for (const link of ensemble.linksAround(sid)) link.silence(sid);
 });
-export const deafenLeader = leaderScript("the leader hears nobody any more", ({ sid }, ensemble) => {
+export const blockLeaderInput = leaderScript("the leader hears nobody any more", ({ sid }, ensemble) => {
   for (const link of ensemble.linksAround(sid)) link.silence(link.sids.find((each) => each !== sid));
 });
 
@@ -175,7 +175,7 @@ const sessionsEnd: FaultScript = {
 };
 
 /** One of each kind, for runs that have no time for all. */
-export const CHIEF_FAULTS: readonly FaultScript[] = [
+export const MAIN_FAULTS: readonly FaultScript[] = [
   sessionsEnd,
   killLeader,
   killFollower,
@@ -198,7 +198,7 @@ export const ALL_FAULTS: readonly FaultScript[] = [
   pauseFollowerLong,
   muteLeader,
   cutFollower,
-  deafenLeader,
+  blockLeaderInput,
   stopLeader,
   muteFollower,
   cutBetweenFollowers,

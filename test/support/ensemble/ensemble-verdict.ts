@@ -33,12 +33,12 @@ export async function gatherEvidence(
     EXPIRY_DEADLINE_MS,
   );
   // A busy machine may cause a leader change, after which everything is read again.
-  const seen = await until("every server is read", () => look(ensemble), READ_DEADLINE_MS);
-  const evidence = { history: workload.history, trees: seen.trees, livingSessions: living };
+  const seen = await until("every server is read", () => probe(ensemble), READ_DEADLINE_MS);
+  const evidence = { history: workload.history, trees: seen.trees, liveSessions: living };
   return { evidence, complaints: seen.complaints };
 }
 
-async function look(ensemble: EnsembleProcesses) {
+async function probe(ensemble: EnsembleProcesses) {
   return { trees: await treesOf(ensemble), complaints: await digestErrors(ensemble) };
 }
 
@@ -51,7 +51,7 @@ async function treesOf(ensemble: EnsembleProcesses): Promise<Map<number, ServerT
 
 /** Where the trees and digests of the running servers differ. Nothing may be written meanwhile. */
 export async function treeErrors(ensemble: EnsembleProcesses): Promise<string[]> {
-  const { trees, complaints } = await until("every server is read", () => look(ensemble), READ_DEADLINE_MS);
+  const { trees, complaints } = await until("every server is read", () => probe(ensemble), READ_DEADLINE_MS);
   return [...equalTrees(trees), ...complaints].slice(0, 20);
 }
 
@@ -69,7 +69,7 @@ async function digestErrors(ensemble: EnsembleProcesses): Promise<string[]> {
     const count = await member.monitored("zk_digest_mismatches_count");
     if (count !== undefined && Number(count) !== 0)
       complaints.push(`server ${member.sid} saw ${count} other digests`);
-    for (const line of (await member.ask("hash")).split("\n")) {
+    for (const line of (await member.sendCommand("hash")).split("\n")) {
       const [, zxid, digest] = /^(0x[0-9a-f]+) (?:digest: )?(.+)$/.exec(line.trim()) ?? [];
       if (zxid === undefined || digest === undefined) continue;
       const known = digests.get(zxid);

@@ -15,7 +15,7 @@ import {
 import { MemberLink } from "./member-link.ts";
 
 /** A member's role according to `srvr`, or "none" if it is not serving or does not respond. */
-export type Standing = "leader" | "follower" | "observer" | "read-only" | "standalone" | "none";
+export type ServerMode = "leader" | "follower" | "observer" | "read-only" | "standalone" | "none";
 
 export interface MemberOptions extends Pick<SubjectOptions, "host" | "launcher"> {
   readonly kind: SubjectKind;
@@ -58,7 +58,7 @@ const CONFIG = {
 
 const SERVING_DEADLINE_MS = 40_000;
 /** The timeout of one status poll, which is retried. */
-const LOOK_TIMEOUT_MS = 1000;
+const PROBE_TIMEOUT_MS = 1000;
 
 /** One server of an ensemble; its kind may change, its sid, ports and directories stay. */
 export class Member {
@@ -166,24 +166,24 @@ export class Member {
   }
 
   /** The response to a four-letter word. */
-  ask(word: string, timeoutMs?: number): Promise<string> {
+  sendCommand(word: string, timeoutMs?: number): Promise<string> {
     return fourLetterWord(this.clientPort, word, timeoutMs, this.#line.host);
   }
 
-  async standing(): Promise<Standing> {
+  async standing(): Promise<ServerMode> {
     if (!this.isRunning || this.isPaused) return "none";
-    const answer = await this.ask("srvr", LOOK_TIMEOUT_MS).catch(() => "");
-    return (/^Mode: (\S+)/m.exec(answer)?.[1] as Standing | undefined) ?? "none";
+    const answer = await this.sendCommand("srvr", PROBE_TIMEOUT_MS).catch(() => "");
+    return (/^Mode: (\S+)/m.exec(answer)?.[1] as ServerMode | undefined) ?? "none";
   }
 
   /** Last zxid that it has processed. */
   async zxid(): Promise<bigint> {
-    return BigInt(/^Zxid: (0x[0-9a-f]+)/m.exec(await this.ask("srvr"))![1]!);
+    return BigInt(/^Zxid: (0x[0-9a-f]+)/m.exec(await this.sendCommand("srvr"))![1]!);
   }
 
   /** A value of `mntr` as text, or undefined if it is absent. */
   async monitored(name: string): Promise<string | undefined> {
-    return new RegExp(`^${name}\\t(.*)$`, "m").exec(await this.ask("mntr"))?.[1];
+    return new RegExp(`^${name}\\t(.*)$`, "m").exec(await this.sendCommand("mntr"))?.[1];
   }
 }
 
@@ -295,9 +295,9 @@ export class EnsembleProcesses implements AsyncDisposable {
   }
 
   /** Each member's reported role, by sid. */
-  async roles(): Promise<Map<number, Standing>> {
-    const standings = this.members.map(async (each) => [each.sid, await each.standing()] as const);
-    return new Map(await Promise.all(standings));
+  async roles(): Promise<Map<number, ServerMode>> {
+    const modes = this.members.map(async (each) => [each.sid, await each.standing()] as const);
+    return new Map(await Promise.all(modes));
   }
 
   /** The leader, as soon as exactly one member reports that role. */
@@ -337,10 +337,10 @@ export class EnsembleProcesses implements AsyncDisposable {
   async #described<T>(
     what: string,
     deadlineMs: number,
-    look: () => Promise<T | undefined | false>,
+    probe: () => Promise<T | undefined | false>,
   ): Promise<T> {
     try {
-      return await until(what, look, deadlineMs);
+      return await until(what, probe, deadlineMs);
     } catch (error) {
       throw new Error(`${(error as Error).message}\n${await this.describe()}`, { cause: error });
     }
@@ -388,7 +388,7 @@ export class EnsembleProcesses implements AsyncDisposable {
   }
 }
 
-const SERVING: ReadonlySet<Standing> = new Set(["leader", "follower", "observer"]);
+const SERVING: ReadonlySet<ServerMode> = new Set(["leader", "follower", "observer"]);
 
 async function openLinks(lines: readonly ServerLine[]): Promise<MemberLink[]> {
   const links: MemberLink[] = [];

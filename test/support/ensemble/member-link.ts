@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { breakOff, type Fault, faultless, Way } from "../../../src/testing/fault-way.ts";
+import { breakOff, type Fault, faultless, Leg } from "../../../src/testing/fault-leg.ts";
 import { redirectReplies } from "./election-greeting.ts";
 
 /**
@@ -27,7 +27,7 @@ interface LinkState {
 /** A connection: the dialer's end, the target's end, and the traffic in each direction. */
 interface Pair {
   readonly sockets: readonly Socket[];
-  readonly ways: readonly Way[];
+  readonly ways: readonly Leg[];
 }
 
 /** The proxy that one member dials to reach a port of another. */
@@ -103,8 +103,8 @@ class LinkProxy {
     from.resume();
   }
 
-  #way(from: Socket, to: Socket, sender: number): Way {
-    const way = new Way(to, this.#link.faults.get(sender)!);
+  #way(from: Socket, to: Socket, sender: number): Leg {
+    const way = new Leg(to, this.#link.faults.get(sender)!);
     from.setNoDelay(true);
     from.on("end", () => way.take("finished"));
     from.on("close", (hadError) => {

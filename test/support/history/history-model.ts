@@ -100,7 +100,7 @@ export class HistoryModel {
   }
 
   async expectState(machine: HistoryReader, path: string, depth: number, at: number): Promise<void> {
-    const lines = await linesOf(machine, { ask: "state", path, depth, at: String(at) });
+    const lines = await linesOf(machine, { queryType: "state", path, depth, at: String(at) });
     const found = lines.flatMap((line) =>
       line.type === "znode" && line.path !== CONFIG ? [[line.path, plainOf(line)]] : [],
     );
@@ -109,7 +109,7 @@ export class HistoryModel {
   }
 
   async expectChanges(machine: HistoryReader, top: string, depth: number, from: number): Promise<void> {
-    const lines = await linesOf(machine, { ask: "changes", path: top, depth, from: String(from) });
+    const lines = await linesOf(machine, { queryType: "changes", path: top, depth, from: String(from) });
     const found = lines.flatMap((line) => {
       if (line.type !== "change" || line.path === CONFIG) return [];
       const { zxid, time, session, path } = line;
@@ -123,7 +123,7 @@ export class HistoryModel {
   }
 
   async #expectDiff(machine: HistoryReader, path: string, from: number, to: number): Promise<void> {
-    const lines = await linesOf(machine, { ask: "diff", path, from: String(from), to: String(to) });
+    const lines = await linesOf(machine, { queryType: "diff", path, from: String(from), to: String(to) });
     const found = lines.flatMap((line) =>
       line.type === "difference" && line.path !== CONFIG ? [[line.path, contentsOf(line)]] : [],
     );
@@ -136,7 +136,12 @@ export class HistoryModel {
 
   /** Every step must be valid and overwrite no later change, and every change must be reverted or reported. */
   async #expectUndo(machine: HistoryReader, top: string, from: number, to: number): Promise<HistoryLine[]> {
-    const lines = await linesOf(machine, { ask: "undo", path: top, from: String(from), to: String(to) });
+    const lines = await linesOf(machine, {
+      queryType: "undo",
+      path: top,
+      from: String(from),
+      to: String(to),
+    });
     const [was, became] = [this.#views.get(from)!, this.#views.get(to)!];
     const tree = structuredClone(this.#views.get(this.zxids.at(-1)!)!);
     for (const line of lines) if (line.type === "step") applyStep(tree, line, became[line.path]);

@@ -19,7 +19,7 @@ import { until } from "../until.ts";
 type Held = Pick<Hold, "signal">;
 
 /** `works`: it was just held, and an action that only the holder may perform was done. */
-export interface Told {
+export interface HolderEvent {
   readonly what: string;
   readonly event: "held" | "works" | "lost";
 }
@@ -61,8 +61,8 @@ const recipes: Readonly<Record<string, () => Promise<Held>>> = {
   },
 };
 
-const report = (what: string, event: Told["event"]): void =>
-  void process.send!({ what, event } satisfies Told);
+const report = (what: string, event: HolderEvent["event"]): void =>
+  void process.send!({ what, event } satisfies HolderEvent);
 
 for (const [what, get] of Object.entries(recipes)) {
   void get().then(({ signal }) => {

@@ -34,16 +34,16 @@ export async function programFacts(): Promise<string[]> {
     const address = `clientPort=${server.port}\nclientPortAddress=127.0.0.1`;
     writeFileSync(join(cwd, "zoo.cfg"), `dataDir=${cwd}/store\n${address}\nadmin.enableServer=false\n`);
     for (const line of LINES) {
-      const words = line.replace("PORT", `${server.port}`).split(" ");
-      const { code, output } = await run([resolve(bin.menagerie), ...words], cwd);
+      const args = line.replace("PORT", `${server.port}`).split(" ");
+      const { code, output } = await run([resolve(bin.menagerie), ...args], cwd);
       facts.push(`${line}: exit code ${code}${output.includes("Ignored:") ? ", with words ignored" : ""}`);
       const flags = line.endsWith("--help") ? output.match(/(?<=^ {2}(-\w, )?)-[\w-]+/gm) : null;
-      facts.push(...(flags ?? []).map((flag) => `${words[0]} takes ${flag}`));
+      facts.push(...(flags ?? []).map((flag) => `${args[0]} takes ${flag}`));
       // Help omits aliases. The parser shows that it knows one by reporting its missing value.
       const alias = ALIASES[line];
       if (alias === undefined || flags?.includes(alias)) continue;
-      const { output: response } = await run([resolve(bin.menagerie), words[0]!, alias], cwd);
-      if (response.includes("argument missing")) facts.push(`${words[0]} takes ${alias}`);
+      const { output: response } = await run([resolve(bin.menagerie), args[0]!, alias], cwd);
+      if (response.includes("argument missing")) facts.push(`${args[0]} takes ${alias}`);
     }
     return facts;
   } finally {
@@ -51,10 +51,10 @@ export async function programFacts(): Promise<string[]> {
   }
 }
 
-function run(words: string[], cwd: string): Promise<{ code: unknown; output: string }> {
+function run(args: string[], cwd: string): Promise<{ code: unknown; output: string }> {
   return new Promise((done) => {
     const options = { cwd, env: { HOME: cwd }, timeout: 50_000, killSignal: "SIGKILL" } as const;
-    execFile(process.execPath, words, options, (error, out, err) =>
+    execFile(process.execPath, args, options, (error, out, err) =>
       done({ code: error === null ? 0 : error.code, output: out + err }),
     );
   });

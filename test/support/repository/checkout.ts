@@ -80,13 +80,13 @@ export class Checkout {
   /** Runs a script or program to completion, by default in the checkout. It inherits only PATH from our environment. */
   run(
     program: string,
-    words: readonly string[],
+    args: readonly string[],
     variables: Readonly<Record<string, string>> = {},
     cwd: string = this.root,
   ): Promise<Outcome> {
     const env = { PATH: process.env.PATH ?? "", HOME: this.root, USER: "zk", HOSTNAME: "host", ...variables };
     return new Promise((resolve) => {
-      execFile(program, words, { env, cwd, timeout: 25_000 }, (error, stdout, stderr) => {
+      execFile(program, args, { env, cwd, timeout: 25_000 }, (error, stdout, stderr) => {
         const code = error === null ? 0 : typeof error.code === "number" ? error.code : -1;
         resolve({ code, stdout, stderr });
       });

@@ -15,8 +15,8 @@ export async function runNodeTest(path: string): Promise<number> {
     await bundle([path], directory);
     const outfile = join(directory, basename(path));
     // A test that leaves a handle open would keep its process alive forever.
-    const words = ["--test", "--test-reporter=tap", "--test-timeout=50000", outfile];
-    const { stdout } = await promisify(execFile)(process.execPath, words, { timeout: 55_000 }).catch(
+    const args = ["--test", "--test-reporter=tap", "--test-timeout=50000", outfile];
+    const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 55_000 }).catch(
       (error: Error & { readonly stdout: string }) => {
         throw new Error(`${error.message}\n${error.stdout}`);
       },

@@ -61,19 +61,19 @@ export async function secureServer(
     ...ports,
   });
   onTestFinished(() => server.close());
-  const ask = (word: string) => sendFourLetterWord("127.0.0.1", server.clientPort!, word, TIMEOUT_MS);
+  const sendCommand = (word: string) => sendFourLetterWord("127.0.0.1", server.clientPort!, word, TIMEOUT_MS);
   const deadline = { timeout: TIMEOUT_MS, interval: 5 };
   return {
     server,
     paths,
     lines,
     write,
-    ask,
+    sendCommand,
     plain: `127.0.0.1:${server.clientPort}`,
     secure: `127.0.0.1:${server.secureClientPort}`,
     expectLine: (line: RegExp) => expect.poll(() => lines.join("\n"), deadline).toMatch(line),
     expectMetric: (name: string, value: number) =>
-      expect.poll(() => ask("mntr"), deadline).toContain(`zk_${name}\t${value}\n`),
+      expect.poll(() => sendCommand("mntr"), deadline).toContain(`zk_${name}\t${value}\n`),
   };
 }
 

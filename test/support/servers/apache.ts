@@ -168,8 +168,8 @@ export class Subject {
     const ours = [process.execPath, this.#options.program ?? OUR_SERVER, "start-foreground", this.configFile];
     const command = this.kind === "menagerie" ? ours : javaCommand(this.kind, this.configFile, flags);
     const log = openSync(this.logFile, "a");
-    const words = [...WITH_ITS_PARENT, ...(this.#options.launcher ?? []), ...command];
-    const child = spawn(words[0]!, words.slice(1), {
+    const args = [...WITH_ITS_PARENT, ...(this.#options.launcher ?? []), ...command];
+    const child = spawn(args[0]!, args.slice(1), {
       cwd: this.#directory,
       env: { ...process.env, ZOO_LOG_DIR: this.#directory, SERVER_JVMFLAGS: flags.join(" "), JVMFLAGS: "" },
       stdio: ["ignore", log, log],

@@ -46,9 +46,9 @@ export class ServerProcess {
 
   /** Starts one; resolves as soon as the process exists. `args` are those of Apache's main class. */
   static async spawn(args: readonly string[], options: ServerProcessOptions = {}): Promise<ServerProcess> {
-    const words = [process.execPath, await serverProgram(), ...(options.flags ?? []), MAIN_CLASS, ...args];
+    const command = [process.execPath, await serverProgram(), ...(options.flags ?? []), MAIN_CLASS, ...args];
     const shell = `${options.prelude ?? ":"}; exec "$@"`;
-    const child = spawn("bash", ["-c", shell, "server", ...words], { stdio: ["ignore", "pipe", "pipe"] });
+    const child = spawn("bash", ["-c", shell, "server", ...command], { stdio: ["ignore", "pipe", "pipe"] });
     await once(child, "spawn");
     return new ServerProcess(child);
   }

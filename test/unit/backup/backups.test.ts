@@ -32,12 +32,12 @@ describe("taking backups", () => {
     const { source, archive, take } = await threeBackups();
     await take({ isFull: true }, source.write(4));
     await take({}, source.write(2));
-    for (const { zxid, timeMs, model } of source.past.slice(2, -1)) {
+    for (const { zxid, timeMs, model } of source.written.slice(2, -1)) {
       for (const at of [{ zxid }, { timeMs }, { timeMs: timeMs + 999 }]) {
         expect(modelOf((await restoreBackup(archive, at)).database)).toEqual(model);
       }
     }
-    for (const at of [{ zxid: zx(1) }, { timeMs: source.past.at(-1)!.timeMs + 1 }]) {
+    for (const at of [{ zxid: zx(1) }, { timeMs: source.written.at(-1)!.timeMs + 1 }]) {
       await expect(restoreBackup(archive, at)).rejects.toMatchObject(
         rejection("out-of-range", "can be restored"),
       );
@@ -47,8 +47,8 @@ describe("taking backups", () => {
   test("a zxid between two epochs is rejected, unless it is the start of the later one", async () => {
     const { source, archive, take } = await threeBackups();
     await take({}, source.write(60));
-    const next = source.past.findIndex(({ zxid }, at) => at > 9 && zxid % 2 ** 32 === 1);
-    const [last, start] = [source.past[next - 1]!.zxid, zx(source.past[next]!.zxid - 1)];
+    const next = source.written.findIndex(({ zxid }, at) => at > 9 && zxid % 2 ** 32 === 1);
+    const [last, start] = [source.written[next - 1]!.zxid, zx(source.written[next]!.zxid - 1)];
     await expect(restoreBackup(archive, { zxid: zx(last + 1) })).rejects.toMatchObject(
       rejection("out-of-range", "No txn"),
     );
@@ -61,14 +61,14 @@ describe("taking backups", () => {
     vi.spyOn(source, "checkpoint").mockResolvedValueOnce({ ...early, timeMs: early.timeMs + 1500 });
     await take({ isFull: true });
     await take({}, source.write(3));
-    const { zxid, timeMs } = source.past.at(-3)!;
+    const { zxid, timeMs } = source.written.at(-3)!;
     expect((await restoreBackup(archive, { timeMs })).position).toEqual({ zxid, timeMs });
   });
 
   test("nothing is written if nothing is new, and a purged log leads to a full backup", async () => {
     const { source, take } = await threeBackups();
     expect((await take()).added).toEqual([]);
-    source.purgedZxid = source.write(2).past.at(-1)!.zxid;
+    source.purgedZxid = source.write(2).written.at(-1)!.zxid;
     expect(await take()).toMatchObject({
       added: [{ parent: null }],
       warnings: [expect.stringContaining("purged")],
@@ -159,10 +159,10 @@ describe("retention keeps the good backups", () => {
     const { source, archive, take } = await threeBackups();
     const policy = { keepCount: 3, fullIntervalMs: 10_000 };
     for (let run = 0; run < 20; run++) {
-      source.purgedZxid = source.write(2).past.at(-1)!.zxid;
+      source.purgedZxid = source.write(2).written.at(-1)!.zxid;
       await take(policy);
     }
-    const nowMs = source.past.at(-1)!.timeMs;
+    const nowMs = source.written.at(-1)!.timeMs;
     const ages = (await archive.catalog()).filter(isReadable).map(({ to }) => (nowMs - to.timeMs) / 1000);
     expect(ages).toEqual([28, 26, 24, 22, 20, 18, 16, 14, 12, 10, 8, 6, 4, 2, 0]);
   });
@@ -202,7 +202,7 @@ describe("damage", () => {
     const { disk, source, archive, take, paths } = await threeBackups();
     await disk.remove(paths[1]);
     await expect(restoreBackup(archive)).rejects.toMatchObject(rejection("missing", paths[1]));
-    const { zxid, model } = source.past[2]!;
+    const { zxid, model } = source.written[2]!;
     expect(modelOf((await restoreBackup(archive, { zxid })).database)).toEqual(model);
     expect((await take()).warnings).toEqual([expect.stringContaining(paths[1])]);
     expect((await verifyBackups(archive)).map(isReadable)).toEqual([true, false, true]);

@@ -113,8 +113,8 @@ describe.each([
     const { bucket, source, archive, take, run, names } = await threeSeries();
     bucket.getErrors.set(names[0]!, error);
     const problem = `s3://bucket/${names[0]} is ${kind}`;
-    expect(modelOf((await restoreBackup(archive)).database)).toEqual(source.past.at(-1)!.model);
-    await expect(restoreBackup(archive, { zxid: source.past[3]!.zxid })).rejects.toMatchObject({ kind });
+    expect(modelOf((await restoreBackup(archive)).database)).toEqual(source.written.at(-1)!.model);
+    await expect(restoreBackup(archive, { zxid: source.written[3]!.zxid })).rejects.toMatchObject({ kind });
     await expect(restoreBackup(archive, { timeMs: 4e12 })).rejects.toMatchObject({ kind: "out-of-range" });
     expect(await run(list)).toMatch(new RegExp(`^exit 0.*${problem}`, "s"));
     expect(await run(verify)).toMatch(new RegExp(`^exit 1.*${problem}.*3 of 5`, "s"));

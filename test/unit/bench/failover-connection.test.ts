@@ -79,13 +79,13 @@ async function serve(
 /** A connection to `port` that keeps 2 requests in flight, and the events that it reports. */
 function load(port: number, survivors: readonly number[]) {
   let connection: FailoverConnection | undefined;
-  const told = new Promise<string>((resolve) => {
+  const delivered = new Promise<string>((resolve) => {
     connection = new FailoverConnection(port, survivors, planTemplates("set", 0), 2, {
       servedAgain: () => resolve("served again"),
       failed: (error) => resolve(error.message),
     });
   });
-  return { connection: connection!, told };
+  return { connection: connection!, delivered };
 }
 
 async function replies(connection: FailoverConnection, count: number): Promise<void> {
@@ -96,11 +96,11 @@ describe("a connection that outlives its leader", () => {
   it("resumes its session on another server, and tracks which writes are uncertain", async () => {
     const first = await serve(100, 5);
     const second = await serve(200, 1000);
-    const { connection, told } = load(first.port, [second.port]);
+    const { connection, delivered } = load(first.port, [second.port]);
     await replies(connection, 5);
     connection.killed();
     first.sockets[0]!.destroy();
-    expect(await told).toBe("served again");
+    expect(await delivered).toBe("served again");
     connection.stop();
     await connection.drained;
     connection.close();
@@ -114,13 +114,13 @@ describe("a connection that outlives its leader", () => {
 
   it("does not count the acknowledgement of a write from before the kill as restored service", async () => {
     const server = await serve(100, 5);
-    const { connection, told } = load(server.port, [server.port]);
+    const { connection, delivered } = load(server.port, [server.port]);
     await replies(connection, 5);
     connection.killed();
     // The replies to the two requests in flight.
     server.sockets[0]!.write(Buffer.concat([reply(6, 105, 0), reply(7, 106, 0)]));
     await replies(connection, 7);
-    expect(await Promise.race([told, "nothing yet"])).toBe("nothing yet");
+    expect(await Promise.race([delivered, "nothing yet"])).toBe("nothing yet");
     connection.close();
   });
 
@@ -129,16 +129,16 @@ describe("a connection that outlives its leader", () => {
     ["an error in a reply", { err: -4 }, "error -4 in a reply"],
   ])("fails for %s", async (_, how, reason) => {
     const server = await serve(100, 5, how);
-    const { connection, told } = load(server.port, [server.port]);
-    expect(await told).toContain(reason);
+    const { connection, delivered } = load(server.port, [server.port]);
+    expect(await delivered).toContain(reason);
     connection.close();
   });
 
   it("fails if it is lost before any server was killed", async () => {
     const server = await serve(100, 5);
-    const { connection, told } = load(server.port, [server.port]);
+    const { connection, delivered } = load(server.port, [server.port]);
     await replies(connection, 5);
     server.sockets[0]!.destroy();
-    expect(await told).toContain("lost before the leader was killed");
+    expect(await delivered).toContain("lost before the leader was killed");
   });
 });

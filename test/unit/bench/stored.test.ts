@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { parseOptions } from "../../../bench/parse-options.ts";
-import { REPOSITORY } from "../../../bench/places.ts";
+import { REPOSITORY } from "../../../bench/paths.ts";
 import { type Figures, metricReports } from "../../../bench/report.ts";
 import { confirmedLosses, resultsToCheck } from "../../../bench/stored/check.ts";
 import { pageFiles } from "../../../bench/stored/page.ts";

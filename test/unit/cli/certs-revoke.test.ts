@@ -12,8 +12,8 @@ it("menagerie certs revoke permanently revokes every certificate of a key, and n
   const read = (path: string) => readFileSync(join(dir, path), "utf8");
   const run = (verb: CertsVerb, ...args: string[]) => {
     const output: string[] = [];
-    const say = (text: string) => void output.push(text);
-    return `${certs(verb, args, { dir }, { out: say, err: say })} ${output.join("")}`;
+    const print = (text: string) => void output.push(text);
+    return `${certs(verb, args, { dir }, { out: print, err: print })} ${output.join("")}`;
   };
   run("init");
   run("client", "alice");

@@ -9,6 +9,6 @@ test("history lists a change of unknown origin when the servers come from DNS SR
   }
   const query = withOrigins(own, "dns-srv://zk.invalid", {}, new AbortController().signal);
   const lines = [];
-  for await (const line of query({ ask: "changes", path: "/a" })) lines.push(line);
+  for await (const line of query({ queryType: "changes", path: "/a" })) lines.push(line);
   expect(lines).toEqual([change]);
 });

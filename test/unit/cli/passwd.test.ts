@@ -29,8 +29,8 @@ const line = (user: string, password: string): string => `${user}:zk-sasl-md5:${
 async function run(name: string, user: string, password?: string, options: PasswdOptions = {}) {
   let [out, err] = ["", ""];
   const output = { out: (more: string) => void (out += more), err: (more: string) => void (err += more) };
-  const ask = async () => (password === undefined ? undefined : new Secret(password));
-  const exitCode = await passwd(path(name), user, options, ask, output);
+  const prompt = async () => (password === undefined ? undefined : new Secret(password));
+  const exitCode = await passwd(path(name), user, options, prompt, output);
   return { out: out.replaceAll(directory, "DIR"), err: err.replaceAll(directory, "DIR"), exitCode };
 }
 
@@ -85,7 +85,7 @@ describe("menagerie passwd", () => {
 });
 
 describe("a new password", () => {
-  const ask = async (input: Readable, keys?: readonly string[]) => {
+  const prompt = async (input: Readable, keys?: readonly string[]) => {
     let shown = "";
     const answer = promptNewPassword(input, "Password", (text) => {
       shown += text;
@@ -97,12 +97,15 @@ describe("a new password", () => {
   const terminal = () => Object.assign(new PassThrough(), { isTTY: true, setRawMode: () => undefined });
 
   test("is the first line of a file or pipe", async () => {
-    expect(await ask(Readable.from(["pass wörd \r\nmore"]))).toEqual({ password: "pass wörd ", shown: "" });
-    expect((await ask(Readable.from([""]))).password).toBeUndefined();
+    expect(await prompt(Readable.from(["pass wörd \r\nmore"]))).toEqual({
+      password: "pass wörd ",
+      shown: "",
+    });
+    expect((await prompt(Readable.from([""]))).password).toBeUndefined();
   });
 
   test("is typed twice at a terminal, and not shown", async () => {
-    const typed = await ask(terminal(), ["secret\r", "secret\r"]);
+    const typed = await prompt(terminal(), ["secret\r", "secret\r"]);
     expect(typed).toEqual({ password: "secret", shown: "Password: \nPassword, again: \n" });
   });
 
@@ -112,6 +115,9 @@ describe("a new password", () => {
     ["Ctrl-C", ["sec\u0003"], /^Password: $/],
     ["Ctrl-D", ["\u0004"], /^Password: $/],
   ])("is not returned after %s", async (_what, keys, shown) => {
-    expect(await ask(terminal(), keys)).toEqual({ password: undefined, shown: expect.stringMatching(shown) });
+    expect(await prompt(terminal(), keys)).toEqual({
+      password: undefined,
+      shown: expect.stringMatching(shown),
+    });
   });
 });

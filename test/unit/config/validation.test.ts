@@ -33,7 +33,7 @@ const REJECTED: readonly (readonly [
   circumstance: string,
   lines: string,
   files: Readonly<Record<string, string>>,
-  told: string,
+  expected: string,
 ])[] = [
   ["dataDir absent", "clientPort=2181\n", {}, "dataDir is not set"],
   [
@@ -300,8 +300,8 @@ const REJECTED: readonly (readonly [
 const DOING = /: (name|write|remove|where)|Choose|Give |Please update|there is no line/;
 
 describe("rejected configurations", () => {
-  test.each(REJECTED)("%s", (_circumstance, lines, files, told) => {
-    expect(() => resolve(lines, files)).toThrow(told);
+  test.each(REJECTED)("%s", (_circumstance, lines, files, expected) => {
+    expect(() => resolve(lines, files)).toThrow(expected);
   });
 
   test.each(REJECTED)("%s: the message gives the location and advice", (_circumstance, lines, files) => {
@@ -321,7 +321,7 @@ const REPORTED: readonly (readonly [
   lines: string,
   files: Readonly<Record<string, string>>,
   level: string,
-  told: string,
+  expected: string,
 ])[] = [
   [
     `${STANDALONE}server.1=a:1:2\n`,
@@ -435,9 +435,9 @@ const REPORTED: readonly (readonly [
 ];
 
 describe("configurations that are accepted with a notice", () => {
-  test.each(REPORTED)("%j", (lines, files, level, told) => {
+  test.each(REPORTED)("%j", (lines, files, level, expected) => {
     const notices = resolve(lines, files).notices.map((notice) => [notice.level, notice.message]);
-    expect(notices).toEqual([[level, told]]);
+    expect(notices).toEqual([[level, expected]]);
   });
 
   test("a blank line and a comment produce no notice, even after invisible characters", () => {

@@ -97,7 +97,7 @@ describe("accepted values", () => {
 });
 
 /** Key, text, and the error message. */
-const REJECTED: readonly (readonly [key: string, text: string, told: string])[] = [
+const REJECTED: readonly (readonly [key: string, text: string, expected: string])[] = [
   ["clientPort", "", 'clientPort=: For input string: "" (allowed: 0..65535)'],
   ["clientPort", "0x885", 'clientPort=0x885: For input string: "0x885" (allowed: 0..65535)'],
   ["clientPort", "65536", "clientPort=65536: is out of range (allowed: 0..65535)"],
@@ -139,8 +139,8 @@ const REJECTED: readonly (readonly [key: string, text: string, told: string])[] 
 ];
 
 describe("rejected values", () => {
-  test.each(REJECTED)("%s=%s", (key, text, told) => {
-    expect(() => configFromEntries({ dataDir: "/nonexistent", [key]: text })).toThrow(told);
+  test.each(REJECTED)("%s=%s", (key, text, expected) => {
+    expect(() => configFromEntries({ dataDir: "/nonexistent", [key]: text })).toThrow(expected);
   });
 
   test("are all reported together", () => {

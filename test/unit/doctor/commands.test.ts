@@ -49,7 +49,7 @@ describe("menagerie doctor", () => {
 
   it("exits with 3 and gives advice if it cannot examine the target", async () => {
     const site = new DataSite(newDirectory());
-    for (const [target, options, words] of [
+    for (const [target, options, args] of [
       [undefined, {}, "Name a zoo.cfg"],
       ["zooo.cfg", {}, "is not a file or a directory"],
       [newDirectory(), {}, "holds no ZooKeeper data"],
@@ -58,7 +58,7 @@ describe("menagerie doctor", () => {
       [site.dataDir, { ignore: ["log-damage"] }, 'no check "log-damage"'],
       ["127.0.0.1:99999", {}, "99999"],
     ] as const)
-      expect(await run(target, options)).toEqual([3, expect.stringContaining(words)]);
+      expect(await run(target, options)).toEqual([3, expect.stringContaining(args)]);
   });
 
   it("gives every check its own id and condition", () => {

@@ -189,9 +189,9 @@ test("the shell queries with its own identity, below its chroot", async () => {
 
 test("the admin server responds with JSON lines", async () => {
   await zk.create("/h", { data: "mine", acl: ONLY_ALICE });
-  const ask = (query: string, headers = {}) =>
+  const sendQuery = (query: string, headers = {}) =>
     fetch(`http://127.0.0.1:${server.server.adminPort}/v1/history/${query}`, { headers });
-  const answer = await ask("changes?path=/h", { authorization: `Basic ${btoa("alice:secret")}` });
+  const answer = await sendQuery("changes?path=/h", { authorization: `Basic ${btoa("alice:secret")}` });
   expect(jsonLines(await answer.text())).toMatchObject([
     { after: { data: "mine" }, users: ["alice"] },
     { type: "range" },
@@ -206,14 +206,14 @@ test("the admin server responds with JSON lines", async () => {
     other: 400,
   };
   for (const [query, status] of Object.entries(statuses))
-    expect((await ask(query)).status, query).toBe(status);
+    expect((await sendQuery(query)).status, query).toBe(status);
 }, 60_000);
 
 test("long results arrive complete, and only four are open at once", async () => {
   const data = "ü".repeat(70_000);
   await created("/big", data);
   await zk.set("/big", data);
-  const answers = [1, 2, 3, 4, 5].map(() => sendHistoryQuery(zk, { ask: "changes", path: "/big" }));
+  const answers = [1, 2, 3, 4, 5].map(() => sendHistoryQuery(zk, { queryType: "changes", path: "/big" }));
   for (const answer of answers.slice(0, 4)) expect((await answer.next()).value.after.data).toBe(data);
   await expect(answers[4]!.next()).rejects.toMatchObject({ code: "BUSY" });
   for (const answer of answers) await answer.return(undefined);

@@ -47,7 +47,7 @@ function creates(from: number, to: number, prefix = "n"): LoggedTxn[] {
 
 /** The zxids of the changes, and the notes between them. */
 async function listed(machine: HistoryReader, path = "/", last?: number): Promise<(number | string)[]> {
-  const lines = await linesOf(machine, { ask: "changes", path, depth: -1, dataBytesMax: 0, last });
+  const lines = await linesOf(machine, { queryType: "changes", path, depth: -1, dataBytesMax: 0, last });
   return lines.flatMap<number | string>((line) =>
     line.type === "change" ? Number(line.zxid) : line.type === "note" ? line.text : [],
   );

@@ -40,7 +40,11 @@ afterAll(async () => {
 const run = (line: string) => runHistoricalCommand(`${line} --server 127.0.0.1:${server.port}`);
 const logged = () => txnsIn(`${server.dataDir}/version-2`);
 
-async function ask(files: HistoryFixture, query: HistoryQuery, bytesMax = Infinity): Promise<HistoryLine[]> {
+async function sendQuery(
+  files: HistoryFixture,
+  query: HistoryQuery,
+  bytesMax = Infinity,
+): Promise<HistoryLine[]> {
   const nothing = async () => undefined;
   const options = { machine: files.machine(), findActor: nothing, nextTurn: nothing, nowMs: 0, bytesMax };
   const lines: HistoryLine[] = [];
@@ -52,8 +56,8 @@ test("the undo of one txn has the same plan as the undo of its range in the whol
   const txns = logged();
   const files = new HistoryFixture().log(txns).snapshot(txns.slice(0, 30), txns.slice(30, 40));
   for (const { zxid } of txns.map(({ header }) => header)) {
-    expect(await ask(files, { ask: "undo", path: "/", zxid: `${zxid}` })).toEqual(
-      await ask(files, { ask: "undo", path: "/", from: `${zxid - 1}`, to: `${zxid}` }),
+    expect(await sendQuery(files, { queryType: "undo", path: "/", zxid: `${zxid}` })).toEqual(
+      await sendQuery(files, { queryType: "undo", path: "/", from: `${zxid - 1}`, to: `${zxid}` }),
     );
   }
 }, 60_000);
@@ -65,12 +69,16 @@ test("a query that exceeds its memory limit is rejected, but small queries on a 
     new HistoryFixture().log(logged()),
     new HistoryFixture().log(logged()).snapshot(logged()),
   ]) {
-    const limited = (query: HistoryQuery) => ask(files, query, 30_000);
-    await expect(limited({ ask: "state", path: "/large", depth: -1 })).rejects.toThrow("30000 bytes");
-    await expect(limited({ ask: "changes", path: "/", depth: -1 })).rejects.toThrow("--data-dir");
-    await expect(limited({ ask: "diff", path: "/", from: "0" })).rejects.toThrow("15000 bytes");
-    expect((await limited({ ask: "state", path: "/large" }))[0]).toMatchObject({ stat: { numChildren: 1 } });
-    expect((await limited({ ask: "undo", path: "/", zxid: `${mzxid}` }))[0]).toMatchObject({ op: "setData" });
+    const limited = (query: HistoryQuery) => sendQuery(files, query, 30_000);
+    await expect(limited({ queryType: "state", path: "/large", depth: -1 })).rejects.toThrow("30000 bytes");
+    await expect(limited({ queryType: "changes", path: "/", depth: -1 })).rejects.toThrow("--data-dir");
+    await expect(limited({ queryType: "diff", path: "/", from: "0" })).rejects.toThrow("15000 bytes");
+    expect((await limited({ queryType: "state", path: "/large" }))[0]).toMatchObject({
+      stat: { numChildren: 1 },
+    });
+    expect((await limited({ queryType: "undo", path: "/", zxid: `${mzxid}` }))[0]).toMatchObject({
+      op: "setData",
+    });
   }
 });
 
@@ -87,9 +95,11 @@ test("a number that never was a zxid is rejected as a point in time", async () =
     header: { ...txn.header, zxid: zx(2 ** 32 + txn.header.zxid) },
   }));
   const files = new HistoryFixture().snapshot([]).log(txns);
-  await expect(ask(files, { ask: "undo", path: "/", from: "1800000000" })).rejects.toThrow("No txn has");
+  await expect(sendQuery(files, { queryType: "undo", path: "/", from: "1800000000" })).rejects.toThrow(
+    "No txn has",
+  );
   for (const at of ["0", "0x100000000", "0x100000002"])
-    expect(await ask(files, { ask: "state", path: "/", at })).toHaveLength(2);
+    expect(await sendQuery(files, { queryType: "state", path: "/", at })).toHaveLength(2);
 });
 
 test("undo neither reveals nor denies a change below a private znode", async () => {

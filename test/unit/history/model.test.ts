@@ -60,7 +60,7 @@ test("history begins where the oldest snapshot stops being fuzzy, and reports th
   await expect(model.expectState(machine, "/", -1, 109)).rejects.toThrow("History reaches back to 0x6e (2");
   await model.expectState(machine, "/", -1, 110);
   await model.expectChanges(machine, "/", -1, 110);
-  expect(await linesOf(machine, { ask: "changes", path: "/none" })).toMatchObject([
+  expect(await linesOf(machine, { queryType: "changes", path: "/none" })).toMatchObject([
     { type: "range", from: "0x6e" },
   ]);
 });

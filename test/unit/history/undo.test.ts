@@ -46,9 +46,9 @@ afterAll(async () => {
 const newPath = () => `/case${paths++}`;
 const text = async (path: string) => Buffer.from((await zk.get(path)).data ?? []).toString();
 const names = async (path: string) => (await zk.children(path)).children.sort();
-const undo = (words: string, prompt?: () => Promise<string>) =>
+const undo = (args: string, prompt?: () => Promise<string>) =>
   runHistoricalCommand(
-    `undo ${words} --server 127.0.0.1:${server.port} --auth ann:s3cr3t --auth bob:s3cr3t`,
+    `undo ${args} --server 127.0.0.1:${server.port} --auth ann:s3cr3t --auth bob:s3cr3t`,
     prompt,
   );
 const append = async (parent: string) =>
@@ -59,7 +59,7 @@ async function raiseCounter(client: Client, path: string, counter: number): Prom
 }
 
 /** Runs an undo that calls `afterWrite` after each of its txns, and resolves with its output and its error message. */
-async function undoStepwise(words: string, afterWrite: (count: number) => unknown): Promise<string> {
+async function undoStepwise(args: string, afterWrite: (count: number) => unknown): Promise<string> {
   let [output, count] = ["", 0];
   const print = (piece: string) => (output += piece);
   const client = new Proxy(zk, {
@@ -73,8 +73,8 @@ async function undoStepwise(words: string, afterWrite: (count: number) => unknow
       };
     },
   }) as ShellClient;
-  await runHistorical("undo", [...words.split(" "), "--yes"], {
-    ask: (query) => sendHistoryQuery(zk, query),
+  await runHistorical("undo", [...args.split(" "), "--yes"], {
+    sendQuery: (query) => sendHistoryQuery(zk, query),
     client,
     prompt: undefined,
     console: plainConsole({ out: print, err: print }),
@@ -96,7 +96,8 @@ async function visibleTo(client: Client, path: string): Promise<string> {
   await client.get(path).then(({ data }) => seen.push(Buffer.from(data ?? []).toString()), denied);
   await client.children(path).then(({ children }) => seen.push(children), denied);
   await (async () => {
-    for await (const line of sendHistoryQuery(client, { ask: "changes", path, depth: -1 })) seen.push(line);
+    for await (const line of sendHistoryQuery(client, { queryType: "changes", path, depth: -1 }))
+      seen.push(line);
   })().catch(denied);
   return JSON.stringify(seen);
 }
@@ -112,7 +113,7 @@ describe("ACLs", () => {
     await zk.multi([op.set(path, ""), op.delete(`${path}/OLD`)]);
     await zk.setAcl(path, acls[present]);
     await zk.multi([op.set(path, "NEW"), op.create(`${path}/NEW`)]);
-    return { path, words: `--from ${from} --to ${zk.lastZxid} ${path}` };
+    return { path, args: `--from ${from} --to ${zk.lastZxid} ${path}` };
   }
 
   describe.each([
@@ -135,26 +136,26 @@ describe("ACLs", () => {
     }
 
     test("no txn reveals data or a name", async () => {
-      const { path, words } = await replaced(old, present);
-      const output = await undoStepwise(words, () => expectHidden(path));
+      const { path, args } = await replaced(old, present);
+      const output = await undoStepwise(args, () => expectHidden(path));
       expect(output).toMatch(new RegExp(`This takes ${txns} txns.*Undone with 4 changes`, "s"));
       await expectRestored(path);
     });
 
     test("the undo continues after an interruption at any txn", async () => {
       for (let last = 1; last <= txns; last++) {
-        const { path, words } = await replaced(old, present);
-        expect(await undoStepwise(words, interruptAfter(last))).toContain("connection was lost");
-        expect(await undoStepwise(words, () => expectHidden(path))).toMatch(/Undone|nothing to undo/);
+        const { path, args } = await replaced(old, present);
+        expect(await undoStepwise(args, interruptAfter(last))).toContain("connection was lost");
+        expect(await undoStepwise(args, () => expectHidden(path))).toMatch(/Undone|nothing to undo/);
         await expectRestored(path);
       }
     });
   });
 
   test("a feed without a password never gets the restored secret", async () => {
-    const { path, words } = await replaced("ann", "anyone");
+    const { path, args } = await replaced("ann", "anyone");
     const from = zk.lastZxid;
-    expect((await undo(`${words} --yes`)).code).toBe(0);
+    expect((await undo(`${args} --yes`)).code).toBe(0);
     await zk.multi([op.set(path, "public"), op.delete(`${path}/OLD`)]);
     await zk.setAcl(path, OPEN);
     await zk.set(path, "last");
@@ -190,10 +191,10 @@ describe("ACLs", () => {
     await zk.multi([op.create(path), op.create(`${path}/known`)]);
     await zk.setAcl(path, acls.ann);
     const zxid = zk.lastZxid;
-    const writeWhileAsked = () => write(path).then(() => "y");
-    expect((await undo(`${zxid}`, writeWhileAsked)).err).toContain(`another client has changed ${path}`);
-    for (const words of [`${zxid}`, `--from ${zxid - 1} --to ${zxid} ${path}`])
-      expect(await undo(`${words} --yes --partial`)).toMatchObject({
+    const writeDuringPrompt = () => write(path).then(() => "y");
+    expect((await undo(`${zxid}`, writeDuringPrompt)).err).toContain(`another client has changed ${path}`);
+    for (const args of [`${zxid}`, `--from ${zxid - 1} --to ${zxid} ${path}`])
+      expect(await undo(`${args} --yes --partial`)).toMatchObject({
         code: 1,
         out: expect.stringContaining(reason),
       });
@@ -201,8 +202,8 @@ describe("ACLs", () => {
   });
 
   test("an ACL stays closed if a child appears during the undo", async () => {
-    const { path, words } = await replaced("anyone", "ann");
-    expect(await undoStepwise(words, () => zk.create(`${path}/late`))).toContain(
+    const { path, args } = await replaced("anyone", "ann");
+    expect(await undoStepwise(args, () => zk.create(`${path}/late`))).toContain(
       "Only 3 of 4 changes were made",
     );
     expect((await zk.getAcl(path)).acl).toEqual(acls.ann);
@@ -315,23 +316,23 @@ describe("sequence counters", () => {
     const from = zk.lastZxid;
     if (!perms.includes("d")) await zk.setAcl(path, OPEN);
     await zk.deleteAll(path);
-    return { path, item, words: `--from ${from} --to ${zk.lastZxid} ${path}` };
+    return { path, item, args: `--from ${from} --to ${zk.lastZxid} ${path}` };
   }
 
   test("without ADMIN the counter is advanced by creates, also after an interruption", async () => {
-    const { path, item, words } = await deletedQueue(1800, "cdrw");
-    expect(await undoStepwise(words, interruptAfter(2))).toContain("connection was lost");
-    expect((await undo(`${words} --yes`)).out).toContain("Undone");
+    const { path, item, args } = await deletedQueue(1800, "cdrw");
+    expect(await undoStepwise(args, interruptAfter(2))).toContain("connection was lost");
+    expect((await undo(`${args} --yes`)).out).toContain("Undone");
     expect([(await append(path)) > item, (await names(path)).length]).toEqual([true, 2]);
-    expect((await undo(`${words} --yes`)).out).toContain("nothing to undo");
+    expect((await undo(`${args} --yes`)).out).toContain("nothing to undo");
   });
 
   test.each([
     [2_000_000, "cdrw"],
     [10, "crwa"],
   ])("a counter of %i that the permissions %s cannot raise fails the command", async (counter, perms) => {
-    const { item, words } = await deletedQueue(counter, perms);
-    expect(await undo(`${words} --yes`)).toMatchObject({
+    const { item, args } = await deletedQueue(counter, perms);
+    expect(await undo(`${args} --yes`)).toMatchObject({
       code: 1,
       err: expect.stringContaining("could not be raised"),
     });
@@ -356,31 +357,31 @@ describe("a deleted tree with a parent that denies CREATE", () => {
     const from = zk.lastZxid;
     await zk.setAcl(`${path}/r`, OPEN);
     await zk.deleteAll(path);
-    return { path, words: `--from ${from} --to ${zk.lastZxid} ${path}` };
+    return { path, args: `--from ${from} --to ${zk.lastZxid} ${path}` };
   }
 
   test.each(["world:anyone:ra", "world:anyone:ra,ip:10.0.0.1:c"])(
     "is a conflict under %s before the first write, and --partial restores the rest",
     async (entries) => {
       const acl = parseAcl(entries);
-      const { path, words } = await deleted(acl);
-      const output = await undoStepwise(words, () => {});
+      const { path, args } = await deleted(acl);
+      const output = await undoStepwise(args, () => {});
       expect(output).toContain(`conflict ${path}/r/k: the ACL of its parent does not let you create it`);
       expect(output).toContain("Nothing was changed, because of 2 conflicts. Add --partial");
       expect(await zk.exists(path)).toBeNull();
-      expect(await undoStepwise(`${words} --partial`, () => {})).toContain("Undone with 4 changes");
+      expect(await undoStepwise(`${args} --partial`, () => {})).toContain("Undone with 4 changes");
       expect(await names(path)).toEqual(["a", "r", "z"]);
       expect((await zk.getAcl(`${path}/r`)).acl).toEqual(acl);
-      expect(await undoStepwise(words, () => {})).toContain("because of 2 conflicts");
+      expect(await undoStepwise(args, () => {})).toContain("because of 2 conflicts");
       await zk.setAcl(`${path}/r`, parseAcl("world:anyone:cra"));
-      expect(await undoStepwise(`${words} --partial`, () => {})).toContain("Undone with 2 changes");
+      expect(await undoStepwise(`${args} --partial`, () => {})).toContain("Undone with 2 changes");
       expect(await names(`${path}/r/k`)).toEqual(["deep"]);
     },
   );
 
   test("is restored for a user whom the ACL exempts", async () => {
-    const { path, words } = await deleted(parseAcl("world:anyone:ra,ip:127.0.0.0/8:c"));
-    expect(await undoStepwise(words, () => {})).toContain("Undone with 6 changes");
+    const { path, args } = await deleted(parseAcl("world:anyone:ra,ip:127.0.0.0/8:c"));
+    expect(await undoStepwise(args, () => {})).toContain("Undone with 6 changes");
     expect(await names(`${path}/r`)).toEqual(["k"]);
   });
 });
@@ -402,8 +403,8 @@ test("a large undo is summarized, runs in batches alongside a producer, and cont
   );
   expect(output.split("\n").length).toBeLessThan(40);
   expect(await names(path)).toHaveLength(1997 + 2);
-  const [moments] = /--from \S+ --to \S+/.exec(output)!;
-  expect((await undo(`${moments} ${path} --yes`)).out).toContain("Undone with 2003 changes");
+  const [rangeFlags] = /--from \S+ --to \S+/.exec(output)!;
+  expect((await undo(`${rangeFlags} ${path} --yes`)).out).toContain("Undone with 2003 changes");
   expect(await names(path)).toEqual([...old, ...added]);
   expect(await text(`${path}/${old.at(-1)}`)).toBe("x".repeat(500));
 }, 60_000);

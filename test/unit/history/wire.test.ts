@@ -2,6 +2,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { FeedConnection } from "../../../src/client/feed/feed-connection.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { type Client, CREATOR_ACL } from "../../../src/client/index.ts";
+import { decodeQuery, encodeQuery } from "../../../src/protocol/history.ts";
 import * as wire from "../../../src/protocol/history-wire.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
 
@@ -23,10 +24,17 @@ async function setUp() {
 
 async function values(zk: Client): Promise<unknown[]> {
   const found: unknown[] = [];
-  for await (const line of sendHistoryQuery(zk, { ask: "changes", path: "/a" }))
+  for await (const line of sendHistoryQuery(zk, { queryType: "changes", path: "/a" }))
     if (line.type === "change" && line.after !== null && "data" in line.after) found.push(line.after.data);
   return found;
 }
+
+test("a query has the released field names on the wire", () => {
+  const query = { queryType: "diff", path: "/a", from: "0x1" } as const;
+  const released = { ask: "diff", path: "/a", from: "0x1" };
+  expect(JSON.parse(encodeQuery(query))).toEqual(released);
+  expect(decodeQuery(JSON.stringify(released))).toEqual(query);
+});
 
 test("a query uses the history request and not the change feed", async () => {
   const { zk } = await setUp();

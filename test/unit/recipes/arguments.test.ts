@@ -269,19 +269,19 @@ const FUNCTIONS: Readonly<Record<string, readonly Argument[]>> = {
 };
 
 /** A client that records its calls and performs none of them. */
-function silentClient(): { readonly client: Client; readonly asked: string[] } {
-  const asked: string[] = [];
+function silentClient(): { readonly client: Client; readonly invoked: string[] } {
+  const invoked: string[] = [];
   const own = { state: "connected", session: { id: new Int64(0, 1), password: new Uint8Array(16) } };
   const client = new Proxy(own, {
     get: (target, name: string) =>
       name in target
         ? target[name as keyof typeof target]
         : () => {
-            asked.push(name);
+            invoked.push(name);
             return new Promise(() => {});
           },
   });
-  return { client: client as unknown as Client, asked };
+  return { client: client as unknown as Client, invoked };
 }
 
 const exported = recipes as unknown as Record<
@@ -303,9 +303,9 @@ describe.each(Object.entries(CLASSES))(
     const right = subject.constructor.map((argument) => argument.right);
 
     it("new", async () => {
-      const { client, asked } = silentClient();
+      const { client, invoked } = silentClient();
       const args = [one("client", client, "object"), ...subject.constructor];
-      await refuses(args, (...given) => new Recipe(...given), asked);
+      await refuses(args, (...given) => new Recipe(...given), invoked);
     });
 
     it.each([["new", []], ...Object.entries(subject.methods)] as [string, readonly Argument[]][])(
@@ -325,18 +325,18 @@ describe.each(Object.entries(CLASSES))(
     );
 
     it.each(Object.entries(subject.methods))("%s", async (method, args) => {
-      const { client, asked } = silentClient();
-      await refuses(args, (...given) => new Recipe(client, ...right)[method]!(...given), asked);
+      const { client, invoked } = silentClient();
+      await refuses(args, (...given) => new Recipe(client, ...right)[method]!(...given), invoked);
     });
   },
 );
 
 it.each(Object.entries(FUNCTIONS))("an invalid argument is rejected: %s", async (name, args) => {
-  const { client, asked } = silentClient();
+  const { client, invoked } = silentClient();
   const whole = args.map((argument) =>
     argument.name === "client" ? { ...argument, right: client } : argument,
   );
-  await refuses(whole, exported[name]!, asked);
+  await refuses(whole, exported[name]!, invoked);
 });
 
 it("messages state the problem, the actual value and the likely intent", () => {

@@ -68,32 +68,32 @@ describe("RecordLog", () => {
 describe("the origin of a line", () => {
   const origins: string[] = [];
   const log = new RecordLog("info", ({ origin }) => origins.push(origin));
-  class Teller {
+  class Logger {
     tell(): void {
-      this.#tellMore();
+      this.#logMore();
     }
-    #tellMore(): void {
+    #logMore(): void {
       log.warn({}, "x");
     }
   }
-  function tellPlainly(): void {
+  function logPlainly(): void {
     log.info({}, "x");
   }
 
   it("is the class, else the function, else `server`, with the line number", () => {
-    new Teller().tell();
-    tellPlainly();
+    new Logger().tell();
+    logPlainly();
     (() => log.info({}, "x"))();
     expect(origins).toEqual([
       expect.stringMatching(/^Teller@\d+$/),
-      expect.stringMatching(/^tellPlainly@\d+$/),
+      expect.stringMatching(/^logPlainly@\d+$/),
       expect.stringMatching(/^server@\d+$/),
     ]);
   });
 
   it("leaves stack traces unchanged", () => {
     const { stackTraceLimit, prepareStackTrace } = Error;
-    tellPlainly();
+    logPlainly();
     expect([Error.stackTraceLimit, Error.prepareStackTrace]).toEqual([stackTraceLimit, prepareStackTrace]);
     expect(new Error("x").stack).toContain("\n    at ");
   });

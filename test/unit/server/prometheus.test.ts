@@ -34,12 +34,12 @@ it("mntr, /commands/monitor and /metrics show the same numbers", async () => {
   const answer = await fetch(`http://127.0.0.1:${server.adminPort}/commands/monitor`);
   const monitor = (await answer.json()) as Record<string, number>;
   const { values } = await scrape(server.metricsPort);
-  const changedByAsking =
+  const changedByScraping =
     /uptime|packets_|open_file|conn(ection_drop)?_count|alive|prep_process|proposal_process/;
   const notExported = /^(avg|min|max|p\d+)_/;
   let compared = 0;
   for (const [, name = "", text] of lines) {
-    if (changedByAsking.test(name)) continue;
+    if (changedByScraping.test(name)) continue;
     expect(monitor[name], name).toBe(Number(text));
     if (notExported.test(name) && !values.has(name)) continue;
     const series = name

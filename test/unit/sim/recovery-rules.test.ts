@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { allCaseNames, parseCase } from "../../../sim/recovery/cases.ts";
 import { buildDisk } from "../../../sim/recovery/disk-states.ts";
 import type { Phase } from "../../../sim/recovery/history.ts";
-import { judge } from "../../../sim/recovery/rules.ts";
+import { findFailures } from "../../../sim/recovery/rules.ts";
 import { isWrite, recordTimeline } from "../../../sim/recovery/timeline.ts";
 
 const timeline = await recordTimeline();
@@ -23,12 +23,12 @@ function serving(running: number[], batches: string, more: Partial<Phase> = {}):
 /** A phase in which no server serves and nothing is discarded. */
 function waiting(running: number[], more: Partial<Phase> = {}): Phase {
   const nothing = { servingBefore: [], newWrites: [], services: [], final: [] };
-  return { running, ...nothing, stored: writesOf("abcdef"), namesWayOut: true, ...more };
+  return { running, ...nothing, stored: writesOf("abcdef"), namesFix: true, ...more };
 }
 
 function verdictOn(states: string, ...phases: Phase[]): string[] {
   const disks = parseCase(`${states}/late`).states.map((state) => buildDisk(state, timeline).disk);
-  return judge({ txns: timeline.txns, disks, phases }).map(({ rule, kind }) => `${rule}: ${kind}`);
+  return findFailures({ txns: timeline.txns, disks, phases }).map(({ rule, kind }) => `${rule}: ${kind}`);
 }
 
 describe("the rules reject what commit 1b53b295 did", () => {
@@ -55,14 +55,14 @@ describe("the rules reject what commit 1b53b295 did", () => {
   });
 
   it("an empty member without a vote keeps a torn one from serving", () => {
-    expect(verdictOn("torn,lagging,wiped-no-autocreate", waiting(ALL, { namesWayOut: false }))).toEqual([
+    expect(verdictOn("torn,lagging,wiped-no-autocreate", waiting(ALL, { namesFix: false }))).toEqual([
       "no-worse: no server serves",
       "repair-when-possible: no server serves",
     ]);
   });
 
   it("two shortened logs are never filled from the intact one", () => {
-    const phase = waiting(ALL, { namesWayOut: false });
+    const phase = waiting(ALL, { namesFix: false });
     expect(verdictOn("intact,old-log-shortened,old-log-shortened", phase)).toEqual([
       "no-loss: stops without naming the way out",
       "repair-when-possible: no server serves",

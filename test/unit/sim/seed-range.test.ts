@@ -7,7 +7,7 @@ it("an interrupted run resumes at its first unfinished seed", () => {
   seeds.interrupt();
   expect(seeds.begin()).toBeUndefined();
   seeds.finished(6);
-  expect(seeds.rest).toEqual({ first: 5, count: 10 });
+  expect(seeds.remaining).toEqual({ first: 5, count: 10 });
   seeds.finished(5);
-  expect(seeds.rest).toEqual({ first: 7, count: 8 });
+  expect(seeds.remaining).toEqual({ first: 7, count: 8 });
 });

@@ -22,7 +22,7 @@ class Side implements NetLinkHandler {
     expect(this.closedBecause).toBeUndefined();
     this.closedBecause = reason;
   }
-  say(text: string): void {
+  sendBytes(text: string): void {
     this.link.write(new TextEncoder().encode(text));
   }
 }
@@ -83,9 +83,9 @@ describe("a connection", () => {
   it("delivers bytes in order, in arbitrary chunks, after a delay", async () => {
     const [near, far] = await pair();
     const words = Array.from({ length: 200 }, (_, i) => `${i},`);
-    far.say("back");
+    far.sendBytes("back");
     for (const word of words) {
-      near.say(word);
+      near.sendBytes(word);
       await world.advance(2);
     }
     await world.advance(2000);
@@ -96,9 +96,9 @@ describe("a connection", () => {
 
   it("closes after the written data is delivered", async () => {
     const [near, far] = await pair();
-    near.say("last words");
+    near.sendBytes("last words");
     near.link.close();
-    near.say("not sent");
+    near.sendBytes("not sent");
     await world.advance(100);
     expect(far.text).toBe("last words");
     expect(far.closedBecause).toMatch(/other side/);
@@ -164,8 +164,8 @@ describe("faults", () => {
   it("a short one-way partition loses nothing", async () => {
     const [near, far] = await pair();
     net.cut("a", "b");
-    near.say("late");
-    far.say("in time");
+    near.sendBytes("late");
+    far.sendBytes("in time");
     await world.advance(3000);
     expect([far.text, near.text]).toEqual(["", "in time"]);
     net.heal("a", "b");
@@ -176,13 +176,13 @@ describe("faults", () => {
   it("a long partition closes the writer's side, and the other side notices only when it writes", async () => {
     const [near, far] = await pair();
     net.cut("a", "b");
-    near.say("never");
+    near.sendBytes("never");
     await world.advance(20_000);
     expect(near.closedBecause).toMatch(/does not answer/);
     net.heal("a", "b");
     await world.advance(20_000);
     expect(far.closedBecause).toBeUndefined();
-    far.say("anybody?");
+    far.sendBytes("anybody?");
     await world.advance(1000);
     expect(far.closedBecause).toMatch(/reset/);
   });
@@ -201,7 +201,7 @@ describe("faults", () => {
     await world.advance(60_000);
     expect(next.closedBecause).toBeUndefined();
     b = new Host(world, net, "b");
-    next.say("hello?");
+    next.sendBytes("hello?");
     await world.advance(1000);
     expect(next.closedBecause).toMatch(/reset/);
   });
@@ -216,9 +216,9 @@ describe("faults", () => {
   it("a paused process receives everything later, in order", async () => {
     const [near, far] = await pair();
     b.process.pause();
-    near.say("one");
+    near.sendBytes("one");
     await world.advance(500);
-    near.say("two");
+    near.sendBytes("two");
     await world.advance(500);
     expect(far.text).toBe("");
     b.process.resume();

@@ -156,7 +156,7 @@ describe("the lock", () => {
       stdio: ["pipe", "ignore", "ignore"],
     });
     try {
-      writeFileSync(join(dir, `menagerie.lock.${child.pid}.x`), claimOf(child));
+      writeFileSync(join(dir, `menagerie.lock.${child.pid}.x`), lockFileOf(child));
       await expect(disk.lock(dir)).rejects.toThrow(`in use by process ${child.pid}`);
       const exited = new Promise((resolve) => child.once("exit", resolve));
       child.kill("SIGKILL");
@@ -170,7 +170,7 @@ describe("the lock", () => {
 });
 
 /** The lock that this child would create. */
-function claimOf(child: ChildProcess): string {
+function lockFileOf(child: ChildProcess): string {
   const stat = readFileSync(`/proc/${child.pid}/stat`, "latin1");
   const startTicks = stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19];
   const boot = readFileSync("/proc/sys/kernel/random/boot_id", "latin1").trim();

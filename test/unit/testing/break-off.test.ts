@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { expect, it } from "vitest";
-import { breakOff } from "../../../src/testing/fault-way.ts";
+import { breakOff } from "../../../src/testing/fault-leg.ts";
 
 it("closes a socket whose end() is still pending", async () => {
   await using server = createServer().listen(0, "127.0.0.1");

@@ -4,27 +4,27 @@ import type { ClientConnection, ClientHandler } from "../../../src/transport/cli
 
 it("frames sent while the server is not listening are delivered afterwards in order, unless the client is gone", () => {
   const side = new ClientSide();
-  const heard: string[] = [];
+  const received: string[] = [];
   const ignore = (): void => undefined;
   const listener = side.observe({
     opened: ignore,
-    frame: (_connection, bytes) => void heard.push(bytes.toString()),
+    frame: (_connection, bytes) => void received.push(bytes.toString()),
     command: ignore,
     closed: ignore,
   });
   const stays = { isOpen: true } as ClientConnection;
   const goes = { isOpen: true };
   const shared = Buffer.from("a");
-  side.deafen();
+  side.holdFrames();
   listener.frame(stays, shared);
   shared.write("x");
   listener.frame(goes as ClientConnection, Buffer.from("lost"));
   listener.frame(stays, Buffer.from("b"));
-  expect(heard).toEqual([]);
+  expect(received).toEqual([]);
   goes.isOpen = false;
   side.hear();
   listener.frame(stays, Buffer.from("c"));
-  expect(heard).toEqual(["a", "b", "c"]);
+  expect(received).toEqual(["a", "b", "c"]);
 });
 
 it("breaking connections completes when all of them have closed, even if clients reconnect earlier", async () => {

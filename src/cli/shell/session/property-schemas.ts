@@ -4,7 +4,7 @@ import { nearest } from "../../../base/edit-distance.ts";
 type Check = (value: string) => string | undefined;
 
 const anything: Check = () => undefined;
-const truth: Check = (value) => (/^(true|false)$/i.test(value) ? undefined : "true or false");
+const isBooleanText: Check = (value) => (/^(true|false)$/i.test(value) ? undefined : "true or false");
 
 function whole(from: number): Check {
   return (value) => {
@@ -17,8 +17,8 @@ function whole(from: number): Check {
 const protocols: Check = (value) => {
   const names = value.split(",").map((name) => name.trim());
   const isKnown = names.every((name) => /^(SSLv2Hello|SSLv3|TLSv1(\.[123])?)$/.test(name));
-  const isSpoken = names.some((name) => name === "TLSv1.2" || name === "TLSv1.3");
-  return isKnown && isSpoken ? undefined : "TLSv1.2, TLSv1.3 or TLSv1.3,TLSv1.2";
+  const isSupported = names.some((name) => name === "TLSv1.2" || name === "TLSv1.3");
+  return isKnown && isSupported ? undefined : "TLSv1.2, TLSv1.3 or TLSv1.3,TLSv1.2";
 };
 
 const store = (name: string) =>
@@ -34,10 +34,22 @@ const KINDS: ReadonlyMap<string, Check> = new Map([
   ["zookeeper.ssl.enabledProtocols", protocols],
   ...store("keyStore"),
   ...store("trustStore"),
-  ...all(truth, "client.secure", "client.certReload", "sasl.client", "fips-mode", "disableAutoWatchReset"),
-  ...all(truth, "sasl.client.canonicalize.hostname", "sasl.client.allowReverseDnsLookup"),
-  ...all(truth, "ssl.hostnameVerification", "ssl.clientHostnameVerification", "ssl.allowReverseDnsLookup"),
-  ...all(truth, "ssl.crl", "ssl.ocsp", "shuffleDnsResponse"),
+  ...all(
+    isBooleanText,
+    "client.secure",
+    "client.certReload",
+    "sasl.client",
+    "fips-mode",
+    "disableAutoWatchReset",
+  ),
+  ...all(isBooleanText, "sasl.client.canonicalize.hostname", "sasl.client.allowReverseDnsLookup"),
+  ...all(
+    isBooleanText,
+    "ssl.hostnameVerification",
+    "ssl.clientHostnameVerification",
+    "ssl.allowReverseDnsLookup",
+  ),
+  ...all(isBooleanText, "ssl.crl", "ssl.ocsp", "shuffleDnsResponse"),
   ...all(anything, "clientCnxnSocket", "sasl.clientconfig", "sasl.client.username", "server.principal"),
   ...all(anything, "server.realm", "kinit", "hostProvider.dnsSrvRefreshIntervalSeconds"),
   ...all(anything, "ssl.protocol", "ssl.ciphersuites", "ssl.clientAuth", "ssl.context.supplier.class"),

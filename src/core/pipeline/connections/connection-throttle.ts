@@ -18,7 +18,7 @@ export class ConnectionThrottle {
   #tokens: number;
   #filledAtMs: number;
   /** When the drop probability was last updated. */
-  #lookedAtMs: number;
+  #checkedAtMs: number;
   #dropProbability = 0;
 
   constructor(options: ConnectionThrottleOptions, rng: Rng, nowMs: number) {
@@ -29,7 +29,7 @@ export class ConnectionThrottle {
     this.#fillCount = options.fillCount * this.#costs.global;
     this.#tokens = this.#tokensMax;
     this.#filledAtMs = nowMs;
-    this.#lookedAtMs = nowMs;
+    this.#checkedAtMs = nowMs;
   }
 
   /** How many tokens the bucket is short of being full. */
@@ -67,8 +67,8 @@ export class ConnectionThrottle {
    */
   #isDropped(nowMs: number): boolean {
     const { freezeTimeMs, dropIncrease, dropDecrease, decreaseRatio } = this.#options;
-    if (nowMs - this.#lookedAtMs > freezeTimeMs) {
-      this.#lookedAtMs = nowMs;
+    if (nowMs - this.#checkedAtMs > freezeTimeMs) {
+      this.#checkedAtMs = nowMs;
       if (this.#tokens === 0 && this.#dropProbability < 1) {
         this.#dropProbability = Math.min(this.#dropProbability + dropIncrease, 1);
       } else if (this.deficit <= Math.round(this.#tokensMax * decreaseRatio)) {

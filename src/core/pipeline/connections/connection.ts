@@ -13,7 +13,7 @@ import type { ConnectionId } from "../../connection-id.ts";
 import { APACHE_DIALECT, type Dialect } from "../../operations/bulk/dialect.ts";
 import type { QueuedOperation } from "../../operations/operation.ts";
 import type { ConnectionOpened, LogEntry } from "../../ready.ts";
-import type { SaslPlace } from "../../sasl/sasl-manager.ts";
+import type { SaslSlot } from "../../sasl/sasl-manager.ts";
 import type { Expiring } from "../../session/expiry-buckets.ts";
 import { OWNER_THIS_SERVER, type SessionOwner, type TrackedSession } from "../../session/session-tracker.ts";
 import type { TxnResult } from "../../tree/tree-types.ts";
@@ -30,7 +30,7 @@ import { RequestLoad } from "./request-load.ts";
 export type ConnectionPhase = "handshake" | "connecting" | "open" | "closed";
 
 /** A client connection of this server. */
-export class Connection implements Expiring, AuthPeer, SaslPlace {
+export class Connection implements Expiring, AuthPeer, SaslSlot {
   readonly id: ConnectionId;
   readonly peerAddress: string;
   readonly peerPort: number;
@@ -49,7 +49,7 @@ export class Connection implements Expiring, AuthPeer, SaslPlace {
   queue = new Fifo<Request>();
   /** The list is replaced and never mutated, so that each request keeps the identities that it arrived with. */
   ids: readonly AuthId[] = NO_IDS;
-  exchange: SaslPlace["exchange"] = null;
+  exchange: SaslSlot["exchange"] = null;
   /** The xid of the SASL request whose Kerberos ticket the host is verifying. */
   ticketXid = 0;
   /** Frames that came while `connecting`. */

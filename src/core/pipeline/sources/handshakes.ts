@@ -159,9 +159,9 @@ export class Handshakes {
     }
     // A leader that has lost contact with its quorum may have been replaced by one that has expired the session.
     const sinceMs = turn.elapsedMs - timeoutMs * RESUME_CONTACT;
-    if (quorum !== undefined && !session.isLocal && !quorum.hasHeardSince(sinceMs)) {
+    if (quorum !== undefined && !session.isLocal && !quorum.hasContactSince(sinceMs)) {
       this.#awaitRevalidation(connection, sessionId, frame, timeoutMs);
-      quorum.whenHeardSince(sinceMs, () => this.revalidated(sessionId, !session.isClosing));
+      quorum.whenContactSince(sinceMs, () => this.revalidated(sessionId, !session.isClosing));
       return;
     }
     this.#continue(connection, session, timeoutMs, turn.elapsedMs);

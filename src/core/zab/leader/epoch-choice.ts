@@ -12,7 +12,7 @@ import { rejectionOf } from "./introduction.ts";
 import type { Leadership } from "./leadership.ts";
 
 /** The parts of the leader that have to do with the choice of an epoch. */
-interface Parts {
+interface Deps {
   readonly leadership: Leadership;
   readonly learners: ServedLearners;
   readonly roll: EpochRoll;
@@ -26,7 +26,7 @@ interface Parts {
  */
 export class EpochChoice {
   readonly #context: PeerContext;
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   /** Participants that have reported their accepted epoch, and those that have acknowledged the new one. */
   readonly #connecting = new Set<number>();
   readonly #electing = new Set<number>();
@@ -43,9 +43,9 @@ export class EpochChoice {
    */
   readonly #gaps: { readonly above: number; readonly below: number }[] = [];
 
-  constructor(context: PeerContext, parts: Parts) {
+  constructor(context: PeerContext, deps: Deps) {
     this.#context = context;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   /** Counts this server's own accepted epoch. */
@@ -69,7 +69,7 @@ export class EpochChoice {
 
   /** Handles the first packet of a learner. @throws JuteError if it is malformed */
   introduced(learner: ServedLearner, { type, zxid, data }: QuorumPacket): void {
-    const { learners, leadership, roll } = this.#parts;
+    const { learners, leadership, roll } = this.#deps;
     if (type !== PacketType.FOLLOWERINFO && type !== PacketType.OBSERVERINFO) {
       learners.close(learner, `its first packet has type ${type}, not FOLLOWERINFO or OBSERVERINFO`);
       return;
@@ -103,7 +103,7 @@ export class EpochChoice {
 
   /** Moves to a higher epoch if a voter has accepted one above the leader's. Returns whether it did. */
   #raises({ isObserver, name, sid }: ServedLearner, acceptedEpoch: number): boolean {
-    const { leadership, roll } = this.#parts;
+    const { leadership, roll } = this.#deps;
     const { epoch, phase } = leadership;
     const isVoter = !isObserver && isKnown(sid, this.#context.view);
     if (acceptedEpoch <= epoch || phase !== "broadcast" || !isVoter || !roll.raise(acceptedEpoch))
@@ -118,7 +118,7 @@ export class EpochChoice {
 
   /** Starts the change to the epoch after `epoch`, if that is possible now. */
   raiseAbove(epoch: number): void {
-    const { leadership, roll } = this.#parts;
+    const { leadership, roll } = this.#deps;
     const above = leadership.epoch;
     if (epoch >= above && roll.raise(epoch)) this.#gaps.push({ above, below: epoch + 1 });
   }
@@ -126,7 +126,7 @@ export class EpochChoice {
   /** Once a quorum has reported its accepted epochs, fixes a new one above all of them (getEpochToPropose). */
   #choose(): void {
     const context = this.#context;
-    const { leadership, learners } = this.#parts;
+    const { leadership, learners } = this.#deps;
     if (leadership.phase !== "discovery" || !context.isQuorum(this.#connecting)) return;
     leadership.epoch = context.oracle?.ownEpochFrom(leadership.epoch) ?? leadership.epoch;
     leadership.startSynchronization();
@@ -148,7 +148,7 @@ export class EpochChoice {
   #inform(learner: ServedLearner): void {
     learner.phase = "informed";
     learner.deadlineMs = this.#context.nowMs + this.#context.initLimitMs;
-    const { epoch, lastProposed } = this.#parts.leadership;
+    const { epoch, lastProposed } = this.#deps.leadership;
     const lineage = learner.isOurs ? this.#context.lineage?.latest : undefined;
     const offer = lineage && { ...lineage, lastProposed };
     this.#context.out.sendDurable(learner.link, encodeLeaderInfo(epoch, offer));
@@ -157,7 +157,7 @@ export class EpochChoice {
   /** Handles ACKEPOCH, the reply to LEADERINFO. @throws JuteError if it is too short */
   acknowledged(learner: ServedLearner, { type, zxid, data }: QuorumPacket): void {
     const context = this.#context;
-    const { learners, epochAgreed } = this.#parts;
+    const { learners, epochAgreed } = this.#deps;
     if (type !== PacketType.ACKEPOCH || data === null) {
       learners.close(learner, `packet of type ${type} where ACKEPOCH was expected`);
       return;
@@ -204,7 +204,7 @@ export class EpochChoice {
 
   #count(): void {
     const context = this.#context;
-    const { leadership, learners, epochAgreed } = this.#parts;
+    const { leadership, learners, epochAgreed } = this.#deps;
     if (this.#isAcknowledged || !context.isQuorum(this.#electing) || this.#awaitsAbsentVoters()) return;
     this.#waitUntilMs = undefined;
     this.#isAcknowledged = true;

@@ -21,7 +21,7 @@ export interface HandOverListener {
 }
 
 /** The parts of the leader that a hand-over needs. */
-interface HandOverParts {
+interface HandOverDeps {
   readonly learners: ServedLearners;
   /** Whether no proposal and no change of the epoch is in progress. */
   isDrained(): boolean;
@@ -44,12 +44,12 @@ interface Attempt {
 /** The leader's part of a planned change of leader: offer, drain, hand over (decision 47). */
 export class HandOver {
   readonly #context: PeerContext;
-  readonly #parts: HandOverParts;
+  readonly #deps: HandOverDeps;
   #attempt: Attempt | undefined;
 
-  constructor(context: PeerContext, parts: HandOverParts) {
+  constructor(context: PeerContext, deps: HandOverDeps) {
     this.#context = context;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   get holdsWrites(): boolean {
@@ -88,8 +88,8 @@ export class HandOver {
     }
   }
 
-  answered(learner: ServedLearner, isWilling: boolean): void {
-    this.#attempt?.answers.set(learner, isWilling);
+  answered(learner: ServedLearner, isAvailable: boolean): void {
+    this.#attempt?.answers.set(learner, isAvailable);
   }
 
   /** Takes the next step if it is possible. Call it after a packet, a disk write, the loss of a link, and a tick. */
@@ -107,7 +107,7 @@ export class HandOver {
 
   /** The followers that serve. */
   get #followers(): ServedLearner[] {
-    return [...this.#parts.learners].filter(({ phase, isObserver }) => phase === "serving" && !isObserver);
+    return [...this.#deps.learners].filter(({ phase, isObserver }) => phase === "serving" && !isObserver);
   }
 
   /** The followers that may lead, or only the requested one. */
@@ -166,7 +166,7 @@ export class HandOver {
     const { successor, listener, blocker } = attempt;
     if (successor !== undefined && !(this.#isConnected(successor) && this.#mayLead(successor.sid))) {
       this.#abort(attempt, `server ${successor.sid} has disconnected or lost its vote`);
-    } else if (this.#parts.isDrained() && successor?.hasUnacked !== true) {
+    } else if (this.#deps.isDrained() && successor?.hasUnacked !== true) {
       this.#attempt = undefined;
       if (successor === undefined) listener.needsElection(blocker!);
       else this.#direct(successor, listener);
@@ -179,7 +179,7 @@ export class HandOver {
   #direct(successor: ServedLearner, listener: HandOverListener): void {
     const { lastZxid, out } = this.#context;
     const packet = encodeHandOver(lastZxid, successor.sid);
-    for (const { isOurs, phase, link } of new Set([successor, ...this.#parts.learners])) {
+    for (const { isOurs, phase, link } of new Set([successor, ...this.#deps.learners])) {
       if (isOurs && phase === "serving") out.send(link, packet);
     }
     listener.directed(successor.sid);
@@ -188,10 +188,10 @@ export class HandOver {
   #abort({ listener, isDraining }: Attempt, reason: string): void {
     this.#attempt = undefined;
     listener.declined("failed", reason);
-    if (isDraining) this.#parts.resume();
+    if (isDraining) this.#deps.resume();
   }
 
   #isConnected(learner: ServedLearner): boolean {
-    return this.#parts.learners.get(learner.link) === learner;
+    return this.#deps.learners.get(learner.link) === learner;
   }
 }

@@ -208,7 +208,7 @@ export class Leader implements Role {
     const learner = this.#learners.get(link);
     if (learner === undefined) return;
     learner.packetsReceived++;
-    learner.heardMs = this.#context.nowMs;
+    learner.lastContactMs = this.#context.nowMs;
     try {
       this.#packet(learner, packet);
     } catch (error) {
@@ -230,7 +230,7 @@ export class Leader implements Role {
         break;
       case "introduced":
       case "electing":
-      case "surveying":
+      case "inspecting":
       case "waiting":
         this.#learners.close(learner, `packet of type ${packet.type} before the leader sent it a request`);
         break;
@@ -323,7 +323,7 @@ export class Leader implements Role {
     const { oracle } = this.#context;
     this.#releaseWaiters();
     const wasAlone = this.#isAlone;
-    this.#isAlone = oracle?.isStandingIn === true;
+    this.#isAlone = oracle?.isSubstituting === true;
     if (!this.#isAlone) return;
     if (!wasAlone) {
       const risk = "new writes are on this server only";
@@ -396,7 +396,7 @@ export class Leader implements Role {
 
   tick(): void {
     const { nowMs, tickMs, initLimitMs } = this.#context;
-    this.#forgiveStall();
+    this.#discountStall();
     if (nowMs >= this.#leadership.deadlineMs) {
       this.#end.ended(`no quorum has joined this leader within initLimit (${initLimitMs} ms)`);
       return;
@@ -422,7 +422,7 @@ export class Leader implements Role {
    * After a stall of this process, postpones session expiry until the learners have reported their live sessions.
    * Sessions would otherwise expire although their clients kept pinging.
    */
-  #forgiveStall(): void {
+  #discountStall(): void {
     const { nowMs, tickMs, server } = this.#context;
     const isStall = nowMs - this.#lastTickMs > 2 * tickMs;
     this.#lastTickMs = nowMs;
@@ -431,7 +431,7 @@ export class Leader implements Role {
 
   #hasQuorum(): boolean {
     // Followers that have been silent for too long are already disconnected.
-    return this.#contact.hasHeardSince(Number.NEGATIVE_INFINITY);
+    return this.#contact.hasContactSince(Number.NEGATIVE_INFINITY);
   }
 
   #releaseWaiters(): void {

@@ -35,7 +35,7 @@ export class LearnerAdmission {
 
   logInspected(inspection: LogInspected): void {
     const learner = this.#learners.get(inspection.link);
-    if (learner?.phase !== "surveying") return;
+    if (learner?.phase !== "inspecting") return;
     if (this.#sync.start(learner, inspection, this.#learners)) this.#forward(learner);
   }
 

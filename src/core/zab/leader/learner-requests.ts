@@ -15,7 +15,7 @@ import type { Leadership } from "./leadership.ts";
 import type { SyncRounds } from "./sync-rounds.ts";
 
 /** The parts of the leader that forwarded requests need. */
-interface RequestParts {
+interface RequestDeps {
   readonly leadership: Leadership;
   readonly learners: ServedLearners;
   readonly quorum: QuorumAccess;
@@ -35,7 +35,7 @@ export class LearnerRequests {
   /** Syncs and revalidations wait with the writes, because a learner expects its replies in order. */
   readonly #held = new Fifo<{ readonly learner: ServedLearner; readonly handle: () => void }>();
 
-  constructor(context: PeerContext, { leadership, learners, quorum, syncs, holdsWrites }: RequestParts) {
+  constructor(context: PeerContext, { leadership, learners, quorum, syncs, holdsWrites }: RequestDeps) {
     this.#holdsWrites = holdsWrites;
     this.#syncs = syncs;
     this.#learners = learners;
@@ -97,7 +97,7 @@ export class LearnerRequests {
     }
     const { nowMs } = this.#context;
     const sinceMs = session.isZero() ? nowMs : nowMs - Math.max(0, timeoutOrSid) * RESUME_CONTACT;
-    this.#quorum.whenHeardSince(sinceMs, () => {
+    this.#quorum.whenContactSince(sinceMs, () => {
       if (this.#learners.get(learner.link) !== learner) return;
       if (session.isZero()) this.#answerProbe(learner, timeoutOrSid);
       else this.#answerRevalidation(learner, session, timeoutOrSid);

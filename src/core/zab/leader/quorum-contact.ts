@@ -6,7 +6,7 @@ import type { ServedLearner } from "../serving-learners/served-learner.ts";
 
 interface Waiter {
   readonly sinceMs: number;
-  readonly heard: () => void;
+  readonly onContact: () => void;
 }
 
 /**
@@ -27,24 +27,25 @@ export class QuorumContact implements QuorumAccess {
     this.#ping = ping;
   }
 
-  hasHeardSince(sinceMs: number): boolean {
+  hasContactSince(sinceMs: number): boolean {
     const { sid, view, oracle } = this.#context;
-    const heard = new Set([sid]);
+    const onContact = new Set([sid]);
     // Only followers count. An observer that a reconfig is turning into a voter does not acknowledge proposals yet.
     for (const learner of this.#learners) {
-      if (learner.isForwarding && !learner.isObserver && learner.heardMs >= sinceMs) heard.add(learner.sid);
+      if (learner.isForwarding && !learner.isObserver && learner.lastContactMs >= sinceMs)
+        onContact.add(learner.sid);
     }
-    return containsAllQuorums(view, heard) || oracle?.willComplete(heard) === true;
+    return containsAllQuorums(view, onContact) || oracle?.willComplete(onContact) === true;
   }
 
-  whenHeardSince(sinceMs: number, heard: () => void): void {
-    const hasHeard = this.hasHeardSince(sinceMs);
-    if (hasHeard && this.#waiters.length === 0) {
-      heard();
+  whenContactSince(sinceMs: number, onContact: () => void): void {
+    const hasContact = this.hasContactSince(sinceMs);
+    if (hasContact && this.#waiters.length === 0) {
+      onContact();
       return;
     }
-    this.#waiters.push({ sinceMs, heard });
-    if (hasHeard || this.#pingedMs >= sinceMs) return;
+    this.#waiters.push({ sinceMs, onContact });
+    if (hasContact || this.#pingedMs >= sinceMs) return;
     this.#pingedMs = this.#context.nowMs;
     this.#ping();
   }
@@ -52,8 +53,8 @@ export class QuorumContact implements QuorumAccess {
   /** Calls the waiters whose condition now holds, in order. Returns whether there were any. */
   release(): boolean {
     const before = this.#waiters.length;
-    while (this.#waiters.length > 0 && this.hasHeardSince(this.#waiters.peek()!.sinceMs)) {
-      this.#waiters.shift()!.heard();
+    while (this.#waiters.length > 0 && this.hasContactSince(this.#waiters.peek()!.sinceMs)) {
+      this.#waiters.shift()!.onContact();
     }
     return this.#waiters.length < before;
   }

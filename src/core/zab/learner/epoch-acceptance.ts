@@ -69,11 +69,11 @@ export class EpochAcceptance {
     link.restartClock();
     link.isLeaderOurs = isOurs;
     link.hasLineage = offer !== undefined;
-    this.#accept(epochOf(zxid), lastZxid, this.#canVouchFor(offer));
+    this.#accept(epochOf(zxid), lastZxid, this.#canVerify(offer));
   }
 
   /** A damaged server counts for a new leader only if it can tell that it was not ahead of that leader. */
-  #canVouchFor(offer: LineageOffer | undefined): boolean {
+  #canVerify(offer: LineageOffer | undefined): boolean {
     const { isDamaged, extent } = this.#context;
     if (!isDamaged) return true;
     const base = offer?.epochs.at(-1)?.base;

@@ -300,10 +300,10 @@ export class Learner implements Role {
 
   jobDone(done: JobDone): void {
     if (this.#catchUp.jobDone(done)) this.#takeHeld();
-    else this.#connectAnew();
+    else this.#reconnectToLeader();
   }
 
-  #connectAnew(): void {
+  #reconnectToLeader(): void {
     this.#link.close();
     this.#held.truncate(0);
     this.#catchUp.restart();

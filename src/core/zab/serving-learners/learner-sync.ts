@@ -24,7 +24,7 @@ export class LearnerSync {
 
   /**
    * Sends the learner the committed state that it lacks. Returns false if nothing was sent, which has three causes:
-   * - The log on disk must be inspected first (phase `surveying`). Call again with the result.
+   * - The log on disk must be inspected first (phase `inspecting`). Call again with the result.
    * - A quorum must have the history first (phase `waiting`). Call again when more learners have it.
    * - Too many learners are being synchronized. The link has been closed.
    */
@@ -44,7 +44,7 @@ export class LearnerSync {
       snapshotSizeFactor: ensemble.snapshotSizeFactor,
     });
     if (plan.mode === "inspect") {
-      learner.phase = "surveying";
+      learner.phase = "inspecting";
       out.inspection({ link: learner.link, zxid: learner.lastZxid });
       return false;
     }

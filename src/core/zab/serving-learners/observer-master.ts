@@ -90,7 +90,7 @@ export class ObserverMaster {
     const learner = this.#learners.get(link);
     if (learner === undefined) return;
     learner.packetsReceived++;
-    learner.heardMs = this.#context.nowMs;
+    learner.lastContactMs = this.#context.nowMs;
     const isJoining = learner.phase === "connected" || learner.phase === "informed";
     const { nowMs, initLimitMs, syncLimitMs } = this.#context;
     learner.deadlineMs = nowMs + (isJoining ? initLimitMs : syncLimitMs);
@@ -157,7 +157,7 @@ export class ObserverMaster {
 
   logInspected(inspection: LogInspected): void {
     const learner = this.#learners.get(inspection.link);
-    if (learner?.phase === "surveying" && this.#sync.start(learner, inspection, this.#learners))
+    if (learner?.phase === "inspecting" && this.#sync.start(learner, inspection, this.#learners))
       this.#forward(learner);
   }
 

@@ -11,7 +11,7 @@ import type { SyncMode } from "../role.ts";
  * - `introduced`: has identified itself and is waiting for the new epoch
  * - `informed`: has been sent the epoch and must acknowledge it
  * - `electing`: has acknowledged the epoch and is waiting for a quorum to do so
- * - `surveying`: the leader is examining its log on disk to choose a sync mode
+ * - `inspecting`: the leader is examining its log on disk to choose a sync mode
  * - `waiting`: cannot be synchronized until a quorum has the leader's history
  * - `syncing`: is being sent the missing state, followed by NEWLEADER
  * - `synced`: has acknowledged NEWLEADER and is waiting for the leader to start serving
@@ -22,7 +22,7 @@ export type LearnerPhase =
   | "introduced"
   | "informed"
   | "electing"
-  | "surveying"
+  | "inspecting"
   | "waiting"
   | "syncing"
   | "synced"
@@ -61,7 +61,7 @@ export class ServedLearner {
   /** The time at which the learner is considered dead if nothing more is received from it. */
   deadlineMs: number;
   /** When the learner last sent something or, before that, when it connected. */
-  heardMs = 0;
+  lastContactMs = 0;
   /** When the learner connected, in Unix milliseconds. */
   readonly establishedWallMs: number;
   /** Packets received since the learner connected or the `orst` command reset the count. */

@@ -41,7 +41,7 @@ export class ServedLearners {
   accepted({ link, remote }: LinkAccepted): void {
     const { nowMs, initLimitMs, turn } = this.#context;
     const learner = new ServedLearner(link, remote, nowMs + initLimitMs, turn.wallMs);
-    learner.heardMs = nowMs;
+    learner.lastContactMs = nowMs;
     this.#byLink.set(link, learner);
   }
 
@@ -78,8 +78,8 @@ export class ServedLearners {
    */
   liveRemoteOf(sid: number): string | undefined {
     const { nowMs, tickMs } = this.#context;
-    for (const { heardMs, phase, remote, sid: other } of this.#byLink.values()) {
-      if (other === sid && phase === "serving" && nowMs - heardMs <= tickMs) return remote;
+    for (const { lastContactMs, phase, remote, sid: other } of this.#byLink.values()) {
+      if (other === sid && phase === "serving" && nowMs - lastContactMs <= tickMs) return remote;
     }
     return undefined;
   }
@@ -98,7 +98,7 @@ export class ServedLearners {
     const { nowMs, syncLimitMs } = this.#context;
     for (const learner of [...this.#byLink.values()]) {
       if (nowMs >= learner.deadlineMs)
-        this.close(learner, `nothing was received from it for ${nowMs - learner.heardMs} ms`);
+        this.close(learner, `nothing was received from it for ${nowMs - learner.lastContactMs} ms`);
       else if (learner.phase === "serving" && learner.isLate(nowMs, syncLimitMs)) {
         this.close(learner, `a proposal was not acknowledged within syncLimit (${syncLimitMs} ms)`);
       }

@@ -9,8 +9,8 @@ import type { DurablePacket, Packet } from "../peer-io.ts";
 export const SUCCESSION_OFFER: Packet = encodeBare(PacketType.SUCCESSION, ZXID_NONE);
 
 /** Encodes the reply to the offer. It waits for the follower's log, so a follower with a backlog replies late. */
-export function encodeSuccessionReply(isWilling: boolean): DurablePacket {
-  const data = Uint8Array.of(isWilling ? 1 : 0);
+export function encodeSuccessionReply(isAvailable: boolean): DurablePacket {
+  const data = Uint8Array.of(isAvailable ? 1 : 0);
   return encodeWithData(PacketType.SUCCESSION, ZXID_NONE, data) as unknown as DurablePacket;
 }
 

@@ -35,7 +35,7 @@ export class RecordFetcher {
   readonly #links: ExchangeLinks;
   readonly #repair: RepairProgress;
   /** The position of each member's last request for records, or undefined if it is not damaged. */
-  readonly #heard = new Map<number, Zxid | undefined>();
+  readonly #reported = new Map<number, Zxid | undefined>();
   /** The state of each member that is running, as its last notification shows it. */
   readonly #states = new Map<number, VoterState>();
   /** The members that have replied, each with the start of a record that is too large for one reply. */
@@ -72,10 +72,11 @@ export class RecordFetcher {
   notified(vote: NotificationReceived, request: RepairMessage | undefined): void {
     const { from } = vote;
     // A member that has just appeared or has repaired its own log may have more records to supply.
-    const isNew = !this.#heard.has(from) || (request === undefined && this.#heard.get(from) !== undefined);
-    const hasNewRequest = isNewRequest(this.#heard, from, request);
-    if (request === undefined && this.#heard.get(from) !== undefined) this.#rewind(from);
-    if (hasNewRequest) this.#heard.set(from, request?.after);
+    const isNew =
+      !this.#reported.has(from) || (request === undefined && this.#reported.get(from) !== undefined);
+    const hasNewRequest = isNewRequest(this.#reported, from, request);
+    if (request === undefined && this.#reported.get(from) !== undefined) this.#rewind(from);
+    if (hasNewRequest) this.#reported.set(from, request?.after);
     this.#states.set(from, stateOf(vote, request));
     if (hasNewRequest) {
       if (isNew) this.#idleTicks = this.#resumeTicks = 0;
@@ -87,7 +88,7 @@ export class RecordFetcher {
 
   /** A member that has gone away must not count as running. */
   unreachable(sid: number): void {
-    this.#heard.delete(sid);
+    this.#reported.delete(sid);
     this.#states.delete(sid);
     this.#heldVotes.delete(sid);
   }
@@ -171,7 +172,7 @@ export class RecordFetcher {
     // The others forget a damaged voter that falls silent. Records are requested less often, because that reads a log.
     const isRetryDue = this.#idleTicks % ensemble.syncLimitTicks === 0;
     for (const sid of this.#ownVotes.keys()) {
-      if (isRetryDue && this.#heard.get(sid) !== undefined) this.#rewind(sid);
+      if (isRetryDue && this.#reported.get(sid) !== undefined) this.#rewind(sid);
       this.#requestRecords(sid, isRetryDue ? this.#wantedFrom(sid) : ZXID_NONE);
     }
     const isReminderDue = this.#idleTicks % Math.ceil(REMINDER_MS / sessions.tickTimeMs) === 0;
@@ -189,18 +190,18 @@ export class RecordFetcher {
   /** The other voters from which nothing has arrived. */
   get #silent(): number[] {
     const { serverId } = this.#context.config.files;
-    return [...votersOf(this.#links.view())].filter((sid) => sid !== serverId && !this.#heard.has(sid));
+    return [...votersOf(this.#links.view())].filter((sid) => sid !== serverId && !this.#reported.has(sid));
   }
 }
 
 function isNewRequest(
-  heard: ReadonlyMap<number, Zxid | undefined>,
+  reported: ReadonlyMap<number, Zxid | undefined>,
   from: number,
   request: RepairMessage | undefined,
 ): boolean {
-  if (!heard.has(from)) return true;
-  const isHeartbeat = request?.after === ZXID_NONE && heard.get(from) !== undefined;
-  return !isHeartbeat && heard.get(from) !== request?.after;
+  if (!reported.has(from)) return true;
+  const isHeartbeat = request?.after === ZXID_NONE && reported.get(from) !== undefined;
+  return !isHeartbeat && reported.get(from) !== request?.after;
 }
 
 function stateOf({ payload }: NotificationReceived, request: RepairMessage | undefined): VoterState {

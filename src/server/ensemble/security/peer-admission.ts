@@ -110,12 +110,12 @@ export class PeerAdmission {
     const hosts = hostsOf(view(), claim.sid);
     const credential = `its certificate ${JSON.stringify(held.link.certificate?.subject)}`;
     if (hosts.length > 0) {
-      if (await this.#isCertified(held, hosts)) return;
+      if (await this.#hasCertificate(held, hosts)) return;
       throw new Error(falseClaim(claim.sid, hosts, credential));
     }
     if (ensemble.allowsReconfig) return this.#noteJoining(held, claim);
     // A new server receives all data. Without reconfig, only an identity that could be a member anyway may be one.
-    if (isKnown(claim.sid, view()) || (await this.#isCertified(held, hostsOf(view())))) return;
+    if (isKnown(claim.sid, view()) || (await this.#hasCertificate(held, hostsOf(view())))) return;
     throw new Error(
       `server ${claim.sid} is not in the configuration, and ${credential} is for no host that is. ` +
         "Add its server.N line here first",
@@ -123,7 +123,7 @@ export class PeerAdmission {
   }
 
   /** Whether the peer's certificate belongs to one of the hosts. True if there is nothing to verify. */
-  async #isCertified({ link: { certificate } }: HeldLink, hosts: readonly string[]): Promise<boolean> {
+  async #hasCertificate({ link: { certificate } }: HeldLink, hosts: readonly string[]): Promise<boolean> {
     const { certifies } = this.#options;
     return certificate === undefined || certifies === undefined || certifies(certificate, hosts);
   }

@@ -17,7 +17,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     level: "error",
     when: "A certificate in a key store has expired.",
     meaning: "Open connections go on, but every new handshake fails.",
-    remedy: "Renew it before you restart any server, for example with menagerie certs renew.",
+    fix: "Renew it before you restart any server, for example with menagerie certs renew.",
     find: (facts) => belowAnchor(facts).map((each) => endOf(each) < facts.nowMs && endText(each)),
   },
   {
@@ -25,7 +25,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     level: "warning",
     when: "A certificate in a key store expires within 21 days.",
     meaning: "New connections will fail once it expires.",
-    remedy: "Renew it, for example with menagerie certs renew.",
+    fix: "Renew it, for example with menagerie certs renew.",
     find: ({ chain, nowMs }) =>
       chain.map((each) => endOf(each) >= nowMs && endOf(each) < nowMs + NOTICE_MS && endText(each)),
   },
@@ -34,7 +34,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     level: "error",
     when: "The validity of a certificate starts in the future.",
     meaning: "Peers refuse it until then, or the clock of this machine is wrong.",
-    remedy: "Check the clocks of this machine and of the one that issued the certificate.",
+    fix: "Check the clocks of this machine and of the one that issued the certificate.",
     find: ({ chain, nowMs }) =>
       chain.map(
         (each) =>
@@ -47,7 +47,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     level: "warning",
     when: "The trusted CA that issued the certificate expires within 21 days, or has expired.",
     meaning: "Menagerie and Java go on trusting it, but other clients reject all its certificates.",
-    remedy: "Add a new CA to all trust stores first, then issue new certificates from it.",
+    fix: "Add a new CA to all trust stores first, then issue new certificates from it.",
     find: (facts) => {
       const issuers = trustedIssuers(facts);
       return issuers.every((each) => endOf(each) < facts.nowMs + NOTICE_MS) && issuers.map(endText);
@@ -58,7 +58,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     level: "warning",
     when: "The quorum trust store does not trust the server's own quorum certificate.",
     meaning: "Members with the same trust store refuse this server.",
-    remedy: "Add the CA to the trust stores, or the missing intermediate certificate to the key store.",
+    fix: "Add the CA to the trust stores, or the missing intermediate certificate to the key store.",
     find: (facts) =>
       facts.isForQuorum &&
       facts.trustedCas.length > 0 &&
@@ -70,7 +70,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     level: "warning",
     when: "The quorum certificate does not name the host of the server's own line.",
     meaning: "Members that verify this host name refuse the server.",
-    remedy: "Issue a certificate that has the host as a subject alternative name.",
+    fix: "Issue a certificate that has the host as a subject alternative name.",
     find: ({ chain, hosts }) =>
       hosts.map(
         (host) =>
@@ -82,7 +82,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     level: "error",
     when: "The extended key usage lacks serverAuth, or for the quorum also clientAuth.",
     meaning: "Peers refuse the certificate in that role. A member both accepts and opens connections.",
-    remedy: "Issue a certificate with both usages, as menagerie certs server does.",
+    fix: "Issue a certificate with both usages, as menagerie certs server does.",
     find: (facts) => {
       const allowed = belowAnchor(facts)[0]?.keyUsage ?? [ANY_USAGE];
       return Object.entries(USAGES)
@@ -98,7 +98,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     level: "error",
     when: "A certificate in a key store is signed with SHA-1 or MD5, or its key is too small.",
     meaning: "The server does not start with it, or peers reject it. Apache may accept it.",
-    remedy: "Issue a new certificate. Until then, allowWeakCertificates=true accepts what Java accepts.",
+    fix: "Issue a new certificate. Until then, allowWeakCertificates=true accepts what Java accepts.",
     find: weakCertificates,
   },
   {
@@ -106,7 +106,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     level: "error",
     when: "A trusted CA with constraints has expired, or is used with allowWeakCertificates.",
     meaning: "Its certificates are rejected, although Java accepts them.",
-    remedy: "Renew the CA, or replace the weak certificates and remove the option.",
+    fix: "Renew the CA, or replace the weak certificates and remove the option.",
     find: constrainedCas,
   },
 ];

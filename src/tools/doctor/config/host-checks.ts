@@ -5,7 +5,7 @@ import { versionOfFileName } from "../../../config/membership.ts";
 import type { FileSettings } from "../../../config/settings.ts";
 import { sameMembers } from "../../../core/quorum/membership.ts";
 import type { Check } from "../check.ts";
-import { everybodyMay, type HostMachine } from "../machine.ts";
+import { allowsEveryone, type HostMachine } from "../machine.ts";
 
 /** A configuration that loads, and its environment. */
 export interface HostFacts {
@@ -26,7 +26,7 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
     level: "advice",
     when: "The file is UTF-16, or a byte order mark precedes its first key.",
     meaning: "Menagerie reads the file. Apache ZooKeeper misses the first key, or with UTF-16 all keys.",
-    remedy: "Save the file as UTF-8 without a byte order mark.",
+    fix: "Save the file as UTF-8 without a byte order mark.",
     find: ({ file, bytes }) =>
       (bytes.includes(0) || /^\ufeff\w/.test(bytes.toString())) &&
       `${file} is UTF-16 or has a byte order mark.`,
@@ -36,8 +36,7 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
     level: "warning",
     when: "A data directory is below /tmp or /var/tmp, as in the sample configuration.",
     meaning: "The system deletes old files there, and often all of them at a reboot.",
-    remedy:
-      "Stop the server, move the directory to a place such as /var/lib/zookeeper, and change the setting.",
+    fix: "Stop the server, move the directory to a place such as /var/lib/zookeeper, and change the setting.",
     find: ({ config: { files } }) =>
       [files.dataDir, files.dataLogDir].map(
         (path) => /^(\/var)?\/tmp(\/|$)/.test(path) && `The data is in ${path}.`,
@@ -48,7 +47,7 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
     level: "advice",
     when: "autopurge.purgeInterval is not set.",
     meaning: "Old snapshots and logs stay until the disk is full, unless another job deletes them.",
-    remedy: "Set autopurge.purgeInterval=1 to purge every hour.",
+    fix: "Set autopurge.purgeInterval=1 to purge every hour.",
     find: ({ config }) => config.storage.purgeIntervalMs <= 0 && "Automatic purging is off.",
   },
   {
@@ -56,7 +55,7 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
     level: "warning",
     when: "This machine cannot resolve the host of a server line.",
     meaning: "This server cannot connect to that member, and cannot follow it if it becomes leader.",
-    remedy: "Correct the name or its DNS record. In Kubernetes, set publishNotReadyAddresses on the service.",
+    fix: "Correct the name or its DNS record. In Kubernetes, set publishNotReadyAddresses on the service.",
     find: ({ unresolvedHosts }) => unresolvedHosts.map((host) => `${host} has no address.`),
   },
   {
@@ -65,7 +64,7 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
     when: "A dynamic file with a higher version lies beside the one in use.",
     meaning:
       "A deployment has probably overwritten zoo.cfg after a reconfig. The server starts with old members.",
-    remedy: "Compare both with /zookeeper/config, and point dynamicConfigFile at the current one.",
+    fix: "Compare both with /zookeeper/config, and point dynamicConfigFile at the current one.",
     find: ({ file, siblings, config: { ensemble } }) =>
       ensemble.allowsReconfig &&
       siblings
@@ -82,7 +81,7 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
     when: "A .dynamic.next file proposes other members than the current ones.",
     meaning:
       "A reconfig was interrupted. The next leader may complete it, and then needs a quorum of both lists.",
-    remedy: "Start the servers of both lists, and read /zookeeper/config before you retire any of them.",
+    fix: "Start the servers of both lists, and read /zookeeper/config before you retire any of them.",
     find: ({
       file,
       config: {
@@ -100,7 +99,7 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
     level: "warning",
     when: "The file that oraclePath names does not exist.",
     meaning: "This server cannot go on alone when the other one fails.",
-    remedy: "Start the failure detector that writes the file, or correct the path.",
+    fix: "Start the failure detector that writes the file, or correct the path.",
     find: ({ config: { ensemble }, machine }) =>
       ensemble.oraclePath !== null &&
       machine.stat(ensemble.oraclePath) === undefined &&
@@ -111,18 +110,19 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
     level: "warning",
     when: "The mode of zoo.cfg lets every user write it.",
     meaning: "Any local user can become the super user at the next restart.",
-    remedy: "Run chmod o-w on the file.",
-    find: ({ file, machine }) => everybodyMay("write", machine.stat(file)) && `Everybody may write ${file}.`,
+    fix: "Run chmod o-w on the file.",
+    find: ({ file, machine }) =>
+      allowsEveryone("write", machine.stat(file)) && `Everybody may write ${file}.`,
   },
   {
     id: "secrets-readable",
     level: "warning",
     when: "The mode of a key store, a JAAS file or a file with passwords lets every user read it.",
     meaning: "A local user who can reach the file can act as this server or as its clients.",
-    remedy: "Run chmod o-r on the file. Replace the secrets if others use this machine.",
+    fix: "Run chmod o-r on the file. Replace the secrets if others use this machine.",
     find: (facts) =>
       secretFiles(facts).map(
-        (path) => everybodyMay("read", facts.machine.stat(path)) && `Everybody may read ${path}.`,
+        (path) => allowsEveryone("read", facts.machine.stat(path)) && `Everybody may read ${path}.`,
       ),
   },
   {
@@ -130,7 +130,7 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
     level: "warning",
     when: "superDigest is not a user name and a Base64 hash.",
     meaning: "The super user cannot log in, which is usually noticed during an emergency.",
-    remedy: "Write user:HASH, where HASH is the Base64 digest of the text user:password.",
+    fix: "Write user:HASH, where HASH is the Base64 digest of the text user:password.",
     find: ({ config: { auth } }) =>
       auth.superDigest !== null &&
       !isDigestId(auth.superDigest.reveal()) &&
@@ -142,7 +142,7 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
     when: "The members use neither TLS nor SASL with each other.",
     meaning:
       "Anyone who can reach the quorum port can join as a server and read all data, regardless of ACLs.",
-    remedy: "Restrict the quorum and election ports with a firewall, or enable sslQuorum.",
+    fix: "Restrict the quorum and election ports with a firewall, or enable sslQuorum.",
     find: ({ config: { ensemble } }) =>
       ensemble.isDistributed &&
       !ensemble.hasTls &&
@@ -154,7 +154,7 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
     level: "advice",
     when: "A plain client port is open on all addresses beside the secure one.",
     meaning: "Clients can avoid both the encryption and the check of their certificate.",
-    remedy: "Remove clientPort, or set clientPortAddress=127.0.0.1 to keep it for local probes.",
+    fix: "Remove clientPort, or set clientPortAddress=127.0.0.1 to keep it for local probes.",
     find: ({ config: { clients } }) =>
       clients.securePort !== null &&
       clients.port !== null &&

@@ -16,7 +16,7 @@ const REJECTIONS: readonly Explanation[] = [
     pattern: /myid file is missing/,
     when: "A member of an ensemble has no myid file.",
     meaning: "The server does not know which member it is, and does not start.",
-    remedy: "Check that the data disk is mounted. On a new server, write its id into dataDir/myid.",
+    fix: "Check that the data disk is mounted. On a new server, write its id into dataDir/myid.",
   },
   {
     id: "myid-invalid",
@@ -24,7 +24,7 @@ const REJECTIONS: readonly Explanation[] = [
     pattern: /serverid .* is not a number/,
     when: "The myid file holds no number.",
     meaning: "The server does not start. A template that was not filled in is the usual cause.",
-    remedy: "Write only the N of this server's server.N line into the file.",
+    fix: "Write only the N of this server's server.N line into the file.",
   },
   {
     id: "myid-not-listed",
@@ -32,7 +32,7 @@ const REJECTIONS: readonly Explanation[] = [
     pattern: /not in the peer list/,
     when: "No server line has the id in myid.",
     meaning: "The server does not start. It was removed, or it has the data directory of another server.",
-    remedy: "Correct myid or the server lines. Never give it the id of a server that is running.",
+    fix: "Correct myid or the server lines. Never give it the id of a server that is running.",
   },
   {
     id: "port-conflict",
@@ -40,7 +40,7 @@ const REJECTIONS: readonly Explanation[] = [
     pattern: /use the same port/,
     when: "Two settings of one server name the same port.",
     meaning: "The second listener cannot open, so the server does not start.",
-    remedy: "Use different ports for clients, the quorum, elections, metrics and the AdminServer.",
+    fix: "Use different ports for clients, the quorum, elections, metrics and the AdminServer.",
   },
   {
     id: "dynamic-file-missing",
@@ -48,7 +48,7 @@ const REJECTIONS: readonly Explanation[] = [
     pattern: /dynamicConfigFile: Error processing/,
     when: "The file that dynamicConfigFile names does not exist.",
     meaning: "The server does not know its ensemble, and does not start.",
-    remedy: "Copy the current dynamic file from another member, and keep it on a persistent disk.",
+    fix: "Copy the current dynamic file from another member, and keep it on a persistent disk.",
   },
   {
     id: "files-misplaced",
@@ -57,7 +57,7 @@ const REJECTIONS: readonly Explanation[] = [
     when: "Logs lie in the snapshot directory, or snapshots in the log directory.",
     meaning:
       "A directory was changed without moving its files. The server refuses to start without their data.",
-    remedy: "Stop the server and move the files, or restore the earlier dataDir and dataLogDir.",
+    fix: "Stop the server and move the files, or restore the earlier dataDir and dataLogDir.",
   },
   {
     id: "config-refused",
@@ -65,7 +65,7 @@ const REJECTIONS: readonly Explanation[] = [
     pattern: /./,
     when: "The server would refuse a value, a key store, a JAAS file or a directory.",
     meaning: "A server that is running now will not come back after its next restart.",
-    remedy: "Correct what the message names, and run the doctor again.",
+    fix: "Correct what the message names, and run the doctor again.",
   },
 ];
 
@@ -76,7 +76,7 @@ const NOTICES: readonly Explanation[] = [
     pattern: /names no server/,
     when: "The dynamic file lists no server.",
     meaning: "The server starts alone and accepts writes that its ensemble never sees.",
-    remedy: "Stop the server, and copy the dynamic file from another member.",
+    fix: "Stop the server, and copy the dynamic file from another member.",
   },
   {
     id: "servers-share-address",
@@ -85,7 +85,7 @@ const NOTICES: readonly Explanation[] = [
     when: "Two server lines have the same host and port.",
     meaning:
       "One of the two members can never be reached, but it still counts towards the size of the quorum.",
-    remedy: "Correct the line on every member.",
+    fix: "Correct the line on every member.",
   },
   {
     id: "single-server-line",
@@ -93,7 +93,7 @@ const NOTICES: readonly Explanation[] = [
     pattern: /only one server specified/,
     when: "There is exactly one server line.",
     meaning: "The line is ignored. The server runs standalone, and no other server can join it.",
-    remedy: "Add the other members, or set standaloneEnabled=false to grow the ensemble later.",
+    fix: "Add the other members, or set standaloneEnabled=false to grow the ensemble later.",
   },
   {
     id: "peer-type-mismatch",
@@ -101,7 +101,7 @@ const NOTICES: readonly Explanation[] = [
     pattern: /doesn't match peerType \(OBSERVER/,
     when: "peerType says observer, but the server's line does not.",
     meaning: "The line decides, so this server votes and counts towards the quorum.",
-    remedy: "Add :observer to its line on every member, or remove peerType.",
+    fix: "Add :observer to its line on every member, or remove peerType.",
   },
   {
     id: "key-misspelled",
@@ -109,7 +109,7 @@ const NOTICES: readonly Explanation[] = [
     pattern: /is not an option.*(did you mean|invisible)/,
     when: "An unknown key is close to a known one, or has an invisible character.",
     meaning: "The line is ignored, and the option keeps its default.",
-    remedy: "Correct the key. Keys are case-sensitive, and have no zookeeper. prefix in this file.",
+    fix: "Correct the key. Keys are case-sensitive, and have no zookeeper. prefix in this file.",
   },
   {
     id: "key-unknown",
@@ -117,7 +117,7 @@ const NOTICES: readonly Explanation[] = [
     pattern: /is not an option/,
     when: "A key is not an option of ZooKeeper.",
     meaning: "The line has no effect, unless a Java plugin of an Apache server reads it.",
-    remedy: "Remove the line if nothing needs it.",
+    fix: "Remove the line if nothing needs it.",
   },
   {
     id: "option-inactive",
@@ -125,7 +125,7 @@ const NOTICES: readonly Explanation[] = [
     pattern: /no effect without/,
     when: "An option is set, but the feature that it belongs to is off.",
     meaning: "The line has no effect.",
-    remedy: "Add the setting that the message names, or remove the line.",
+    fix: "Add the setting that the message names, or remove the line.",
   },
   {
     id: "key-repeated",
@@ -133,7 +133,7 @@ const NOTICES: readonly Explanation[] = [
     pattern: /is set twice/,
     when: "A key is set twice with different values.",
     meaning: "Only the last line counts, so a change to the first one does nothing.",
-    remedy: "Remove one of the lines.",
+    fix: "Remove one of the lines.",
   },
   {
     id: "comment-in-value",
@@ -141,7 +141,7 @@ const NOTICES: readonly Explanation[] = [
     pattern: /a comment after a value/,
     when: "A comment follows a value on the same line.",
     meaning: "The comment becomes part of the path, password or list.",
-    remedy: "Move the comment to a line of its own. If the value is a data directory, move its data too.",
+    fix: "Move the comment to a line of its own. If the value is a data directory, move its data too.",
   },
   {
     id: "path-relative",
@@ -149,7 +149,7 @@ const NOTICES: readonly Explanation[] = [
     pattern: /is relative\./,
     when: "A data directory is a relative path without a leading dot.",
     meaning: "A server that is started from another directory finds no data and starts empty.",
-    remedy: "Write the absolute path of the directory that holds the data now.",
+    fix: "Write the absolute path of the directory that holds the data now.",
   },
   {
     id: "path-misread",
@@ -157,7 +157,7 @@ const NOTICES: readonly Explanation[] = [
     pattern: /a backslash|quotes are part|are not replaced|Windows path/,
     when: "A path has quotes, single backslashes, a tilde or a shell variable.",
     meaning: "No shell reads this file, so the server uses another path than the one that was meant.",
-    remedy: "Write the plain absolute path with forward slashes, and move any data there.",
+    fix: "Write the plain absolute path with forward slashes, and move any data there.",
   },
   {
     id: "auth-provider-unknown",
@@ -165,7 +165,7 @@ const NOTICES: readonly Explanation[] = [
     pattern: /no such provider/,
     when: "An authProvider is not one of ZooKeeper's own.",
     meaning: "Clients of its scheme cannot log in to Menagerie, or to an Apache server that lacks the class.",
-    remedy: "Correct the class name, or move those clients to sasl, x509 or digest.",
+    fix: "Correct the class name, or move those clients to sasl, x509 or digest.",
   },
   {
     id: "sasl-without-users",
@@ -173,7 +173,7 @@ const NOTICES: readonly Explanation[] = [
     pattern: /no (user|server) can log in/,
     when: "SASL is enabled without a usable source of logins.",
     meaning: "Every SASL login fails.",
-    remedy: "Name the JAAS file in SERVER_JVMFLAGS, for the doctor too, or set sasl.passwordFile.",
+    fix: "Name the JAAS file in SERVER_JVMFLAGS, for the doctor too, or set sasl.passwordFile.",
   },
   {
     id: "value-not-applied",
@@ -182,7 +182,7 @@ const NOTICES: readonly Explanation[] = [
     pattern: /^(?!No server failure|Non-optimal|Peer type from)/,
     when: "The server would correct a value or leave it without effect.",
     meaning: "The server behaves differently from what the file says.",
-    remedy: "Write the value that the message names, or remove the line.",
+    fix: "Write the value that the message names, or remove the line.",
   },
 ];
 

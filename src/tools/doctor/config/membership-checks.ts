@@ -17,7 +17,7 @@ export const MEMBERSHIP_CHECKS: readonly Check<MembershipFacts>[] = [
     level: "warning",
     when: "There are two voters and no oracle is known.",
     meaning: "The ensemble stops when either one fails, so it is less available than a single server.",
-    remedy: "Add a third voter.",
+    fix: "Add a third voter.",
     find: ({ membership, hasOracle }) =>
       voterCount(membership) === 2 && !hasOracle && "The ensemble has 2 voters.",
   },
@@ -27,7 +27,7 @@ export const MEMBERSHIP_CHECKS: readonly Check<MembershipFacts>[] = [
     when: "The number of voters is even and above two.",
     meaning:
       "The ensemble survives no more failures than with one voter less, and an even split stops both halves.",
-    remedy: "Add a voter, or make one an observer.",
+    fix: "Add a voter, or make one an observer.",
     find: ({ membership }) => {
       const count = voterCount(membership);
       return (
@@ -40,7 +40,7 @@ export const MEMBERSHIP_CHECKS: readonly Check<MembershipFacts>[] = [
     level: "advice",
     when: "There are more than seven voters without groups.",
     meaning: "Each write waits for a majority, so more voters make writes and elections slower.",
-    remedy: "Keep five or seven voters, and make the others observers.",
+    fix: "Keep five or seven voters, and make the others observers.",
     find: ({ membership }) =>
       membership.hierarchy === null &&
       voterCount(membership) > 7 &&
@@ -51,7 +51,7 @@ export const MEMBERSHIP_CHECKS: readonly Check<MembershipFacts>[] = [
     level: "warning",
     when: "The groups and weights leave no quorum without one particular server.",
     meaning: "A failure or restart of that one server stops the ensemble.",
-    remedy: "Use at least three groups, or weights with which no server has half of its group.",
+    fix: "Use at least three groups, or weights with which no server has half of its group.",
     find: ({ membership }) =>
       membership.hierarchy !== null &&
       membership.servers.map(
@@ -63,7 +63,7 @@ export const MEMBERSHIP_CHECKS: readonly Check<MembershipFacts>[] = [
     level: "warning",
     when: "Several voters share a host, other than localhost, and the rest are no quorum.",
     meaning: "The failure of that one machine stops the ensemble.",
-    remedy: "Give each voter a machine of its own.",
+    fix: "Give each voter a machine of its own.",
     find: ({ membership }) =>
       membership.servers
         .filter(isRemote)
@@ -82,7 +82,7 @@ export const MEMBERSHIP_CHECKS: readonly Check<MembershipFacts>[] = [
     level: "warning",
     when: "One server line has a loopback address while others name other machines.",
     meaning: "No other machine can reach a member at that address.",
-    remedy: "Write the name under which the other members reach it.",
+    fix: "Write the name under which the other members reach it.",
     find: ({ membership: { servers } }) => servers.some(isRemote) && servers.filter(isLoopback).map(hostText),
   },
   {
@@ -91,8 +91,7 @@ export const MEMBERSHIP_CHECKS: readonly Check<MembershipFacts>[] = [
     when: "The line of another server has the address 0.0.0.0.",
     meaning:
       "This server dials its own machine instead of that member. The file was probably copied from there.",
-    remedy:
-      "Write real hosts in all lines, and set quorumListenOnAllIPs=true where a server cannot bind its own.",
+    fix: "Write real hosts in all lines, and set quorumListenOnAllIPs=true where a server cannot bind its own.",
     find: ({ membership: { servers }, ownId }) =>
       servers.some(isRemote) &&
       servers.filter((server) => server.id !== ownId && isAnyAddress(hostOf(server))).map(hostText),
@@ -103,7 +102,7 @@ export const MEMBERSHIP_CHECKS: readonly Check<MembershipFacts>[] = [
     when: "A server id is above 254.",
     meaning:
       "Session ids hold only 8 bits of the server id and may collide. The value 255 also marks TTL znodes.",
-    remedy: "Replace the member with one that has an id from 1 to 254.",
+    fix: "Replace the member with one that has an id from 1 to 254.",
     find: ({ membership }) => membership.servers.map(({ id }) => id > 254 && `There is a server.${id}.`),
   },
 ];

@@ -8,7 +8,7 @@ export const SECURITY_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "skipACL is on.",
     meaning: "Every client may read, change and delete everything, and use reconfig if that is enabled.",
-    remedy: "Remove skipACL, and give administrators a superDigest.",
+    fix: "Remove skipACL, and give administrators a superDigest.",
     find: ({ auth }) => auth.skipsAcl && "ACLs are not checked.",
   },
   {
@@ -17,7 +17,7 @@ export const SECURITY_CHECKS: readonly Check<OptionValues>[] = [
     when: "The whitelist allows dump, wchc or wchp.",
     meaning:
       "Anybody can list paths and sessions without logging in. With many watches that slows the server.",
-    remedy: "List only what you use, such as 4lw.commands.whitelist=srvr,ruok,mntr,conf,cons,envi.",
+    fix: "List only what you use, such as 4lw.commands.whitelist=srvr,ruok,mntr,conf,cons,envi.",
     find: ({ admin }) =>
       admin.fourLetterWords.map(
         (word) => ["*", "dump", "wchc", "wchp"].includes(word) && `The whitelist has ${word}.`,
@@ -28,7 +28,7 @@ export const SECURITY_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "An entry of the whitelist is not four lowercase letters or a star.",
     meaning: "The entry allows nothing, so probes and monitoring that need the word are refused.",
-    remedy: "Separate the words with commas, and write no quotes.",
+    fix: "Separate the words with commas, and write no quotes.",
     find: ({ admin }) =>
       admin.fourLetterWords.map(
         (word) => !/^(\*|[a-z]{4}|)$/.test(word) && `4lw.commands.whitelist has the entry ${word}.`,
@@ -39,7 +39,7 @@ export const SECURITY_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "The AdminServer trusts X-Forwarded-For and listens on all addresses.",
     meaning: "A caller that bypasses your proxy can claim any address, and so pass ACLs of the ip scheme.",
-    remedy: "Set admin.serverAddress to an address that only the proxy reaches.",
+    fix: "Set admin.serverAddress to an address that only the proxy reaches.",
     find: ({ auth, admin }) =>
       auth.trustsForwardedFor &&
       admin.address === "0.0.0.0" &&
@@ -50,7 +50,7 @@ export const SECURITY_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "SASL between servers is enabled but not required.",
     meaning: "A server without credentials can still join. This state is only a step of a rolling change.",
-    remedy: "Set quorum.auth.learnerRequireSasl on all members, and then quorum.auth.serverRequireSasl.",
+    fix: "Set quorum.auth.learnerRequireSasl on all members, and then quorum.auth.serverRequireSasl.",
     find: ({ ensemble: { sasl } }) =>
       sasl.isEnabled && !sasl.serverRequires && "quorum.auth.serverRequireSasl is off.",
   },
@@ -59,7 +59,7 @@ export const SECURITY_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "portUnification is still on beside sslQuorum.",
     meaning: "A server without a certificate can still join. This state is only a step of a rolling change.",
-    remedy: "Remove portUnification once all members have sslQuorum=true.",
+    fix: "Remove portUnification once all members have sslQuorum=true.",
     find: ({ ensemble }) =>
       ensemble.hasTls && ensemble.isPortUnified && "The quorum ports accept plain connections.",
   },
@@ -68,7 +68,7 @@ export const SECURITY_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "Quorum TLS does not verify host names, or does not require a certificate.",
     meaning: "The traffic is encrypted, but a host that is not a member can impersonate one.",
-    remedy: "Give each member a certificate for its host, and remove the setting.",
+    fix: "Give each member a certificate for its host, and remove the setting.",
     find: ({ ensemble, tls: { quorum } }) =>
       ensemble.hasTls && [
         !quorum.verifiesServerName && "ssl.quorum.hostnameVerification is off.",
@@ -80,7 +80,7 @@ export const SECURITY_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "A protocol older than TLS 1.2 is enabled.",
     meaning: "These protocols are insecure, and current runtimes refuse them.",
-    remedy: "Enable only TLSv1.2 and TLSv1.3.",
+    fix: "Enable only TLSv1.2 and TLSv1.3.",
     find: ({ tls }) =>
       [tls.client, tls.quorum]
         .flatMap(({ protocol, enabledProtocols }) => [protocol ?? "", ...enabledProtocols])

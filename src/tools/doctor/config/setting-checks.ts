@@ -9,7 +9,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "forceSync is off.",
     meaning: "A power failure can lose acknowledged writes.",
-    remedy: "Remove forceSync=no. If writes are then too slow, give dataLogDir a fast device of its own.",
+    fix: "Remove forceSync=no. If writes are then too slow, give dataLogDir a fast device of its own.",
     find: ({ storage }) => !storage.syncsLog && "Writes are acknowledged before they are on the disk.",
   },
   {
@@ -17,7 +17,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "digest.enabled is false.",
     meaning: "If the data of this server diverges from that of the others, this is not detected.",
-    remedy: "Remove the setting from all servers.",
+    fix: "Remove the setting from all servers.",
     find: ({ tree }) => !tree.hasDigest && "The tree digest is off.",
   },
   {
@@ -26,7 +26,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     when: "snapshot.trust.empty is still on.",
     meaning:
       "The option is meant for one start after an upgrade from 3.4. Later it can hide a loss of snapshots.",
-    remedy: "Remove the setting once the server has written a snapshot.",
+    fix: "Remove the setting once the server has written a snapshot.",
     find: ({ storage }) => storage.trustsEmptySnapshot && "The server may start without a snapshot.",
   },
   {
@@ -34,7 +34,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "tickTime is below 100 ms.",
     meaning: "All timeouts are multiples of the tick, so a short pause ends sessions and starts elections.",
-    remedy: "Write the value in milliseconds. The usual one is 2000.",
+    fix: "Write the value in milliseconds. The usual one is 2000.",
     find: ({ sessions }) => sessions.tickTimeMs < 100 && `tickTime is ${sessions.tickTimeMs} ms.`,
   },
   {
@@ -42,7 +42,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "syncLimit amounts to less than 1 s.",
     meaning: "One slow disk write or garbage collection drops a follower from the quorum.",
-    remedy: "Raise syncLimit on all members. The usual value amounts to 10 s.",
+    fix: "Raise syncLimit on all members. The usual value amounts to 10 s.",
     find: (values) =>
       syncLimitMs(values) > 0 &&
       syncLimitMs(values) < 1000 &&
@@ -53,7 +53,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "syncLimit amounts to more than 2 minutes.",
     meaning: "If the leader hangs or loses power, no write succeeds for that long.",
-    remedy: "Write syncLimit in ticks, not in milliseconds. The usual value is 5.",
+    fix: "Write syncLimit in ticks, not in milliseconds. The usual value is 5.",
     find: (values) =>
       syncLimitMs(values) > 2 * MINUTE_MS && `syncLimit amounts to ${syncLimitMs(values) / 1000} s.`,
   },
@@ -63,7 +63,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     when: "initLimit is smaller than syncLimit.",
     meaning:
       "A follower gets less time to fetch the whole tree than to answer one ping, so it may never join.",
-    remedy: "Check whether the two values are swapped. The usual ones are initLimit=10 and syncLimit=5.",
+    fix: "Check whether the two values are swapped. The usual ones are initLimit=10 and syncLimit=5.",
     find: ({ ensemble: { initLimitTicks: init, syncLimitTicks: sync } }) =>
       init > 0 && init < sync && `initLimit is ${init} ticks, and syncLimit is ${sync} ticks.`,
   },
@@ -73,7 +73,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     when: "minSessionTimeout is shorter than one tick.",
     meaning:
       "Followers report live sessions only twice per tick, so such a short session can expire while in use.",
-    remedy: "Set minSessionTimeout to at least two ticks, or lower tickTime.",
+    fix: "Set minSessionTimeout to at least two ticks, or lower tickTime.",
     find: ({ sessions: { timeoutMinMs, tickTimeMs } }) =>
       timeoutMinMs >= 0 &&
       timeoutMinMs < tickTimeMs &&
@@ -85,7 +85,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     when: "maxSessionTimeout is below 4 s.",
     meaning:
       "Clients silently get this timeout whatever they ask for, and lose their locks in any short pause.",
-    remedy: "Raise maxSessionTimeout to the longest timeout that your clients ask for.",
+    fix: "Raise maxSessionTimeout to the longest timeout that your clients ask for.",
     find: ({ sessions: { timeoutMaxMs } }) =>
       timeoutMaxMs >= 0 && timeoutMaxMs < 4000 && `maxSessionTimeout is ${timeoutMaxMs} ms.`,
   },
@@ -94,7 +94,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "minSessionTimeout is above 1 minute.",
     meaning: "The locks of a client that has crashed stay for that long, whatever timeout it asked for.",
-    remedy: "Lower minSessionTimeout. To allow long sessions, raise only maxSessionTimeout.",
+    fix: "Lower minSessionTimeout. To allow long sessions, raise only maxSessionTimeout.",
     find: ({ sessions: { timeoutMinMs } }) =>
       timeoutMinMs > MINUTE_MS && `minSessionTimeout is ${timeoutMinMs} ms.`,
   },
@@ -104,7 +104,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     when: "jute.maxbuffer is below 128 KiB.",
     meaning:
       "Java clients restore their watches in packets of 128 KiB. A client with many watches cannot reconnect.",
-    remedy: "Write the value in bytes. The default is 1048575.",
+    fix: "Write the value in bytes. The default is 1048575.",
     find: ({ requests: { juteMaxBufferBytes: bytes } }) =>
       bytes < MIB / 8 && `jute.maxbuffer is ${bytes} bytes.`,
   },
@@ -113,7 +113,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "jute.maxbuffer is above 64 MiB.",
     meaning: "A few large requests can exhaust the memory, or delay all writes until followers time out.",
-    remedy: "Keep large values elsewhere. Lower the limit only when no znode or logged transaction needs it.",
+    fix: "Keep large values elsewhere. Lower the limit only when no znode or logged transaction needs it.",
     find: ({ requests: { juteMaxBufferBytes: bytes } }) =>
       bytes > 64 * MIB && `jute.maxbuffer is ${mebibytes(bytes)}.`,
   },
@@ -123,7 +123,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     when: "snapCount is below 1,000 transactions.",
     meaning:
       "Under load the server writes its whole tree all the time, which slows the log and fills the disk.",
-    remedy: "Raise snapCount. The default is 100000.",
+    fix: "Raise snapCount. The default is 100000.",
     find: ({ storage }) => storage.snapCount < 1000 && `snapCount is ${storage.snapCount}.`,
   },
   {
@@ -131,7 +131,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "snapCount is above 10,000,000 transactions.",
     meaning: "A restart has to replay a very long log, and that log cannot be purged.",
-    remedy: "Lower snapCount. The default is 100000.",
+    fix: "Lower snapCount. The default is 100000.",
     find: ({ storage }) => storage.snapCount > 10_000_000 && `snapCount is ${storage.snapCount}.`,
   },
   {
@@ -139,7 +139,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "preAllocSize is above 1 GiB.",
     meaning: "Every log file can grow to this size, and so can its copies in backups.",
-    remedy: "Write the value in KiB, not in bytes. The default is 65536.",
+    fix: "Write the value in KiB, not in bytes. The default is 65536.",
     find: ({ storage }) =>
       storage.preallocateBytes > GIB && `preAllocSize is ${mebibytes(storage.preallocateBytes)}.`,
   },
@@ -148,7 +148,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "autopurge.purgeInterval is above two weeks.",
     meaning: "The disk can fill up long before the next purge.",
-    remedy: "Write the value in hours, not in seconds or minutes.",
+    fix: "Write the value in hours, not in seconds or minutes.",
     find: ({ storage: { purgeIntervalMs } }) =>
       purgeIntervalMs > 14 * DAY_MS &&
       `The server purges every ${Math.floor(purgeIntervalMs / DAY_MS)} days.`,
@@ -158,7 +158,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "flushDelay is above 100 ms.",
     meaning: "A write can wait that long before it is even sent to the disk.",
-    remedy: "Remove flushDelay. Writes that arrive together share one sync without it.",
+    fix: "Remove flushDelay. Writes that arrive together share one sync without it.",
     find: ({ storage }) => storage.flushDelayMs > 100 && `flushDelay is ${storage.flushDelayMs} ms.`,
   },
   {
@@ -166,7 +166,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     level: "warning",
     when: "forceSnapshotSync is on.",
     meaning: "Every follower fetches the whole tree after each election, which prolongs the outage.",
-    remedy: "Remove the setting once the repair that needed it is done.",
+    fix: "Remove the setting once the repair that needed it is done.",
     find: ({ ensemble }) => ensemble.forcesSnapshotSync && "As leader, this server always sends snapshots.",
   },
   {
@@ -174,7 +174,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     level: "advice",
     when: "Local sessions are on, but their upgrade is off.",
     meaning: "Clients of this server cannot create ephemeral znodes, so their locks and elections fail.",
-    remedy: "Set localSessionsUpgradingEnabled=true, unless this server is only for readers.",
+    fix: "Set localSessionsUpgradingEnabled=true, unless this server is only for readers.",
     find: ({ sessions }) =>
       sessions.hasLocalSessions && !sessions.upgradesLocalSessions && "localSessionsUpgradingEnabled is off.",
   },
@@ -183,7 +183,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     level: "advice",
     when: "Neither maxClientCnxns nor maxCnxns sets a limit.",
     meaning: "One client that leaks connections can use up all file descriptors.",
-    remedy: "Set maxClientCnxns. Behind a proxy, set maxCnxns.",
+    fix: "Set maxClientCnxns. Behind a proxy, set maxCnxns.",
     find: ({ clients }) =>
       clients.cnxnsPerAddressMax === 0 && clients.cnxnsMax <= 0 && "maxClientCnxns is 0.",
   },

@@ -10,7 +10,7 @@ import {
   snapshotNames,
 } from "../../../storage/directory/file-names.ts";
 import type { Check } from "../check.ts";
-import { everybodyMay } from "../machine.ts";
+import { allowsEveryone } from "../machine.ts";
 import { HOUR_MS, MIB, mebibytes } from "../units.ts";
 import type { DataFacts } from "./data-facts.ts";
 
@@ -31,7 +31,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     when: "Less than 10 % and less than 10 GiB of a data disk are free.",
     meaning:
       "A server stops when it cannot write its log. The disks of all members tend to fill up together.",
-    remedy: MAKE_ROOM,
+    fix: MAKE_ROOM,
     find: volumes(
       ({ bavail, blocks, bsize }) =>
         isNearlyFull(bavail * bsize, blocks * bsize) && `has ${mebibytes(bavail * bsize)} free`,
@@ -42,7 +42,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     level: "error",
     when: "The free space is less than the newest snapshot plus 64 MiB.",
     meaning: "The next snapshot or the log after it will not fit. Every start writes a snapshot too.",
-    remedy: MAKE_ROOM,
+    fix: MAKE_ROOM,
     find: ({ machine, snapDir, snapshots }) => {
       const { bavail = 0, bsize = 0, blocks = 0 } = machine.volume(snapDir) ?? {};
       const needed = (snapshots[0]?.bytes ?? 0) + 64 * MIB;
@@ -58,7 +58,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     level: "warning",
     when: "A data disk has fewer than 1,000 free inodes.",
     meaning: "The server will fail to create its next log, although there is free space.",
-    remedy: "Find the directory with very many files on that disk, for example with du --inodes.",
+    fix: "Find the directory with very many files on that disk, for example with du --inodes.",
     find: volumes(({ files, ffree }) => files > 0 && ffree < 1000 && `has ${ffree} free inodes`),
   },
   {
@@ -66,7 +66,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     level: "warning",
     when: "The data is on tmpfs or ramfs.",
     meaning: "A reboot erases it, including writes that this server has acknowledged.",
-    remedy: "Stop the server, and move the data to a persistent disk.",
+    fix: "Stop the server, and move the data to a persistent disk.",
     find: volumes(({ type }) => type in IN_MEMORY && `is on ${IN_MEMORY[type]}`),
   },
   {
@@ -74,7 +74,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     level: "warning",
     when: "The data is on NFS or SMB.",
     meaning: "Every write waits for the file server, and members that share it fail together.",
-    remedy: "Give each member a local disk or a block volume.",
+    fix: "Give each member a local disk or a block volume.",
     find: volumes(({ type }) => type in ON_NETWORK && `is on ${ON_NETWORK[type]}`),
   },
   {
@@ -82,7 +82,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     level: "advice",
     when: "The data is on an overlay file system.",
     meaning: "It is lost when the container is replaced.",
-    remedy: "Mount a volume at both dataDir and dataLogDir.",
+    fix: "Mount a volume at both dataDir and dataLogDir.",
     find: volumes(({ type }) => type === OVERLAY && "is on overlayfs"),
   },
   {
@@ -90,10 +90,10 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     level: "warning",
     when: "The mode of a version-2 directory lets every user write it.",
     meaning: "Any local user can add or replace data files, regardless of ACLs.",
-    remedy: "Give the directory to the server's user, and run chmod o-rwx on it.",
+    fix: "Give the directory to the server's user, and run chmod o-rwx on it.",
     find: ({ snapDir, logDir, machine }) =>
       [snapDir, logDir].map(
-        (path) => everybodyMay("write", machine.stat(path)) && `Everybody may write ${path}.`,
+        (path) => allowsEveryone("write", machine.stat(path)) && `Everybody may write ${path}.`,
       ),
   },
   {
@@ -102,7 +102,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     when: "The logs and snapshots belong to different users.",
     meaning:
       "The server was once started or restored as another user. Its usual user may be unable to write them.",
-    remedy: "Stop the server, and run chown -R with the server's user on its data directories.",
+    fix: "Stop the server, and run chown -R with the server's user on its data directories.",
     find: ({ snapshots, logs, machine }) => {
       const examples = new Map([...snapshots, ...logs].map(({ path }) => [machine.stat(path)?.uid, path]));
       examples.delete(undefined);
@@ -114,7 +114,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     level: "warning",
     when: "A version-2 directory lies inside another one.",
     meaning: "A copy or a setting is one level off, so the server sees only one of two sets of data.",
-    remedy: "Find out which set is current. dataDir must name the parent of its version-2 directory.",
+    fix: "Find out which set is current. dataDir must name the parent of its version-2 directory.",
     find: ({ snapDir, logDir, entries }) =>
       [snapDir, logDir, ...entries.map(({ path }) => path)].map(
         (path) => /[\\/]version-2[\\/]version-2$/.test(path) && `The path ${path} has version-2 twice.`,
@@ -125,7 +125,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     level: "warning",
     when: "A name starts like that of a log or snapshot, but is not one, such as log.1.gz.",
     meaning: "Menagerie ignores the file, while Apache may misread or purge it. logrotate is a common cause.",
-    remedy: "Keep copies outside version-2, and exclude this directory from log rotation.",
+    fix: "Keep copies outside version-2, and exclude this directory from log rotation.",
     find: ({ entries }) =>
       entries
         .filter(({ name }) => (isLogFileName(name) || isSnapshotFileName(name)) && !name.endsWith(".tmp"))
@@ -140,7 +140,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     level: "warning",
     when: "A temporary snapshot has not grown for an hour.",
     meaning: "The server crashed or ran out of space while it wrote the snapshot.",
-    remedy: "Look for the cause in the server's log. The temporary file can be deleted.",
+    fix: "Look for the cause in the server's log. The temporary file can be deleted.",
     find: ({ entries, machine }) =>
       entries
         .filter(({ name }) => isSnapshotLeftover(name))
@@ -156,7 +156,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     when: "A snapshot from the leader or from a restore is waiting to replace the data.",
     meaning:
       "Menagerie completes this at its next start. Apache would ignore it and start from what is left.",
-    remedy: "Start Menagerie once before you copy this directory or start Apache on it.",
+    fix: "Start Menagerie once before you copy this directory or start Apache on it.",
     find: ({ entries }) =>
       installNames(entries.map(({ name }) => name)).map(({ name }) => `${name} is waiting.`),
   },
@@ -165,7 +165,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     level: "warning",
     when: "A member has repaired itself and kept the damaged files.",
     meaning: "The data is intact again, but the disk has damaged it once. These files are never purged.",
-    remedy: "Check the disk and the kernel log. Then delete the files.",
+    fix: "Check the disk and the kernel log. Then delete the files.",
     find: ({ entries }) =>
       entries.map(({ name, path }) => name.startsWith("damaged.") && `${path} was set aside.`),
   },
@@ -174,7 +174,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     level: "advice",
     when: "menagerie recover has kept the files that it replaced.",
     meaning: "They may hold transactions that the ensemble no longer has. They are never purged.",
-    remedy: "Take a backup, and delete the files when you no longer need them.",
+    fix: "Take a backup, and delete the files when you no longer need them.",
     find: ({ entries }) =>
       entries.map(({ name, path }) => name.startsWith("replaced.") && `${path} was set aside.`),
   },
@@ -183,7 +183,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     level: "warning",
     when: "There are more than 100 snapshots beyond those to retain.",
     meaning: "Nothing purges this directory often enough, so it grows until the disk is full.",
-    remedy: MAKE_ROOM,
+    fix: MAKE_ROOM,
     find: ({ snapshots, snapDir, config }) =>
       snapshots.length > 100 + (config?.storage.purgeRetainCount ?? 3) &&
       `${snapDir} has ${snapshots.length} snapshots.`,
@@ -194,7 +194,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     when: "The file initialize exists although the server has data.",
     meaning:
       "A script probably creates it before every start. A server that has lost its data may then vote.",
-    remedy: "Delete the file, and create it only when you set up a new ensemble.",
+    fix: "Delete the file, and create it only when you set up a new ensemble.",
     find: ({ dataLogDir, logs, machine }) =>
       logs.length > 0 &&
       machine.stat(pathIn(dataLogDir, "initialize")) !== undefined &&

@@ -18,8 +18,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "error",
     when: "A log or a snapshot cannot be read.",
     meaning: "If the server gets the same error, it cannot start from that file.",
-    remedy:
-      "Run the doctor as the server's user. If the error stays, check permissions, links and the kernel log.",
+    fix: "Run the doctor as the server's user. If the error stays, check permissions, links and the kernel log.",
     find: (facts) => [...facts.unreadable, ...rejections("data-inaccessible")(facts)],
   },
   {
@@ -27,7 +26,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "error",
     when: "A log that the next start needs has a damaged record.",
     meaning: "This server has lost transactions that may have been acknowledged. Its disk may be failing.",
-    remedy: REPAIR,
+    fix: REPAIR,
     find: rejections("log-corrupt"),
   },
   {
@@ -35,7 +34,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "error",
     when: "Transactions are missing between the snapshot and the end of the log.",
     meaning: "A log file was deleted or cut. Apache before 3.9.4 starts anyway, and serves wrong data.",
-    remedy: `Put the missing file back if you have it. ${REPAIR}`,
+    fix: `Put the missing file back if you have it. ${REPAIR}`,
     find: rejections("log-gap"),
   },
   {
@@ -44,7 +43,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "A log has zeroed sectors before intact records.",
     meaning:
       "A power failure, a bad disk or a copy of a running server has left a hole. The later records are unusable.",
-    remedy: REPAIR,
+    fix: REPAIR,
     find: ({ recovered }) =>
       recovered?.zeroed !== undefined &&
       `${recovered.zeroed.path} has zeros at offset ${recovered.zeroed.offset}, after ${zxidText(recovered.zeroed.after)}.`,
@@ -54,7 +53,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "error",
     when: "The tree digest stops matching at the start of an epoch.",
     meaning: "The last transactions before that epoch are missing. A log file was probably deleted or cut.",
-    remedy: `Put the missing file back if you have it. ${REPAIR}`,
+    fix: `Put the missing file back if you have it. ${REPAIR}`,
     find: ({ recovered }) =>
       recovered?.epochGap !== undefined &&
       `Transactions are missing between ${zxidText(recovered.epochGap.after)} and ${recovered.epochGap.path}.`,
@@ -64,7 +63,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "error",
     when: "The log has different transactions with the same zxid.",
     meaning: "Files of a backup or of another server were copied over existing data.",
-    remedy: `On a standalone server, move the files of the unwanted history out of version-2. In an ensemble: ${RESYNC}`,
+    fix: `On a standalone server, move the files of the unwanted history out of version-2. In an ensemble: ${RESYNC}`,
     find: rejections("log-order"),
   },
   {
@@ -73,7 +72,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "There are logs but no snapshot.",
     meaning:
       "The snapshots are on another disk or were deleted, or the data is from a 3.4 server that has not taken a snapshot yet.",
-    remedy:
+    fix:
       "If you named a dataLogDir, name the server's zoo.cfg instead. " +
       `Otherwise check dataDir and its mount. After 3.4, start once with snapshot.trust.empty=true. ${REPAIR}`,
     find: rejections("snapshot-missing"),
@@ -83,7 +82,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "error",
     when: "Every snapshot is damaged.",
     meaning: "The server cannot rebuild its tree from this directory.",
-    remedy: REPAIR,
+    fix: REPAIR,
     find: rejections("snapshots-unreadable"),
   },
   {
@@ -91,7 +90,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "error",
     when: "A file has a newer format than this release reads.",
     meaning: "A later release has written the data, and this one refuses to start on it.",
-    remedy: "Use the release that wrote the file.",
+    fix: "Use the release that wrote the file.",
     find: rejections("newer-format"),
   },
   {
@@ -100,7 +99,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "A snapshot is incomplete or has a wrong checksum.",
     meaning:
       "It is useless for a start or as a backup. A crash, a full disk or a failing disk has caused this.",
-    remedy:
+    fix:
       "Check the disk. Keep all older snapshots and logs until there is a newer valid snapshot. " +
       "menagerie recover shows how far the data is readable.",
     find: ({ snapshots, recovered }) => [
@@ -114,7 +113,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "A log that the next start does not read has a damaged record.",
     meaning:
       "The server can start, but it cannot fall back to an older snapshot or answer history queries for that range.",
-    remedy: "Check the disk, and take a new backup. menagerie recover shows which transactions are readable.",
+    fix: "Check the disk, and take a new backup. menagerie recover shows which transactions are readable.",
     find: ({ logs, recovered }) =>
       recovered !== undefined &&
       logs.map(
@@ -129,7 +128,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "The log ends with an incomplete write.",
     meaning:
       "The server crashed, or the file was copied while in use. After a crash nothing acknowledged is lost.",
-    remedy: "Leave the file as it is: the next start drops that write. Find out why the server stopped.",
+    fix: "Leave the file as it is: the next start drops that write. Find out why the server stopped.",
     find: ({ recovered }) =>
       recovered?.zeroed === undefined &&
       recovered?.logTail.torn.map(({ name, offset }) => `${name} is incomplete from offset ${offset}.`),
@@ -139,8 +138,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "warning",
     when: "A log file is too short for its header.",
     meaning: "The disk was probably full. Most Apache releases refuse to start with such a file.",
-    remedy:
-      "Make room on the disk, and delete that file while the server is stopped. It holds no transaction.",
+    fix: "Make room on the disk, and delete that file while the server is stopped. It holds no transaction.",
     find: ({ logs }) =>
       logs.map(({ path, bytes }) => bytes < LOG_HEADER_BYTES && `${path} has ${bytes} bytes.`),
   },
@@ -150,7 +148,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "The name of a log differs from its first zxid.",
     meaning:
       "Recovery and purging select files by name, so they can skip or delete transactions that are needed.",
-    remedy: "Stop the server, and name the file log.ZXID after its first transaction, without 0x.",
+    fix: "Stop the server, and name the file log.ZXID after its first transaction, without 0x.",
     find: ({ logs }) =>
       logs.map(
         ({ path, zxid, firstZxid = zxid }) =>
@@ -162,7 +160,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "warning",
     when: "A voter has taken several snapshots, but its dataLogDir has no log.",
     meaning: "The server would start from its snapshot, without any of the writes that came after it.",
-    remedy:
+    fix:
       "Before you start it, check dataLogDir and its mount. Make sure that no job deletes log.* as text logs. " +
       "If the logs are lost, run menagerie recover.",
     find: ({ config, logs, logDir, snapshots }) =>
@@ -177,7 +175,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "The log ends before the last transaction that ran while the snapshot was written.",
     meaning:
       "The tree may hold only a part of those transactions. A backup has probably copied the logs first.",
-    remedy:
+    fix:
       "Get the rest of the log. In a backup, always copy the snapshots before the logs. " +
       "If the log is lost, run menagerie recover.",
     find: ({ recovered, logs }) => {
@@ -192,7 +190,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "error",
     when: "The recovered tree does not have the digest that was recorded with it.",
     meaning: "The checksums are right, but the data differs from what the leader had at that zxid.",
-    remedy: `${RESYNC} On a standalone server, restore a backup.`,
+    fix: `${RESYNC} On a standalone server, restore a backup.`,
     find: ({ mismatchZxid, recovered }) =>
       // Report this only if recovery succeeded. A missing snapshot or log also changes the digest, and other checks
       // report that.
@@ -207,8 +205,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "A member has marked its data as damaged.",
     meaning:
       "It neither votes nor serves until it has the data from its peers. Apache cannot start here meanwhile.",
-    remedy:
-      "Keep it running, and start all other members. Do not edit currentEpoch. If it stays so, run menagerie recover.",
+    fix: "Keep it running, and start all other members. Do not edit currentEpoch. If it stays so, run menagerie recover.",
     find: ({ isUnderRepair, snapDir }) => isUnderRepair && `currentEpoch in ${snapDir} has the mark.`,
   },
   {
@@ -216,7 +213,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "error",
     when: "acceptedEpoch or currentEpoch holds no valid number.",
     meaning: "The member does not know what it has promised to a leader, and does not start.",
-    remedy: RESYNC,
+    fix: RESYNC,
     find: rejections("epoch-file"),
   },
   {
@@ -224,7 +221,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "error",
     when: "acceptedEpoch is lower than currentEpoch or than the epoch of the data.",
     meaning: "The files come from different servers or times, and the member does not start.",
-    remedy: RESYNC,
+    fix: RESYNC,
     find: rejections("epoch-order"),
   },
   {
@@ -233,7 +230,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "currentEpoch is lower than the epoch of the data.",
     meaning:
       "The member crashed during a sync. Menagerie corrects this at its start, but Apache refuses to start.",
-    remedy: `For an Apache member: ${RESYNC}`,
+    fix: `For an Apache member: ${RESYNC}`,
     find: ({ recovered, currentEpoch, acceptedEpoch = 0 }) => {
       const epoch = recovered === undefined ? 0 : epochOf(recovered.lastZxid);
       return (
@@ -248,7 +245,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "error",
     when: "A member has been in an epoch, but has neither snapshots nor logs.",
     meaning: "Elections compare epochs first, so this empty server can win against one that has older data.",
-    remedy: `Put the files back if you have them. Otherwise: ${RESYNC}`,
+    fix: `Put the files back if you have them. Otherwise: ${RESYNC}`,
     find: ({ currentEpoch = 0, snapshots, logs, isUnderRepair }) =>
       currentEpoch > 0 &&
       snapshots.length + logs.length === 0 &&
@@ -261,8 +258,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "The epoch is above half of Menagerie's limit of 2,097,151.",
     meaning:
       "Elections have run in a loop for a long time, or the file was edited. Menagerie stops at the limit.",
-    remedy:
-      "Find the cause of the elections. To start at epoch 1 again, export the tree into a new ensemble.",
+    fix: "Find the cause of the elections. To start at epoch 1 again, export the tree into a new ensemble.",
     find: ({ acceptedEpoch = 0 }) => acceptedEpoch > EPOCH_MAX / 2 && `acceptedEpoch is ${acceptedEpoch}.`,
   },
   {
@@ -271,7 +267,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "The data is that of a member, but zoo.cfg describes a standalone server.",
     meaning:
       "The server accepts writes alone. They conflict with those of its ensemble if it ever joins again.",
-    remedy: "Restore the server lines. If it is to stay alone, delete currentEpoch and acceptedEpoch.",
+    fix: "Restore the server lines. If it is to stay alone, delete currentEpoch and acceptedEpoch.",
     find: ({ config, currentEpoch = 0 }) =>
       config?.ensemble.isDistributed === false &&
       currentEpoch > 0 &&

@@ -33,7 +33,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
     level: "warning",
     when: "The data of a znode is above 80 % of jute.maxbuffer.",
     meaning: "Beyond the limit, its writer loses the connection at every attempt, without a clear error.",
-    remedy: "Split or compress the value, or raise jute.maxbuffer on all servers and clients.",
+    fix: "Split or compress the value, or raise jute.maxbuffer on all servers and clients.",
     find: ({ tree, nodes, largeBytes }) =>
       nodes
         .filter((node) => tree.dataLength(node) > largeBytes)
@@ -44,7 +44,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
     level: "warning",
     when: "The list of a znode's children is above 80 % of jute.maxbuffer.",
     meaning: "Beyond the limit, Java clients cannot list the children, not even to delete them.",
-    remedy: "Delete the children that are not needed, or spread them over several parents.",
+    fix: "Delete the children that are not needed, or spread them over several parents.",
     find: ({ tree, nodes, largeBytes }) =>
       nodes
         .filter((node) => tree.numChildren(node) > 0 && listBytes(tree.childNames(node)) > largeBytes)
@@ -56,7 +56,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
     when: "The paths of one session's ephemerals are above 80 % of jute.maxbuffer.",
     meaning:
       "Apache lists them in one transaction when the session ends. If that is too large, the ensemble fails.",
-    remedy: "Make that client delete ephemerals before it stops, and spread them over several sessions.",
+    fix: "Make that client delete ephemerals before it stops, and spread them over several sessions.",
     find: ({ tree, database, largeBytes }) =>
       [...database.sessions.values()].map(
         ({ id }) =>
@@ -69,7 +69,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
     level: "warning",
     when: "The child counter of a znode is above 2,000,000,000, or has overflowed.",
     meaning: "After 2,147,483,647, sequential names no longer increase, which breaks locks and queues.",
-    remedy: "Pause its users, delete the parent, and create it again.",
+    fix: "Pause its users, delete the parent, and create it again.",
     find: ({ tree, nodes }) =>
       nodes
         .filter((node) => tree.cversion(node) > 2e9 || tree.cversion(node) < -1)
@@ -81,7 +81,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
     when: "An ephemeral znode belongs to a session that does not exist.",
     meaning:
       "It does not expire while the server runs, so a lock or a registration stays for a client that is gone.",
-    remedy: "Delete the znode, and check that it is gone on every member.",
+    fix: "Delete the znode, and check that it is gone on every member.",
     find: ({ tree, database }) =>
       database.deadSessions().map((id) => `${tree.ephemeralsOf(id)[0]} belongs to session ${id}.`),
   },
@@ -90,7 +90,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
     level: "error",
     when: "There are TTL znodes, but extendedTypesEnabled is off.",
     meaning: "Apache deletes these znodes when it starts. Menagerie keeps them, but they never expire.",
-    remedy: "Set extendedTypesEnabled=true on all servers.",
+    fix: "Set extendedTypesEnabled=true on all servers.",
     find: ({ tree, config }) =>
       config !== undefined &&
       [...tree.ephemeralOwners()].map(
@@ -102,8 +102,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
     level: "error",
     when: "A znode refers to an ACL that the snapshot does not hold.",
     meaning: "Clients of this server cannot use the znode.",
-    remedy:
-      "On Menagerie, set its ACL again as the super user. On Apache, let the member fetch the leader's data.",
+    fix: "On Menagerie, set its ACL again as the super user. On Apache, let the member fetch the leader's data.",
     find: ({ acls }) => acls.map(([acl, path]) => acl === UNKNOWN_ACL && `The ACL of ${path} is missing.`),
   },
   {
@@ -111,7 +110,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
     level: "warning",
     when: "An ACL has only schemes that this configuration does not provide.",
     meaning: "No ordinary client of this server can get access to the znode.",
-    remedy: "Enable the authProvider or the TLS port for that scheme, or change the ACL as the super user.",
+    fix: "Enable the authProvider or the TLS port for that scheme, or change the ACL as the super user.",
     find: ({ acls, config }) => {
       if (config === undefined) return false;
       const schemes: (string | null)[] = [
@@ -132,7 +131,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
     level: "warning",
     when: "A digest ACL holds something other than a hash.",
     meaning: "The ACL contains the plain password. It grants no access, and it is readable in all backups.",
-    remedy: "Choose a new password, and set the ACL with its hash, as the super user if necessary.",
+    fix: "Choose a new password, and set the ACL with its hash, as the super user if necessary.",
     find: ({ acls }) =>
       acls.map(
         ([acl, path]) =>
@@ -145,7 +144,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
     level: "warning",
     when: "Everybody may change /zookeeper/config, and reconfig is not known to be off.",
     meaning: "Any client can remove members or add a server of its own.",
-    remedy: "Leave world:anyone only the right to read that znode.",
+    fix: "Leave world:anyone only the right to read that znode.",
     find: ({ tree, config }) =>
       config?.ensemble.allowsReconfig !== false &&
       tree.lookup(CONFIG_PATH) !== NO_NODE &&
@@ -160,7 +159,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
     when: "A subtree uses more than 90 % of its quota.",
     meaning:
       "Beyond an enforced hard limit, writes fail. Beyond a soft limit, the server only logs warnings.",
-    remedy: "Delete what is not needed, or raise the quota with setquota.",
+    fix: "Delete what is not needed, or raise the quota with setquota.",
     find: ({ tree }) =>
       quotasOf(tree).flatMap(({ path, limits = NO_QUOTA, used = NO_QUOTA }) => [
         usageText(path, used.count, Math.max(limits.count, limits.countHardLimit), "znodes"),
@@ -172,7 +171,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
     level: "warning",
     when: "The limits of a quota cannot be parsed.",
     meaning: "Apache fails every create in that subtree. Menagerie applies no limit.",
-    remedy: "Delete its znodes below /zookeeper/quota, and set the quota again with setquota.",
+    fix: "Delete its znodes below /zookeeper/quota, and set the quota again with setquota.",
     find: ({ tree }) =>
       quotasOf(tree).map(({ path, limits }) => limits === undefined && `The quota of ${path} is malformed.`),
   },
@@ -181,7 +180,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
     level: "warning",
     when: "There is a hard quota, but enforceQuota is off.",
     meaning: "The quota refuses nothing.",
-    remedy: "Set enforceQuota=true on all servers.",
+    fix: "Set enforceQuota=true on all servers.",
     find: ({ tree, config }) =>
       config?.tree.enforcesQuota === false &&
       quotasOf(tree).map(
@@ -194,7 +193,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
     level: "advice",
     when: "There is a quota for a path that does not exist.",
     meaning: "It will apply to whoever creates that path again, and it prevents quotas above and below it.",
-    remedy: "Remove it with delquota.",
+    fix: "Remove it with delquota.",
     find: ({ tree }) =>
       quotasOf(tree).map(({ path }) => tree.lookup(path) === NO_NODE && `${path} does not exist.`),
   },

@@ -35,7 +35,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "error",
     when: "A server does not answer as ZooKeeper does.",
     meaning: "It is down or hangs, the address is not its client port, or the port needs TLS.",
-    remedy: "Run the doctor on its zoo.cfg, and start it. For a TLS port, use --client-configuration.",
+    fix: "Run the doctor on its zoo.cfg, and start it. For a TLS port, use --client-configuration.",
     find: (servers) =>
       withRole(servers, "unreachable", "unknown").map(({ name, problem }) => `${name}: ${problem}.`),
   },
@@ -44,7 +44,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "error",
     when: "Servers answer, but none of them has a leader.",
     meaning: "No client of these servers can write or open a session.",
-    remedy:
+    fix:
       "Start the members that are down, and check the quorum and election ports between all of them. " +
       "If they stop for safety, or a majority is lost permanently, run menagerie recover.",
     find: (servers) => lacksQuorum(servers) && servers.filter(isLeaderless).map(roleText),
@@ -55,8 +55,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     when: "A server runs without a leader while others have one.",
     meaning:
       "It serves no clients, although it answers ruok. It may be cut off, syncing, or repairing its data.",
-    remedy:
-      "Read its log. Check its quorum and election ports, and that initLimit is long enough for a snapshot.",
+    fix: "Read its log. Check its quorum and election ports, and that initLimit is long enough for a snapshot.",
     find: (servers) => withRole(notJoined(servers), "looking").map(roleText),
   },
   {
@@ -64,7 +63,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "error",
     when: "A server is in read-only mode.",
     meaning: "It has lost the quorum. Its clients read data that may be old, and cannot write.",
-    remedy: "Restore its connection to the other members.",
+    fix: "Restore its connection to the other members.",
     find: (servers) => withRole(servers, "read-only").map(roleText),
   },
   {
@@ -72,7 +71,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "error",
     when: "Several servers lead in both readings.",
     meaning: "If this lasts longer than syncLimit, they are separate ensembles with separate data.",
-    remedy:
+    fix:
       "Compare their server lines. Stop the clients and save both trees before you merge the servers " +
       "with menagerie recover.",
     find: (servers) => rivalLeaders(servers, ({ before }) => before.role).map(roleText),
@@ -82,7 +81,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "error",
     when: "One of several servers is standalone.",
     meaning: "It replicates nothing. Clients with this list of servers see different trees.",
-    remedy:
+    fix:
       "If it is meant to be alone, examine it alone. If the others are an ensemble with the right data, back this " +
       "server up, stop it, give it the ensemble's server lines, and empty it by menagerie recover with --discard.",
     find: (servers) => standaloneAmong(servers).map(roleText),
@@ -92,7 +91,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "warning",
     when: "The leader has fewer followers in sync than the membership has.",
     meaning: "The ensemble survives fewer failures than planned, and perhaps none.",
-    remedy: "Bring the missing voters back before you restart any other.",
+    fix: "Bring the missing voters back before you restart any other.",
     find: (servers) =>
       withRole(servers, "leader").map((leader) => {
         const { numbers, membership } = leader;
@@ -106,7 +105,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "warning",
     when: "The leader has a follower that is not in the membership.",
     meaning: "That server calls itself a follower, but adds nothing to the fault tolerance.",
-    remedy: "Add it with reconfig, or stop it if it was removed.",
+    fix: "Add it with reconfig, or stop it if it was removed.",
     find: (servers) =>
       withRole(servers, "leader").map(
         ({ name, numbers: { synced_non_voting_followers: count = 0 } }) =>
@@ -118,7 +117,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "error",
     when: "Two addresses answer with the same server id.",
     meaning: "A machine was cloned with its myid, or both addresses lead to the same server.",
-    remedy: "Name each server once. Stop a clone, and give it an id of its own.",
+    fix: "Name each server once. Stop a clone, and give it an id of its own.",
     find: (servers) =>
       withRole(servers, "leader", "follower", "observer").map(
         (server, _, all) =>
@@ -132,7 +131,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "error",
     when: "The servers disagree about ids, roles, groups or weights.",
     meaning: "They count quorums differently, so two leaders may be elected at once.",
-    remedy: "Finish the change of membership: give all servers the same lines, and restart them one by one.",
+    fix: "Finish the change of membership: give all servers the same lines, and restart them one by one.",
     find: (servers) => differences(servers, ({ membership }) => membership && votingText(membership)),
   },
   {
@@ -140,7 +139,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "warning",
     when: "The servers differ in tickTime, initLimit, syncLimit or the limits of session timeouts.",
     meaning: "Timeouts change with the leader and with the server of a client, so failures seem random.",
-    remedy: "Use the same values on all members.",
+    fix: "Use the same values on all members.",
     find: (servers) =>
       TIMEOUT_KEYS.flatMap((key) =>
         differences(servers, ({ settings }) => settings.get(key) && `${key}=${settings.get(key)!.value}`),
@@ -152,7 +151,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     when: "The servers differ in jute.maxbuffer, extendedTypesEnabled, enforceQuota or skipACL.",
     meaning:
       "One server accepts what another refuses. A follower may be unable to apply the leader's writes.",
-    remedy: "Use the same values on all members, also in their -D flags.",
+    fix: "Use the same values on all members, also in their -D flags.",
     find: (servers) =>
       Object.entries(FEATURES).flatMap(([key, read]) =>
         differences(servers, ({ options, environment }) =>
@@ -165,7 +164,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "advice",
     when: "The servers run different releases.",
     meaning: "An upgrade or a migration is not finished.",
-    remedy: "Finish it before you enable a feature that not all of them have.",
+    fix: "Finish it before you enable a feature that not all of them have.",
     find: (servers) => differences(servers, releaseOf),
   },
   {
@@ -173,7 +172,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "warning",
     when: "In the second reading, a member has not reached the leader's zxid of the first.",
     meaning: "Its clients read old data and get their watch events late.",
-    remedy: "Check its disk, its CPU and its network to the leader.",
+    fix: "Check its disk, its CPU and its network to the leader.",
     find: (servers) =>
       withRole(servers, "leader").flatMap((leader) =>
         servers.map(
@@ -188,7 +187,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "error",
     when: "Members that rest at the same zxid have different numbers of znodes.",
     meaning: "Their data has diverged, so the answer to a read depends on the server.",
-    remedy: `Export and compare the trees to find the member that is wrong. ${RESYNC}`,
+    fix: `Export and compare the trees to find the member that is wrong. ${RESYNC}`,
     find: (servers) => {
       const resting = withRole(servers, "leader", "follower", "observer").filter(
         ({ zxid, numbers, before }) =>
@@ -206,8 +205,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "warning",
     when: "A server changed its role between the two readings.",
     meaning: "An election or a restart has just disconnected its clients.",
-    remedy:
-      "Run the doctor again. If this repeats, look in the logs for slow disk writes, pauses and timeouts.",
+    fix: "Run the doctor again. If this repeats, look in the logs for slow disk writes, pauses and timeouts.",
     find: (servers) =>
       servers.map(
         ({ name, role, before }) => role !== before.role && `${name} went from ${before.role} to ${role}.`,
@@ -218,7 +216,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "advice",
     when: "One of three or more servers has over 100 connections and over 80 % of all.",
     meaning: "Clients may know only this server, and then cannot fail over.",
-    remedy: "List all members in the connect string of every client.",
+    fix: "List all members in the connect string of every client.",
     find: (servers) => {
       const counts = servers.map(({ numbers }) => numbers.num_alive_connections ?? 0);
       const total = counts.reduce((sum, count) => sum + count, 0);

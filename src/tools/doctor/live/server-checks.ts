@@ -29,7 +29,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "A server has counted a digest mismatch since its start.",
     meaning:
       "Its tree differs from the leader's. If all followers report this, the leader is the one that is wrong.",
-    remedy: `If several members report this, back up each and compare the trees first. For the wrong member: ${RESYNC}`,
+    fix: `If several members report this, back up each and compare the trees first. For the wrong member: ${RESYNC}`,
     find: (server) =>
       hasDigestMismatch(server) && `digest_mismatches_count is ${server.numbers.digest_mismatches_count}.`,
   },
@@ -38,7 +38,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "error",
     when: "A server has counted an unrecoverable error since its start.",
     meaning: "A thread that processes requests has died, most often because of a full disk or heap.",
-    remedy: 'Search its log for "Severe unrecoverable error", remove the cause, and restart it.',
+    fix: 'Search its log for "Severe unrecoverable error", remove the cause, and restart it.',
     find: ({ numbers: { unrecoverable_error_count: count = 0 } }) =>
       count > 0 && `unrecoverable_error_count is ${count}.`,
   },
@@ -47,7 +47,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "A server runs Apache ZooKeeper before 3.8.",
     meaning: "These releases get no more fixes, not even for security.",
-    remedy: "Upgrade the members one by one, or see menagerie migrate plan.",
+    fix: "Upgrade the members one by one, or see menagerie migrate plan.",
     find: (server) => isApache(server, "3.8.0") && `It runs ${releaseOf(server)}.`,
   },
   {
@@ -56,7 +56,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "A member runs Apache ZooKeeper before 3.9.4.",
     meaning:
       "It may confirm a sync before its log is on the disk, so crashes during an election can lose writes.",
-    remedy: "Upgrade the members one by one, or see menagerie migrate plan.",
+    fix: "Upgrade the members one by one, or see menagerie migrate plan.",
     find: (server) =>
       server.role !== "standalone" && isApache(server, "3.9.4") && `It runs ${releaseOf(server)}.`,
   },
@@ -65,7 +65,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "An Apache leader has used over 90 % of the zxids of its epoch.",
     meaning: "When they run out it forces an election, which disconnects all clients.",
-    remedy: "Restart the leader at a time of your choice.",
+    fix: "Restart the leader at a time of your choice.",
     find: (server) =>
       server.role === "leader" &&
       isApache(server) &&
@@ -77,7 +77,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "Menagerie's AdminServer reports less than 10 % and less than 10 GiB of free space.",
     meaning: "A server stops when it cannot write its log.",
-    remedy: MAKE_ROOM,
+    fix: MAKE_ROOM,
     find: ({ disk }) =>
       disk !== undefined &&
       isNearlyFull(disk.freeBytes, disk.totalBytes) &&
@@ -88,7 +88,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "A server uses over 85 % of its file descriptors.",
     meaning: "At the limit it can neither accept a client nor open its next log.",
-    remedy: "Raise the limit (ulimit -n, or LimitNOFILE), or find the leaking client with menagerie top.",
+    fix: "Raise the limit (ulimit -n, or LimitNOFILE), or find the leaking client with menagerie top.",
     find: (server) =>
       isShortOfDescriptors(server) &&
       `It uses ${server.numbers.open_file_descriptor_count} of ${server.numbers.max_file_descriptor_count} descriptors.`,
@@ -98,7 +98,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "The tree of a Menagerie server takes over 80 % of its memory limit.",
     meaning: "At the limit, creates and other writes that grow the tree fail with APIERROR.",
-    remedy: "Delete znodes, or give all members more memory and raise treeMemoryLimit if it is set.",
+    fix: "Delete znodes, or give all members more memory and raise treeMemoryLimit if it is set.",
     find: ({ numbers: { tree_memory_bytes: bytes = 0, tree_memory_limit_bytes: limit = 0 } }) =>
       limit > 0 &&
       bytes > WARNING_FULLNESS * limit &&
@@ -110,7 +110,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "The paths and data of an Apache server are over a third of its largest heap.",
     meaning:
       "The tree needs much more than that in memory. Garbage collection will cause pauses, and then a crash.",
-    remedy: "Raise ZK_SERVER_HEAP on all members, or delete data.",
+    fix: "Raise ZK_SERVER_HEAP on all members, or delete data.",
     find: (server) => {
       const {
         environment,
@@ -131,7 +131,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "advice",
     when: "A server runs as root.",
     meaning: "A flaw in the server would expose the whole machine.",
-    remedy: "Run it as a user of its own, who owns the data directories.",
+    fix: "Run it as a user of its own, who owns the data directories.",
     find: ({ environment }) => environment.get("user.name") === "root" && "Its user is root.",
   },
   {
@@ -139,7 +139,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "At least 500 requests are waiting in both readings.",
     meaning: "Requests arrive faster than the server answers them.",
-    remedy: "Find the busiest clients with menagerie top, and check the disks of the voters.",
+    fix: "Find the busiest clients with menagerie top, and check the disks of the voters.",
     find: (server) =>
       [server, server.before].every(hasRequestBacklog) &&
       `${server.numbers.outstanding_requests} requests are waiting.`,
@@ -149,7 +149,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "Syncs of the log take over 100 ms on average.",
     meaning: "Every write waits for the disks of a quorum. Longer stalls cause elections.",
-    remedy: "Give dataLogDir a device of its own, and check the I/O limits of its volume.",
+    fix: "Give dataLogDir a device of its own, and check the I/O limits of its volume.",
     find: slow("fsynctime", 100, "A sync"),
   },
   {
@@ -157,7 +157,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "Writes take over 500 ms on average.",
     meaning: "Locks and elections of clients are slow, and later reads of the same session wait too.",
-    remedy: "Check the disks of the voters, and the network between this server and the leader.",
+    fix: "Check the disks of the voters, and the network between this server and the leader.",
     find: slow("updatelatency", 500, "A write"),
   },
   {
@@ -165,7 +165,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "Reads take over 200 ms on average.",
     meaning: "Reads come from memory, so the server lacks CPU, or they wait behind slow writes.",
-    remedy: "Check CPU limits and swapping. Add observers if there are too many readers.",
+    fix: "Check CPU limits and swapping. Add observers if there are too many readers.",
     find: slow("readlatency", 200, "A read"),
   },
   {
@@ -173,7 +173,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "Since its start, a server with jvm.pause.monitor has paused for longer than minSessionTimeout.",
     meaning: "Such a pause can expire sessions and drop the server from the quorum.",
-    remedy: "Check its heap, swapping, CPU limits and snapshots of its virtual machine.",
+    fix: "Check its heap, swapping, CPU limits and snapshots of its virtual machine.",
     find: ({ numbers: { max_jvm_pause_time_ms: ms = 0 }, options: { sessions } }) =>
       sessions.timeoutMinMs > 0 && ms > sessions.timeoutMinMs && `It has paused for ${ms} ms.`,
   },
@@ -182,7 +182,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "A sync with the leader, or an average snapshot, has taken over 70 % of initLimit.",
     meaning: "With a little more data, a member that needs a snapshot can never join again.",
-    remedy: "Raise initLimit on all members.",
+    fix: "Raise initLimit on all members.",
     find: ({ numbers, options }) => {
       const limitMs = options.ensemble.initLimitTicks * options.sessions.tickTimeMs;
       const ms = Math.max(numbers.max_follower_sync_time ?? 0, numbers.avg_snapshottime ?? 0);
@@ -198,7 +198,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "One client address uses over 80 % of maxClientCnxns.",
     meaning: "Its further connections will be closed without an explanation.",
-    remedy: "Look for a client that does not close its sessions. For a proxy or NAT, raise maxClientCnxns.",
+    fix: "Look for a client that does not close its sessions. For a proxy or NAT, raise maxClientCnxns.",
     find: ({ connections = [], settings }) => {
       const limit = Number(settings.get("maxClientCnxns")?.value ?? 0);
       const counts = new Map<string, number>();
@@ -219,7 +219,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "A server rejected connections between the readings.",
     meaning: "Clients run into maxClientCnxns, maxCnxns or the connection throttle.",
-    remedy: "The server's log names the limit. Correct the client, or raise the limit.",
+    fix: "The server's log names the limit. Correct the client, or raise the limit.",
     find: rising("connection_rejected"),
   },
   {
@@ -227,7 +227,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "Over 20 clients per second connected between the readings.",
     meaning: "Clients reconnect in a loop, or open a session for each operation.",
-    remedy: "Find them with menagerie top. connection_throttle_tokens protects the server meanwhile.",
+    fix: "Find them with menagerie top. connection_throttle_tokens protects the server meanwhile.",
     find: rising("connection_request_count", STORM_PER_S),
   },
   {
@@ -235,7 +235,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "Over one session per second expired between the readings.",
     meaning: "Clients crash, pause or lose the network, and with that their locks and ephemerals.",
-    remedy: "Check those clients for pauses, and their session timeouts.",
+    fix: "Check those clients for pauses, and their session timeouts.",
     find: rising("stale_sessions_expired", 1),
   },
   {
@@ -243,7 +243,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "Authentications failed between the readings.",
     meaning: "A client has wrong or expired credentials, or somebody is guessing.",
-    remedy: "Find its address in the server's log.",
+    fix: "Find its address in the server's log.",
     find: rising("auth_failed_count"),
   },
   {
@@ -251,7 +251,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "Clients asked for another ensemble name between the readings.",
     meaning: "A connect string or a DNS record of another ensemble leads to this server.",
-    remedy: "Correct that address, or ensembleAuthName.",
+    fix: "Correct that address, or ensembleAuthName.",
     find: rising("ensemble_auth_fail"),
   },
   {
@@ -260,7 +260,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "TLS handshakes failed between the readings.",
     meaning:
       "A client has a certificate that is expired or not trusted, or speaks no TLS on the secure port.",
-    remedy: "Find its address and the reason in the server's log.",
+    fix: "Find its address and the reason in the server's log.",
     find: rising("unsuccessful_handshake"),
   },
   {
@@ -268,8 +268,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "A server refused requests because of overload between the readings.",
     meaning: "Clients get THROTTLEDOP or lose their connection.",
-    remedy:
-      "Find the busiest clients with menagerie top, or raise throttled_op_wait_time or largeRequestMaxBytes.",
+    fix: "Find the busiest clients with menagerie top, or raise throttled_op_wait_time or largeRequestMaxBytes.",
     find: (server) => ["throttled_ops", "large_requests_rejected"].map((name) => rising(name)(server)),
   },
   {
@@ -277,7 +276,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "A server has sent a response above 80 % of jute.maxbuffer, or of its default without --admin.",
     meaning: "A Java client drops its connection when a response exceeds its own limit.",
-    remedy: "Run the doctor on the server's zoo.cfg to find the large znode or list of children.",
+    fix: "Run the doctor on the server's zoo.cfg to find the large znode or list of children.",
     find: ({ numbers: { max_client_response_size: bytes = 0 }, options }) =>
       bytes > 0.8 * options.requests.juteMaxBufferBytes && `Its largest response had ${bytes} bytes.`,
   },
@@ -286,7 +285,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "A server has over 100,000 watches, and more than two for each znode and connection.",
     meaning: "Clients watch paths that do not exist. Those watches use memory and slow every reconnect.",
-    remedy: "Make the clients remove watches that they no longer need, or use one recursive watch.",
+    fix: "Make the clients remove watches that they no longer need, or use one recursive watch.",
     find: ({
       numbers: { watch_count: watches = 0, znode_count: znodes = 0, num_alive_connections: clients = 0 },
     }) =>

@@ -175,10 +175,10 @@ export function watchesSuite(world: SuiteWorld): void {
       expect((await once.count(2)).map(({ type }) => type).sort()).toEqual(["created", "dataChanged"]);
       // The one-shot watches make the server send two of the changes, which the persistent watch sees too. The gap
       // follows.
-      const toldBefore = await persistent.count(3);
-      expect(toldBefore.map(({ type }) => type).sort()).toEqual(["created", "dataChanged", "gap"]);
+      const notifiedBefore = await persistent.count(3);
+      expect(notifiedBefore.map(({ type }) => type).sort()).toEqual(["created", "dataChanged", "gap"]);
       const gap = { type: "gap", reason: "reconnected", path: base, afterZxid: seen };
-      expect(toldBefore[2]).toEqual(gap);
+      expect(notifiedBefore[2]).toEqual(gap);
       await other.set(base, "again");
       expect((await persistent.count(4))[3]).toMatchObject({ type: "dataChanged", path: base });
     });

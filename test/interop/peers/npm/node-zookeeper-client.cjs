@@ -5,7 +5,7 @@ const { once } = require("node:events");
 const { promisify } = require("node:util");
 
 const zookeeper = createRequire(join(process.env.NPM_PEERS, "package.json"))("node-zookeeper-client");
-const say = (...words) => console.log(...words);
+const print = (...words) => console.log(...words);
 
 function shape(stat) {
   if (stat === null || stat === undefined) return String(stat);
@@ -15,9 +15,9 @@ function shape(stat) {
 
 async function attempt(what, call) {
   try {
-    say(what, await call());
+    print(what, await call());
   } catch (error) {
-    say(what, "error", error.name, error.code);
+    print(what, "error", error.name, error.code);
   }
 }
 
@@ -105,10 +105,10 @@ async function main() {
   arrived = watched((watcher, done) => client.getChildren("/n/w", watcher, done));
   await zk.create("/n/w/x");
   await arrived;
-  for (const event of events) say("event", event);
+  for (const event of events) print("event", event);
 
   const again = once(client, "connected");
-  say("@restart");
+  print("@restart");
   await once(process.stdin, "data");
   await again;
   await attempt("after restart", async () => String(await zk.getData("/n")));
@@ -116,7 +116,7 @@ async function main() {
   const gone = once(client, "disconnected");
   client.close();
   await gone;
-  say("done");
+  print("done");
   process.exit(0);
 }
 

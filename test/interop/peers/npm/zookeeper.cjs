@@ -4,7 +4,7 @@ const { join } = require("node:path");
 const { once } = require("node:events");
 
 const ZooKeeper = createRequire(join(process.env.NPM_PEERS, "package.json"))("zookeeper");
-const say = (...words) => console.log(...words);
+const print = (...words) => console.log(...words);
 
 function shape(stat) {
   return `v${stat.version} c${stat.cversion} len${stat.dataLength} kids${stat.numChildren} ephemeral=${Number(stat.ephemeralOwner) !== 0}`;
@@ -12,9 +12,9 @@ function shape(stat) {
 
 async function attempt(what, call) {
   try {
-    say(what, await call());
+    print(what, await call());
   } catch (error) {
-    say(what, "error", error.code ?? error.message);
+    print(what, "error", error.code ?? error.message);
   }
 }
 
@@ -75,10 +75,10 @@ async function main() {
   arrived = watched((watcher) => client.aw_get_children("/n/w", watcher, () => undefined));
   await client.create("/n/w/x", "", 0);
   await arrived;
-  for (const event of events) say("event", event);
+  for (const event of events) print("event", event);
 
   const again = once(client, "connect");
-  say("@restart");
+  print("@restart");
   await once(process.stdin, "data");
   await again;
   await attempt("after restart", async () => (await client.get("/n", false))[1].toString());
@@ -86,7 +86,7 @@ async function main() {
   const closed = once(client, "close");
   client.close();
   await closed;
-  say("done");
+  print("done");
   process.exit(0);
 }
 

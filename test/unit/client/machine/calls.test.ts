@@ -140,7 +140,7 @@ describe("calls", () => {
     read.watchTable = "exist";
     zk.step(read).step({ kind: "withdrawn", call: read, reason: undefined });
     zk.reply(1, 1, -101).notify(1, "/a");
-    expect(zk.told.filter(({ kind }) => kind === "event")).toEqual([]);
+    expect(zk.delivered.filter(({ kind }) => kind === "event")).toEqual([]);
   });
 
   it("over the limits are rejected immediately", () => {

@@ -17,7 +17,7 @@ describe("connecting", () => {
     zk.accept();
     expect(zk.machine.state).toBe("connected");
     expect(zk.machine.session).toMatchObject({ timeoutMs: 9000 });
-    expect(zk.told.map(({ kind }) => kind)).toEqual(["session", "state"]);
+    expect(zk.delivered.map(({ kind }) => kind)).toEqual(["session", "state"]);
   });
 
   it("tries each server without a pause, then backs off between rounds, with jitter", () => {
@@ -70,7 +70,7 @@ describe("connecting", () => {
     expect(request.passwd).toEqual(Buffer.from(SESSION_PASSWORD));
     zk.accept({ timeOut: 4000 });
     expect(zk.machine.session?.timeoutMs).toBe(4000);
-    expect(zk.told.some(({ kind }) => kind === "session")).toBe(false);
+    expect(zk.delivered.some(({ kind }) => kind === "session")).toBe(false);
   });
 
   it.each([

@@ -18,7 +18,7 @@ describe("watches", () => {
     return { events, watcher, call };
   };
   const eventsOf = (zk: MachineClient): unknown[] =>
-    zk.told.flatMap((d) => (d.kind === "event" && d.watchers.length > 0 ? [d.event] : []));
+    zk.delivered.flatMap((d) => (d.kind === "event" && d.watchers.length > 0 ? [d.event] : []));
 
   it("re-register in requests that fit the server's limit, however long their paths are", () => {
     const zk = new MachineClient({ requestBytesMax: 4096 }).connect();
@@ -144,7 +144,7 @@ describe("watches", () => {
     expect(read!.body.at(-1)).toBe(1);
   });
 
-  const asking = (
+  const requesting = (
     zk: MachineClient,
     op: number,
     path: string,
@@ -162,28 +162,28 @@ describe("watches", () => {
 
   it("a one-shot directly after an in-flight persistent watch relies on it", () => {
     const zk = new MachineClient().connect();
-    const persistent = asking(zk, OpCode.addWatch, "/a", "persistent");
-    const recursive = asking(zk, OpCode.addWatch, "/r", "recursive", 1);
+    const persistent = requesting(zk, OpCode.addWatch, "/a", "persistent");
+    const recursive = requesting(zk, OpCode.addWatch, "/r", "recursive", 1);
     const reads = [
-      asking(zk, OpCode.getData, "/a", "data"),
-      asking(zk, OpCode.getChildren2, "/a", "child"),
-      asking(zk, OpCode.exists, "/r", "exist"),
-      asking(zk, OpCode.getChildren2, "/r", "child"),
-      asking(zk, OpCode.getData, "/b", "data"),
+      requesting(zk, OpCode.getData, "/a", "data"),
+      requesting(zk, OpCode.getChildren2, "/a", "child"),
+      requesting(zk, OpCode.exists, "/r", "exist"),
+      requesting(zk, OpCode.getChildren2, "/r", "child"),
+      requesting(zk, OpCode.getData, "/b", "data"),
     ];
     expect(zk.takeSent().map(({ body }) => body.at(-1))).toEqual([0, 1, 0, 0, 0, 1, 1]);
     for (const call of [persistent, recursive, ...reads]) answering(zk, call, 20);
     expect(zk.takeSent()).toEqual([]);
     zk.notify(3, "/a", 40);
-    const told = zk.told.flatMap((d) => (d.kind === "event" ? [d.watchers.length] : []));
-    expect(told).toEqual([2]);
+    const delivered = zk.delivered.flatMap((d) => (d.kind === "event" ? [d.watchers.length] : []));
+    expect(delivered).toEqual([2]);
   });
 
   it("a one-shot whose persistent watch was rejected is set separately, starting from its reply", () => {
     const zk = new MachineClient().connect();
-    const persistent = asking(zk, OpCode.addWatch, "/a", "persistent");
-    const read = asking(zk, OpCode.getData, "/a", "data");
-    const missing = asking(zk, OpCode.exists, "/a", "exist");
+    const persistent = requesting(zk, OpCode.addWatch, "/a", "persistent");
+    const read = requesting(zk, OpCode.getData, "/a", "data");
+    const missing = requesting(zk, OpCode.exists, "/a", "exist");
     zk.takeSent();
     answering(zk, persistent, 20, -102);
     answering(zk, read, 21);
@@ -193,7 +193,7 @@ describe("watches", () => {
     expect(SetWatches.decode(data!.body)).toMatchObject({ relativeZxid: 21, dataWatches: ["/a"] });
     expect(SetWatches.decode(exist!.body)).toMatchObject({ relativeZxid: 22, existWatches: ["/a"] });
     zk.reply(-8, 22, 0).reply(-8, 22, 0);
-    const later = asking(zk, OpCode.getData, "/a", "data");
+    const later = requesting(zk, OpCode.getData, "/a", "data");
     expect(zk.takeSent()[0]!.body.at(-1)).toBe(1);
     answering(zk, later, 23);
   });
@@ -229,7 +229,7 @@ describe("watches", () => {
   it("removing a one-shot does not remove the watch of an in-flight read", () => {
     const zk = new MachineClient().connect();
     const { watcher } = watching(zk, OpCode.getData, "/a", "data");
-    const [other, same] = [asking(zk, OpCode.getData, "/a", "data"), new Call(OpCode.getData, "/a")];
+    const [other, same] = [requesting(zk, OpCode.getData, "/a", "data"), new Call(OpCode.getData, "/a")];
     same.watcher = watcher;
     same.watchTable = "data";
     zk.step(same).takeSent();
@@ -238,7 +238,7 @@ describe("watches", () => {
     answering(zk, other, 20);
     answering(zk, same, 20);
     zk.notify(3, "/a", 40);
-    expect(zk.told.flatMap((d) => (d.kind === "event" ? [d.watchers] : []))).toEqual([[other.watcher]]);
+    expect(zk.delivered.flatMap((d) => (d.kind === "event" ? [d.watchers] : []))).toEqual([[other.watcher]]);
   });
 
   it("removing the last persistent watcher removes the server's watch, with the matching type", () => {

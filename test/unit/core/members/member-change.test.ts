@@ -31,10 +31,10 @@ const rolesOf = ({ servers }: Members): string =>
   servers.map(({ id, peerType }) => `${id}${peerType === "observer" ? "o" : ""}`).join(" ");
 
 function outcome(letters: string, request: MemberRequest, isForced = false): string {
-  const survey = statesOf(letters);
-  const plan = planMemberChange(survey, request, isForced);
+  const states = statesOf(letters);
+  const plan = planMemberChange(states, request, isForced);
   if (plan.edits === undefined) return plan.rejection;
-  return `${plan.edits.length} edits: ${rolesOf(applyEdits(survey.membership, plan.edits))}`;
+  return `${plan.edits.length} edits: ${rolesOf(applyEdits(states.membership, plan.edits))}`;
 }
 
 describe("a membership change", () => {

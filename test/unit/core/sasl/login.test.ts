@@ -30,7 +30,11 @@ const server = (auth: AuthOptions = {}): CoreHarness =>
   new CoreHarness({ sasl: login, server: { auth: { saslEnabled: true, ...auth } } });
 
 /** Sends one client token and returns the reply. */
-function say(client: Client, token: Uint8Array, xid: number): { err: number; token: Uint8Array | null } {
+function sendBytes(
+  client: Client,
+  token: Uint8Array,
+  xid: number,
+): { err: number; token: Uint8Array | null } {
   const { body, ...header } = client.call(OpCode.sasl, encode(buffer, token), xid);
   expect(header).toMatchObject({ xid, zxid: 0 });
   return { err: header.err, token: body.readBuffer() };
@@ -39,9 +43,9 @@ function say(client: Client, token: Uint8Array, xid: number): { err: number; tok
 /** Runs the whole exchange and returns its last reply. */
 function logIn(client: Client, username: string, password = `${username}-secret`) {
   const sasl = createDigestMd5Initiator({ digestUri: `zookeeper/${REALM}`, username, password, md5, rng });
-  const challenge = say(client, sasl.initial, 1);
+  const challenge = sendBytes(client, sasl.initial, 1);
   expect(challenge.err).toBe(0);
-  const end = say(client, sasl.respond(challenge.token!) as Uint8Array, 2);
+  const end = sendBytes(client, sasl.respond(challenge.token!) as Uint8Array, 2);
   if (end.token !== null) expect(sasl.respond(end.token)).toBeUndefined();
   return end;
 }
@@ -94,7 +98,7 @@ describe("SASL at the client port", () => {
     const harness = server({ keepsSaslFailedClients: true });
     const client = harness.connect();
     expect(logIn(client, "bob", "x")).toEqual({ err: 0, token: null });
-    expect(say(client, new Uint8Array(0), 3)).toEqual({ err: 0, token: null });
+    expect(sendBytes(client, new Uint8Array(0), 3)).toEqual({ err: 0, token: null });
     expect(client.call(OpCode.ping, undefined, -2).err).toBe(0);
     expect(idsOf(harness, client)).toEqual(["ip:127.0.0.1"]);
   });
@@ -102,14 +106,14 @@ describe("SASL at the client port", () => {
   it("closes a connection that logs in twice", () => {
     const client = server().connect();
     logIn(client, "bob");
-    expect(say(client, new Uint8Array(0), 3)).toEqual({ err: -115, token: null });
+    expect(sendBytes(client, new Uint8Array(0), 3)).toEqual({ err: -115, token: null });
     expect(client.isClosed).toBe(true);
   });
 
   it("keeps the exchanges of different connections separate", () => {
     const harness = server();
     const nonces = [harness.connect(), harness.connect()].map((client) =>
-      Buffer.from(say(client, new Uint8Array(0), 1).token!).toString(),
+      Buffer.from(sendBytes(client, new Uint8Array(0), 1).token!).toString(),
     );
     expect(nonces[0]).not.toBe(nonces[1]);
   });

@@ -54,11 +54,11 @@ it("prefixes of the same length are added and removed independently", () => {
 });
 
 it("a recursive watch on any path does not make deep paths cost quadratic time", () => {
-  const heard: string[] = [];
-  const watches = new WatchManager((_, type, path) => heard.push(`${type} ${path.length}`));
+  const received: string[] = [];
+  const watches = new WatchManager((_, type, path) => received.push(`${type} ${path.length}`));
   watches.addRecursive(1, "/other");
   watches.addRecursive(2, "/d/d");
   watches.addRecursive(3, "/");
   expect(slicesOf(() => watches.created(DEEP, -1))).toBeLessThan(10);
-  expect(heard).toEqual([`1 ${DEEP.length}`, `1 ${DEEP.length}`]);
+  expect(received).toEqual([`1 ${DEEP.length}`, `1 ${DEEP.length}`]);
 });

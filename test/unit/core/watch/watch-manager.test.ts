@@ -32,22 +32,22 @@ describe("WatchManager", () => {
   const change = (body: Parameters<typeof apply>[2], owner = session(1)) =>
     apply(tree, ++zxid, body, { sink: watches, session: owner });
   /** The events since the last call. */
-  const heard = () => events.splice(0);
+  const received = () => events.splice(0);
 
   describe("one-shot data watches (client-protocol 5.1, 5.2)", () => {
     it("fire once, for a change, a deletion or a creation of the path", () => {
       watches.addDataWatch(1, "/a");
       change(createBody("/a"));
-      expect(heard()).toEqual(["1 NodeCreated /a"]);
+      expect(received()).toEqual(["1 NodeCreated /a"]);
       change(setDataBody("/a", null, 1));
-      expect(heard()).toEqual([]);
+      expect(received()).toEqual([]);
       watches.addDataWatch(1, "/a");
       change(setDataBody("/a", null, 2));
       change(setDataBody("/a", null, 3));
-      expect(heard()).toEqual(["1 NodeDataChanged /a"]);
+      expect(received()).toEqual(["1 NodeDataChanged /a"]);
       watches.addDataWatch(1, "/a");
       change(deleteBody("/a"));
-      expect(heard()).toEqual(["1 NodeDeleted /a"]);
+      expect(received()).toEqual(["1 NodeDeleted /a"]);
       expect(watches.watchCount).toBe(0);
     });
 
@@ -55,7 +55,7 @@ describe("WatchManager", () => {
       watches.addDataWatch(1, "/a");
       watches.addDataWatch(1, "/a");
       change(createBody("/a"));
-      expect(heard()).toEqual(["1 NodeCreated /a"]);
+      expect(received()).toEqual(["1 NodeCreated /a"]);
     });
 
     it("do not fire for children, ACLs, checks, failed operations or failed multis", () => {
@@ -67,14 +67,14 @@ describe("WatchManager", () => {
       change({ type: OpCode.error, err: -101 });
       change({ type: OpCode.multi, txns: [setDataBody("/a", null, 1), { type: OpCode.error, err: -103 }] });
       change(createBody("/a"));
-      expect(heard()).toEqual([]);
+      expect(received()).toEqual([]);
       expect(watches.contains(1, "/a", WatcherType.data)).toBe(true);
     });
 
     it("fire for a reconfig", () => {
       watches.addDataWatch(1, "/zookeeper/config");
       change({ type: OpCode.reconfig, path: "/zookeeper/config", data: null, version: -1 });
-      expect(heard()).toEqual(["1 NodeDataChanged /zookeeper/config"]);
+      expect(received()).toEqual(["1 NodeDataChanged /zookeeper/config"]);
     });
   });
 
@@ -84,22 +84,22 @@ describe("WatchManager", () => {
       watches.addChildWatch(1, "/a");
       watches.addChildWatch(2, "/");
       change(createBody("/a/b"));
-      expect(heard()).toEqual(["1 NodeChildrenChanged /a"]);
+      expect(received()).toEqual(["1 NodeChildrenChanged /a"]);
       watches.addChildWatch(1, "/a");
       change(setDataBody("/a/b", null, 1));
       change(setDataBody("/a", null, 1));
-      expect(heard()).toEqual([]);
+      expect(received()).toEqual([]);
       change(deleteBody("/a/b"));
-      expect(heard()).toEqual(["1 NodeChildrenChanged /a"]);
+      expect(received()).toEqual(["1 NodeChildrenChanged /a"]);
       change(createBody("/c"));
-      expect(heard()).toEqual(["2 NodeChildrenChanged /"]);
+      expect(received()).toEqual(["2 NodeChildrenChanged /"]);
     });
 
     it("send NodeDeleted when their own znode is deleted", () => {
       change(createBody("/a"));
       watches.addChildWatch(1, "/a");
       change(deleteBody("/a"));
-      expect(heard()).toEqual(["1 NodeDeleted /a"]);
+      expect(received()).toEqual(["1 NodeDeleted /a"]);
     });
 
     it("are consumed without a second NodeDeleted if a data watch has sent one (edge case 36)", () => {
@@ -108,7 +108,7 @@ describe("WatchManager", () => {
       watches.addChildWatch(1, "/a");
       watches.addChildWatch(2, "/a");
       change(deleteBody("/a"));
-      expect(heard()).toEqual(["1 NodeDeleted /a", "2 NodeDeleted /a"]);
+      expect(received()).toEqual(["1 NodeDeleted /a", "2 NodeDeleted /a"]);
       expect(watches.watchCount).toBe(0);
     });
 
@@ -117,7 +117,7 @@ describe("WatchManager", () => {
       watches.addRecursive(1, "/");
       watches.addChildWatch(1, "/a");
       change(deleteBody("/a"));
-      expect(heard()).toEqual(["1 NodeDeleted /a"]);
+      expect(received()).toEqual(["1 NodeDeleted /a"]);
     });
   });
 
@@ -128,7 +128,7 @@ describe("WatchManager", () => {
       watches.addDataWatch(2, "/a");
       watches.addChildWatch(3, "/");
       change(deleteBody("/a"));
-      expect(heard()).toEqual(["2 NodeDeleted /a", "1 NodeDeleted /a", "3 NodeChildrenChanged /"]);
+      expect(received()).toEqual(["2 NodeDeleted /a", "1 NodeDeleted /a", "3 NodeChildrenChanged /"]);
     });
 
     it("follows the operations of a multi (edge case 28)", () => {
@@ -136,7 +136,7 @@ describe("WatchManager", () => {
       watches.addChildWatch(2, "/");
       const txns = [createBody("/p"), createBody("/p/c"), deleteBody("/p/c"), deleteBody("/p")];
       change({ type: OpCode.multi, txns });
-      expect(heard()).toEqual([
+      expect(received()).toEqual([
         "1 NodeChildrenChanged /",
         "2 NodeChildrenChanged /",
         "1 NodeChildrenChanged /",
@@ -151,7 +151,7 @@ describe("WatchManager", () => {
       }
       watches.addChildWatch(2, "/e");
       change({ type: OpCode.closeSession, paths2Delete: ["/e/0", "/e/1", "/e/2"] });
-      expect(heard()).toEqual([
+      expect(received()).toEqual([
         "1 NodeDeleted /e/0",
         "2 NodeChildrenChanged /e",
         "1 NodeDeleted /e/1",
@@ -170,7 +170,7 @@ describe("WatchManager", () => {
       change(deleteBody("/a/b"));
       change(deleteBody("/a"));
       change(createBody("/a"));
-      expect(heard()).toEqual([
+      expect(received()).toEqual([
         "1 NodeCreated /a",
         "1 NodeDataChanged /a",
         "1 NodeChildrenChanged /a",
@@ -185,9 +185,9 @@ describe("WatchManager", () => {
       watches.addPersistent(1, "/a");
       watches.addDataWatch(1, "/a");
       change(setDataBody("/a", null, 1));
-      expect(heard()).toEqual(["1 NodeDataChanged /a"]);
+      expect(received()).toEqual(["1 NodeDataChanged /a"]);
       change(setDataBody("/a", null, 2));
-      expect(heard()).toEqual(["1 NodeDataChanged /a"]);
+      expect(received()).toEqual(["1 NodeDataChanged /a"]);
     });
   });
 
@@ -201,7 +201,7 @@ describe("WatchManager", () => {
       change(setDataBody("/a/b/c", null, 1));
       change(createBody("/a/bc"));
       change(deleteBody("/a/b/c"));
-      expect(heard()).toEqual([
+      expect(received()).toEqual([
         "1 NodeCreated /a",
         "2 NodeCreated /a/b",
         "1 NodeCreated /a/b",
@@ -218,7 +218,7 @@ describe("WatchManager", () => {
     it("on / fire for / itself", () => {
       watches.addRecursive(1, "/");
       change(setDataBody("/", null, 1));
-      expect(heard()).toEqual(["1 NodeDataChanged /"]);
+      expect(received()).toEqual(["1 NodeDataChanged /"]);
     });
 
     it("send one event however many of a connection's watches match", () => {
@@ -228,7 +228,7 @@ describe("WatchManager", () => {
       watches.addDataWatch(1, "/a/b");
       change(createBody("/a"));
       change(createBody("/a/b"));
-      expect(heard()).toEqual(["1 NodeCreated /a", "1 NodeCreated /a/b"]);
+      expect(received()).toEqual(["1 NodeCreated /a", "1 NodeCreated /a/b"]);
     });
 
     it("do not affect a child watch of the same connection", () => {
@@ -236,14 +236,14 @@ describe("WatchManager", () => {
       watches.addRecursive(1, "/");
       watches.addChildWatch(1, "/a");
       change(createBody("/a/b"));
-      expect(heard()).toEqual(["1 NodeCreated /a/b", "1 NodeChildrenChanged /a"]);
+      expect(received()).toEqual(["1 NodeCreated /a/b", "1 NodeChildrenChanged /a"]);
     });
 
     it("have no effect after their removal", () => {
       watches.addRecursive(1, "/");
       watches.remove(1, "/", WatcherType.persistentRecursive);
       change(createBody("/a"));
-      expect(heard()).toEqual([]);
+      expect(received()).toEqual([]);
     });
   });
 
@@ -280,7 +280,7 @@ describe("WatchManager", () => {
       expect(watches.remove(1, "/a", any)).toBe(false);
       expect(watches.watchCount).toBe(2);
       change(createBody("/a"));
-      expect(heard()).toEqual(["2 NodeCreated /a"]);
+      expect(received()).toEqual(["2 NodeCreated /a"]);
     });
 
     it("removes one mode and leaves the others", () => {
@@ -290,7 +290,7 @@ describe("WatchManager", () => {
       change(createBody("/a"));
       change(createBody("/a/b"));
       change(setDataBody("/a", null, 1));
-      expect(heard()).toEqual(["1 NodeCreated /a"]);
+      expect(received()).toEqual(["1 NodeCreated /a"]);
     });
 
     it("recognises the valid type numbers", () => {
@@ -311,7 +311,7 @@ describe("WatchManager", () => {
       expect(watches.watchCount).toBe(4);
       change(createBody("/n0"));
       change(createBody("/n50"));
-      expect(heard()).toEqual(["2 NodeCreated /n0"]);
+      expect(received()).toEqual(["2 NodeCreated /n0"]);
       watches.removeConnection(2);
       expect(watches.watchCount).toBe(0);
       expect(watches.summary()).toEqual({ connections: 0, paths: 0, watches: 0 });
@@ -383,7 +383,7 @@ describe("WatchManager", () => {
     it("of one path are all notified once, and then removed", () => {
       for (let connection = 1; connection <= 1000; connection++) watches.addDataWatch(connection, "/hot");
       change(createBody("/hot"));
-      expect(new Set(heard()).size).toBe(1000);
+      expect(new Set(received()).size).toBe(1000);
       expect(watches.watchCount).toBe(0);
       expect([...watches.byPath()]).toEqual([]);
     });
@@ -396,7 +396,7 @@ describe("WatchManager", () => {
       for (let i = 0; i < 3; i++) change(createBody(`/only${i}`));
       change(createBody("/both"));
       change(createBody("/both/x"));
-      expect(heard()).toEqual([
+      expect(received()).toEqual([
         `${big} NodeCreated /only0`,
         `${big + 1} NodeCreated /only1`,
         `${big + 2} NodeCreated /only2`,

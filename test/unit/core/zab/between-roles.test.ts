@@ -12,17 +12,17 @@ test("a leader that has lost its followers stops announcing itself, even while i
   cluster.until(() => cluster.peer(3).state === "looking");
   cluster.start(1);
   const one = cluster.peer(1);
-  const heard: string[] = [];
+  const received: string[] = [];
   const step = one.step.bind(one);
   one.step = (input, now) => {
     if (input.kind === "notification" && input.from === 3)
-      heard.push(decodeNotification(input.payload).state);
+      received.push(decodeNotification(input.payload).state);
     step(input, now);
   };
   cluster.advance(5_000);
-  expect(heard).toEqual([]);
+  expect(received).toEqual([]);
   cluster.slowDisks.delete(3);
   cluster.persist(3);
   untilServing(cluster, 1, 3);
-  expect(heard[0]).toBe("looking");
+  expect(received[0]).toBe("looking");
 });

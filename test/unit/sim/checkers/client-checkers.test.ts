@@ -64,8 +64,8 @@ describe("expiry", () => {
     facts.history.add(z(1, 1), z(0, 0), txn(z(1, 1), { type: OpCode.closeSession, paths2Delete: [] }));
     facts.commit(z(1, 1));
     expect(show(checker, facts, ...facts.committed)).toEqual([quiet]);
-    const calm: Observation = { kind: "calm", sessions: ["7"] };
-    expect(show(checker, facts, calm, ...facts.committed)[1]).toMatch(/whose client is there/);
+    const faultsEnded: Observation = { kind: "faultsEnded", sessions: ["7"] };
+    expect(show(checker, facts, faultsEnded, ...facts.committed)[1]).toMatch(/whose client is there/);
   });
 });
 

@@ -126,18 +126,18 @@ describe("epoch-files", () => {
     const facts = new FakeFacts();
     const checker = new EpochFiles();
     const disk = facts.durable(1);
-    const look = (): string | undefined => checker.see({ kind: "durable", server: 1 }, facts);
+    const probe = (): string | undefined => checker.see({ kind: "durable", server: 1 }, facts);
     Object.assign(disk, { accepted: 2, current: 1 });
-    expect(look()).toBe(quiet);
+    expect(probe()).toBe(quiet);
     disk.current = 3;
-    expect(look()).toMatch(/above acceptedEpoch/);
+    expect(probe()).toMatch(/above acceptedEpoch/);
     disk.current = 2;
-    expect(look()).toMatch(/currentEpoch goes back/);
+    expect(probe()).toMatch(/currentEpoch goes back/);
     disk.accepted = 1;
-    expect(look()).toMatch(/acceptedEpoch goes back/);
+    expect(probe()).toMatch(/acceptedEpoch goes back/);
     Object.assign(disk, { accepted: 3, current: 2 });
     disk.zxids.push(z(4, 1));
-    expect(look()).toMatch(/has 4:1 and has accepted epoch 3 only/);
+    expect(probe()).toMatch(/has 4:1 and has accepted epoch 3 only/);
   });
 });
 

@@ -183,7 +183,7 @@ describe("steady and phantoms", () => {
     expect(steady.see(suspended)).toMatch(/c1 is suspended/);
     facts.expected.replay(txn(z(1, 1)));
     const phantoms = new Phantoms();
-    expect(phantoms.see({ kind: "rest", sessions: [OWN] }, facts)).toBeUndefined();
-    expect(phantoms.see({ kind: "rest", sessions: [] }, facts)).toMatch(/lives and is nobody's/);
+    expect(phantoms.see({ kind: "quiescent", sessions: [OWN] }, facts)).toBeUndefined();
+    expect(phantoms.see({ kind: "quiescent", sessions: [] }, facts)).toMatch(/lives and is nobody's/);
   });
 });

@@ -39,27 +39,27 @@ describe("membership", () => {
     const facts = new FakeFacts();
     const checker = new Membership();
     const disk = facts.durable(1);
-    const look = (version: Zxid): string | undefined => {
+    const probe = (version: Zxid): string | undefined => {
       disk.configVersion = version;
       return checker.see({ kind: "durable", server: 1 }, facts);
     };
-    expect(look(z(1, 0))).toBe(quiet);
-    expect(look(z(1, 2))).toMatch(/nobody ever logged/);
+    expect(probe(z(1, 0))).toBe(quiet);
+    expect(probe(z(1, 2))).toMatch(/nobody ever logged/);
     facts.log(z(1, 1), z(0, 0));
     const lines = ["server.1=s1:1:2:participant;3", "server.2=s2:1:2:observer;3"];
     const data = new TextEncoder().encode([...lines, "version=100000002"].join("\n"));
     const reconfig = { type: OpCode.reconfig, path: "/zookeeper/config", data, version: -1 } as const;
     facts.history.add(z(1, 2), z(1, 1), txn(z(1, 2), reconfig));
     facts.commit(z(1, 2));
-    expect(look(z(1, 1))).toMatch(/goes back/);
+    expect(probe(z(1, 1))).toMatch(/goes back/);
     disk.configLines = lines;
-    expect(look(z(1, 2))).toBe(quiet);
+    expect(probe(z(1, 2))).toBe(quiet);
     facts.log(z(1, 3), z(1, 2));
     facts.commit(z(1, 3));
-    expect(look(z(1, 3))).toMatch(/another txn/);
+    expect(probe(z(1, 3))).toMatch(/another txn/);
     expect(checker.see({ kind: "configured", server: 1 }, facts)).toBe(quiet);
     disk.configLines = lines.slice(1);
-    expect(look(z(1, 2))).toMatch(/it has stored/);
+    expect(probe(z(1, 2))).toMatch(/it has stored/);
   });
 });
 

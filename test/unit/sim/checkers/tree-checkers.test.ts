@@ -79,11 +79,11 @@ describe("the tree checkers", () => {
       path,
       data,
     });
-    const ask = (zxid: Zxid, data: string) =>
+    const sendRequest = (zxid: Zxid, data: string) =>
       show(new AcknowledgedWrites(), facts, acked(zxid, data), settled)[1];
-    expect(ask(z(1, 1), "a")).toBe(quiet);
-    expect(ask(z(1, 1), "b")).toMatch(/another txn/);
-    expect(ask(z(1, 2), "a")).toMatch(/is lost/);
+    expect(sendRequest(z(1, 1), "a")).toBe(quiet);
+    expect(sendRequest(z(1, 1), "b")).toMatch(/another txn/);
+    expect(sendRequest(z(1, 2), "a")).toMatch(/is lost/);
   });
 });
 

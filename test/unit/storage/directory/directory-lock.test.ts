@@ -25,7 +25,7 @@ class World {
   /** The listening sockets, and from where each can be reached. */
   readonly #sockets = new Map<string, { owner: string; reach: string }>();
 
-  claim(system: LockSystem) {
+  acquire(system: LockSystem) {
     return lockDirectory(system, "/data", this.log);
   }
 
@@ -59,7 +59,7 @@ class World {
         const found = [...this.alive].find((entry) => entry.startsWith(`${self.scope} ${pid} `));
         return found?.split(" ").at(-1);
       },
-      beat: (path) => {
+      heartbeat: (path) => {
         this.#beats.set(path, key(self.pid, self.startTicks));
         return () => this.#beats.delete(path);
       },
@@ -82,57 +82,57 @@ class World {
 }
 
 const namesIn = (world: World) => [...world.files.keys()].map((path) => path.slice("/data/".length)).sort();
-const ofClaim = (id: string) => [`menagerie.alive.${id}`, `menagerie.lock.${id}`];
+const ofLockFile = (id: string) => [`menagerie.alive.${id}`, `menagerie.lock.${id}`];
 
 describe("lockDirectory", () => {
   it("creates a file and a socket, which are removed on release", async () => {
     const world = new World();
-    const lock = await world.claim(world.boot({ pid: 10 }));
-    expect(namesIn(world)).toEqual(ofClaim("10.0"));
+    const lock = await world.acquire(world.boot({ pid: 10 }));
+    expect(namesIn(world)).toEqual(ofLockFile("10.0"));
     await lock.release();
     expect(namesIn(world)).toEqual([]);
   });
 
   it("names the live holder", async () => {
     const world = new World();
-    await world.claim(world.boot({ pid: 10 }));
-    await expect(world.claim(world.boot({ pid: 20 }))).rejects.toMatchObject({
+    await world.acquire(world.boot({ pid: 10 }));
+    await expect(world.acquire(world.boot({ pid: 20 }))).rejects.toMatchObject({
       code: "EBUSY",
       message: "/data is in use by process 10 on host alpha (its lock file is menagerie.lock.10.0)",
     });
-    await expect(world.claim(world.boot({ pid: 0 }))).rejects.toThrow("in use by process 10");
+    await expect(world.acquire(world.boot({ pid: 0 }))).rejects.toThrow("in use by process 10");
     expect(world.nowMs).toBe(0);
-    expect(namesIn(world)).toEqual(ofClaim("10.0"));
+    expect(namesIn(world)).toEqual(ofLockFile("10.0"));
   });
 
   it("cannot be held twice by one process either", async () => {
     const world = new World();
     const system = world.boot({ pid: 10 });
-    await world.claim(system);
-    await expect(world.claim(system)).rejects.toMatchObject({ code: "EBUSY" });
+    await world.acquire(system);
+    await expect(world.acquire(system)).rejects.toMatchObject({ code: "EBUSY" });
   });
 
   it("is not confused with the lock of another process with the same pid", async () => {
     const world = new World();
     const dead = world.boot({ pid: 10, startTicks: "100", hasSockets: false });
-    await world.claim(dead);
+    await world.acquire(dead);
     world.kill(dead);
     world.boot({ pid: 10, startTicks: "999" });
-    await world.claim(world.boot({ pid: 20 }));
+    await world.acquire(world.boot({ pid: 20 }));
     expect(world.nowMs).toBe(0);
   });
 
   it("leaves other files alone", async () => {
     const world = new World();
     world.files.set("/data/myid", { text: "1", modifiedAt: 0 });
-    await (await world.claim(world.boot({ pid: 10 }))).release();
+    await (await world.acquire(world.boot({ pid: 10 }))).release();
     expect(namesIn(world)).toEqual(["myid"]);
   });
 
   it("is acquired by at most one of several processes that start together", async () => {
     for (let round = 0; round < 20; round++) {
       const world = new World();
-      const starts = [30, 10, 20, 40].map((pid) => world.claim(world.boot({ pid })));
+      const starts = [30, 10, 20, 40].map((pid) => world.acquire(world.boot({ pid })));
       const results = await Promise.allSettled(starts);
       const winners = results.filter((result) => result.status === "fulfilled");
       expect(winners.length).toBe(1);
@@ -150,18 +150,18 @@ describe.each([
   it("is free as soon as its process is killed", async () => {
     const world = new World();
     const dead = world.boot(where);
-    await world.claim(dead);
+    await world.acquire(dead);
     world.kill(dead);
-    await world.claim(world.boot({ pid: 20 }));
+    await world.acquire(world.boot({ pid: 20 }));
     expect(world.nowMs).toBe(0);
-    expect(namesIn(world)).toEqual(ofClaim("20.1"));
+    expect(namesIn(world)).toEqual(ofLockFile("20.1"));
   });
 
   it("is respected as long as its process lives, even if that is paused", async () => {
     const world = new World();
     const other = world.boot(where);
-    await world.claim({ ...other, beat: () => () => undefined });
-    await expect(world.claim(world.boot({ pid: 20 }))).rejects.toThrow("in use by process");
+    await world.acquire({ ...other, heartbeat: () => () => undefined });
+    await expect(world.acquire(world.boot({ pid: 20 }))).rejects.toThrow("in use by process");
     expect(world.log.messages("info").join()).not.toContain("watching");
   });
 });
@@ -174,9 +174,9 @@ describe.each<[string, Holder]>([
   it("is watched for heartbeats, with a log message, because its holder cannot be queried", async () => {
     const world = new World();
     const other = world.boot(where);
-    await world.claim(other);
+    await world.acquire(other);
     for (const pid of [9, 0]) {
-      await expect(world.claim(world.boot({ pid }))).rejects.toThrow("process 1 on host beta");
+      await expect(world.acquire(world.boot({ pid }))).rejects.toThrow("process 1 on host beta");
     }
     // One heartbeat each, plus the one second for which the first of two contenders waits.
     expect(world.nowMs).toBeLessThan(6000);
@@ -184,39 +184,39 @@ describe.each<[string, Holder]>([
     world.kill(other);
     const before = world.nowMs;
     world.log.lines.length = 0;
-    await world.claim(world.boot({ pid: 9 }));
+    await world.acquire(world.boot({ pid: 9 }));
     expect(world.nowMs - before).toBe(6500);
     expect(world.log.messages("info")).toEqual([
       "/data was locked by process 1 on host beta, which cannot be checked from here: waiting up to 6.5 s for its heartbeat",
     ]);
-    expect(namesIn(world)).toEqual(ofClaim("9.3"));
+    expect(namesIn(world)).toEqual(ofLockFile("9.3"));
   });
 });
 
 it("a lock in an unreadable format is judged by its heartbeat", async () => {
   const world = new World();
   world.files.set("/data/menagerie.lock.77.x", { text: "not json", modifiedAt: 0 });
-  await world.claim(world.boot({ pid: 10 }));
-  expect(namesIn(world)).toEqual(ofClaim("10.0"));
+  await world.acquire(world.boot({ pid: 10 }));
+  expect(namesIn(world)).toEqual(ofLockFile("10.0"));
 });
 
 it("a socket whose lock file was deleted is removed at the next start", async () => {
   const world = new World();
   const dead = world.boot({ pid: 10 });
-  await world.claim(dead);
+  await world.acquire(dead);
   world.kill(dead);
   world.files.delete("/data/menagerie.lock.10.0");
-  await world.claim(world.boot({ pid: 20 }));
-  expect(namesIn(world)).toEqual(ofClaim("20.1"));
+  await world.acquire(world.boot({ pid: 20 }));
+  expect(namesIn(world)).toEqual(ofLockFile("20.1"));
 });
 
 it("the first of two that start together waits for the other to back off, and logs that", async () => {
   const world = new World();
   const first = world.boot({ pid: 20 });
   const second = world.boot({ pid: 30 });
-  const claim = world.claim(first);
-  await expect(world.claim(second)).rejects.toThrow("in use by process 20");
-  await claim;
+  const acquire = world.acquire(first);
+  await expect(world.acquire(second)).rejects.toThrow("in use by process 20");
+  await acquire;
   expect(world.log.messages("info")).toEqual([
     "/data was locked by process 30 on host alpha, waiting up to 1 s for it to release its lock",
   ]);

@@ -250,9 +250,9 @@ describe("reporting", () => {
     const bytes = logBytes([1]).length - 16;
     expect(onSync.mock.calls).toEqual([[600, bytes]]);
     expect(onSlowSync.mock.calls).toEqual([[600, bytes, `${LOG}/log.1`]]);
-    const calm = open(await diskWithDirectory(), { clock, onSync, onSlowSync });
-    append(calm, 1);
-    await calm.commit();
+    const quiet = open(await diskWithDirectory(), { clock, onSync, onSlowSync });
+    append(quiet, 1);
+    await quiet.commit();
     expect(onSync).toHaveBeenCalledTimes(2);
     expect(onSlowSync).toHaveBeenCalledTimes(1);
   });

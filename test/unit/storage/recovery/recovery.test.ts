@@ -147,7 +147,7 @@ describe("a log without a snapshot", () => {
     "that begins with an epoch is judged by its first digest: it %s",
     async (verdict, words, isUsable) => {
       class Judging extends ZxidDatabase {
-        judgeLastTxn() {
+        validateLastTxn() {
           return verdict;
         }
       }
@@ -281,7 +281,7 @@ describe("gaps and duplicates", () => {
 
   it("a new epoch that starts late is accepted if the record's digest matches the tree, but never after a torn record", async () => {
     class Confirming extends ZxidDatabase {
-      judgeLastTxn() {
+      validateLastTxn() {
         return "agrees" as const;
       }
     }

@@ -38,7 +38,7 @@ test.each([
   ["where a standalone server has joined an ensemble", makeZxid(0, 1), makeZxid(1, 1), false, 1],
 ])("whether txns seem lost if the digest stops matching %s", async (_, good, bad, isLoss, warnings) => {
   class Judging extends ZxidDatabase {
-    judgeLastTxn(): DigestVerdict {
+    validateLastTxn(): DigestVerdict {
       return this.zxid === bad ? "differs" : "agrees";
     }
   }

@@ -62,8 +62,8 @@ describe.each(Object.entries(FORMATS))("a new store as %s", (name, write) => {
 it("openssl lists a new PKCS#12 store, and opens its key", async () => {
   const { key, chain } = await sample("pem-pkcs8-ec.pem");
   const input = writePkcs12([{ alias: "zk1", key, chain }], PASSWORD);
-  const words = ["pkcs12", "-info", "-nodes", "-passin", `pass:${PASSWORD}`];
-  const listed = execFileSync("openssl", words, {
+  const args = ["pkcs12", "-info", "-nodes", "-passin", `pass:${PASSWORD}`];
+  const listed = execFileSync("openssl", args, {
     input,
     encoding: "utf8",
     stdio: ["pipe", "pipe", "ignore"],

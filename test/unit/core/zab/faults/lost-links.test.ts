@@ -19,7 +19,7 @@ import {
  * direction, of a complete join and the traffic that follows. The two must then reconnect.
  */
 
-interface Scene {
+interface Scenario {
   readonly name: string;
   /** Who joins. */
   readonly learner: number;
@@ -50,7 +50,7 @@ function lagging(options: ConstructorParameters<typeof PeerCluster>[1] = {}): Pe
   return cluster;
 }
 
-const SCENES: readonly Scene[] = [
+const SCENARIOS: readonly Scenario[] = [
   {
     name: "the first quorum of a new ensemble",
     learner: 1,
@@ -106,16 +106,16 @@ const SCENES: readonly Scene[] = [
 ];
 
 /** The learner joins, and its clients send every kind of request that needs the leader. The results are ignored. */
-function live(cluster: PeerCluster, { learner, leader, withinMs = SOON_MS }: Scene): void {
-  const ask = (client: Client, type: number, body: Uint8Array): void => {
+function live(cluster: PeerCluster, { learner, leader, withinMs = SOON_MS }: Scenario): void {
+  const sendRequest = (client: Client, type: number, body: Uint8Array): void => {
     if (cluster.nodes.get(learner)!.peer?.isServing && !client.isClosed) client.request(type, body);
   };
   cluster.start(learner);
   cluster.until(() => serving(cluster, learner), withinMs);
   const client = cluster.open(learner);
   client.connect();
-  ask(client, OpCode.create, zk.createBody("/by-the-learner"));
-  ask(client, OpCode.sync, Uint8Array.from([0, 0, 0, 1, ...bytes("/")]));
+  sendRequest(client, OpCode.create, zk.createBody("/by-the-learner"));
+  sendRequest(client, OpCode.sync, Uint8Array.from([0, 0, 0, 1, ...bytes("/")]));
   const before = cluster.open(leader);
   before.connect();
   const moved = cluster.open(learner);
@@ -129,9 +129,12 @@ function live(cluster: PeerCluster, { learner, leader, withinMs = SOON_MS }: Sce
  * Runs the scenario, and breaks the links between the two after packet number `breakAt`. Returns the packets before
  * that.
  */
-function run(scene: Scene, breakAt: number): { readonly cluster: PeerCluster; readonly types: number[] } {
-  const { learner, leader } = scene;
-  const cluster = scene.begin();
+function run(
+  scenario: Scenario,
+  breakAt: number,
+): { readonly cluster: PeerCluster; readonly types: number[] } {
+  const { learner, leader } = scenario;
+  const cluster = scenario.begin();
   const types: number[] = [];
   cluster.arrived = ({ type }, from, to) => {
     const isBetween = (from === learner && to === leader) || (from === leader && to === learner);
@@ -139,25 +142,25 @@ function run(scene: Scene, breakAt: number): { readonly cluster: PeerCluster; re
     types.push(type);
     if (types.length === breakAt) cluster.breakLinks(learner, leader);
   };
-  live(cluster, scene);
+  live(cluster, scenario);
   return { cluster, types };
 }
 
 describe("F35: the connection breaks", () => {
-  it.each(SCENES)("F35: after each packet of $name and of the traffic that follows", (scene) => {
-    const whole = run(scene, Number.POSITIVE_INFINITY).types;
-    for (const type of scene.types) expect(whole, type).toContain(PacketType[type]);
+  it.each(SCENARIOS)("F35: after each packet of $name and of the traffic that follows", (scenario) => {
+    const whole = run(scenario, Number.POSITIVE_INFINITY).types;
+    for (const type of scenario.types) expect(whole, type).toContain(PacketType[type]);
     for (let at = 1; at <= whole.length; at++) {
-      const { cluster } = run(scene, at);
+      const { cluster } = run(scenario, at);
       const running = [...cluster.nodes.values()].filter(({ peer }) => peer !== undefined);
       const sids = running.map(({ sid }) => sid);
       const what = `behind packet ${at}, of type ${whole[at - 1]}`;
-      cluster.until(() => serving(cluster, ...sids), scene.withinMs ?? SOON_MS);
-      write(cluster, scene.learner, "/in-the-end");
-      for (const path of [...scene.kept, "/in-the-end"])
+      cluster.until(() => serving(cluster, ...sids), scenario.withinMs ?? SOON_MS);
+      write(cluster, scenario.learner, "/in-the-end");
+      for (const path of [...scenario.kept, "/in-the-end"])
         for (const sid of sids) expect(hasNode(cluster, sid, path), `${path} ${what}`).toBe(true);
-      if (scene.lost !== undefined)
-        for (const sid of sids) expect(hasNode(cluster, sid, scene.lost), what).toBe(false);
+      if (scenario.lost !== undefined)
+        for (const sid of sids) expect(hasNode(cluster, sid, scenario.lost), what).toBe(false);
       expectAgreement(cluster);
     }
   });

@@ -148,16 +148,16 @@ describe("fault scenarios (quorum-protocol 8.3): sessions while servers fail and
         cluster.slowDisks.clear();
         for (const each of [1, 2]) cluster.persist(each);
       };
-      const ask = (): void => {
+      const sendRequest = (): void => {
         after.flush();
         cluster.hold(sid, ...[1, 2, 3].filter((other) => other !== sid));
         after.request(OpCode.create, zk.createBody("/after"), 1);
       };
       if (timeoutIn(after) === undefined) {
         commit();
-        ask();
+        sendRequest();
       } else {
-        ask();
+        sendRequest();
         commit();
       }
       expect(hasNode(cluster, sid, "/before")).toBe(true);

@@ -18,7 +18,7 @@ export async function hasIdenticalRecord(where: Where, record: LogRecord, path: 
       do {
         for (let other = file.next(); other !== undefined; other = file.next()) {
           if (file.path === path && other.offset >= record.offset) return false;
-          if (isTwin(other, record)) return true;
+          if (isIdentical(other, record)) return true;
         }
       } while (await file.read());
     } finally {
@@ -28,6 +28,6 @@ export async function hasIdenticalRecord(where: Where, record: LogRecord, path: 
   return false;
 }
 
-function isTwin(a: LogRecord, b: LogRecord): boolean {
+function isIdentical(a: LogRecord, b: LogRecord): boolean {
   return a.zxid === b.zxid && a.bytes.length === b.bytes.length && a.checksum === b.checksum;
 }

@@ -1,11 +1,11 @@
 import { op } from "../../src/client/operations.ts";
-import type { Act } from "../run/ensemble-workload.ts";
+import type { Action } from "../run/ensemble-workload.ts";
 
 /**
  * Returns an action that builds, lists and deletes a subtree with the bulk operations. Each subtree has a new name, so
  * what the client must see follows from its acknowledged calls.
  */
-export function bulkAct(): Act {
+export function bulkAction(): Action {
   let count = 0;
   return async ({ client, name }) => {
     const base = `/w/${name}-bulk-${++count}`;

@@ -2,7 +2,7 @@ import type { Config } from "../../config/config.ts";
 import type { AdminLocation } from "../../protocol/admin-location.ts";
 
 /** Knows where the AdminServer listens, so that the client port can report it to the command line. */
-export class AdminBeacon {
+export class AdminEndpoint {
   readonly #config: Config["admin"];
   #location: AdminLocation;
 

@@ -5,7 +5,7 @@ import { vi } from "vitest";
  * the test waits. Sockets, disks and test servers keep running. Create it before the clients, because existing ones
  * have already read the clock.
  */
-export class StandingTime implements Disposable {
+export class FrozenTime implements Disposable {
   constructor() {
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
   }

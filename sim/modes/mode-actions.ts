@@ -1,11 +1,11 @@
 import { op } from "../../src/client/operations.ts";
-import type { Act } from "../run/ensemble-workload.ts";
-import { bulkAct } from "./bulk-acts.ts";
+import type { Action } from "../run/ensemble-workload.ts";
+import { bulkAction } from "./bulk-actions.ts";
 import type { Mode } from "./mode.ts";
 import { pipelinedMix } from "./overload.ts";
 
 /** Returns the additional client actions for a mode. */
-export function modeActs({ name: mode, sessions }: Mode): readonly Act[] {
+export function modeActions({ name: mode, sessions }: Mode): readonly Action[] {
   if (mode === "overload") return [pipelinedMix, pipelinedMix];
   if (sessions === "global") return [];
   return [
@@ -13,7 +13,7 @@ export function modeActs({ name: mode, sessions }: Mode): readonly Act[] {
     async ({ client, name }) => {
       await client.multi([op.create(`/e/${name}-m-`, { mode: "ephemeral-sequential" })]);
     },
-    ...(mode === "mixed" ? [bulkAct()] : []),
+    ...(mode === "mixed" ? [bulkAction()] : []),
   ];
 }
 

@@ -7,8 +7,8 @@ export interface Fault {
   delayMs: number;
 }
 
-/** The destination of a {@link Way}, normally a socket. */
-export interface WayEnd {
+/** The destination of a {@link Leg}, normally a socket. */
+export interface LegTarget {
   write(bytes: Buffer): unknown;
   end(): unknown;
   resetAndDestroy(): unknown;
@@ -21,28 +21,28 @@ export interface WayEnd {
  * Resets a connection, or closes it if its `end()` is still under way. A reset fails then, and Node.js never closes the
  * socket, so the process spins forever when it should exit.
  */
-export function breakOff(socket: WayEnd): void {
+export function breakOff(socket: LegTarget): void {
   if (socket.writableEnded && !socket.writableFinished) socket.destroy?.();
   else socket.resetAndDestroy();
 }
 
 /** How a stream ends: the sender closed it normally, or its connection broke. */
-export type WayEnding = "finished" | "broken";
+export type LegEnding = "finished" | "broken";
 
 /** One direction of a proxied connection. It applies the faults and always preserves the order of the data. */
-export class Way {
-  readonly #to: WayEnd;
+export class Leg {
+  readonly #to: LegTarget;
   readonly #fault: Fault;
-  readonly #queue: { readonly what: Buffer | WayEnding; readonly dueMs: number }[] = [];
+  readonly #queue: { readonly what: Buffer | LegEnding; readonly dueMs: number }[] = [];
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(to: WayEnd, fault: Fault) {
+  constructor(to: LegTarget, fault: Fault) {
     this.#to = to;
     this.#fault = fault;
   }
 
   /** Queues data, or the end of the stream, which is delivered after all earlier data. */
-  take(what: Buffer | WayEnding): void {
+  take(what: Buffer | LegEnding): void {
     if (this.#fault.isDropping) return;
     this.#queue.push({ what, dueMs: performance.now() + this.#fault.delayMs });
     this.flow();

@@ -1,20 +1,20 @@
 /**
- * Makes `signal.aborted` and `signal.throwIfAborted()` call `look` first, which may abort the signal. A loss is
+ * Makes `signal.aborted` and `signal.throwIfAborted()` call `probe` first, which may abort the signal. A loss is
  * normally detected through the event loop. Without this, code that resumes after a process pause could still see the
  * signal as not aborted.
  */
-export function lookingSignal(signal: AbortSignal, look: () => void): AbortSignal {
+export function selfCheckingSignal(signal: AbortSignal, probe: () => void): AbortSignal {
   const { prototype } = AbortSignal;
   return Object.defineProperties(signal, {
     aborted: {
       get(): boolean {
-        look();
+        probe();
         return Reflect.get(prototype, "aborted", signal);
       },
     },
     throwIfAborted: {
       value(): void {
-        look();
+        probe();
         prototype.throwIfAborted.call(signal);
       },
     },

@@ -6,7 +6,7 @@ import { membershipIn, readState, type ServerReport } from "../../monitor/server
 import { CONFIG_PATH } from "../../protocol/path.ts";
 
 /** The running servers, as a migration sees them. */
-export interface Fleet {
+export interface ServerPool {
   /** The states of all servers, in the order of the plan. */
   read(): Promise<ServerReport[]>;
   /** Opens and closes a session on one server. For a global session, these are two writes through the leader. */
@@ -16,7 +16,7 @@ export interface Fleet {
 const DEADLINES = { connectDeadlineMs: 10_000, requestDeadlineMs: 10_000 };
 
 /** The fleet of these members. */
-export function fleetOf(members: readonly Member[], options: ConnectOptions): Fleet {
+export function serverPoolOf(members: readonly Member[], options: ConnectOptions): ServerPool {
   const read = async (member: Member): Promise<ServerReport> => {
     const state = await readState(member);
     if (state.membership !== undefined || !isServing(state)) return state;
