@@ -4,6 +4,7 @@ import { tableOf, withSection } from "../../test/docs/generated-section.ts";
 import { flagOf } from "../options.ts";
 import { SUITES } from "../suites/index.ts";
 import { growthChart } from "./chart.ts";
+import { headlineTable } from "./headline.ts";
 import { isCompared, readStored, type StoredResult } from "./stored-results.ts";
 import { ceilingRow, clientRow, type Layout, resultTable, rowPerMetric, rowPerWorkload } from "./tables.ts";
 
@@ -115,6 +116,7 @@ export function pageFiles(repository: string): Map<string, string> {
   for (const [section, results] of groupBy(stored, sectionOf))
     fill(PAGE, section, sectionText(section, results));
   if (stored.length > 0) fill(PAGE, "runs", runTable(stored));
+  fill("README.md", "performance", headlineTable(stored));
   const bounded = stored.filter((each) => ceilingRow(each).length > 0);
   if (bounded.length > 0) fill(METHOD_PAGE, "ceilings", resultTable(bounded, ceilingRow));
   for (const each of stored)

@@ -28,7 +28,7 @@ function checkoutWith(...results: StoredResult[]): string {
   const directory = mkdtempSync(join(tmpdir(), "bench-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   mkdirSync(join(directory, "bench/stored"), { recursive: true });
-  for (const page of [PAGE, METHOD_PAGE]) cpSync(join(REPOSITORY, page), join(directory, page));
+  for (const page of [PAGE, METHOD_PAGE, "README.md"]) cpSync(join(REPOSITORY, page), join(directory, page));
   for (const result of results) store(directory, result);
   return directory;
 }
@@ -101,6 +101,11 @@ describe("bench --store", () => {
     const result: StoredResult = { ...multi([]), suite: "ensemble", name: "leader-kill", metrics };
     expect(metrics.map(({ ratio }) => ratio)).toEqual([undefined, undefined]);
     expect(pageFiles(checkoutWith(result)).get(PAGE)).toContain("| A multi | 0 vs 40 | 1 vs 0 |");
+  });
+
+  it("copies the main figures to the README", () => {
+    const readme = pageFiles(checkoutWith({ ...multi([250, 1, 1]), name: "get-8x32" })).get("README.md");
+    expect(readme).toContain("| 100 | 250 |");
   });
 
   it("discloses a noisy measurement", () => {

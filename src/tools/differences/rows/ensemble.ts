@@ -149,7 +149,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     apache:
       "sends TRUNC, which fails to remove them if the learner received the target zxid in a snapshot (F64); or sends SNAP, which leaves them in the log to be replayed at the next start",
     menagerie:
-      "sends a Menagerie learner TRUNC, which it applies exactly. Sends an Apache learner SNAP at (epoch, 0), above all such transactions, and uses TRUNC only within the current epoch ([0040](internals/decisions/0040-who-is-told-to-cut.md))",
+      "sends a Menagerie learner TRUNC, which it applies exactly. Sends an Apache learner SNAP at (epoch, 0), above all such transactions, and uses TRUNC only within the current epoch ([0040](internals/decisions/0040-truncation-or-snapshot.md))",
     why: "uncommitted transactions must stay removed, even after a restart (F28)",
     check: "failure",
   },
@@ -191,7 +191,8 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
   {
     case: "a learner that has accepted an epoch more than 65,536 above the leader's",
     apache: "a new leader accepts it and chooses an even higher epoch",
-    menagerie: "the leader refuses it and logs why ([0041](internals/decisions/0041-leaps-of-epochs.md))",
+    menagerie:
+      "the leader refuses it and logs why ([0041](internals/decisions/0041-limit-on-epoch-increases.md))",
     why: "one packet could use up all epochs",
     check: "failure",
   },
