@@ -161,9 +161,9 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   {
     page: "docs/internals/simulation.md",
-    command: "npm run sim -- --seeds 500 --rest --faults 10",
+    command: "npm run sim -- --seeds 500 --snapshot-interval --faults 10",
     why: FOR_HOURS,
-    instead: "npm run sim -- --seeds 2 --rest --faults 10",
+    instead: "npm run sim -- --seeds 2 --snapshot-interval --faults 10",
   },
   {
     page: "docs/internals/simulation.md",
