@@ -85,7 +85,7 @@ describe("the origin of a line", () => {
     logPlainly();
     (() => log.info({}, "x"))();
     expect(origins).toEqual([
-      expect.stringMatching(/^Teller@\d+$/),
+      expect.stringMatching(/^Logger@\d+$/),
       expect.stringMatching(/^logPlainly@\d+$/),
       expect.stringMatching(/^server@\d+$/),
     ]);
