@@ -39,12 +39,18 @@ export async function writeApiPages() {
     hidePageHeader: true,
     hideBreadcrumbs: true,
     useCodeBlocks: true,
+    expandParameters: true,
     sanitizeComments: true,
     parametersFormat: "table",
     interfacePropertiesFormat: "table",
     classPropertiesFormat: "table",
     typeDeclarationFormat: "table",
-    tableColumnSettings: { hideInherited: true, hideModifiers: true, hideOverrides: true },
+    tableColumnSettings: {
+      hideDefaults: true,
+      hideInherited: true,
+      hideModifiers: true,
+      hideOverrides: true,
+    },
   });
   const project = await app.convert();
   if (project === undefined) throw new Error("TypeDoc could not read the sources");

@@ -9,7 +9,7 @@ const read = (page) => readFileSync(join(PAGES, page), "utf8");
 const titleOf = (page) => /^# (.+)$/m.exec(read(page))[1].replaceAll("`", "");
 
 function apiItems() {
-  return ENTRY_POINTS.map(({ name, folder }) => ({ text: name, link: `/${API}/${folder}/index.md` }));
+  return ENTRY_POINTS.map(({ name, folder }) => item(name, `${API}/${folder}/index.md`, new Set()));
 }
 
 /** The pages of a folder, in the order in which its index page links to them. */
@@ -47,7 +47,8 @@ export function sidebar() {
     if (hashes === undefined) {
       group.items.push(item(text.replaceAll("`", ""), posix.join("docs", path), listed));
     } else {
-      group = { text: heading, items: [], collapsed: hashes === "##" && heading === "Internals" };
+      // The theme expands the subgroup of the current page.
+      group = { text: heading, items: [], ...(hashes === "###" && { collapsed: true }) };
       (hashes === "##" ? parts : parts.at(-1).items).push(group);
     }
   }

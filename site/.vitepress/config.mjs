@@ -3,12 +3,17 @@ import { slug } from "github-slugger";
 import { API, OUTPUT, PAGES } from "../paths.mjs";
 import { sidebar } from "../sidebar.mjs";
 
-/** Vue would evaluate `{{ … }}` in a code span. */
-function literalCodeSpans({ renderer: { rules } }) {
-  const render = rules.code_inline;
-  rules.code_inline = (tokens, index, ...rest) => {
-    if (tokens[index].content.includes("{{")) tokens[index].attrSet("v-pre", "");
-    return render(tokens, index, ...rest);
+/** Before a capital in camel case, and after a dot or an underscore. */
+const WORD_BOUNDARY = /(?<=[a-z])(?=[A-Z][a-z])|(?<=\w[._])(?=\w)/g;
+
+/** Lets long option and metric names wrap, and keeps Vue from evaluating `{{ … }}`. */
+function codeSpans({ renderer, utils }) {
+  renderer.rules.code_inline = (tokens, index) => {
+    const { content } = tokens[index];
+    const html = utils
+      .escapeHtml(content)
+      .replace(/[\w.]{28,}/g, (name) => name.replace(WORD_BOUNDARY, "<wbr>"));
+    return `<code${content.includes("{{") ? " v-pre" : ""}>${html}</code>`;
   };
 }
 
@@ -24,11 +29,14 @@ export default {
   // Keeps the sidebar and the list of pages out of every HTML file.
   metaChunk: true,
   transformHead: ({ siteData }) => [["link", { rel: "icon", href: `${siteData.base}icon.svg` }]],
+  transformPageData({ relativePath, frontmatter }) {
+    if (relativePath.startsWith(`${API}/`)) frontmatter.pageClass = "api";
+  },
   markdown: {
     // GitHub's anchors, so that the same links work in both places.
     anchor: { slugify: (heading) => slug(heading) },
     attrs: { disable: true },
-    config: literalCodeSpans,
+    config: codeSpans,
   },
   vite: { build: { chunkSizeWarningLimit: 4000, reportCompressedSize: false } },
   themeConfig: {
@@ -41,6 +49,13 @@ export default {
     ],
     sidebar: sidebar(),
     outline: [2, 3],
-    search: { provider: "local", options: { detailedView: true } },
+    search: {
+      provider: "local",
+      options: {
+        detailedView: true,
+        // Users look for the guides and the reference more often than for the internals.
+        miniSearch: { searchOptions: { boostDocument: (id) => (id.includes("/internals/") ? 0.4 : 1) } },
+      },
+    },
   },
 };

@@ -46,7 +46,11 @@ it("every @example in the sources compiles against the package's entry points", 
       writeFileSync(join(PROJECT, file.replace(/[\\/]/g, "-")), PRELUDE + blocks.join(""));
   }
   const compilerOptions = { noUnusedLocals: false };
-  const config = { extends: "../../tsconfig.json", compilerOptions, include: ["*.ts", "../../src/**/*.d.ts"] };
+  const config = {
+    extends: "../../tsconfig.json",
+    compilerOptions,
+    include: ["*.ts", "../../src/**/*.d.ts"],
+  };
   writeFileSync(join(PROJECT, "tsconfig.json"), JSON.stringify(config));
 
   const tsc = join(ROOT, "node_modules/typescript/bin/tsc");

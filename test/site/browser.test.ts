@@ -30,13 +30,13 @@ beforeAll(async () => {
   };
 });
 
-it("navigates from the sidebar to a guide, and from the search to the API reference", async () => {
+it("navigates from the sidebar to a page, and from the search to the API reference", async () => {
   await using tab = await Tab.open(browser, url);
   const { page } = tab;
   await page.goto(url);
 
-  await page.locator(".VPSidebar a[href$='/guides/backup.html']").click();
-  await page.waitForURL("**/guides/backup.html");
+  await page.locator(".VPSidebar a[href$='/concepts.html']").click();
+  await page.waitForURL("**/getting-started/concepts.html");
 
   await page.getByRole("button", { name: "Search" }).click();
   await page.locator("#localsearch-input").fill("childrenPages");

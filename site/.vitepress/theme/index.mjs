@@ -1,3 +1,5 @@
+import theme from "vitepress/theme-without-fonts";
+// After the theme, whose rules it overrides.
 import "./style.css";
 
-export { default } from "vitepress/theme-without-fonts";
+export default theme;

@@ -1,10 +1,10 @@
 import type { Setup } from "./setup.ts";
 
 /**
- * What a difference does to one set-up. `refused`: the server does not start. `breaks`: it starts, but something that
+ * What a difference does to one set-up. `rejected`: the server does not start. `breaks`: it starts, but something that
  * worked on Apache fails. `note`: it works, in another way.
  */
-export type Impact = "refused" | "breaks" | "note";
+export type Impact = "rejected" | "breaks" | "note";
 
 /** The evidence that a difference affects a set-up. */
 export interface DifferenceEvidence {
@@ -23,14 +23,14 @@ export interface Detector {
 /** The reasons why no set-up can reveal a difference. */
 export const UNDETECTABLE = {
   requests: "It depends on the requests that clients send.",
-  failure: "It shows only during a failure or a race, which any set-up can have.",
+  failure: "It appears only during a failure or a race, which can occur in any installation.",
   data: "It depends on the stored files. `menagerie doctor` runs the server's recovery on them.",
   callers: "It depends on the commands that people and scripts run.",
   peers: "It depends on a server that joins later, or on its data.",
-  dns: "It depends on the answers of the name service when a server starts.",
+  dns: "It depends on DNS results when a server starts.",
   logging: "It changes only what a server logs or prints.",
-  always: "It applies to every set-up alike, and needs no action.",
-  shell: "It concerns the shell, which is not part of a server's set-up.",
+  always: "It applies to every installation, and requires no action.",
+  shell: "It concerns the shell, which is not part of a server's configuration.",
 } as const;
 
 /** One row of docs/compatibility.md. The texts are Markdown. */
@@ -69,7 +69,7 @@ export function whenSet(id: string, pattern: RegExp): Detector {
 
 /** Creates a detector for the errors of the configuration loader that match. */
 export function whenRejected(id: string, pattern: RegExp): Detector {
-  return detector(id, "refused", ({ loadErrors }) =>
+  return detector(id, "rejected", ({ loadErrors }) =>
     loadErrors.filter((text) => pattern.test(text)).map((text) => `Menagerie would refuse ${text}`),
   );
 }

@@ -11,7 +11,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
-    case: "a Kerberos ticket is refused",
+    case: "a Kerberos ticket is rejected",
     apache: "an error code and a null token",
     menagerie: "the same code, with a Kerberos error token for known causes",
     why: "the client can report the cause",
@@ -20,13 +20,13 @@ export const CLIENT_ROWS: readonly Difference[] = [
   {
     case: "a Kerberos ticket that does not use AES",
     apache: "depends on the JDK and krb5.conf",
-    menagerie: "refused",
+    menagerie: "rejected",
     why: "RC4 and Triple DES are deprecated",
     check: kerberos,
   },
   {
     case: "a password login to a server with a Kerberos principal",
-    apache: "refused",
+    apache: "rejected",
     menagerie: "accepted for users in the JAAS section or the password file",
     why: "clients can move to Kerberos one by one",
     check: kerberos,
@@ -91,7 +91,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     apache: "UNIMPLEMENTED, connection closed",
     menagerie:
       "a request for [the change feed](guides/change-feed.md) or for [history](guides/history.md#on-the-client-port)",
-    why: "they then need no other port or login than the client has",
+    why: "clients need no additional port or login",
     check: "requests",
   },
   {
@@ -113,7 +113,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     id: "set-watches-null-path",
     case: "setWatches with a null path in a list",
     apache: "some watches are set before it fails",
-    menagerie: "refused before it has any effect",
+    menagerie: "rejected before it has any effect",
     check: "requests",
   },
   {
@@ -153,7 +153,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
-    case: "events that answer setWatches",
+    case: "events triggered by setWatches",
     apache: "before 3.9.6: need no READ permission",
     menagerie: "need READ permission, except NodeDeleted",
     why: "matches 3.9.6",
@@ -280,14 +280,14 @@ export const CLIENT_ROWS: readonly Difference[] = [
     case: "a write that grows a tree which fills the memory",
     apache: "accepted, until the servers run out of heap",
     menagerie: "fails with `APIERROR`, above `treeMemoryLimit`",
-    why: "[one client must not end all servers](guides/overload.md#memory-and-oversize-requests)",
+    why: "[one client must not crash all servers](guides/overload.md#memory-and-oversize-requests)",
     check: "requests",
   },
   {
     case: "many clients with unread replies or incomplete requests",
     apache: "no limit on their sum by default",
     menagerie: "closes the connections that have been behind for longest, above `maxClientBacklogBytes`",
-    why: "stuck clients must not end the server",
+    why: "stuck clients must not crash the server",
     check: "requests",
   },
   {
@@ -313,16 +313,16 @@ export const CLIENT_ROWS: readonly Difference[] = [
   },
   {
     case: "reads while writes of other sessions wait for the disk",
-    apache: "wait too",
+    apache: "also wait",
     menagerie: "run immediately; each session's own order is preserved",
     why: "lower latency; an Apache ensemble behaves this way too",
     check: "requests",
   },
   {
     case: "a read-only server without `localSessionsEnabled`",
-    apache: "gives no session",
-    menagerie: "gives a session to a client that accepts read-only mode",
-    why: "read-only mode is of no use without a session",
+    apache: "does not create a session",
+    menagerie: "creates a session for a client that accepts read-only mode",
+    why: "read-only mode is useless without a session",
     check: whenSet("read-only-mode", /^readonlymode\.enabled=true$/i),
   },
 ];
