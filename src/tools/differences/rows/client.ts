@@ -90,7 +90,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     case: "the opcodes 0x66656564 and 0x68697374",
     apache: "UNIMPLEMENTED, connection closed",
     menagerie:
-      "a request for [the change feed](guides/change-feed.md) or for [history](guides/history.md#on-the-client-port)",
+      "a request for [the change feed](guides/change-feed.md) or for [history](internals/history.md#on-the-client-port)",
     why: "clients need no additional port or login",
     check: "requests",
   },
@@ -163,7 +163,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     case: "`/zookeeper/redactions` and its children",
     apache: "ordinary znodes",
     menagerie: "cannot be deleted, have no data, and need ADMIN on `/`",
-    why: "they record [redactions](guides/history.md#a-leaked-value)",
+    why: "they record [redactions](guides/history.md#redact-a-leaked-secret)",
     check: "requests",
   },
   {
@@ -280,7 +280,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     case: "a write that grows a tree which fills the memory",
     apache: "accepted, until the servers run out of heap",
     menagerie: "fails with `APIERROR`, above `treeMemoryLimit`",
-    why: "[one client must not crash all servers](guides/overload.md#memory-and-oversize-requests)",
+    why: "[one client must not crash all servers](guides/overload.md#limit-the-memory-of-the-tree)",
     check: "requests",
   },
   {

@@ -14,7 +14,7 @@ export const DISK_ROWS: readonly Difference[] = [
     case: "damaged log or snapshots on a member of an ensemble",
     apache: "as on a standalone server",
     menagerie:
-      "starts despite the damage, and [repairs the data](guides/recovery.md#what-the-members-do-by-themselves) from its peers; until then `currentEpoch` ends with `damaged`, which Apache refuses",
+      "starts despite the damage, and [repairs the data](guides/recovery.md#automatic-repair) from its peers; until then `currentEpoch` ends with `damaged`, which Apache refuses",
     why: "the peers have the lost data, so no operator action is needed",
     check: "data",
   },

@@ -62,7 +62,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     case: "a server is stopped with SIGTERM",
     apache: "drops the requests in flight; for a leader, an election follows",
     menagerie:
-      "answers them, and [a leader transfers leadership](guides/maintenance.md#stopping-servers-and-moving-the-leader) first",
+      "answers them, and [a leader transfers leadership](guides/maintenance.md#transfer-leadership) first",
     why: "a planned stop leaves no write with an unknown outcome",
     check: "always",
   },

@@ -21,7 +21,7 @@ export const SECURITY_ROWS: readonly Difference[] = [
     check: ticketCache,
   },
   {
-    case: "a pattern in `security.auth_to_local` that has [no exact translation](guides/sasl.md#names-in-acls)",
+    case: "a pattern in `security.auth_to_local` that has [no exact translation](guides/sasl.md#principal-names-in-acls)",
     apache: "used",
     menagerie: "refuses to start",
     why: "a rule must not fail to match silently",
@@ -44,15 +44,14 @@ export const SECURITY_ROWS: readonly Difference[] = [
   {
     case: "a certificate signed with SHA-1, or with an RSA key below 2,048 bits",
     apache: "accepted",
-    menagerie:
-      "[rejected](guides/tls.md#which-certificates-are-accepted), unless `allowWeakCertificates` is set",
+    menagerie: "[rejected](guides/tls.md#certificate-validation), unless `allowWeakCertificates` is set",
     why: "such certificates can be forged",
     check: weakCertificate,
   },
   {
     case: "a CA with name or policy constraints that has expired, or has issued weak certificates",
     apache: "trusted",
-    menagerie: "[its certificates are rejected](guides/tls.md#which-certificates-are-accepted)",
+    menagerie: "[its certificates are rejected](guides/tls.md#certificate-validation)",
     why: "only OpenSSL checks the constraints, and it has stricter rules",
     check: constrainedAuthority,
   },
@@ -108,7 +107,8 @@ export const SECURITY_ROWS: readonly Difference[] = [
   {
     case: "an encrypted connection in `cons`, `stat` and the audit log",
     apache: "looks like a plain one",
-    menagerie: "[has further fields](guides/tls.md#who-is-encrypted) at the end of its line",
+    menagerie:
+      "[has further fields](guides/tls.md#check-which-connections-are-encrypted) at the end of its line",
     why: "operators must see who still uses a plain port",
     check: whenSet("client-tls", /^(secureClientPort=\d|client\.portUnification=true$)/i),
   },
