@@ -1,10 +1,10 @@
 import type { Setup } from "./setup.ts";
 
 /**
- * What a difference does to one set-up. `rejected`: the server does not start. `breaks`: it starts, but something that
+ * What a difference does to one set-up. `refused`: the server does not start. `breaks`: it starts, but something that
  * worked on Apache fails. `note`: it works, in another way.
  */
-export type Impact = "rejected" | "breaks" | "note";
+export type Impact = "refused" | "breaks" | "note";
 
 /** The evidence that a difference affects a set-up. */
 export interface DifferenceEvidence {
@@ -69,7 +69,7 @@ export function whenSet(id: string, pattern: RegExp): Detector {
 
 /** Creates a detector for the errors of the configuration loader that match. */
 export function whenRejected(id: string, pattern: RegExp): Detector {
-  return detector(id, "rejected", ({ loadErrors }) =>
+  return detector(id, "refused", ({ loadErrors }) =>
     loadErrors.filter((text) => pattern.test(text)).map((text) => `Menagerie would refuse ${text}`),
   );
 }
