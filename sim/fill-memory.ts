@@ -1,5 +1,5 @@
 import { KeeperError } from "../src/client/errors.ts";
-import type { Action } from "./run/ensemble-workload.ts";
+import type { WorkloadAction } from "./run/ensemble-workload.ts";
 
 /** The `treeMemoryLimit` of a run with `--memory`. The ordinary workload needs about a third of it. */
 export const TREE_BYTES_MAX = 100_000;
@@ -13,7 +13,7 @@ const BURST = 30;
  * Fills the tree beyond its limit with pipelined creates, or empties it if it is filled. It fails the run if a server
  * has accepted more than fits, whatever elections and restarts have happened in between.
  */
-export const fillMemory: Action = async ({ client }) => {
+export const fillMemory: WorkloadAction = async ({ client }) => {
   await client.ensurePath(PARENT);
   const { children: names } = await client.children(PARENT);
   if (names.length * DATA.length > TREE_BYTES_MAX)

@@ -1,7 +1,7 @@
 import { PacketType } from "../src/core/zab/packets.ts";
 import type { PeerInput } from "../src/core/zab/peer-io.ts";
 import { withInt } from "./bugs/packet-bytes.ts";
-import type { Stage } from "./features/feature.ts";
+import type { FeatureContext } from "./features/feature.ts";
 import type { PeerMutation } from "./observe/peer-hooks.ts";
 
 /** The offset of the protocol version in a LearnerInfo, and the version that Apache's servers send. */
@@ -25,7 +25,10 @@ export function foreignLearners(): PeerMutation {
  * F52: a leader of Apache learners cannot move to a higher epoch, so a server that has accepted one waits for the next
  * election. If that explains all unserved servers, this restarts the leader, as their logs advise, and returns true.
  */
-export function restartLeaderFor(unserved: readonly number[], { members, world, logEvent }: Stage): boolean {
+export function restartLeaderFor(
+  unserved: readonly number[],
+  { members, world, logEvent }: FeatureContext,
+): boolean {
   const leader = members.find(({ isOn, peer }) => isOn && peer?.isServing && peer.leaderSid === peer.sid);
   if (leader === undefined || unserved.length === 0) return false;
   const epoch = leader.peer!.currentEpoch;

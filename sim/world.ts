@@ -6,13 +6,13 @@ import { ClientExchange } from "./observe/client-exchange.ts";
 import { ClientStream } from "./observe/client-stream.ts";
 import { DurableView } from "./observe/durable-view.ts";
 import { quorumRuleIn } from "./observe/membership-txn.ts";
-import type { Checker, Facts, LearnerLink, Observation } from "./observe/observation.ts";
+import type { Checker, Facts, Observation, ObservedLearnerLink } from "./observe/observation.ts";
 import { type QuorumRule, quorumRuleOf } from "./observe/quorum-rule.ts";
-import { ElectionStream, QuorumStream, type SeenPacket } from "./observe/quorum-stream.ts";
+import { ElectionStream, QuorumStreamTap, type SeenPacket } from "./observe/quorum-stream.ts";
 import type { Trace } from "./observe/trace.ts";
 import { show, TxnHistory } from "./observe/txn-history.ts";
 import type { VirtualDisk } from "./virtual/virtual-disk.ts";
-import type { ConnectionInfo, NetworkTap } from "./virtual/virtual-network.ts";
+import type { LinkEndpoints, NetworkTap } from "./virtual/virtual-network.ts";
 
 /** The ports of every server. */
 export const CLIENT_PORT = 2181;
@@ -63,9 +63,9 @@ const TYPE_NAMES = new Map(Object.entries(PacketType).map(([name, type]) => [typ
 const STATES = ["LOOKING", "FOLLOWING", "LEADING", "OBSERVING"];
 
 interface LinkState {
-  readonly link: LearnerLink;
-  readonly toLeader: QuorumStream;
-  readonly toLearner: QuorumStream;
+  readonly link: ObservedLearnerLink;
+  readonly toLeader: QuorumStreamTap;
+  readonly toLearner: QuorumStreamTap;
   /** The packets in flight, by direction. */
   readonly under: { readonly leader: SeenPacket[]; readonly learner: SeenPacket[] };
   readonly arrived: { leader: number; learner: number };
@@ -216,12 +216,12 @@ export class World implements Facts, NetworkTap {
 
   // NetworkTap
 
-  opened(info: ConnectionInfo): void {
+  opened(info: LinkEndpoints): void {
     this.#options.trace.note(1, info.id, info.port);
     if (isLearnerPort(info.port)) this.#openLink(info);
   }
 
-  wrote(info: ConnectionInfo, byDialer: boolean, bytes: Uint8Array): void {
+  wrote(info: LinkEndpoints, byDialer: boolean, bytes: Uint8Array): void {
     this.#options.trace.note(2, info.id, byDialer ? 1 : 0, bytes.length, bytes[bytes.length - 1]!);
     if (isLearnerPort(info.port)) {
       const { toLeader, toLearner } = this.#links.get(info.id)!;
@@ -230,19 +230,19 @@ export class World implements Facts, NetworkTap {
     else if (bytes.length > 0) this.#wroteToClient(info, byDialer, bytes);
   }
 
-  delivered(info: ConnectionInfo, byDialer: boolean, bytes: Uint8Array): void {
+  delivered(info: LinkEndpoints, byDialer: boolean, bytes: Uint8Array): void {
     this.#options.trace.note(3, info.id, byDialer ? 1 : 0, bytes.length);
     if (isLearnerPort(info.port)) this.#arrived(info, byDialer, bytes.length);
     else if (info.port === CLIENT_PORT && !byDialer) this.#client(info).push(bytes);
   }
 
-  closed(info: ConnectionInfo, atDialer: boolean): void {
+  closed(info: LinkEndpoints, atDialer: boolean): void {
     this.#options.trace.note(4, info.id, atDialer ? 1 : 0);
     const state = this.#links.get(info.id);
     if (state !== undefined) this.see({ kind: "linkClosed", link: state.link, isAtLeader: !atDialer });
   }
 
-  #openLink(info: ConnectionInfo): void {
+  #openLink(info: LinkEndpoints): void {
     const link = {
       id: info.id,
       learner: serverOf(info.from),
@@ -263,27 +263,31 @@ export class World implements Facts, NetworkTap {
     };
     this.#links.set(info.id, {
       link,
-      toLeader: new QuorumStream(seen(false)),
-      toLearner: new QuorumStream(seen(true)),
+      toLeader: new QuorumStreamTap(seen(false)),
+      toLearner: new QuorumStreamTap(seen(true)),
       under,
       arrived: { leader: 0, learner: 0 },
     });
   }
 
-  #countSync({ isRelayed }: LearnerLink, { type }: SeenPacket): void {
+  #countSync({ isRelayed }: ObservedLearnerLink, { type }: SeenPacket): void {
     if (type !== PacketType.DIFF && type !== PacketType.TRUNC && type !== PacketType.SNAP) return;
     const name = `${TYPE_NAMES.get(type)!}${isRelayed ? " by an observer master" : ""}`;
     this.syncs.set(name, (this.syncs.get(name) ?? 0) + 1);
   }
 
-  #reportPacket({ learner, leader }: LearnerLink, isFromLeader: boolean, { type, zxid }: SeenPacket): void {
+  #reportPacket(
+    { learner, leader }: ObservedLearnerLink,
+    isFromLeader: boolean,
+    { type, zxid }: SeenPacket,
+  ): void {
     const { trace } = this.#options;
     if (!trace.isRead || type === PacketType.PING) return;
     const [from, to] = isFromLeader ? [leader, learner] : [learner, leader];
     trace.tell(hostOf(from), `-> ${hostOf(to)} ${TYPE_NAMES.get(type) ?? type} ${show(zxid)}`);
   }
 
-  #arrived(info: ConnectionInfo, byDialer: boolean, count: number): void {
+  #arrived(info: LinkEndpoints, byDialer: boolean, count: number): void {
     const { link, under, arrived } = this.#links.get(info.id)!;
     const to = byDialer ? "leader" : "learner";
     arrived[to] += count;
@@ -293,7 +297,7 @@ export class World implements Facts, NetworkTap {
     }
   }
 
-  #election(info: ConnectionInfo, byDialer: boolean): ElectionStream {
+  #election(info: LinkEndpoints, byDialer: boolean): ElectionStream {
     const key = `${info.id}${byDialer ? ">" : "<"}`;
     let stream = this.#elections.get(key);
     if (stream !== undefined) return stream;
@@ -313,7 +317,7 @@ export class World implements Facts, NetworkTap {
     return stream;
   }
 
-  #wroteToClient(info: ConnectionInfo, byDialer: boolean, bytes: Uint8Array): void {
+  #wroteToClient(info: LinkEndpoints, byDialer: boolean, bytes: Uint8Array): void {
     const server = serverOf(info.to);
     const client = info.from;
     let exchange = this.#exchanges.get(info.id);
@@ -333,7 +337,7 @@ export class World implements Facts, NetworkTap {
     }
   }
 
-  #client(info: ConnectionInfo): ClientStream {
+  #client(info: LinkEndpoints): ClientStream {
     let stream = this.#clients.get(info.id);
     if (stream === undefined) {
       const { saslXids } = this.#exchanges.get(info.id)!;

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Browser } from "playwright-core";
 import { launchChromium, NARROW, Tab, WIDE } from "../../test/support/dashboard/browser.ts";
 import { ALICE, type Cast, plantSampleTree } from "../../test/support/dashboard/sample-tree.ts";
-import { Stage } from "../../test/support/dashboard/stage.ts";
+import { DashboardFixture } from "../../test/support/dashboard/stage.ts";
 import { startTraffic } from "./traffic.ts";
 
 const FOLDER = ".cache/dashboard/gallery";
@@ -13,7 +13,7 @@ type Shoot = (name: string, prepare: (tab: Tab) => Promise<unknown>) => Promise<
 
 /** Saves every page in every state whose name matches `filter`: light and dark, wide and narrow. */
 export async function run(filter = ""): Promise<void> {
-  await using stage = await Stage.start("menagerie", { links: "proxied" });
+  await using stage = await DashboardFixture.start("menagerie", { links: "proxied" });
   await using browser = await launchChromium();
   const shoot = camera(browser, stage.urlOf(1), new RegExp(filter));
   for (const page of PAGES) await shoot(`empty-${page}`, (tab) => tab.go(page));

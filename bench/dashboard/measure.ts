@@ -3,7 +3,7 @@ import type { Browser } from "playwright-core";
 import type { Client } from "../../src/client/index.ts";
 import { launchChromium, Tab } from "../../test/support/dashboard/browser.ts";
 import { plantMany } from "../../test/support/dashboard/sample-tree.ts";
-import { Stage } from "../../test/support/dashboard/stage.ts";
+import { DashboardFixture } from "../../test/support/dashboard/stage.ts";
 
 const ROUNDS = 5;
 
@@ -11,7 +11,7 @@ const ROUNDS = 5;
 export async function run(znodes = "200000"): Promise<void> {
   if (!(Number(znodes) >= 100_000))
     throw new Error(`ZNODES must be a number of at least 100000, not "${znodes}"`);
-  await using stage = await Stage.start("menagerie");
+  await using stage = await DashboardFixture.start("menagerie");
   const client = await stage.client();
   await plantMany(client, Number(znodes));
   await using browser = await launchChromium();

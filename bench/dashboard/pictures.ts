@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { launchChromium, Tab } from "../../test/support/dashboard/browser.ts";
 import { ALICE, plantMany, plantSampleTree } from "../../test/support/dashboard/sample-tree.ts";
-import { Stage } from "../../test/support/dashboard/stage.ts";
+import { DashboardFixture } from "../../test/support/dashboard/stage.ts";
 import { startTraffic } from "./traffic.ts";
 
 /** The shortest period of the charts, and two samples more. */
@@ -10,7 +10,7 @@ const CHART_MS = 130_000;
 
 /** Generates the screenshots for the README and the manual. */
 export async function run(): Promise<void> {
-  await using stage = await Stage.start("menagerie");
+  await using stage = await DashboardFixture.start("menagerie");
   const { alice, workers } = await plantSampleTree(stage);
   await plantMany(alice, 200_000);
   await alice.deleteAll("/odd");

@@ -103,7 +103,7 @@ class WatcherHerd implements Herd {
   }
 
   #one(): void {
-    if (this.#left === 0) this.failed(new Error("a watcher heard more than one event of one write"));
+    if (this.#left === 0) this.failed(new Error("a watcher received more than one event of one write"));
     else if (--this.#left === 0) this.#wake();
   }
 }

@@ -40,7 +40,7 @@ export const ALLOWANCES: readonly Allowance[] = [
 /** The ids of the rows for differences that are normalized before the comparison. */
 export const NORMALIZED_ROWS: readonly string[] = ["result-order", "ephemeral-deletion-order", "write-times"];
 
-/** The ids of the rows for what the generator avoids, because Apache would stop or the sides would diverge for good. */
+/** The rows for what the generator avoids, because Apache would stop or the two sides would diverge permanently. */
 export const AVOIDED_ROWS: readonly string[] = [
   "wrong-session-password",
   "negative-ttl",

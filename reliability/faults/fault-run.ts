@@ -6,7 +6,7 @@ import type { Rng } from "../../src/base/ports.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import { findingsByCheck } from "../../test/support/consistency/consistency-checker.ts";
 import { Workload } from "../../test/support/consistency/workload.ts";
-import type { Member } from "../../test/support/ensemble/ensemble.ts";
+import type { ProcessMember } from "../../test/support/ensemble/ensemble.ts";
 import { gatherEvidence } from "../../test/support/ensemble/ensemble-verdict.ts";
 import { until } from "../../test/support/until.ts";
 import { useObjects } from "../linearizability/object-clients.ts";
@@ -142,7 +142,7 @@ export class FaultRun {
   }
 
   /** Waits. Every fault leaves a majority, so a write must then succeed, and only `victim` may have exited. */
-  async #hold(label: string, victim?: Member): Promise<void> {
+  async #hold(label: string, victim?: ProcessMember): Promise<void> {
     const { acknowledgedAtMs, findings, options } = this.#recording;
     await sleep(options.holdMs);
     const before = acknowledgedAtMs.length;

@@ -3,7 +3,7 @@ import { statfsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Rng } from "../../src/base/ports.ts";
 import { type Client, connect } from "../../src/client/index.ts";
-import type { Member } from "../../test/support/ensemble/ensemble.ts";
+import type { ProcessMember } from "../../test/support/ensemble/ensemble.ts";
 import type { SubjectKind } from "../../test/support/servers/apache.ts";
 import { until } from "../../test/support/until.ts";
 import type { Testbed } from "./testbed.ts";
@@ -11,8 +11,8 @@ import type { Testbed } from "./testbed.ts";
 /** The roles when a fault begins. */
 export interface FaultContext {
   readonly testbed: Testbed;
-  readonly leader: Member;
-  readonly follower: Member;
+  readonly leader: ProcessMember;
+  readonly follower: ProcessMember;
 }
 
 /** Finds the leader and picks one of its followers. */
@@ -42,18 +42,22 @@ async function withClient<T>({ ensemble }: Testbed, use: (client: Client) => Pro
   return use(client).finally(() => client.close());
 }
 
-async function isolate(testbed: Testbed, member: Member, ways: "both" | "outgoing" = "both"): Promise<void> {
+async function isolate(
+  testbed: Testbed,
+  member: ProcessMember,
+  ways: "both" | "outgoing" = "both",
+): Promise<void> {
   for (const other of testbed.ensemble.members.filter((each) => each !== member)) {
     testbed.drop(member, other);
     if (ways === "both") testbed.drop(other, member);
   }
   const hasGivenUp = async (): Promise<boolean> =>
-    (await sleep(250).then(() => member.standing())) === "none";
+    (await sleep(250).then(() => member.serverMode())) === "none";
   await until(`the isolated server ${member.sid} stops serving`, hasGivenUp, DEADLINE_MS);
 }
 
 /** Shrinks the file system to its current contents. The server must exit and log the reason. */
-async function fillDisk(testbed: Testbed, member: Member): Promise<void> {
+async function fillDisk(testbed: Testbed, member: ProcessMember): Promise<void> {
   const { dataDir, sid } = member;
   const logLength = member.log().length;
   const before = statfsSync(dataDir);
@@ -79,7 +83,11 @@ async function fillDisk(testbed: Testbed, member: Member): Promise<void> {
   }
 }
 
-async function slowDisks(testbed: Testbed, members: readonly Member[], diskDelayMs: number): Promise<void> {
+async function slowDisks(
+  testbed: Testbed,
+  members: readonly ProcessMember[],
+  diskDelayMs: number,
+): Promise<void> {
   const machines = members.map((member) => testbed.machine(member));
   for (const machine of machines) machine.set({ diskDelayMs });
   await until("writes are delayed", () => machines.every((each) => each.delayedWrites > 0), DEADLINE_MS);

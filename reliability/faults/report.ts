@@ -11,7 +11,7 @@ const CHECKS = {
   recovery: "a majority takes writes during each fault, and all servers serve after it",
   effects: "isolated servers stop serving, a full disk is reported, delays and clock jumps arrive",
   crashes: "no server ends unless it is killed or its disk is full",
-  herd: "each client of the crowd keeps its session, its ephemeral znode and its writes",
+  herd: "each client of the herd keeps its session, its ephemeral znode and its writes",
   equalTrees: "all servers have the same znodes, data and Stat fields",
   digests: "the servers' digests agree",
   ephemerals: "the ephemeral znodes are exactly those of the living sessions",
@@ -60,7 +60,7 @@ export function reportFaults(folder: string): number {
 
 function summary({ durationMs, faults, options, network }: Recording): string {
   const length = `${faults.length} faults in ${(durationMs / 60_000).toFixed(1)} minutes`;
-  return `3 servers, ${length}, a crowd of ${count(options.clients)} clients, partitions by ${network}`;
+  return `3 servers, ${length}, a herd of ${count(options.clients)} clients, partitions by ${network}`;
 }
 
 function chart(run: Recording, windows: readonly Span[]): string {
@@ -70,7 +70,7 @@ function chart(run: Recording, windows: readonly Span[]): string {
     subtitle: summary(run),
     durationMs: run.durationMs,
     curves: {
-      "acknowledged writes a second (probes and crowd)": throughput(
+      "acknowledged writes a second (probes and herd)": throughput(
         [...run.acknowledgedAtMs, ...run.herdAcknowledgedAtMs],
         run.durationMs,
         run.options.beatMs,

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { MODELS, type ObjectHistory } from "../../sim/objects/object-history.ts";
-import { ObjectSession, type Reads } from "../../sim/objects/object-session.ts";
+import { ObjectSession, type ReadMode } from "../../sim/objects/object-session.ts";
 import type { Rng } from "../../src/base/ports.ts";
 import { connectLazily } from "../../src/client/index.ts";
 
@@ -10,7 +10,7 @@ export interface ObjectLoad {
   readonly history: ObjectHistory;
   readonly rng: Rng;
   /** The read mode of the clients that are pinned to one server. */
-  readonly reads: Reads;
+  readonly reads: ReadMode;
   /** All clients start an operation on the same object once per period, so they overlap even under a light load. */
   readonly beatMs: number;
   readonly signal: AbortSignal;

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ObjectHistory, type ObjectOperation } from "../../sim/objects/object-history.ts";
-import type { Reads } from "../../sim/objects/object-session.ts";
+import type { ReadMode } from "../../sim/objects/object-session.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import { FAULTS, type Fault, faultContextOf } from "../faults/faults.ts";
 import { createTestbed } from "../faults/testbed.ts";
@@ -56,7 +56,7 @@ export async function checkStaleReads(seed: number): Promise<Verdict> {
   }
 }
 
-async function record(faults: readonly Fault[], seed: number, reads: Reads): Promise<ObjectOperation[]> {
+async function record(faults: readonly Fault[], seed: number, reads: ReadMode): Promise<ObjectOperation[]> {
   const testbed = await createTestbed();
   const history = new ObjectHistory();
   const ending = new AbortController();

@@ -80,7 +80,7 @@ async function tryMutant(campaign: Campaign, mutant: Mutant, batches: Batch[]): 
   }
 }
 
-/** Tries `mutants` against the test files of `surveys`, and adds the outcomes to the campaign's progress. */
+/** Tries `mutants` against the test files of `coverages`, and adds the outcomes to the campaign's progress. */
 export async function tryTestGroup(
   campaign: Campaign,
   mutants: readonly Mutant[],

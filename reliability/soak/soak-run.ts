@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { processMemory } from "../../bench/proc.ts";
 import { connect, ZooKeeperError } from "../../src/client/index.ts";
-import { EnsembleProcesses, type Member } from "../../test/support/ensemble/ensemble.ts";
+import { EnsembleProcesses, type ProcessMember } from "../../test/support/ensemble/ensemble.ts";
 import { treeErrors } from "../../test/support/ensemble/ensemble-verdict.ts";
 import { until } from "../../test/support/until.ts";
 import { saveJson, saveText } from "../reports/files.ts";
@@ -84,7 +84,7 @@ async function churn(
   await resident.close();
 }
 
-async function measure(member: Member): Promise<Sample["servers"][number]> {
+async function measure(member: ProcessMember): Promise<Sample["servers"][number]> {
   // A monitoring system would scrape too, so a leak in the metrics counts.
   await member.sendCommand("mntr", 60_000);
   return {
@@ -93,7 +93,7 @@ async function measure(member: Member): Promise<Sample["servers"][number]> {
   };
 }
 
-async function counts(members: readonly Member[]): Promise<string> {
+async function counts(members: readonly ProcessMember[]): Promise<string> {
   const lines = (await Promise.all(members.map((member) => member.sendCommand("mntr")))).join("").split("\n");
   return lines.filter((line) => COUNTS.includes(line.split("\t")[0]!)).join(", ");
 }

@@ -16,11 +16,11 @@ import { CommittedOrder } from "./committed-order.ts";
 import { ContiguousLog } from "./contiguous-log.ts";
 import { Digest } from "./digest.ts";
 import { Electable } from "./electable.ts";
-import { EpochFiles } from "./epoch-files.ts";
+import { EpochFilesChecker } from "./epoch-files.ts";
 import { LeaderCompleteness } from "./leader-completeness.ts";
 import { LinkOrder } from "./link-order.ts";
 import { LogAgreement } from "./log-agreement.ts";
-import { Membership } from "./membership.ts";
+import { MembershipChecker } from "./membership.ts";
 import { Metrics } from "./metrics.ts";
 import { NewLeaderAck } from "./newleader-ack.ts";
 import { NoHalt } from "./no-halt.ts";
@@ -28,7 +28,7 @@ import { OneLeader } from "./one-leader.ts";
 import { ProposalAck } from "./proposal-ack.ts";
 import { Repair } from "./repair.ts";
 import { SameTrees } from "./same-trees.ts";
-import { Service } from "./service.ts";
+import { ServiceChecker } from "./service.ts";
 import { Startable } from "./startable.ts";
 import { Truncation } from "./truncation.ts";
 import { Votes } from "./votes.ts";
@@ -43,7 +43,7 @@ export function allCheckers(): Checker[] {
     new CommitQuorum(),
     new OneLeader(),
     new Electable(),
-    new EpochFiles(),
+    new EpochFilesChecker(),
     new Repair(),
     new AckEpoch(),
     new NewLeaderAck(),
@@ -51,8 +51,8 @@ export function allCheckers(): Checker[] {
     new LinkOrder(),
     new Votes(),
     new Truncation(),
-    new Service(),
-    new Membership(),
+    new ServiceChecker(),
+    new MembershipChecker(),
     new Startable(),
     new Alive(),
     new NoHalt(),

@@ -3,7 +3,7 @@ import type { Checker, Facts, Observation } from "../observe/observation.ts";
 import { show } from "../observe/txn-history.ts";
 
 /** S10, S11: stored epochs never decrease, and neither currentEpoch nor any record's epoch exceeds acceptedEpoch. */
-export class EpochFiles implements Checker {
+export class EpochFilesChecker implements Checker {
   readonly name = "epoch-files";
   readonly kinds = ["durable", "started"] as const;
   readonly #accepted = new Map<number, number>();

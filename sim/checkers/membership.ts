@@ -4,7 +4,7 @@ import type { Checker, Facts, Observation } from "../observe/observation.ts";
 import { show } from "../observe/txn-history.ts";
 
 /** S23: a server activates only committed configurations, stores them unchanged, and never returns to an older one. */
-export class Membership implements Checker {
+export class MembershipChecker implements Checker {
   readonly name = "membership";
   readonly kinds = ["durable", "configured", "committed"] as const;
   readonly #versions = new Map<number, number>();

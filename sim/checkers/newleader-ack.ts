@@ -1,10 +1,10 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
 import { counterOf, epochOf, type Zxid } from "../../src/protocol/zxid.ts";
-import type { Checker, Facts, LearnerLink, Observation } from "../observe/observation.ts";
+import type { Checker, Facts, Observation, ObservedLearnerLink } from "../observe/observation.ts";
 import { show } from "../observe/txn-history.ts";
 
 interface Sync {
-  readonly link: LearnerLink;
+  readonly link: ObservedLearnerLink;
   /** The zxids that the learner must store before it follows: the snapshot, then each committed txn of the sync. */
   wanted: Zxid[];
   epoch: number | undefined;
@@ -49,7 +49,7 @@ export class NewLeaderAck implements Checker {
   }
 
   #collect(
-    link: LearnerLink,
+    link: ObservedLearnerLink,
     { type, zxid }: { readonly type: number; readonly zxid: Zxid },
     facts: Facts,
   ): void {

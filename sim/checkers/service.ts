@@ -1,6 +1,6 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
 import { counterOf, epochOf } from "../../src/protocol/zxid.ts";
-import type { Checker, Facts, LearnerLink, Observation } from "../observe/observation.ts";
+import type { Checker, Facts, Observation, ObservedLearnerLink } from "../observe/observation.ts";
 
 const LOOKING = 0;
 
@@ -8,7 +8,7 @@ const LOOKING = 0;
  * S24: a learner serves no client before UPTODATE, and a leader none before a quorum has acknowledged NEWLEADER. A
  * leader sends UPTODATE only to learners that have acknowledged NEWLEADER (F20).
  */
-export class Service implements Checker {
+export class ServiceChecker implements Checker {
   readonly name = "service";
   readonly kinds = ["sent", "arrived", "voted", "started", "ended", "served"] as const;
   /**
@@ -38,7 +38,7 @@ export class Service implements Checker {
   }
 
   /** Checks an UPTODATE. An observer master need not wait for any ACK (quorum-protocol 3.16). */
-  #upToDate({ id, leader, learner, isRelayed }: LearnerLink): string | undefined {
+  #upToDate({ id, leader, learner, isRelayed }: ObservedLearnerLink): string | undefined {
     const epoch = this.#epochs.get(id);
     if (isRelayed) return undefined;
     if (this.#acks.get(`${leader}/${epoch}`)?.has(learner)) return undefined;

@@ -1,6 +1,6 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
 import { epochOf, type Zxid } from "../../src/protocol/zxid.ts";
-import type { Checker, Facts, LearnerLink, Observation } from "../observe/observation.ts";
+import type { Checker, Facts, Observation, ObservedLearnerLink } from "../observe/observation.ts";
 import { show } from "../observe/txn-history.ts";
 
 const { COMMIT, COMMITANDACTIVATE, INFORM, INFORMANDACTIVATE, LEADERINFO, TRUNC } = PacketType;
@@ -32,7 +32,7 @@ export class Truncation implements Checker {
     return packet.type === TRUNC ? this.#cut(link, epoch, packet.zxid, facts) : undefined;
   }
 
-  #cut(link: LearnerLink, epoch: number | undefined, zxid: Zxid, facts: Facts): string | undefined {
+  #cut(link: ObservedLearnerLink, epoch: number | undefined, zxid: Zxid, facts: Facts): string | undefined {
     const { learner, leader } = link;
     const disk = facts.durable(learner);
     const cut = facts.history.resolve(zxid) ?? zxid;

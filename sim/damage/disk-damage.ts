@@ -1,7 +1,7 @@
 import { nextZxid } from "../../src/protocol/zxid.ts";
 import { logNames, snapshotNames } from "../../src/storage/directory/file-names.ts";
 import { filesFrom } from "../../src/storage/log/log-reader.ts";
-import { type Feature, pick, type Stage } from "../features/feature.ts";
+import { type Feature, type FeatureContext, pick } from "../features/feature.ts";
 import { DATA_DIRECTORY, dataFileNames, LOG_DIRECTORY } from "../observe/durable-view.ts";
 import type { VirtualMember } from "../virtual/virtual-member.ts";
 import { damageRecord, flipBit, recordsOf } from "./record-damage.ts";
@@ -13,11 +13,11 @@ const TIMEOUT_MS = 8_000;
 /** Damages the logs and snapshots of any number of servers, each while its power is off. */
 export class DiskDamage implements Feature {
   readonly weight = 8;
-  readonly #stage: Stage;
+  readonly #stage: FeatureContext;
   /** For each server, the earlier contents of its damaged files by path. They serve as the operator's backup. */
   readonly #originals = new Map<number, Map<string, Uint8Array>>();
 
-  constructor(stage: Stage) {
+  constructor(stage: FeatureContext) {
     this.#stage = stage;
   }
 

@@ -2,7 +2,7 @@ import { createPrng } from "../../src/base/prng.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
 import type { Checker } from "../observe/observation.ts";
 import { hookPeers } from "../observe/peer-hooks.ts";
-import { Trace, type Write } from "../observe/trace.ts";
+import { Trace, type TraceWriter } from "../observe/trace.ts";
 import type { PlantedBug } from "../run/ensemble-run.ts";
 import { WorkloadClient } from "../run/ensemble-workload.ts";
 import { membershipTextOf, shapeOf } from "../shapes/shape.ts";
@@ -23,7 +23,7 @@ export interface ScriptedClusterOptions {
   /** Whether a member that fails or loses power at a write is restarted. The default is true. */
   readonly restartsMembers?: boolean;
   /** Receives a human-readable trace. */
-  readonly write?: Write | undefined;
+  readonly write?: TraceWriter | undefined;
 }
 
 /** Three voters with all checkers and no nemesis: a script controls the faults. */

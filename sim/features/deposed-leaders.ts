@@ -1,5 +1,5 @@
 import type { WorkloadClient } from "../run/ensemble-workload.ts";
-import { type Feature, type PartitionActions, pick, type Stage } from "./feature.ts";
+import { type Feature, type FeatureContext, type PartitionActions, pick } from "./feature.ts";
 
 /** The time for the two clients to get their sessions, before the partition. */
 const CONNECT_MS = 100;
@@ -20,12 +20,12 @@ export const PARTITION_ACTIONS: PartitionActions = {
  */
 export class DeposedLeaders implements Feature {
   readonly weight = 3;
-  readonly #stage: Stage;
+  readonly #stage: FeatureContext;
   readonly #clients = new Set<WorkloadClient>();
   #strikes = 0;
   #isOver = false;
 
-  constructor(stage: Stage) {
+  constructor(stage: FeatureContext) {
     this.#stage = stage;
   }
 

@@ -1,6 +1,6 @@
 import type { Rng } from "../../src/base/ports.ts";
 import type { PeerMutation } from "../observe/peer-hooks.ts";
-import type { Action, WorkloadClient } from "../run/ensemble-workload.ts";
+import type { WorkloadAction, WorkloadClient } from "../run/ensemble-workload.ts";
 import type { Shape } from "../shapes/shape.ts";
 import type { VirtualClock } from "../virtual/virtual-clock.ts";
 import type { VirtualMember } from "../virtual/virtual-member.ts";
@@ -11,12 +11,12 @@ import type { World } from "../world.ts";
  * What two clients do while there may be two leaders: one writes through the new leader, one reads from the old one.
  */
 export interface PartitionActions {
-  readonly write: Action;
-  readonly read: Action;
+  readonly write: WorkloadAction;
+  readonly read: WorkloadAction;
 }
 
 /** The components of a run on which a feature acts. */
-export interface Stage {
+export interface FeatureContext {
   readonly rng: Rng;
   readonly clock: VirtualClock;
   readonly network: VirtualNetwork;

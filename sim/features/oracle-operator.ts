@@ -1,6 +1,6 @@
 import type { QuorumRule } from "../observe/quorum-rule.ts";
 import type { VirtualMember } from "../virtual/virtual-member.ts";
-import { type Feature, pick, type Stage } from "./feature.ts";
+import { type Feature, type FeatureContext, pick } from "./feature.ts";
 
 /** The value of `oraclePath`. */
 export const ORACLE_FILE = "/conf/oracle";
@@ -12,14 +12,14 @@ export const ORACLE_FILE = "/conf/oracle";
  */
 export class OracleOperator implements Feature {
   readonly weight = 14;
-  readonly #stage: Stage;
+  readonly #stage: FeatureContext;
   readonly #ruleOfBoth: QuorumRule;
   /** The server that was authorized last, as long as the other one may lack writes. */
   #preferred: VirtualMember | undefined;
   #isAllowed = false;
   #grants = 0;
 
-  constructor(stage: Stage) {
+  constructor(stage: FeatureContext) {
     this.#stage = stage;
     this.#ruleOfBoth = stage.world.rule;
     for (const member of stage.members) member.disk.put(ORACLE_FILE, Buffer.from("0"));

@@ -1,11 +1,11 @@
-import { type Feature, pick, type Stage } from "./feature.ts";
+import { type Feature, type FeatureContext, pick } from "./feature.ts";
 
 /** An operator who transfers the leadership and stops servers gracefully, without regard to the faults. */
 export class PlannedChanges implements Feature {
   readonly weight = 8;
-  readonly #stage: Stage;
+  readonly #stage: FeatureContext;
 
-  constructor(stage: Stage) {
+  constructor(stage: FeatureContext) {
     this.#stage = stage;
   }
 

@@ -6,7 +6,7 @@ import { SnapshotEncoder } from "../../src/storage/snapshot/snapshot-format.ts";
 import type { PeerMutation } from "../observe/peer-hooks.ts";
 import { show } from "../observe/txn-history.ts";
 import { emptyDatabase } from "../world.ts";
-import { type Feature, pick, type Stage } from "./feature.ts";
+import { type Feature, type FeatureContext, pick } from "./feature.ts";
 
 interface Backup {
   readonly zxid: Zxid;
@@ -16,12 +16,12 @@ interface Backup {
 /** An operator who takes backups, and restores any of them through whichever server believes that it leads. */
 export class Restores implements Feature {
   readonly weight = 10;
-  readonly #stage: Stage;
+  readonly #stage: FeatureContext;
   readonly #backups: Backup[] = [];
   /** The backup to restore through the next serving leader. */
   #due: Backup | undefined;
 
-  constructor(stage: Stage) {
+  constructor(stage: FeatureContext) {
     this.#stage = stage;
   }
 

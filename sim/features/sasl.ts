@@ -1,5 +1,5 @@
 import type { VirtualMember } from "../virtual/virtual-member.ts";
-import { type Feature, pick, type Stage } from "./feature.ts";
+import { type Feature, type FeatureContext, pick } from "./feature.ts";
 
 const JAAS_FILE = "/conf/jaas.conf";
 const MODULE = "org.apache.zookeeper.server.auth.DigestLoginModule required";
@@ -22,10 +22,10 @@ export const CLIENT_WITH_WRONG_PASSWORD = "w1";
 /** Gives every server its JAAS file, and occasionally restarts one with a wrong password for a while. */
 export class WrongPasswords implements Feature {
   readonly weight = 3;
-  readonly #stage: Stage;
+  readonly #stage: FeatureContext;
   #lockedOut: VirtualMember | undefined;
 
-  constructor(stage: Stage) {
+  constructor(stage: FeatureContext) {
     this.#stage = stage;
     for (const member of stage.members) writeJaas(member, PEER_PASSWORD);
   }

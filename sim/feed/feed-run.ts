@@ -5,7 +5,7 @@ import { FEED_LIMITS, type FeedLimits } from "../../src/server/feed/limits.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
 import { Nemesis } from "../nemesis.ts";
 import { Trace } from "../observe/trace.ts";
-import { type Action, WorkloadClient } from "../run/ensemble-workload.ts";
+import { type WorkloadAction, WorkloadClient } from "../run/ensemble-workload.ts";
 import { membershipTextOf, shapeOf } from "../shapes/shape.ts";
 import { zooCfgOf } from "../shapes/zoo-cfg.ts";
 import { VirtualClock } from "../virtual/virtual-clock.ts";
@@ -32,7 +32,7 @@ const RECOVERY_MS = 60_000;
 /** The minimum wait, during which the ensemble commits or discards the outstanding txns. */
 const SETTLE_MS = 6_000;
 
-const ACTIONS: readonly Action[] = [
+const ACTIONS: readonly WorkloadAction[] = [
   async ({ client }) => void (await client.setAcl("/shared", OPEN_ACL)),
   async ({ client }) => void (await client.multi([op.set("/shared", "never"), op.delete("/missing")])),
   async ({ client, name }) =>

@@ -1,7 +1,7 @@
 import { ZXID_NONE, type Zxid } from "../../src/protocol/zxid.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
-import { EpochFiles } from "../checkers/epoch-files.ts";
-import { Membership } from "../checkers/membership.ts";
+import { EpochFilesChecker } from "../checkers/epoch-files.ts";
+import { MembershipChecker } from "../checkers/membership.ts";
 import type { DurableState } from "../observe/durable-view.ts";
 import { quorumRuleIn } from "../observe/membership-txn.ts";
 import type { Checker, Facts, Observation } from "../observe/observation.ts";
@@ -69,7 +69,7 @@ export class JoinCheckers {
 
   #seeDisk(seen: Observation, facts: Facts): string | undefined {
     const server = "server" in seen ? seen.server : 0;
-    const checkers = this.#ofDisk.get(server) ?? [new EpochFiles(), new Membership()];
+    const checkers = this.#ofDisk.get(server) ?? [new EpochFilesChecker(), new MembershipChecker()];
     this.#ofDisk.set(server, checkers);
     return checkers.map((checker) => checker.see(seen, facts)).find((message) => message !== undefined);
   }

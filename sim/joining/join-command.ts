@@ -1,8 +1,8 @@
-import type { Write } from "../observe/trace.ts";
+import type { TraceWriter } from "../observe/trace.ts";
 import { runJoining } from "./join-run.ts";
 
 /** Runs `count` seeds of {@link runJoining}, and prints the failures and a summary. Returns the exit code. */
-export async function runJoiningSeeds(first: number, count: number, write?: Write): Promise<number> {
+export async function runJoiningSeeds(first: number, count: number, write?: TraceWriter): Promise<number> {
   const totals = new Map<string, number>();
   let failed = 0;
   for (let seed = first; seed < first + count; seed++) {

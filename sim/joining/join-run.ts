@@ -6,7 +6,7 @@ import { MemberEditor } from "../../src/server/joining/member-editor.ts";
 import { Nemesis } from "../nemesis.ts";
 import { hookPeers } from "../observe/peer-hooks.ts";
 import { quorumRuleOf } from "../observe/quorum-rule.ts";
-import { Trace, type Write } from "../observe/trace.ts";
+import { Trace, type TraceWriter } from "../observe/trace.ts";
 import { WorkloadClient } from "../run/ensemble-workload.ts";
 import { shapeOf } from "../shapes/shape.ts";
 import { zooCfgOf } from "../shapes/zoo-cfg.ts";
@@ -38,7 +38,7 @@ export interface JoinResult {
  * intended members must then be voters with every acknowledged write. Finally a majority loses its disks, and must
  * wait.
  */
-export async function runJoining(seed: number, write?: Write): Promise<JoinResult> {
+export async function runJoining(seed: number, write?: TraceWriter): Promise<JoinResult> {
   const run = new JoinRun(seed, write);
   const unhook = hookPeers({
     created(peer) {
@@ -74,7 +74,7 @@ class JoinRun {
   readonly #isAlwaysPermitted: boolean;
   #isOperating = false;
 
-  constructor(seed: number, write: Write | undefined) {
+  constructor(seed: number, write: TraceWriter | undefined) {
     const clock = this.#clock;
     const nowMs = (): number => clock.now().elapsedMs;
     const rng = createPrng(seed);

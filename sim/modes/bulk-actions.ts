@@ -1,11 +1,11 @@
 import { op } from "../../src/client/operations.ts";
-import type { Action } from "../run/ensemble-workload.ts";
+import type { WorkloadAction } from "../run/ensemble-workload.ts";
 
 /**
  * Returns an action that builds, lists and deletes a subtree with the bulk operations. Each subtree has a new name, so
  * what the client must see follows from its acknowledged calls.
  */
-export function bulkAction(): Action {
+export function bulkAction(): WorkloadAction {
   let count = 0;
   return async ({ client, name }) => {
     const base = `/w/${name}-bulk-${++count}`;

@@ -1,11 +1,11 @@
 import { op } from "../../src/client/operations.ts";
-import type { Action } from "../run/ensemble-workload.ts";
+import type { WorkloadAction } from "../run/ensemble-workload.ts";
 import { bulkAction } from "./bulk-actions.ts";
 import type { Mode } from "./mode.ts";
 import { pipelinedMix } from "./overload.ts";
 
 /** Returns the additional client actions for a mode. */
-export function modeActions({ name: mode, sessions }: Mode): readonly Action[] {
+export function modeActions({ name: mode, sessions }: Mode): readonly WorkloadAction[] {
   if (mode === "overload") return [pipelinedMix, pipelinedMix];
   if (sessions === "global") return [];
   return [

@@ -1,4 +1,4 @@
-import type { Action } from "../run/ensemble-workload.ts";
+import type { WorkloadAction } from "../run/ensemble-workload.ts";
 import type { VirtualMember } from "../virtual/virtual-member.ts";
 
 /** A time slice that two reads or one write exhaust, and limits that the clients' bursts exceed. */
@@ -8,7 +8,7 @@ export const OVERLOAD_SETTINGS = [
 ];
 
 /** Pipelines reads, lists and watches between writes, so that some wait for their turn while writes commit. */
-export const pipelinedMix: Action = async (self) => {
+export const pipelinedMix: WorkloadAction = async (self) => {
   const { client } = self;
   const calls = [
     self.getShared(),

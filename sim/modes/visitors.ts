@@ -20,7 +20,7 @@ const STAY_MS = 2_500;
  * Starts short-lived clients that disappear without closing their sessions. They are needed because a read-only server
  * accepts only new clients if it lags behind or if sessions are global.
  */
-export class Visitors {
+export class ModeClients {
   readonly #options: VisitorsOptions;
   #count = 0;
   #isOver = false;

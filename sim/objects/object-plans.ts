@@ -1,35 +1,35 @@
 import type { Rng } from "../../src/base/ports.ts";
 import type { Model } from "./object-history.ts";
-import type { Call, CallResult } from "./znode-calls.ts";
+import type { CallResult, ZnodeCall } from "./znode-calls.ts";
 
 /** What a client needs to choose its next operation. */
-export interface Turn {
+export interface PlanContext {
   readonly path: string;
   readonly rng: Rng;
   /** A value that nobody has written before. */
   readonly value: string;
   /** Identifies the session. */
   readonly owner: string;
-  send(call: Call): Promise<CallResult>;
+  send(call: ZnodeCall): Promise<CallResult>;
   /** Reads a state that is no older than the start of the operation. */
   readLatest(type: "get" | "children", path: string): Promise<CallResult>;
 }
 
 /** An operation whose result is known from a read, or will be decided by one write. */
-export type Plan = { readonly name: string; readonly args: readonly string[] } & (
+export type OperationPlan = { readonly name: string; readonly args: readonly string[] } & (
   | { readonly result: string }
-  | { readonly write: Call }
+  | { readonly write: ZnodeCall }
 );
 
 /** Performs the reads of a random operation. Returns undefined if one of them got no reply. */
-type Planner = (turn: Turn) => Promise<Plan | undefined>;
+type Planner = (turn: PlanContext) => Promise<OperationPlan | undefined>;
 
 const SET_ELEMENTS = 5;
 const SEQUENCE_DIGITS = 10;
 
 const isAnswered = ({ code }: CallResult): boolean => code !== "unknown" && code !== "not-applied";
 
-async function read(turn: Turn, type: "get" | "children"): Promise<Plan | undefined> {
+async function read(turn: PlanContext, type: "get" | "children"): Promise<OperationPlan | undefined> {
   const answer = await turn.readLatest(type, turn.path);
   if (!isAnswered(answer)) return undefined;
   return {

@@ -1,9 +1,9 @@
 import { createPrng } from "../../src/base/prng.ts";
 import { modeOf } from "../modes/mode.ts";
 import { type EnsembleRun, type EnsembleRunOptions, runEnsemble } from "../run/ensemble-run.ts";
-import type { Action } from "../run/ensemble-workload.ts";
+import type { WorkloadAction } from "../run/ensemble-workload.ts";
 import { MODELS, ObjectHistory, type ObjectOperation } from "./object-history.ts";
-import { ObjectSession, type Reads } from "./object-session.ts";
+import { ObjectSession, type ReadMode } from "./object-session.ts";
 
 /** Clients work in bursts, and all on the same object for a while, so that their operations overlap. */
 const BURST = 8;
@@ -19,7 +19,7 @@ export async function runWithObjects(
   const rng = createPrng(options.seed);
   const sessions = new Map<string, ObjectSession>();
   const burstOf =
-    (reads: Reads): Action =>
+    (reads: ReadMode): WorkloadAction =>
     async ({ name, client }) => {
       const key = `${name} ${reads}`;
       let session = sessions.get(key);

@@ -2,13 +2,13 @@ import type { Rng } from "../../src/base/ports.ts";
 import type { Client } from "../../src/client/client.ts";
 import type { Model, ObjectHistory, ObjectOperation } from "./object-history.ts";
 import { PLANNERS } from "./object-plans.ts";
-import { type Call, type CallResult, send } from "./znode-calls.ts";
+import { type CallResult, send, type ZnodeCall } from "./znode-calls.ts";
 
 /**
  * A read is current if it follows a write of the same session ("fenced") or a sync ("synced"). A "plain" read may be
  * stale, which a working checker must notice. Only fenced sessions write, so a server that cannot commit blocks no other.
  */
-export type Reads = "fenced" | "synced" | "plain";
+export type ReadMode = "fenced" | "synced" | "plain";
 
 const ROOT = "/objects";
 
@@ -19,14 +19,14 @@ export class ObjectSession {
   readonly #client: Client;
   readonly #history: ObjectHistory;
   readonly #rng: Rng;
-  readonly #reads: Reads;
+  readonly #reads: ReadMode;
   readonly #number: number;
   readonly #existing = new Set<string>();
   readonly #locks = new Set<string>();
   /** When the last successful write began. The session cannot have ended before that. */
   #aliveAt: number;
 
-  constructor(client: Client, history: ObjectHistory, rng: Rng, reads: Reads) {
+  constructor(client: Client, history: ObjectHistory, rng: Rng, reads: ReadMode) {
     this.#client = client;
     this.#history = history;
     this.#rng = rng;
@@ -72,7 +72,7 @@ export class ObjectSession {
     return operation;
   }
 
-  async #send(call: Call): Promise<CallResult> {
+  async #send(call: ZnodeCall): Promise<CallResult> {
     return this.isOver ? { code: "not-applied" } : send(this.#client, call);
   }
 
@@ -83,14 +83,14 @@ export class ObjectSession {
     return this.#existing.has(path);
   }
 
-  async #write(call: Call): Promise<CallResult> {
+  async #write(call: ZnodeCall): Promise<CallResult> {
     const startedAt = this.#history.now();
     const answer = await this.#send(call);
     if (answer.code === "OK") this.#aliveAt = startedAt;
     return answer;
   }
 
-  async #readLatest(call: Call): Promise<CallResult> {
+  async #readLatest(call: ZnodeCall): Promise<CallResult> {
     if (this.#reads === "synced") return this.#send({ ...call, linearizable: true });
     const isReady = this.#reads === "plain" || (await this.#write({ type: "set", path: ROOT })).code === "OK";
     return isReady ? await this.#send(call) : { code: "not-applied" };

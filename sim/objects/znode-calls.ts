@@ -2,7 +2,7 @@ import type { Client } from "../../src/client/client.ts";
 import { KeeperError, MisuseError, ZooKeeperError } from "../../src/client/errors.ts";
 
 /** A request as plain data. */
-export interface Call {
+export interface ZnodeCall {
   readonly type: "create" | "set" | "delete" | "get" | "children";
   readonly path: string;
   readonly data?: string;
@@ -14,7 +14,7 @@ export interface Call {
 /** The errors that carry information about the state of an object. */
 const REJECTIONS = ["NONODE", "NODEEXISTS", "BADVERSION"] as const;
 
-/** The result of a {@link Call}. Any other failure is reduced to whether the request may have taken effect. */
+/** The result of a {@link ZnodeCall}. Any other failure is reduced to whether the request may have taken effect. */
 export interface CallResult {
   readonly code: "OK" | (typeof REJECTIONS)[number] | "unknown" | "not-applied";
   readonly data?: string;
@@ -23,11 +23,11 @@ export interface CallResult {
 }
 
 /** Sends a request. A failure that faults can cause is returned as a result, not thrown. */
-export function send(client: Client, call: Call): Promise<CallResult> {
+export function send(client: Client, call: ZnodeCall): Promise<CallResult> {
   return perform(client, call).catch(failure);
 }
 
-async function perform(client: Client, call: Call): Promise<CallResult> {
+async function perform(client: Client, call: ZnodeCall): Promise<CallResult> {
   const { type, path, data = "", version = -1, mode, linearizable = false } = call;
   if (type === "children")
     return { code: "OK", children: (await client.children(path, { linearizable })).children };

@@ -8,7 +8,7 @@ import type { SeenNotification, SeenPacket } from "./quorum-stream.ts";
 import type { KnownTxn, TxnHistory } from "./txn-history.ts";
 
 /** One quorum connection, opened by the learner. */
-export interface LearnerLink {
+export interface ObservedLearnerLink {
   readonly id: number;
   readonly learner: number;
   readonly leader: number;
@@ -21,12 +21,12 @@ export type Observation =
   /** A server hands a packet to the network. */
   | {
       readonly kind: "sent" | "arrived";
-      readonly link: LearnerLink;
+      readonly link: ObservedLearnerLink;
       readonly isFromLeader: boolean;
       readonly packet: SeenPacket;
     }
   /** One side has closed the link. */
-  | { readonly kind: "linkClosed"; readonly link: LearnerLink; readonly isAtLeader: boolean }
+  | { readonly kind: "linkClosed"; readonly link: ObservedLearnerLink; readonly isAtLeader: boolean }
   | {
       readonly kind: "voted";
       readonly from: number;

@@ -30,7 +30,7 @@ function saslPacketLength(bytes: Buffer): number | undefined {
 }
 
 /** Splits one direction of a quorum connection into packets, without using the production decoder. Skips snapshots. */
-export class QuorumStream {
+export class QuorumStreamTap {
   readonly #seen: (packet: SeenPacket) => void;
   #rest = NO_BYTES;
   #offset = 0;

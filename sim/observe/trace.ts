@@ -1,14 +1,14 @@
 /** Receives one line of a human-readable trace. */
-export type Write = (line: string) => void;
+export type TraceWriter = (line: string) => void;
 
 /** Records the events of a run as a hash and, optionally, as readable lines. */
 export class Trace {
-  readonly #write: Write | undefined;
+  readonly #write: TraceWriter | undefined;
   readonly #nowMs: () => number;
   #hash = 0x811c9dc5;
   #events = 0;
 
-  constructor(nowMs: () => number, write?: Write) {
+  constructor(nowMs: () => number, write?: TraceWriter) {
     this.#nowMs = nowMs;
     this.#write = write;
   }

@@ -1,7 +1,7 @@
 import { serverLine } from "../shapes/shape.ts";
 
 /** One reconfig, and the ensemble that it is applied to. The voter with the highest id leads. */
-export interface Change {
+export interface ReconfigCase {
   readonly name: string;
   readonly voters: readonly number[];
   readonly observers?: readonly number[];
@@ -19,7 +19,7 @@ const moved = (sid: number, from: number) => ({
   [sid]: serverLine(sid, "participant").replace(`:${from}:`, `:${from + PORT_SHIFT}:`),
 });
 
-export const CHANGES: readonly Change[] = [
+export const CHANGES: readonly ReconfigCase[] = [
   { name: "add a voter to one", voters: [1], joining: voter(2) },
   { name: "add a voter with a lower id to one", voters: [2], joining: voter(1) },
   { name: "add two voters to one", voters: [1], joining: { ...voter(2), ...voter(3) } },

@@ -2,16 +2,16 @@ import { createPrng } from "../../src/base/prng.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
 import type { Checker } from "../observe/observation.ts";
 import { hookPeers } from "../observe/peer-hooks.ts";
-import { Trace, type Write } from "../observe/trace.ts";
+import { Trace, type TraceWriter } from "../observe/trace.ts";
 import { WorkloadClient } from "../run/ensemble-workload.ts";
 import { membershipTextOf, type Shape, shapeOf } from "../shapes/shape.ts";
 import { zooCfgOf } from "../shapes/zoo-cfg.ts";
 import { VirtualClock } from "../virtual/virtual-clock.ts";
-import type { ConnectionInfo, NetworkTap } from "../virtual/virtual-link.ts";
+import type { LinkEndpoints, NetworkTap } from "../virtual/virtual-link.ts";
 import { VirtualMember } from "../virtual/virtual-member.ts";
 import { VirtualNetwork } from "../virtual/virtual-network.ts";
 import { World } from "../world.ts";
-import { type Change, PORT_SHIFT } from "./changes.ts";
+import { PORT_SHIFT, type ReconfigCase } from "./changes.ts";
 
 const POLL_MS = 50;
 /** Below the longest pause between two notifications, so an election that has to wait for one fails the run. */
@@ -26,7 +26,7 @@ export interface Crash {
   readonly victims: "all" | "leader" | "others";
   /** A server that is paused from before the reconfig until the crash. */
   readonly paused?: number | undefined;
-  readonly write?: Write | undefined;
+  readonly write?: TraceWriter | undefined;
 }
 
 export interface CrashResult {
@@ -36,7 +36,7 @@ export interface CrashResult {
 }
 
 /** Interrupts a reconfig by a power failure, restarts the servers, and checks that all members serve again. */
-export async function crashDuringReconfig(change: Change, crash: Crash): Promise<CrashResult> {
+export async function crashDuringReconfig(change: ReconfigCase, crash: Crash): Promise<CrashResult> {
   const run = new CrashRun(change, crash);
   const unhook = hookPeers({
     created(peer) {
@@ -54,7 +54,7 @@ export async function crashDuringReconfig(change: Change, crash: Crash): Promise
 
 /** The world distinguishes the protocols by port, so a moved port is reported to it as the usual one. */
 function tapWithUsualPorts(world: NetworkTap): NetworkTap {
-  const usual = (info: ConnectionInfo): ConnectionInfo => ({ ...info, port: info.port % PORT_SHIFT });
+  const usual = (info: LinkEndpoints): LinkEndpoints => ({ ...info, port: info.port % PORT_SHIFT });
   return {
     opened: (info) => world.opened?.(usual(info)),
     wrote: (info, byDialer, bytes) => world.wrote?.(usual(info), byDialer, bytes),
@@ -65,7 +65,7 @@ function tapWithUsualPorts(world: NetworkTap): NetworkTap {
 
 class CrashRun {
   readonly members: readonly VirtualMember[];
-  readonly #change: Change;
+  readonly #change: ReconfigCase;
   readonly #crash: Crash;
   readonly #shape: Shape;
   readonly #clock = new VirtualClock();
@@ -77,7 +77,7 @@ class CrashRun {
   /** The leader that receives the reconfig. */
   #leader: VirtualMember | undefined;
 
-  constructor(change: Change, crash: Crash) {
+  constructor(change: ReconfigCase, crash: Crash) {
     const { seed, write } = crash;
     const { voters, observers = [], joining = {} } = change;
     const clock = this.#clock;

@@ -1,5 +1,5 @@
 import type { DiskCondition, StartingDisk } from "./history.ts";
-import type { Batch, Files, Timeline, Txn } from "./timeline.ts";
+import type { Batch, Files, RecoveryTimeline, TimelineTxn } from "./timeline.ts";
 
 const SECTOR_BYTES = 512;
 const COMMIT_RECORD = "safety.committed";
@@ -9,27 +9,27 @@ interface DiskState {
   /** The last batch that reached the disk. Undefined for a new disk. */
   readonly after?: Batch;
   /** The fault, and the txn at which it occurs. */
-  readonly fault?: readonly [(files: Files, txn: Txn) => void, string];
+  readonly fault?: readonly [(files: Files, txn: TimelineTxn) => void, string];
 }
 
 /** Zeros from a record's start to a sector boundary: a torn write, or a file that was copied during the write. */
-function zero(files: Files, { file, offset }: Txn): void {
+function zero(files: Files, { file, offset }: TimelineTxn): void {
   files.get(file)!.fill(0, offset, (Math.floor(offset / SECTOR_BYTES) + 2) * SECTOR_BYTES);
 }
 
-function flip(files: Files, { file, offset }: Txn): void {
+function flip(files: Files, { file, offset }: TimelineTxn): void {
   files.get(file)![offset + 100]! ^= 1;
 }
 
-function remove(files: Files, { file }: Txn): void {
+function remove(files: Files, { file }: TimelineTxn): void {
   files.delete(file);
 }
 
-function cutBefore(files: Files, { file, offset }: Txn): void {
+function cutBefore(files: Files, { file, offset }: TimelineTxn): void {
   files.set(file, files.get(file)!.subarray(0, offset));
 }
 
-function cutInside(files: Files, txn: Txn): void {
+function cutInside(files: Files, txn: TimelineTxn): void {
   cutBefore(files, { ...txn, offset: txn.offset + 100 });
 }
 
@@ -62,7 +62,7 @@ export type DiskStateName = keyof typeof DISK_STATES;
  */
 export function buildDisk(
   name: DiskStateName,
-  timeline: Timeline,
+  timeline: RecoveryTimeline,
   losesFlush = false,
 ): { files: Files; disk: StartingDisk } {
   const { condition, after, fault }: DiskState = DISK_STATES[name];

@@ -51,7 +51,7 @@ export interface RecoveryHistory {
   readonly phases: readonly Phase[];
 }
 
-export interface Violation {
+export interface RuleViolation {
   /** The kind of violation, by which failures are grouped. */
   readonly kind: string;
   readonly detail: string;
@@ -106,7 +106,7 @@ export function findIncomplete(
   history: RecoveryHistory,
   { final, newWrites }: Phase,
   servers: readonly number[],
-): Violation | undefined {
+): RuleViolation | undefined {
   for (const server of servers) {
     const service = final.find((each) => each.server === server);
     if (service === undefined) {

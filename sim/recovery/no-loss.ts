@@ -1,11 +1,11 @@
-import { disksOf, missingFrom, type RecoveryHistory, readableOn, type Violation } from "./history.ts";
+import { disksOf, missingFrom, type RecoveryHistory, type RuleViolation, readableOn } from "./history.ts";
 import { isAcknowledged } from "./timeline.ts";
 
 /**
  * Rule 1: if a running member can read an acknowledged write, the ensemble either serves with that write, or does not
  * serve and logs why. Servers that were serving before that member joined have until the end of the phase to notice it.
  */
-export function checkNoLoss(history: RecoveryHistory, index: number): Violation | undefined {
+export function checkNoLoss(history: RecoveryHistory, index: number): RuleViolation | undefined {
   const { running, servingBefore, newWrites, services, final, stored, namesFix } = history.phases[index]!;
   const readable = new Set(disksOf(history, running).flatMap((disk) => readableOn(history, disk)));
   const required = [...readable].filter((id) => isAcknowledged(id));
@@ -27,6 +27,6 @@ export function checkNoLoss(history: RecoveryHistory, index: number): Violation 
   // Members with db.autocreate=false have their own message, and wait as they do in Apache.
   const canAllVote = history.disks.every(({ condition }) => condition !== "non-voting");
   if (running.length === history.disks.length && canAllVote && final.length === 0 && !namesFix)
-    return { kind: "stops without naming the way out", detail: "no log line names `menagerie recover`" };
+    return { kind: "stops without naming the fix", detail: "no log line names `menagerie recover`" };
   return undefined;
 }

@@ -6,7 +6,7 @@ import {
   prefixOf,
   QUORUM,
   type RecoveryHistory,
-  type Violation,
+  type RuleViolation,
 } from "./history.ts";
 
 /**
@@ -16,7 +16,7 @@ import {
  * to start. Every other one votes with the txns before its first hole, unless it has `db.autocreate=false` and no data.
  * The first quorum elects the highest epoch and zxid, and all later members adopt that leader's data.
  */
-export function checkNoWorse(history: RecoveryHistory, index: number): Violation | undefined {
+export function checkNoWorse(history: RecoveryHistory, index: number): RuleViolation | undefined {
   const diskOf = (sid: number) => history.disks[sid - 1]!;
   const starts = (sid: number): boolean => diskOf(sid).condition !== "damaged";
   const votes = (sid: number): boolean => starts(sid) && diskOf(sid).condition !== "non-voting";

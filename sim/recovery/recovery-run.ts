@@ -7,7 +7,7 @@ import type { VirtualMember } from "../virtual/virtual-member.ts";
 import { parseCase, SCHEDULES, type Step } from "./cases.ts";
 import { buildDisk } from "./disk-states.ts";
 import type { Phase, RecoveryHistory, Service, StartingDisk } from "./history.ts";
-import { type Failure, findFailures } from "./rules.ts";
+import { findFailures, type RuleFailure } from "./rules.ts";
 import { dataOf, filesOf, isWrite, recordTimeline } from "./timeline.ts";
 
 /** Four times initLimit, so that every timeout after which a server might give up has passed. */
@@ -20,7 +20,7 @@ const SERVER_ORDERS = ["123", "132", "213", "231", "312", "321"];
 
 export interface RecoveryResult {
   readonly history: RecoveryHistory;
-  readonly failures: readonly Failure[];
+  readonly failures: readonly RuleFailure[];
 }
 
 /** Runs one case. The seed chooses the timing, and which server gets which disk. */

@@ -6,11 +6,11 @@ import {
   missingFrom,
   QUORUM,
   type RecoveryHistory,
-  type Violation,
+  type RuleViolation,
 } from "./history.ts";
 
 /** Rule 3: if a quorum runs and its members together hold every record, each of them serves all acknowledged writes. */
-export function checkRepairWhenPossible(history: RecoveryHistory, index: number): Violation | undefined {
+export function checkRepairWhenPossible(history: RecoveryHistory, index: number): RuleViolation | undefined {
   const phase = history.phases[index]!;
   const disks = disksOf(history, phase.running);
   const acknowledged = acknowledgedIn(history);

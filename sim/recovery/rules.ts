@@ -1,4 +1,4 @@
-import type { RecoveryHistory, Violation } from "./history.ts";
+import type { RecoveryHistory, RuleViolation } from "./history.ts";
 import { checkNoLoss } from "./no-loss.ts";
 import { checkNoWorse } from "./no-worse.ts";
 import { checkRepairWhenPossible } from "./repair-when-possible.ts";
@@ -10,14 +10,14 @@ export const RULES = {
   "repair-when-possible": checkRepairWhenPossible,
 } as const;
 
-export interface Failure extends Violation {
+export interface RuleFailure extends RuleViolation {
   readonly rule: string;
   /** Counted from 1. */
   readonly phase: number;
 }
 
 /** Returns the first violation of each rule. */
-export function findFailures(history: RecoveryHistory): Failure[] {
+export function findFailures(history: RecoveryHistory): RuleFailure[] {
   return Object.entries(RULES).flatMap(([rule, check]) => {
     for (const index of history.phases.keys()) {
       const violation = check(history, index);

@@ -7,7 +7,7 @@ import { DATA_DIRECTORY } from "../observe/durable-view.ts";
 export type Files = Map<string, Buffer>;
 
 /** One txn of the timeline. */
-export interface Txn {
+export interface TimelineTxn {
   /** The path of the znode that it creates, or a label if it opens or closes a session. */
   readonly id: string;
   readonly epoch: number;
@@ -22,18 +22,18 @@ const EPOCHS = [["a"], ["b", "c"], ["d", "e", "f"]] as const;
 export type Batch = (typeof EPOCHS)[number][number];
 
 /** What happened to the ensemble before the faults. */
-export interface Timeline {
-  readonly txns: readonly Txn[];
+export interface RecoveryTimeline {
+  readonly txns: readonly TimelineTxn[];
   /** Returns a copy of a member's files as they were after this batch. */
   filesAfter(batch: Batch): Files;
-  txn(id: string): Txn;
+  txn(id: string): TimelineTxn;
 }
 
 const WRITES_PER_BATCH = 3;
 /** Larger than what a write cache can lose, so that zeros before it cannot be a torn write. */
 const LARGE_WRITE = "/d3";
 const SETTLE_MS = 10_000;
-let recorded: Promise<Timeline> | undefined;
+let recorded: Promise<RecoveryTimeline> | undefined;
 
 /** The data of a znode. It is unique, so a search for it shows whether a file holds the write. */
 export function dataOf(path: string): string {
@@ -49,7 +49,7 @@ export function isAcknowledged(id: string): boolean {
 }
 
 /** Writes all batches through a client to a real three-server cluster, once per process. */
-export function recordTimeline(): Promise<Timeline> {
+export function recordTimeline(): Promise<RecoveryTimeline> {
   recorded ??= ScriptedCluster.run({ seed: 1 }, async (cluster) => {
     const images = new Map<Batch, Files>();
     const ids: string[] = [];
@@ -88,7 +88,7 @@ async function writeBatch(cluster: ScriptedCluster, batch: Batch): Promise<strin
   return paths;
 }
 
-function txnsIn(files: Files, ids: readonly string[]): Txn[] {
+function txnsIn(files: Files, ids: readonly string[]): TimelineTxn[] {
   const records = EPOCHS.flatMap((_, index) => {
     const file = `log.${index + 1}00000001`;
     const log = files.get(file)!;

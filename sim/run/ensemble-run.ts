@@ -3,7 +3,7 @@ import type { Peer } from "../../src/core/zab/peer.ts";
 import { several } from "../bugs/several.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
 import { PARTITION_ACTIONS } from "../features/deposed-leaders.ts";
-import type { Feature, PartitionActions, Stage } from "../features/feature.ts";
+import type { Feature, FeatureContext, PartitionActions } from "../features/feature.ts";
 import { featuresOf } from "../features/features-of.ts";
 import { CLIENT_LOGIN, CLIENT_WITH_WRONG_PASSWORD } from "../features/sasl.ts";
 import { fillMemory } from "../fill-memory.ts";
@@ -14,10 +14,10 @@ import { modeCheckers } from "../modes/mode-checkers.ts";
 import { ModeCounts } from "../modes/mode-counts.ts";
 import { ModeFaults } from "../modes/mode-faults.ts";
 import { countOverload } from "../modes/overload.ts";
-import { Visitors } from "../modes/visitors.ts";
+import { ModeClients } from "../modes/visitors.ts";
 import { Nemesis } from "../nemesis.ts";
 import { hookPeers, type PeerMutation } from "../observe/peer-hooks.ts";
-import { Trace, type Write } from "../observe/trace.ts";
+import { Trace, type TraceWriter } from "../observe/trace.ts";
 import { MemberOperator } from "../shapes/member-operator.ts";
 import { changeQuorums, changeRole } from "../shapes/operators.ts";
 import { membershipTextOf, type Shape, type ShapeName } from "../shapes/shape.ts";
@@ -27,7 +27,7 @@ import { VirtualClock } from "../virtual/virtual-clock.ts";
 import { VirtualMember, type VirtualMemberOptions } from "../virtual/virtual-member.ts";
 import { VirtualNetwork } from "../virtual/virtual-network.ts";
 import { type Violation, World } from "../world.ts";
-import { type Action, WorkloadClient } from "./ensemble-workload.ts";
+import { type WorkloadAction, WorkloadClient } from "./ensemble-workload.ts";
 import { RECOVERY_MS, RecoveryPhase, THINK_MS } from "./recovery-phase.ts";
 import { planOf } from "./run-plan.ts";
 
@@ -54,11 +54,11 @@ export interface EnsembleRunOptions {
   /** Selects the checkers to run; all by default. */
   readonly checks?: (name: string) => boolean;
   /** Returns further actions for the client of this name. */
-  readonly actions?: (client: string) => readonly Action[];
+  readonly actions?: (client: string) => readonly WorkloadAction[];
   /** What clients do while a replaced leader may still serve. */
   readonly partitionActions?: PartitionActions;
   /** Receives a human-readable trace. */
-  readonly write?: Write;
+  readonly write?: TraceWriter;
 }
 
 /** A bug that the simulator injects by wrapping the production code. */
@@ -139,7 +139,7 @@ class Run {
   readonly #mode: Mode;
   readonly #features: readonly Feature[];
   readonly #modeFaults: ModeFaults;
-  readonly #visitors: Visitors;
+  readonly #visitors: ModeClients;
   readonly #modeCounts = new ModeCounts();
   readonly walks: SlowWalks;
 
@@ -195,7 +195,7 @@ class Run {
       trace: this.#trace,
       pauseMs: FAULT_PAUSE_MS,
     });
-    this.#visitors = new Visitors({
+    this.#visitors = new ModeClients({
       rng: createPrng(seed * 7 + 4),
       clock,
       mode,
@@ -213,7 +213,7 @@ class Run {
     });
   }
 
-  #stage(): Stage {
+  #stage(): FeatureContext {
     return {
       rng: createPrng(this.#options.seed * 13 + 8),
       clock: this.#clock,

@@ -30,7 +30,7 @@ export interface WorkloadClientOptions {
   /** How the client logs in, if it does. */
   readonly sasl?: SaslOptions | undefined;
   /** Actions to perform in addition to the standard ones. */
-  readonly actions?: readonly Action[];
+  readonly actions?: readonly WorkloadAction[];
   readonly clock: VirtualClock;
   readonly network: VirtualNetwork;
   readonly world: World;
@@ -44,10 +44,10 @@ const BURST_MAX = 6;
 const DEADLINE_MS = 8_000;
 
 /** One action of a client. */
-export type Action = (self: WorkloadClient) => Promise<void>;
+export type WorkloadAction = (self: WorkloadClient) => Promise<void>;
 
 /** The standard actions. An action that is listed twice is chosen twice as often. */
-const ACTIONS: readonly Action[] = [
+const ACTIONS: readonly WorkloadAction[] = [
   (self) => self.set(),
   (self) => self.set(),
   (self) => self.burst(),
@@ -73,7 +73,7 @@ export class WorkloadClient {
   readonly #rng: Rng;
   readonly #process: VirtualProcess;
   readonly #path: string;
-  readonly #actions: readonly Action[];
+  readonly #actions: readonly WorkloadAction[];
   /** The maximum pause between two calls, in ms. */
   thinkMs: number;
   #sequence = 0;
@@ -195,7 +195,7 @@ export class WorkloadClient {
   }
 
   /** Performs one action, which may fail as faults make calls fail. */
-  async attempt(act: Action): Promise<void> {
+  async attempt(act: WorkloadAction): Promise<void> {
     try {
       await act(this);
     } catch (error) {

@@ -1,5 +1,5 @@
 import type { Session } from "../../src/client/types.ts";
-import type { Feature, Stage } from "../features/feature.ts";
+import type { Feature, FeatureContext } from "../features/feature.ts";
 import { restartLeaderFor } from "../foreign-learners.ts";
 import type { Mode } from "../modes/mode.ts";
 import type { ModeCounts } from "../modes/mode-counts.ts";
@@ -38,7 +38,7 @@ const UNSTEADY_MS = 4_000;
 const STEADY_MS = 3_000;
 
 /** A run whose faults have ended. */
-export interface HealedRun extends Stage {
+export interface HealedRun extends FeatureContext {
   readonly mode: Mode;
   readonly modeCounts: ModeCounts;
   readonly features: readonly Feature[];

@@ -149,7 +149,7 @@ export class MemberOperator {
   }
 
   #resetConfiguration(member: VirtualMember): void {
-    this.#count("configured anew");
+    this.#count("reconfigured from scratch");
     this.#options.logEvent(`${member.host} is given the present configuration`);
     member.kill();
     this.#configure(member);

@@ -17,7 +17,7 @@ export interface VirtualReply {
 }
 
 /** How a client reaches the server under simulation. */
-export interface VirtualLink {
+export interface ServerChannel {
   /** Delivers the payload of one frame, without its length prefix. */
   frame(bytes: Uint8Array): void;
   close(): void;
@@ -35,7 +35,7 @@ export class VirtualClient {
   isClosed = false;
   readonly #frames = new FrameReader(0x7fffffff);
   readonly #waiting: { readonly xid: number; readonly type: number }[] = [];
-  #link: VirtualLink | undefined;
+  #link: ServerChannel | undefined;
   #xid = 0;
 
   /** Requests that are waiting for a reply. */
@@ -43,7 +43,7 @@ export class VirtualClient {
     return this.#waiting.length;
   }
 
-  connect(link: VirtualLink, timeoutMs: number, session?: { id: SessionId; passwd: Uint8Array }): void {
+  connect(link: ServerChannel, timeoutMs: number, session?: { id: SessionId; passwd: Uint8Array }): void {
     this.#link = link;
     link.frame(
       encodeConnectRequest({

@@ -38,7 +38,7 @@ const CHANGING: ReadonlySet<DiskOperation> = new Set([
   "syncDirectory",
 ]);
 
-export interface Fault {
+export interface InjectedFault {
   readonly operation: DiskOperation;
   /** The affected files; all if omitted. */
   readonly path?: RegExp;
@@ -82,7 +82,7 @@ export class VirtualDisk implements Disk {
   #pendingNames: NameChange[] = [];
   readonly #directories = new Set<string>(["/"]);
   readonly #locks = new Set<string>();
-  readonly #faults: { readonly fault: Fault; skip: number; times: number }[] = [];
+  readonly #faults: { readonly fault: InjectedFault; skip: number; times: number }[] = [];
   #changes = 0;
   #durableNamesVersion = 0;
   #powerOffAt = Number.POSITIVE_INFINITY;
@@ -131,7 +131,7 @@ export class VirtualDisk implements Disk {
   }
 
   /** Makes operations fail. */
-  inject(fault: Fault): void {
+  inject(fault: InjectedFault): void {
     this.#faults.push({ fault, skip: fault.skip ?? 0, times: fault.times ?? Number.POSITIVE_INFINITY });
   }
 
@@ -332,7 +332,7 @@ export class VirtualDisk implements Disk {
     throw this.#error("EPOWER", operation, path);
   }
 
-  #faultFor(operation: DiskOperation, path: string): Fault | undefined {
+  #faultFor(operation: DiskOperation, path: string): InjectedFault | undefined {
     for (const entry of this.#faults) {
       const { fault } = entry;
       if (fault.operation !== operation || !(fault.path?.test(path) ?? true)) continue;

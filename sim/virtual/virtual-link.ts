@@ -5,7 +5,7 @@ import type { VirtualProcess } from "./virtual-process.ts";
 import { type StreamEnd, VirtualStream } from "./virtual-stream.ts";
 
 /** The endpoints of a connection. */
-export interface ConnectionInfo {
+export interface LinkEndpoints {
   /** Connections are numbered from 1 in the order in which they were opened. */
   readonly id: number;
   /** Machine that dialed. */
@@ -17,17 +17,17 @@ export interface ConnectionInfo {
 
 /** Observes network traffic without changing it. */
 export interface NetworkTap {
-  opened?(connection: ConnectionInfo): void;
+  opened?(connection: LinkEndpoints): void;
   /** Called for each write by either side. */
-  wrote?(connection: ConnectionInfo, byDialer: boolean, bytes: Uint8Array): void;
+  wrote?(connection: LinkEndpoints, byDialer: boolean, bytes: Uint8Array): void;
   /** Called when bytes reach the other process. `bytes` is valid only during the call. */
-  delivered?(connection: ConnectionInfo, byDialer: boolean, bytes: Uint8Array): void;
+  delivered?(connection: LinkEndpoints, byDialer: boolean, bytes: Uint8Array): void;
   /** Called when one side has closed or lost the connection. */
-  closed?(connection: ConnectionInfo, atDialer: boolean): void;
+  closed?(connection: LinkEndpoints, atDialer: boolean): void;
 }
 
 export interface ConnectionOptions {
-  readonly info: ConnectionInfo;
+  readonly info: LinkEndpoints;
   readonly clock: VirtualClock;
   readonly rng: Rng;
   readonly tap: NetworkTap;
@@ -40,7 +40,7 @@ export interface ConnectionOptions {
 
 /** A connection between two machines. Each end may learn late, or never, that the other end has closed. */
 export class VirtualConnection {
-  readonly info: ConnectionInfo;
+  readonly info: LinkEndpoints;
   readonly dialer: VirtualLink;
   readonly acceptor: VirtualLink;
   readonly #options: ConnectionOptions;

@@ -11,7 +11,7 @@ import { type NetworkTap, VirtualConnection } from "./virtual-link.ts";
 import { VirtualPath } from "./virtual-path.ts";
 import type { VirtualProcess } from "./virtual-process.ts";
 
-export type { ConnectionInfo, NetworkTap } from "./virtual-link.ts";
+export type { LinkEndpoints, NetworkTap } from "./virtual-link.ts";
 
 export interface VirtualNetworkOptions {
   readonly clock: VirtualClock;

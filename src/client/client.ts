@@ -40,10 +40,13 @@ import {
   type WatchOptions,
 } from "./call-options.ts";
 import { CallTracing } from "./call-tracing.ts";
+import { CreationCalls } from "./calls/creation-calls.ts";
+import { multi, multiRead } from "./calls/multi-calls.ts";
+import { getConfig, reconfig } from "./calls/reconfig.ts";
+import { WatchCalls } from "./calls/watch-calls.ts";
 import { dataBytes, ownBytes, withChroot } from "./client-paths.ts";
 import type { ClientPorts } from "./client-ports.ts";
 import { type ConnectString, formatAddress, type ServerAddress, serverAddresses } from "./connect-string.ts";
-import { CreationCalls } from "./creation-calls.ts";
 import type { EnsembleConfig } from "./ensemble-config.ts";
 import { type ConnectionError, KeeperError, MisuseError } from "./errors.ts";
 import { CHANGES, type ChangesOptions } from "./feed/changes-options.ts";
@@ -54,13 +57,11 @@ import { Host } from "./host.ts";
 import { Call } from "./machine/call.ts";
 import { ClientMachine } from "./machine/client-machine.ts";
 import { machineOptionsOf } from "./machine-options-of.ts";
-import { multi, multiRead } from "./multi-calls.ts";
 import type { ReadResult, ReadResults, WriteResults } from "./multi-op.ts";
 import { operationBatches } from "./operation-batches.ts";
 import { type GetOp, type ReadOp, WRITES, type WriteOp } from "./operations.ts";
 import type { ResolvedOptions } from "./options.ts";
 import * as requests from "./path-request.ts";
-import { getConfig, reconfig } from "./reconfig.ts";
 import { SessionNotifier } from "./session-notifier.ts";
 import { StateTracker } from "./state-tracker.ts";
 import type {
@@ -77,7 +78,6 @@ import type {
 import { type Updater, ValueCalls, type ValueResult } from "./values/value-calls.ts";
 import type { GetJsonOptions, UpdateJsonOptions, UpdateOptions } from "./values/value-options.ts";
 import type { Watch } from "./watch.ts";
-import { WatchCalls } from "./watch-calls.ts";
 
 /**
  * A client for a ZooKeeper ensemble. It has one session and one connection at a time, and reconnects automatically.

@@ -3,7 +3,7 @@ import { shared } from "../base/pacing.ts";
 import { wallMs } from "../base/real-time.ts";
 import { ignoreFailure, pairsOf, queryCommand, queryFourLetterWord } from "./commands.ts";
 import type { Member } from "./member.ts";
-import { inferredEvents, type Observation, reachabilityEvents, sampleBetween } from "./observations.ts";
+import { inferredEvents, reachabilityEvents, type StatusReading, sampleBetween } from "./observations.ts";
 import { type Reading, readByCommands, readByFourLetterWords } from "./read-status.ts";
 import { type RoleChange, roleAfter } from "./role-spans.ts";
 import type { EnsembleEvent, MemberSamples, MemberStatus, Sample } from "./types.ts";
@@ -20,8 +20,8 @@ export class MemberMonitor {
   readonly member: Member;
   /** Reads the member, unless that has just been done. Never rejects. */
   readonly refresh = shared(1000, () => this.#read());
-  #last: Observation | undefined;
-  #lastSampled: Observation | undefined;
+  #last: StatusReading | undefined;
+  #lastSampled: StatusReading | undefined;
   #adminRetryAt = 0;
   #isSampled = false;
   /** A Menagerie server's zxid shows a new epoch only after its first write. Its timeline has the epoch at once. */
@@ -90,7 +90,7 @@ export class MemberMonitor {
   }
 
   #recordRoles(
-    { time, status }: Observation,
+    { time, status }: StatusReading,
     newEvents: readonly EnsembleEvent[],
     hasTimeline: boolean,
   ): void {
@@ -170,7 +170,7 @@ export class MemberMonitor {
     return disks;
   }
 
-  async #sample(now: Observation): Promise<void> {
+  async #sample(now: StatusReading): Promise<void> {
     const before = fresh(this.#lastSampled);
     if (before !== undefined && now.time - before.time < LOAD_SAMPLE_INTERVAL_MS * 0.8) return;
     this.#lastSampled = now;
@@ -190,6 +190,6 @@ export class MemberMonitor {
   }
 }
 
-function fresh(observation: Observation | undefined): Observation | undefined {
+function fresh(observation: StatusReading | undefined): StatusReading | undefined {
   return observation !== undefined && wallMs() - observation.time < STALE_MS ? observation : undefined;
 }

@@ -4,7 +4,7 @@ import { znodeCountOf } from "./read-status.ts";
 import type { EnsembleEvent, MemberStatus, Sample } from "./types.ts";
 
 /** A status and when it was read. */
-export interface Observation {
+export interface StatusReading {
   readonly time: number;
   readonly status: MemberStatus;
 }
@@ -12,13 +12,13 @@ export interface Observation {
 type ObservedEvent = Pick<EnsembleEvent, "kind" | "level" | "text" | "role">;
 
 /** By how much a counter grew; null if it is not known or was reset. */
-function growth(before: Observation, now: Observation, name: string): number | null {
+function growth(before: StatusReading, now: StatusReading, name: string): number | null {
   const difference = (now.status.numbers[name] ?? Number.NaN) - (before.status.numbers[name] ?? Number.NaN);
   return difference >= 0 ? difference : null;
 }
 
 /** The event that a server stopped responding, or responds again. No server can record this about itself. */
-export function* reachabilityEvents(before: Observation, now: Observation): Iterable<ObservedEvent> {
+export function* reachabilityEvents(before: StatusReading, now: StatusReading): Iterable<ObservedEvent> {
   const [wasAway, isAway] = [before, now].map(({ status }) => status.role === "unreachable");
   if (isAway && !wasAway)
     yield {
@@ -30,7 +30,7 @@ export function* reachabilityEvents(before: Observation, now: Observation): Iter
 }
 
 /** Elections, snapshots, pauses and reconnect storms, as far as roles and counters reveal them. */
-export function* inferredEvents(before: Observation, now: Observation): Iterable<ObservedEvent> {
+export function* inferredEvents(before: StatusReading, now: StatusReading): Iterable<ObservedEvent> {
   const { role, epoch } = now.status;
   const isNew = role !== before.status.role;
   if (role === "unreachable" || role === "unknown") return;
@@ -63,7 +63,7 @@ export function* inferredEvents(before: Observation, now: Observation): Iterable
 }
 
 /** The load between two readings. Apache's percentiles cover the time since its start, not only this interval. */
-export function sampleBetween(before: Observation, now: Observation): Sample {
+export function sampleBetween(before: StatusReading, now: StatusReading): Sample {
   const seconds = (now.time - before.time) / 1000;
   const value = (name: string): number | null => now.status.numbers[name] ?? null;
   const per = (name: string, divisor: number | null): number | null => {

@@ -41,7 +41,7 @@ export class Traversal {
 }
 
 /** A znode visited by {@link walk}, with the sorted names of its children. */
-export interface Visited {
+export interface WalkEntry {
   readonly path: string;
   /** 0 for the root of the walk. */
   readonly depth: number;
@@ -66,8 +66,8 @@ export async function walk(
   client: ChildLister,
   root: string,
   options: WalkOptions = {},
-): Promise<Map<string, Visited>> {
-  const met = new Map<string, Visited>();
+): Promise<Map<string, WalkEntry>> {
+  const met = new Map<string, WalkEntry>();
   const traversal = new Traversal(root);
   for (const paths of traversal.batches()) {
     await inParallel(paths, async (path) => {
@@ -101,7 +101,7 @@ async function childrenOf(
 }
 
 /** The paths of a walk in the order of `ls -R`: a znode's children all together, then the subtree of each. */
-export function levelOrder(met: ReadonlyMap<string, Visited>, root: string): string[] {
+export function levelOrder(met: ReadonlyMap<string, WalkEntry>, root: string): string[] {
   const out = [root];
   for (const { paths } of listings(met, root)) out.push(...paths);
   return out;
@@ -109,7 +109,7 @@ export function levelOrder(met: ReadonlyMap<string, Visited>, root: string): str
 
 /** The znodes of a walk in the order in which `ls -R` lists them, each with the paths of its children. */
 export function* listings(
-  met: ReadonlyMap<string, Visited>,
+  met: ReadonlyMap<string, WalkEntry>,
   root: string,
 ): Iterable<{ readonly path: string; readonly paths: readonly string[] }> {
   // Use an explicit stack, because recursion could overflow on a deep tree.

@@ -48,13 +48,13 @@ export class ClientSide {
     for (const answer of this.#heldCallbacks.splice(0)) answer();
   }
 
-  /** Buffers client frames until {@link hear}. The server keeps running and can still send to its clients. */
+  /** Buffers client frames until {@link releaseFrames}. The server keeps running and can still send to its clients. */
   holdFrames(): void {
     this.#undelivered ??= [];
   }
 
   /** Ends {@link holdFrames} and delivers the buffered frames of connections that are still open. */
-  hear(): void {
+  releaseFrames(): void {
     const undelivered = this.#undelivered ?? [];
     this.#undelivered = undefined;
     for (const deliver of undelivered) deliver();

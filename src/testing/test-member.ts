@@ -103,7 +103,7 @@ export class TestMember {
 
   /** @internal Holds back client frames (false), or delivers them again (true). */
   hearClients(isReceiving: boolean): void {
-    if (isReceiving) this.#side.hear();
+    if (isReceiving) this.#side.releaseFrames();
     else this.#side.holdFrames();
   }
 

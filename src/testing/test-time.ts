@@ -8,7 +8,7 @@ const LATE_MS = 50;
 const CLOCK_MS = 1;
 
 interface PendingTimer {
-  /** When the alarm is due, in elapsed milliseconds of the test clock. */
+  /** When the timer is due, in elapsed milliseconds of the test clock. */
   readonly dueMs: number;
   readonly callback: () => void;
   timeout: NodeJS.Timeout | undefined;
@@ -127,7 +127,7 @@ export class TestTime implements Clock, Timer {
   }
 
   /**
-   * Fires the alarm, or re-arms it if it is not due yet. The system timer also counts stalls that our clock leaves out,
+   * Fires the timer, or re-arms it if it is not due yet. The system timer also counts stalls that our clock leaves out,
    * and it may fire a millisecond early.
    */
   #onTimeout(timer: PendingTimer): void {
@@ -147,7 +147,7 @@ export class TestTime implements Clock, Timer {
     const nowMs = this.now().elapsedMs;
     const due = [...this.#timers].filter(({ dueMs }) => dueMs <= nowMs).sort((a, b) => a.dueMs - b.dueMs);
     for (const timer of due) if (this.#timers.has(timer)) this.#fire(timer);
-    // The clock may have jumped, so re-arm the remaining alarms.
+    // The clock may have jumped, so re-arm the remaining timers.
     for (const timer of this.#timers) {
       clearTimeout(timer.timeout);
       this.#arm(timer, timer.dueMs - nowMs);

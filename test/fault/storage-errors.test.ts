@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from "vitest";
 import { VirtualClock } from "../../sim/virtual/virtual-clock.ts";
-import type { DiskOperation, Fault, VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
+import type { DiskOperation, InjectedFault, VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
 import { DiskError } from "../../src/base/ports.ts";
 import { EpochFiles } from "../../src/storage/directory/epoch-files.ts";
 import { TxnLog } from "../../src/storage/log/txn-log.ts";
@@ -38,7 +38,7 @@ const failure = async (promise: Promise<unknown>): Promise<Error> =>
   );
 
 describe("an I/O error in the log", () => {
-  const faults: [string, Fault, RegExp][] = [
+  const faults: [string, InjectedFault, RegExp][] = [
     ["a full disk", { operation: "write", code: "ENOSPC", path: /log\./ }, /cannot write .*log\..*ENOSPC/],
     ["a failed write or fsync", { operation: "write", code: "EIO", path: /log\./ }, /cannot write .*EIO/],
     [

@@ -43,7 +43,7 @@ const VERSION_WORD = "the version word of 3.4 is checked";
 const SERVER = "the server, not the shell: our server behaves as 3.9 here";
 
 const NO_TRACE = "a sentence instead of a stack trace";
-const REASON = "the reason is told";
+const REASON = "the reason is reported";
 const BAD_VERSION = 'version must be an integer of 0 ... 2147483647, or -1 for any, not "abc"';
 const REJECTED = "ADDRESS refuses connections: no server listens there (is it started, is the port right?)";
 const UNRESOLVED = "nosuchhost.invalid:22200 cannot be resolved: check the host name in the connect string";
@@ -79,13 +79,13 @@ export const DIFFERENCES: readonly ShellDifference[] = [
   },
   {
     at: ["T2", "deleteall /zookeeper/quota"],
-    why: "what could not be deleted is told, as 3.10 does",
+    why: "what could not be deleted is reported, as 3.10 does",
     ours: { err: ["Failed to delete some node(s) in the subtree!"] },
   },
   {
     at: ["T3", "ls /"],
     nth: 1,
-    why: "the recording ends before the answer; the reason is told",
+    why: "the recording ends before the answer; the reason is reported",
     ours: {
       err: ["KeeperErrorCode = ConnectionLoss for /", REJECTED],
     },

@@ -7,7 +7,7 @@ import { runZkCli } from "../../src/cli/shell/run-zk-cli.ts";
 import { Shell } from "../../src/cli/shell/shell.ts";
 import { connectLazily } from "../../src/client/connect.ts";
 import { type Comparable, comparable, readTranscript } from "../support/clients/zk-cli-transcript.ts";
-import { Changes } from "../support/data/changes.ts";
+import { ChangeNotifier } from "../support/data/changes.ts";
 import { ClientTestServer } from "../support/servers/client-server.ts";
 import { DIFFERENCES, type ShellDifference } from "./shell-differences.ts";
 
@@ -28,7 +28,7 @@ class RecordedShell {
   readonly shell: Shell;
   #out: string[] = [];
   #err: string[] = [];
-  readonly #changes = new Changes();
+  readonly #changes = new ChangeNotifier();
 
   constructor(address: string) {
     this.shell = new Shell({

@@ -12,7 +12,7 @@ import {
   SetDataRequest,
 } from "../../src/protocol/records/proto.ts";
 import { bytes, text, zk } from "../support/core/core-client.ts";
-import { type Client, CoreHarness, OPEN_ACL, type Reply } from "../support/core/core-harness.ts";
+import { type Client, CoreHarness, type HarnessReply, OPEN_ACL } from "../support/core/core-harness.ts";
 import {
   applyClose,
   applyMulti,
@@ -283,7 +283,7 @@ class Comparison {
     this.#reply(session, reply);
   }
 
-  #reply(session: ModelSession, reply: Reply): void {
+  #reply(session: ModelSession, reply: HarnessReply): void {
     const expected = session.expected.shift()!;
     expect(reply.xid).toBe(expected.xid);
     switch (expected.kind) {
@@ -312,7 +312,7 @@ class Comparison {
   #readReply(
     session: ModelSession,
     command: Extract<Command, { readonly kind: "read" }>,
-    reply: Reply,
+    reply: HarnessReply,
     state: ModelState,
   ): void {
     if (command.read === "ping") {

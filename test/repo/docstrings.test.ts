@@ -25,10 +25,10 @@ describe("docstrings", () => {
       ]),
     );
     const source = [
-      "/** Said. */",
+      "/** Documented. */",
       "export class A {",
       "  readonly path: string;",
-      "  /** Said. */",
+      "  /** Documented. */",
       "  size = 1;",
       "  #secret = 2;",
       "  async get(): Promise<void> {",

@@ -1,13 +1,13 @@
 import { expect, it } from "vitest";
 import { bulkAction } from "../../sim/modes/bulk-actions.ts";
-import type { Action } from "../../sim/run/ensemble-workload.ts";
+import type { WorkloadAction } from "../../sim/run/ensemble-workload.ts";
 import { expectQuiet } from "../support/core/expect-quiet.ts";
 
 it("bulk operations keep every invariant under faults", { timeout: 120_000 }, async () => {
   let completed = 0;
-  const actions = (): Action[] => {
+  const actions = (): WorkloadAction[] => {
     const act = bulkAction();
-    return Array<Action>(12).fill((self) => act(self).then(() => void completed++));
+    return Array<WorkloadAction>(12).fill((self) => act(self).then(() => void completed++));
   };
   for (const seed of [1, 2, 3]) await expectQuiet({ seed, mode: "plain", faultsMs: 8000, actions });
   expect(completed).toBeGreaterThan(20);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { Fault } from "../../sim/virtual/virtual-disk.ts";
+import type { InjectedFault } from "../../sim/virtual/virtual-disk.ts";
 import { makeZxid, type Zxid } from "../../src/protocol/zxid.ts";
 import { leaderOf, member, script, start, until, untilEqual, untilServing } from "./script.ts";
 
@@ -7,7 +7,7 @@ const LOG = /\/log\.[0-9a-f]+$/;
 
 /** Fault scenarios of disks that fail (quorum-protocol 8.3), with all checkers of the simulator. */
 
-const FAULTS: readonly (readonly [string, Fault])[] = [
+const FAULTS: readonly (readonly [string, InjectedFault])[] = [
   ["a write error", { operation: "write", path: LOG, code: "EIO" }],
   ["a full disk", { operation: "write", path: LOG, code: "ENOSPC" }],
 ];

@@ -1,8 +1,8 @@
-import { Changes } from "./data/changes.ts";
+import { ChangeNotifier } from "./data/changes.ts";
 
 /** A program's output, which a test consumes incrementally. */
 export class GrowingText {
-  readonly #changes = new Changes();
+  readonly #changes = new ChangeNotifier();
   readonly #clean: (text: string) => string;
   #unseen = "";
 

@@ -5,7 +5,7 @@ import { connect } from "../../../src/client/connect.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
 import { MemoryDisk } from "../../../src/testing/memory-disk.ts";
-import { ApiCaller } from "../../../test/support/dashboard/api-caller.ts";
+import { DashboardCaller } from "../../../test/support/dashboard/api-caller.ts";
 import { splitRecords, type Target } from "../target.ts";
 
 const ENTRIES = {
@@ -87,7 +87,7 @@ export async function serverTarget(
   for (const path of ["/a", "/a/b"]) await client.create(path, { data: "data" });
   await client.close();
   const agent = new Agent({ keepAlive: true });
-  const operator = new ApiCaller(server.adminPort!);
+  const operator = new DashboardCaller(server.adminPort!);
   let signedIn: Promise<unknown> | undefined;
   const ports: Ports = {
     async dashboard(input) {

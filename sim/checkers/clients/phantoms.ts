@@ -11,9 +11,9 @@ export class Phantoms implements Checker {
     if (seen.kind !== "quiescent") return undefined;
     const known = new Set(seen.sessions);
     for (const key of expected.sessions.keys())
-      if (!known.has(key)) return `session ${key} lives and is nobody's`;
+      if (!known.has(key)) return `session ${key} is alive but belongs to no client`;
     for (const { key } of expected.tree.ephemeralOwners())
-      if (!known.has(key)) return `an ephemeral of session ${key}, which is nobody's, lives`;
+      if (!known.has(key)) return `an ephemeral of session ${key}, which belongs to no client, still exists`;
     return undefined;
   }
 }

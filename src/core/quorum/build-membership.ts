@@ -58,8 +58,9 @@ export function buildMembership<Line extends MemberLine>(
 /** `server.1` and `server.01` name the same server. Apache would pick one of the lines arbitrarily. */
 function rejectDuplicate(keys: Map<string, string>, key: string, id: number): void {
   const name = `${/^(server|group|weight)/.exec(key)?.[0]}.${id}`;
-  const twin = keys.get(name);
-  if (twin !== undefined) throw new MembershipError(`${key} is the same as ${twin}: remove one of the lines`);
+  const duplicate = keys.get(name);
+  if (duplicate !== undefined)
+    throw new MembershipError(`${key} is the same as ${duplicate}: remove one of the lines`);
   keys.set(name, key);
 }
 

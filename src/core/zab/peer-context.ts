@@ -108,7 +108,7 @@ export class PeerContext {
     return this.ensemble.initLimitTicks * this.tickMs;
   }
 
-  /** How long leader and learner may hear nothing of each other. */
+  /** How long leader and learner may receive nothing from each other. */
   get syncLimitMs(): number {
     return this.ensemble.syncLimitTicks * this.tickMs;
   }

@@ -19,12 +19,12 @@ const BEGIN_EMPTY =
   "A single server without a backup: move version-2 (in dataDir and dataLogDir) aside, and start. Then the server " +
   "begins empty: everything is lost permanently.";
 
-/** Formats a numbered list of remedies. Pass the one that loses the least data first. */
+/** Formats a numbered list of fixes. Pass the one that loses the least data first. */
 function formatFixes(...fixes: readonly string[]): string {
   return `${NOTHING_CHANGED} What can be done: ${fixes.map((way, at) => `(${at + 1}) ${way}`).join(" ")}`;
 }
 
-/** Returns the part of a rejection's message that says what is wrong, without the remedies. */
+/** Returns the part of a rejection's message that says what is wrong, without the fixes. */
 export function findingOf({ message }: StartRejectedError): string {
   return message.split(NOTHING_CHANGED)[0]!.trimEnd();
 }
@@ -156,7 +156,7 @@ export type LogStart = "whole" | "late" | "unknown";
 
 const TRUST_ONCE = "start once with zookeeper.snapshot.trust.empty=true";
 
-/** Describes the remedy that is left when there is only the log and no snapshot. */
+/** Describes the fix that is left when there is only the log and no snapshot. */
 function fromLogAlone(beginning: LogStart | undefined): string {
   switch (beginning) {
     case "whole":

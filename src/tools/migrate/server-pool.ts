@@ -15,7 +15,7 @@ export interface ServerPool {
 
 const DEADLINES = { connectDeadlineMs: 10_000, requestDeadlineMs: 10_000 };
 
-/** The fleet of these members. */
+/** The pool of these members. */
 export function serverPoolOf(members: readonly Member[], options: ConnectOptions): ServerPool {
   const read = async (member: Member): Promise<ServerReport> => {
     const state = await readState(member);

@@ -2,15 +2,15 @@ import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
 import { ALICE, type Cast, plantSampleTree } from "../../support/dashboard/sample-tree.ts";
-import { Stage } from "../../support/dashboard/stage.ts";
+import { DashboardFixture } from "../../support/dashboard/stage.ts";
 
 /** `menagerie dashboard` in Chromium, in front of three of Apache's servers. */
-let stage: Stage;
+let stage: DashboardFixture;
 let browser: Browser;
 let cast: Cast;
 
 beforeAll(async () => {
-  stage = await Stage.start("apache-3.9", {
+  stage = await DashboardFixture.start("apache-3.9", {
     config: { "ssl.keyStore.password": "not-for-visitors" },
     systemProperties: { "zookeeper.snapCount": "54321" },
   });

@@ -3,16 +3,16 @@ import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { type Client, formatAcl, op } from "../../../src/client/index.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
 import { HTML } from "../../support/dashboard/sample-tree.ts";
-import { Stage } from "../../support/dashboard/stage.ts";
+import { DashboardFixture } from "../../support/dashboard/stage.ts";
 
 /** Editing, browsing and restoring in Chromium. All tests share one tab, which the first one signs in. */
-let stage: Stage;
+let stage: DashboardFixture;
 let browser: Browser;
 let zk: Client;
 let tab: Tab;
 
 beforeAll(async () => {
-  stage = await Stage.start("menagerie");
+  stage = await DashboardFixture.start("menagerie");
   zk = await stage.client();
   browser = await launchChromium();
   tab = await Tab.open(browser, stage.urlOf(1));

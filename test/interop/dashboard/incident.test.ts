@@ -2,17 +2,17 @@ import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
 import { ALICE, type Cast, plantSampleTree } from "../../support/dashboard/sample-tree.ts";
-import { Stage } from "../../support/dashboard/stage.ts";
+import { DashboardFixture } from "../../support/dashboard/stage.ts";
 
 /** What an operator does in an incident, in one tab on a follower's dashboard. The tests build on each other. */
-let stage: Stage;
+let stage: DashboardFixture;
 let browser: Browser;
 let cast: Cast;
 let tab: Tab;
 const WAIT = { timeout: 45_000 };
 
 beforeAll(async () => {
-  stage = await Stage.start("menagerie");
+  stage = await DashboardFixture.start("menagerie");
   cast = await plantSampleTree(stage);
   browser = await launchChromium();
   tab = await Tab.open(browser, stage.urlOf(((await stage.ensemble.leader()).sid % 3) + 1));

@@ -5,16 +5,16 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { formatAcl } from "../../../src/client/index.ts";
 import { launchChromium, NARROW, Tab } from "../../support/dashboard/browser.ts";
 import { ALICE, type Cast, HTML, plantMany, plantSampleTree } from "../../support/dashboard/sample-tree.ts";
-import { Stage } from "../../support/dashboard/stage.ts";
+import { DashboardFixture } from "../../support/dashboard/stage.ts";
 
 /** The dashboard of our AdminServer in Chromium, on three servers with 200,000 znodes. */
-let stage: Stage;
+let stage: DashboardFixture;
 let browser: Browser;
 let cast: Cast;
 const tabs: Tab[] = [];
 
 beforeAll(async () => {
-  stage = await Stage.start("menagerie", { links: "proxied" });
+  stage = await DashboardFixture.start("menagerie", { links: "proxied" });
   cast = await plantSampleTree(stage);
   await plantMany(cast.alice, 200_000);
   browser = await launchChromium();

@@ -1,21 +1,21 @@
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Client, parseAcl } from "../../../src/client/index.ts";
-import { ApiCaller } from "../../support/dashboard/api-caller.ts";
+import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
 import { ALICE } from "../../support/dashboard/sample-tree.ts";
-import { Stage } from "../../support/dashboard/stage.ts";
+import { DashboardFixture } from "../../support/dashboard/stage.ts";
 
 /** The dashboard must not silently alter, omit or misplace data, and must reject input that would stall a server. */
-let stage: Stage;
+let stage: DashboardFixture;
 let browser: Browser;
 let client: Client;
-let api: ApiCaller;
+let api: DashboardCaller;
 
 beforeAll(async () => {
-  stage = await Stage.start("menagerie", { config: { "jute.maxbuffer": 2_000_000 } });
+  stage = await DashboardFixture.start("menagerie", { config: { "jute.maxbuffer": 2_000_000 } });
   client = await stage.client();
-  api = new ApiCaller(stage.adminPorts[0]!);
+  api = new DashboardCaller(stage.adminPorts[0]!);
   browser = await launchChromium();
 }, 240_000);
 
@@ -86,7 +86,7 @@ test("a search text and a session filter may have 250 characters", async () => {
 });
 
 test("an operator can write as much as the server's jute.maxbuffer allows", async () => {
-  const operator = new ApiCaller(stage.adminPorts[0]!);
+  const operator = new DashboardCaller(stage.adminPorts[0]!);
   await operator.signIn(ALICE);
   const create = (bytes: number) =>
     operator.call("create", {

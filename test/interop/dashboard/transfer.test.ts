@@ -2,10 +2,10 @@ import { expect, onTestFinished, test } from "vitest";
 import { connect, parseAcl } from "../../../src/client/index.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
 import { ALICE, plantSampleTree } from "../../support/dashboard/sample-tree.ts";
-import { Stage } from "../../support/dashboard/stage.ts";
+import { DashboardFixture } from "../../support/dashboard/stage.ts";
 
 test("an operator makes a follower the leader, after a confirmation", { timeout: 180_000 }, async () => {
-  await using stage = await Stage.start("menagerie");
+  await using stage = await DashboardFixture.start("menagerie");
   await plantSampleTree(stage);
   const browser = await launchChromium();
   onTestFinished(() => browser.close());
@@ -28,7 +28,7 @@ test("an operator makes a follower the leader, after a confirmation", { timeout:
   expect(await tab.violations()).toEqual([]);
   await tab.answer("Transfer leadership");
   await tab.see("Sign in as a user who has all permissions on /.");
-  expect(await leader.standing()).toBe("leader");
+  expect(await leader.serverMode()).toBe("leader");
 
   await setRootAcl("world:anyone:cdrwa");
   await tab.answer("Transfer leadership");

@@ -2,14 +2,14 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { EnsembleProcesses, type Member } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
 
 const MARK = "proposed and never committed";
 
-function logHolds(member: Member, text: string): boolean {
+function logHolds(member: ProcessMember, text: string): boolean {
   const directory = join(member.dataDir, "version-2");
   const logs = readdirSync(directory).filter((name) => name.startsWith("log."));
   return logs.some((name) => readFileSync(join(directory, name)).includes(text));

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { connect, op } from "../../../src/client/index.ts";
-import { EnsembleProcesses, type Member } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import { APACHE_KINDS } from "../support/suite.ts";
 
 /** Uses the bulk calls through `member`, and returns how many txns the recursive delete took. */
-async function exercise({ address }: Member, base: string): Promise<number> {
+async function exercise({ address }: ProcessMember, base: string): Promise<number> {
   await using zk = await connect(address);
   // After this the client knows the operations, so that every createIfAbsent can use one.
   await zk.childrenPage("/");

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { EnsembleProcesses, type Member } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
 import { QuorumSecrets } from "../../support/ensemble/quorum-secrets.ts";
 import { freePort } from "../../support/free-port.ts";
 import { until } from "../../support/until.ts";
@@ -11,7 +11,7 @@ import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
 const RECONFIG = { membership: "dynamic", systemProperties: { "zookeeper.skipACL": "yes" } } as const;
 
 /** Saves a member's configuration files. Returns a function that writes them again, as a new pod does. */
-function saveConfiguration({ directory }: Member): () => void {
+function saveConfiguration({ directory }: ProcessMember): () => void {
   const files = ["zoo.cfg", "zoo.cfg.dynamic"].map((name) => join(directory, name));
   const texts = files.map((file) => readFileSync(file));
   return () => {
@@ -75,7 +75,7 @@ describe.each([SUBJECT, APACHE_KINDS.at(-1)!])("%s", (kind) => {
     await client.create("/after");
     await ensemble.stop(2);
     await ensemble.startMembers(2);
-    expect([await leader.standing(), (await leader.zxid()) >> 32n]).toEqual(["leader", epoch]);
+    expect([await leader.serverMode(), (await leader.zxid()) >> 32n]).toEqual(["leader", epoch]);
   });
 
   it("readmits a server under TLS after its own line with 0.0.0.0 was committed", async () => {

@@ -2,25 +2,33 @@ import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { Workload } from "../../support/consistency/workload.ts";
-import { EnsembleProcesses, type Member } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
 import type { SubjectKind } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import { SUBJECT } from "../support/suite.ts";
 
-function oracleOf(member: Member): string {
+function oracleOf(member: ProcessMember): string {
   return join(member.directory, "oracle");
 }
 
-function setOracle(member: Member, value: 0 | 1): void {
+function setOracle(member: ProcessMember, value: 0 | 1): void {
   writeFileSync(`${oracleOf(member)}.new`, `${value}\n`);
   renameSync(`${oracleOf(member)}.new`, oracleOf(member));
 }
 
 /** Kills the other server, lets `survivor` run alone, and restarts the other, as docs/guides/ensemble.md describes. */
-async function workAlone(ensemble: EnsembleProcesses, workload: Workload, survivor: Member): Promise<void> {
+async function workAlone(
+  ensemble: EnsembleProcesses,
+  workload: Workload,
+  survivor: ProcessMember,
+): Promise<void> {
   await ensemble.kill(3 - survivor.sid);
-  await until("it stops serving without a grant", async () => (await survivor.standing()) === "none", 20_000);
+  await until(
+    "it stops serving without a grant",
+    async () => (await survivor.serverMode()) === "none",
+    20_000,
+  );
   setOracle(survivor, 1);
   await ensemble.awaitServing([survivor.sid]);
   await workload.acknowledged(50);

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { Workload } from "../../support/consistency/workload.ts";
 import {
-  type EnsembleOptions,
   EnsembleProcesses,
+  type EnsembleProcessesOptions,
   type MemberOptions,
 } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
@@ -20,7 +20,7 @@ import { until } from "../../support/until.ts";
 import { type Kdc, startKdc } from "../support/kdc.ts";
 import { SUBJECT } from "../support/suite.ts";
 
-type Security = Pick<EnsembleOptions, "config" | "systemProperties">;
+type Security = Pick<EnsembleProcessesOptions, "config" | "systemProperties">;
 
 const APACHE = "apache-3.9";
 /** A JVM's first handshake is slow on a busy machine. */

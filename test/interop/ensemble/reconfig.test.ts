@@ -26,11 +26,11 @@ async function configTexts(ensemble: EnsembleProcesses): Promise<Set<string>> {
   return texts;
 }
 
-async function standsAs(ensemble: EnsembleProcesses, sid: number, standing: string): Promise<void> {
+async function standsAs(ensemble: EnsembleProcesses, sid: number, serverMode: string): Promise<void> {
   const member = ensemble.member(sid);
   await until(
-    `server ${sid} is ${standing}`,
-    async () => (await member.standing()) === standing,
+    `server ${sid} is ${serverMode}`,
+    async () => (await member.serverMode()) === serverMode,
     20_000,
   ).catch(async (error) => {
     throw new Error(`${error.message}\n${await ensemble.describe()}`);

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
-import { EnsembleProcesses, type Member } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import type { SubjectKind } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
@@ -25,12 +25,12 @@ const DIRECTIONS: readonly Direction[] = APACHE_KINDS.flatMap((apache) => [
   { leader: apache, learner: SUBJECT, third: SUBJECT },
 ]);
 
-async function withClient(member: Member, work: (client: Client) => Promise<void>): Promise<void> {
+async function withClient(member: ProcessMember, work: (client: Client) => Promise<void>): Promise<void> {
   await using client = await connect(member.address);
   await work(client);
 }
 
-function write(member: Member, count: number): Promise<void> {
+function write(member: ProcessMember, count: number): Promise<void> {
   return withClient(member, async (client) => {
     await client.ensurePath("/written");
     await Promise.all(Array.from({ length: count }, (_, i) => client.set("/written", `${i}`)));
@@ -38,7 +38,7 @@ function write(member: Member, count: number): Promise<void> {
   });
 }
 
-function logHolds(member: Member, text: string): boolean {
+function logHolds(member: ProcessMember, text: string): boolean {
   const directory = join(member.dataDir, "version-2");
   const logs = readdirSync(directory).filter((name) => name.startsWith("log."));
   return logs.some((name) => readFileSync(join(directory, name)).includes(text));

@@ -4,15 +4,15 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { connect, op } from "../../../src/client/index.ts";
 import { launchChromium } from "../../support/dashboard/browser.ts";
-import { Stage } from "../../support/dashboard/stage.ts";
+import { DashboardFixture } from "../../support/dashboard/stage.ts";
 import { startSubject } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 
 const CURL = ["--silent", "--noproxy", "*"];
-let stage: Stage;
+let stage: DashboardFixture;
 
 beforeAll(async () => {
-  stage = await Stage.start("menagerie", { config: { maxSessionTimeout: 60_000 } });
+  stage = await DashboardFixture.start("menagerie", { config: { maxSessionTimeout: 60_000 } });
 }, 120_000);
 
 afterAll(() => stage?.[Symbol.asyncDispose]());

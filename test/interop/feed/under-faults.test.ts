@@ -8,7 +8,7 @@ import { HistoryReader } from "../../../src/history/history-reader.ts";
 import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { eventStream } from "../../support/clients/event-stream.ts";
-import { Stage } from "../../support/dashboard/stage.ts";
+import { DashboardFixture } from "../../support/dashboard/stage.ts";
 import { until } from "../../support/until.ts";
 
 const READERS = Number(process.env.FEED_READERS ?? 1000);
@@ -18,7 +18,7 @@ const LAST = "/app/last";
 const TIMEOUT_MS = 120_000 + MULTIS * 1000;
 
 /** Returns a function that resolves with a member's URL once it serves. Readers that wait together share one poll. */
-function servingUrls(stage: Stage): (sid: number) => Promise<string> {
+function servingUrls(stage: DashboardFixture): (sid: number) => Promise<string> {
   const polls = new Map<number, Promise<unknown>>();
   const isServing = async (sid: number) => (await fetch(`${stage.urlOf(sid)}health/ready`)).ok;
   return async (sid) => {
@@ -85,7 +85,7 @@ test(
   `the streams of ${READERS} readers equal the log while readers and leaders are killed`,
   async () => {
     // A server that is synchronised by a snapshot has a gap in its log, and would rightly reset its readers.
-    await using stage = await Stage.start("menagerie", { config: { commitLogCount: 1_000_000 } });
+    await using stage = await DashboardFixture.start("menagerie", { config: { commitLogCount: 1_000_000 } });
     const [zk, writer, stop] = [await stage.client(), await stage.client(), new AbortController()];
     setMaxListeners(0, stop.signal);
     onTestFinished(() => stop.abort());

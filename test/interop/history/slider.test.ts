@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { op } from "../../../src/client/index.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
-import { Stage } from "../../support/dashboard/stage.ts";
+import { DashboardFixture } from "../../support/dashboard/stage.ts";
 
 test("the slider moves a deleted subtree through time", async () => {
-  await using stage = await Stage.start("menagerie", { config: { "audit.enable": true } });
+  await using stage = await DashboardFixture.start("menagerie", { config: { "audit.enable": true } });
   const zk = await stage.client();
   await zk.multi([
     op.create("/shop"),

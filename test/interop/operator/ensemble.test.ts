@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { OMITTED_METRICS } from "../../../src/metrics/omitted-metrics.ts";
-import { EnsembleProcesses, type Member, type ServerMode } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses, type ProcessMember, type ServerMode } from "../../support/ensemble/ensemble.ts";
 import { freePort, type SubjectKind } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import { type AdminReply, getCommand, shape } from "../support/admin-answers.ts";
@@ -39,19 +39,19 @@ class Observed {
     );
     await until(
       "the observer serves",
-      async () => (await ensemble.members[3]!.standing()) === "observer",
+      async () => (await ensemble.members[3]!.serverMode()) === "observer",
       WAIT_MS,
     );
     return observed;
   }
 
   /** The first member with this role. */
-  async member(standing: ServerMode): Promise<Member> {
-    for (const member of this.ensemble.members) if ((await member.standing()) === standing) return member;
-    throw new Error(`there is no ${standing}`);
+  async member(serverMode: ServerMode): Promise<ProcessMember> {
+    for (const member of this.ensemble.members) if ((await member.serverMode()) === serverMode) return member;
+    throw new Error(`there is no ${serverMode}`);
   }
 
-  admin(member: Member, path: string): Promise<AdminReply> {
+  admin(member: ProcessMember, path: string): Promise<AdminReply> {
     return getCommand(this.#adminPorts[member.sid - 1]!, path);
   }
 }
@@ -157,13 +157,13 @@ describe.each(ROLES)("a %s responds as Apache's does", (role) => {
 
 /** This test breaks up the ensembles, so it comes last. */
 describe("a server without a quorum responds as Apache's does", () => {
-  const alone: Member[] = [];
+  const alone: ProcessMember[] = [];
 
   beforeAll(async () => {
     for (const { ensemble } of [ours, theirs]) {
       for (const sid of [2, 3]) await ensemble.members[sid - 1]!.kill();
       const [member] = ensemble.members;
-      await until("it serves nobody", async () => (await member!.standing()) === "none", WAIT_MS);
+      await until("it serves nobody", async () => (await member!.serverMode()) === "none", WAIT_MS);
       alone.push(member!);
     }
   }, 60_000);

@@ -1,6 +1,6 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { createInterface, type Interface } from "node:readline";
-import { Changes } from "../../support/data/changes.ts";
+import { ChangeNotifier } from "../../support/data/changes.ts";
 import { peers } from "./peers.ts";
 
 /** One line typed into zkCli, and how many watch events are expected because of it. */
@@ -40,7 +40,7 @@ function apacheCommand(): readonly string[] {
 export class ZkCli {
   readonly #child: ChildProcess;
   readonly #lines: string[] = [];
-  readonly #changes = new Changes();
+  readonly #changes = new ChangeNotifier();
   #isClosed = false;
   readonly exited: Promise<number | null>;
 

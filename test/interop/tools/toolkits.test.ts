@@ -8,7 +8,7 @@ import { parseAcl } from "../../../src/client/index.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
 import { runToolkit } from "../../../src/tools/toolkits/toolkits.ts";
 import { runTool, writeUntilSnapshot } from "../../support/clients/tool-run.ts";
-import type { Outcome } from "../../support/repository/checkout.ts";
+import type { CommandResult } from "../../support/repository/checkout.ts";
 import { classPath } from "../../support/servers/apache.ts";
 
 const VECTORS = join(import.meta.dirname, "../../golden/vectors");
@@ -60,7 +60,7 @@ const CALLS: readonly (readonly [string, ...string[]])[] = [
 ];
 
 let root: string;
-let apache: Outcome[];
+let apache: CommandResult[];
 const wordsFor = (side: string, line: string): string[] =>
   line.split(" ").map((word) => word.replace("@", `${root}/${side}/`));
 

@@ -18,7 +18,7 @@ export interface Sandbox {
 
 const shell = (script: string) => promisify(execFile)("sh", ["-ec", script]);
 
-/** A bridge without a way out, and the names of Services. It replaces the network plugin, DNS and kube-proxy. */
+/** A bridge without an uplink, and the names of Services. It replaces the network plugin, DNS and kube-proxy. */
 export class PodNetwork {
   #lastHost = 1;
   #hosts = "";

@@ -2,7 +2,7 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { CREATOR_ACL, formatAcl, op, parseAcl } from "../../../src/client/index.ts";
 import { RANGE_SIZE } from "../../../src/dashboard/shared/tree-api.ts";
 import { copyOrMove } from "../../../src/dashboard/tree/copy.ts";
-import { ApiCaller } from "../../support/dashboard/api-caller.ts";
+import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { startWithDashboard } from "../../support/dashboard/in-process.ts";
 
 const AS_ANN = { auth: [{ scheme: "digest", auth: "ann:ann-s3cr3t" }] };
@@ -10,7 +10,7 @@ const AS_ANN = { auth: [{ scheme: "digest", auth: "ann:ann-s3cr3t" }] };
 async function start(entries?: Record<string, string>) {
   const server = await startWithDashboard(entries);
   onTestFinished(() => server[Symbol.asyncDispose]());
-  const api = new ApiCaller(server.port);
+  const api = new DashboardCaller(server.port);
   await api.signIn({ scheme: "none" });
   const zk = await server.client(AS_ANN);
   const seen = async (path: string) => {
@@ -33,14 +33,14 @@ describe("editing without a password", () => {
     const { api, port, zk, seen } = await start();
     const elsewhere: Record<string, string>[] = [{ via: "1.1 proxy" }, { "x-forwarded-for": "192.0.2.1" }];
     for (const headers of elsewhere) {
-      const remote = new ApiCaller(port, headers);
+      const remote = new DashboardCaller(port, headers);
       expect((await remote.call("about")).isLocal).toBe(false);
       await expect(remote.signIn({ scheme: "none" })).rejects.toThrow("UNPROVEN");
     }
     await zk.create("/ann", { acl: parseAcl("auth::cdrwa,world:anyone:r") });
     await expect(api.call("set", { ...(await seen("/ann")), data: "" })).rejects.toThrow("NOAUTH");
     for (const name of ["copy", "restorePlan", "restore", "setAclOfSubtree"] as const)
-      await expect(new ApiCaller(port).pieces(name, {})).rejects.toThrow("SIGNEDOUT");
+      await expect(new DashboardCaller(port).pieces(name, {})).rejects.toThrow("SIGNEDOUT");
   });
 
   test("is rejected by a server that requires authentication", async () => {
@@ -48,7 +48,7 @@ describe("editing without a password", () => {
       "enforce.auth.enabled": "true",
       "enforce.auth.schemes": "digest",
     });
-    await expect(new ApiCaller(server.port).signIn({ scheme: "none" })).rejects.toThrow(
+    await expect(new DashboardCaller(server.port).signIn({ scheme: "none" })).rejects.toThrow(
       /AUTHFAILED|NOTADMITTED/,
     );
   });

@@ -10,7 +10,7 @@ import { memberAt } from "../../../src/monitor/remote-member.ts";
 import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
 import { createSampler } from "../../../src/tools/top/sampler.ts";
 import { screenOf } from "../../../src/tools/top/screen.ts";
-import { ApiCaller } from "../../support/dashboard/api-caller.ts";
+import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 
 const ANN = { user: "ann", password: "ann-s3cr3t" };
 const AS_ANN = { auth: [{ scheme: "digest", auth: "ann:ann-s3cr3t" }] };
@@ -45,7 +45,7 @@ async function start() {
   await open.createAll("/brokers/ids/1", { mode: "ephemeral" });
   await secret.create("/brokers/ids/2", { mode: "ephemeral", acl: CREATOR_ACL });
   const ids = [open, secret].map(({ session }) => String(session!.id));
-  return { server, api: new ApiCaller(server.adminPort!), client, open, secret, ids, lines };
+  return { server, api: new DashboardCaller(server.adminPort!), client, open, secret, ids, lines };
 }
 
 test("the dashboard names a session only after znodes that the visitor may read", async () => {
@@ -136,7 +136,7 @@ test("changes carry each version's value on request, and traffic hides paths bel
 
 test("the open ACL of the root lets only a local browser end a session", async () => {
   const { server, api, secret, ids } = await start();
-  const remote = new ApiCaller(server.adminPort!, { "x-forwarded-for": "192.0.2.1" });
+  const remote = new DashboardCaller(server.adminPort!, { "x-forwarded-for": "192.0.2.1" });
   await remote.signIn({ ...ANN, path: "/brokers/ids/2" });
   await expect(remote.call("endSession", { id: ids[0] })).rejects.toThrow("NOAUTH");
   await api.signIn({ scheme: "none" });

@@ -16,7 +16,7 @@ import { LIMITS } from "../../../src/dashboard/limits.ts";
 import { TOKEN_HEADER } from "../../../src/dashboard/shared/api.ts";
 import { startDashboard } from "../../../src/dashboard/standalone.ts";
 import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
-import { ApiCaller } from "../../support/dashboard/api-caller.ts";
+import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { until } from "../../support/until.ts";
 
@@ -61,7 +61,7 @@ async function start(entries: Record<string, string> = {}) {
   return {
     server,
     port,
-    api: new ApiCaller(port),
+    api: new DashboardCaller(port),
     command: async (name: string) =>
       JSON.parse(await (await fetch(`http://127.0.0.1:${port}/commands/${name}`)).text()),
     async client(options?: ConnectOptions) {
@@ -72,7 +72,7 @@ async function start(entries: Record<string, string> = {}) {
   };
 }
 
-async function standalone(port: number, client: ConnectOptions = {}): Promise<ApiCaller> {
+async function standalone(port: number, client: ConnectOptions = {}): Promise<DashboardCaller> {
   const servers = [{ host: "127.0.0.1", port, adminUrl: undefined }];
   const running = await startDashboard({
     servers,
@@ -84,10 +84,10 @@ async function standalone(port: number, client: ConnectOptions = {}): Promise<Ap
     log: SILENT_LOG,
   });
   onTestFinished(() => running.close());
-  return new ApiCaller(running.port);
+  return new DashboardCaller(running.port);
 }
 
-async function seen(api: ApiCaller, path: string) {
+async function seen(api: DashboardCaller, path: string) {
   const { czxid, version } = (await api.call("znode", { path })).stat;
   return { path, czxid, version };
 }
@@ -99,7 +99,7 @@ describe("visitors", () => {
     for (const name of ["about", "overview", "metrics", "settings", "sessions"] as const)
       await api.call(name);
     expect((await command("monitor")).connection_request_count).toBe(0);
-    for (const visitor of [api, new ApiCaller(port)]) await visitor.call("znode", { path: "/" });
+    for (const visitor of [api, new DashboardCaller(port)]) await visitor.call("znode", { path: "/" });
     expect((await command("monitor")).connection_request_count).toBe(1);
   });
 
@@ -140,7 +140,7 @@ describe("visitors", () => {
 
   test("are rejected from another site, and under a host name that is not configured", async () => {
     const { api, port } = await start({ "admin.dashboardHosts": "zk.example" });
-    const about = (headers: Record<string, string>) => new ApiCaller(port, headers).call("about");
+    const about = (headers: Record<string, string>) => new DashboardCaller(port, headers).call("about");
     await about({ host: "ZK.example:8080" });
     for (const host of ["other.example", "127.0.0.1.other.example"])
       await expect(about({ host })).rejects.toThrow("admin.dashboardHosts");
@@ -171,7 +171,7 @@ describe("signing in", () => {
     await ann.create("/shared", { acl: [...CREATOR_ACL, ...READ_ACL] });
     await ann.create("/readable", { acl: parseAcl("auth::r") });
     await ann.create("/writable", { acl: parseAcl("auth::w,world:anyone:r") });
-    const remote = new ApiCaller(port, THROUGH_PROXY);
+    const remote = new DashboardCaller(port, THROUGH_PROXY);
     for (const where of [{ path: "/shared" }, { path: "/readable" }, { user: "super" }]) {
       expect(await remote.signIn({ ...ANN, ...where })).toMatchObject({ isVerified: true });
       await expect(remote.signIn({ ...ANN, ...where, password: "wrong" })).rejects.toThrow(
@@ -185,7 +185,7 @@ describe("signing in", () => {
   });
 
   test("is throttled after failures, even parallel ones", async () => {
-    const remote = new ApiCaller((await start()).port, THROUGH_PROXY);
+    const remote = new DashboardCaller((await start()).port, THROUGH_PROXY);
     const failures = await Promise.all(Array.from({ length: 12 }, () => remote.signIn(ANN).catch(String)));
     expect(failures.filter((failure) => String(failure).includes("Try again in a minute"))).toHaveLength(2);
   });
@@ -198,7 +198,7 @@ describe("signing in", () => {
         "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
         [key]: "true",
       });
-      const api = new ApiCaller(port, THROUGH_PROXY);
+      const api = new DashboardCaller(port, THROUGH_PROXY);
       if (key.startsWith("session"))
         await expect(api.call("znode", { path: "/" })).rejects.toThrow(/AUTHFAILED.*Sign in/);
       await expect(api.signIn({ ...ANN, scheme: "sasl", password: "wrong" })).rejects.toThrow("AUTHFAILED");
@@ -229,9 +229,9 @@ describe("signing in", () => {
       return { ca: issuer.pem, key: pem, cert: pem };
     };
     await expect(api.call("znode", { path: "/" })).rejects.toThrow("NOTADMITTED");
-    const ann = new ApiCaller(port, {}, tlsOf("ann"));
+    const ann = new DashboardCaller(port, {}, tlsOf("ann"));
     expect((await ann.signIn({ scheme: "certificate" }))?.user).toContain("CN=ann");
-    await expect(new ApiCaller(port, ann.headers, tlsOf("bob")).call("create", NEW)).rejects.toThrow(
+    await expect(new DashboardCaller(port, ann.headers, tlsOf("bob")).call("create", NEW)).rejects.toThrow(
       "SIGNEDOUT",
     );
     await ann.call("create", NEW);

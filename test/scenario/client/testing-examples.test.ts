@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { afterEach, describe, expect, it } from "vitest";
 import { startTestServer } from "../../../src/testing/index.ts";
-import { Changes } from "../../support/data/changes.ts";
+import { ChangeNotifier } from "../../support/data/changes.ts";
 
 const RUNNER = fileURLToPath(new URL("../../../scripts/example.mjs", import.meta.url));
 const running = new Set<ChildProcess>();
@@ -16,7 +16,7 @@ afterEach(() => {
 class Program {
   readonly #child: ChildProcess;
   readonly #exit: Promise<unknown[]>;
-  readonly #changes = new Changes();
+  readonly #changes = new ChangeNotifier();
   output = "";
   errors = "";
 

@@ -1,6 +1,6 @@
 import { copyFileSync, existsSync, mkdirSync, readdirSync } from "node:fs";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { Checkout, freePort, type Outcome } from "../../support/repository/checkout.ts";
+import { Checkout, type CommandResult, freePort } from "../../support/repository/checkout.ts";
 
 let checkout: Checkout;
 
@@ -17,8 +17,9 @@ function configure(more: string): void {
   checkout.write("conf/zoo.cfg", `dataDir=${checkout.path("data")}\n${more}`);
 }
 
-const initialize = (...args: string[]): Promise<Outcome> => checkout.run("bin/zkServer-initialize.sh", args);
-const cleanup = (...args: string[]): Promise<Outcome> => checkout.run("bin/zkCleanup.sh", args);
+const initialize = (...args: string[]): Promise<CommandResult> =>
+  checkout.run("bin/zkServer-initialize.sh", args);
+const cleanup = (...args: string[]): Promise<CommandResult> => checkout.run("bin/zkCleanup.sh", args);
 
 describe("zkServer-initialize.sh", () => {
   test("creates an empty data directory", async () => {

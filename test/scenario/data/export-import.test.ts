@@ -16,7 +16,7 @@ import { EXPORT_FORMAT, type ExportedZnode, parseExport } from "../../../src/sub
 import { applyImport, planImport } from "../../../src/subtree/import-plan.ts";
 import type { ImportTarget } from "../../../src/subtree/import-target.ts";
 import { aclFromEntries, exportedZnode } from "../../../src/subtree/znode-values.ts";
-import { ApiCaller } from "../../support/dashboard/api-caller.ts";
+import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "export-import-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -49,7 +49,7 @@ async function start(entries: Record<string, string> = {}) {
   const address = `127.0.0.1:${server.clientPort}`;
   const zk = await connect(address, { auth: [{ scheme: "digest", auth: "super:s3cr3t" }] });
   onTestFinished(() => zk.close());
-  const api = new ApiCaller(server.adminPort!);
+  const api = new DashboardCaller(server.adminPort!);
   await api.signIn({ user: "ann", password: "s3cr3t" });
   return { zk, api, address };
 }

@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { type Client, connect, OPEN_ACL, parseAcl } from "../../../src/client/index.ts";
-import { EnsembleProcesses, type Member } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
 import { transferCommand, WITH_ADMIN_SERVER } from "../../support/ensemble/transfer-command.ts";
 import { removeServerProgram, serverProgram } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
@@ -28,10 +28,11 @@ afterAll(async () => {
   removeServerProgram();
 });
 
-const connectTo = ({ address }: Member): Promise<Client> => connect(address, { sessionTimeoutMs: 40_000 });
+const connectTo = ({ address }: ProcessMember): Promise<Client> =>
+  connect(address, { sessionTimeoutMs: 40_000 });
 
 /** A client of one server that always has several creates in flight. Each writer stops at its first failure. */
-async function startLoad(member: Member) {
+async function startLoad(member: ProcessMember) {
   const client = await connectTo(member);
   const parent = `/load-${++loads}`;
   await client.create(parent);
@@ -56,7 +57,7 @@ async function startLoad(member: Member) {
     failures,
     progress,
     /** Stops the load, and checks at `reader` that exactly the acknowledged writes have taken effect. */
-    async verify(reader: Member): Promise<void> {
+    async verify(reader: ProcessMember): Promise<void> {
       ending.abort();
       if (!member.isRunning) await client.close({ session: "keep" });
       await Promise.all(writers);
@@ -68,19 +69,19 @@ async function startLoad(member: Member) {
   };
 }
 
-async function roles(): Promise<{ leader: Member; followers: Member[] }> {
+async function roles(): Promise<{ leader: ProcessMember; followers: ProcessMember[] }> {
   const leader = await ensemble.leader();
   return { leader, followers: ensemble.members.filter((member) => member !== leader) };
 }
 
-const searches = (members: readonly Member[]): number[] =>
+const searches = (members: readonly ProcessMember[]): number[] =>
   members.map((each) => each.log().split("LOOKING").length);
 
 test("a transfer under load needs no election and fails no call on any server", {
   timeout: 60_000,
 }, async () => {
   const { leader, followers } = await roles();
-  const [successor, other] = followers as [Member, Member];
+  const [successor, other] = followers as [ProcessMember, ProcessMember];
   const all = await Promise.all(ensemble.members.map(startLoad));
   const before = searches(ensemble.members);
   expect(await transferCommand(other, String(successor.sid))).toEqual({
@@ -88,7 +89,7 @@ test("a transfer under load needs no election and fails no call on any server", 
     text: `Done: server ${leader.sid} handed leadership over to server ${successor.sid}.\n`,
   });
   for (const load of all) await load.progress();
-  expect([await successor.standing(), searches(ensemble.members)]).toEqual(["leader", before]);
+  expect([await successor.serverMode(), searches(ensemble.members)]).toEqual(["leader", before]);
   for (const load of all) await load.verify(successor);
   expect(all.flatMap(({ failures }) => failures)).toEqual([]);
 });

@@ -3,7 +3,11 @@ import { basename, join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { range } from "../../support/data/storage.ts";
-import { type EnsembleOptions, EnsembleProcesses, type Member } from "../../support/ensemble/ensemble.ts";
+import {
+  EnsembleProcesses,
+  type EnsembleProcessesOptions,
+  type ProcessMember,
+} from "../../support/ensemble/ensemble.ts";
 import { Checkout, freePort } from "../../support/repository/checkout.ts";
 import { Subject } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
@@ -17,10 +21,10 @@ beforeAll(async () => {
 afterAll(() => checkout.remove());
 
 const program = (): string => checkout.path("dist/bin/zk-server.js");
-const cfg = ({ directory }: Member): string => join(directory, "zoo.cfg");
+const cfg = ({ directory }: ProcessMember): string => join(directory, "zoo.cfg");
 const filesOf = ({ dataDir }: { readonly dataDir: string }): string => join(dataDir, "version-2");
 
-function startEnsemble(options: Partial<EnsembleOptions> = {}): Promise<EnsembleProcesses> {
+function startEnsemble(options: Partial<EnsembleProcessesOptions> = {}): Promise<EnsembleProcesses> {
   const members = ["menagerie", "menagerie", "menagerie"] as const;
   return EnsembleProcesses.start({ members, program: program(), config: { skipACL: "yes" }, ...options });
 }
@@ -32,12 +36,12 @@ async function recover(...args: string[]): Promise<string> {
   return stdout;
 }
 
-async function report(member: Member): Promise<string> {
+async function report(member: ProcessMember): Promise<string> {
   return checkout.write(`zk${member.sid}.json`, await recover(cfg(member), "--json"));
 }
 
 /** Copies the seed that `--keep` has named to the machines of the others, and installs it there. */
-async function seed(keepOutput: string, ...members: Member[]): Promise<void> {
+async function seed(keepOutput: string, ...members: ProcessMember[]): Promise<void> {
   const source = /starts from (.*)/.exec(keepOutput)![1]!;
   for (const member of members) {
     const copy = join(member.directory, basename(source));
@@ -76,7 +80,7 @@ async function expectServed(
   }
 }
 
-function loseDisk(member: Member): void {
+function loseDisk(member: ProcessMember): void {
   rmSync(filesOf(member), { recursive: true });
 }
 
@@ -98,7 +102,7 @@ async function writeAroundHole(server: { readonly address: string }): Promise<st
 
 it("replaces a lost disk while the others serve", async () => {
   await using ensemble = await startEnsemble();
-  const [one, , three] = ensemble.members as [Member, Member, Member];
+  const [one, , three] = ensemble.members as [ProcessMember, ProcessMember, ProcessMember];
   const names = await write(one, "a");
   await three.kill();
   loseDisk(three);
@@ -114,7 +118,7 @@ it("replaces a lost disk while the others serve", async () => {
 
 it("chooses between diverged histories, one machine at a time", async () => {
   await using ensemble = await startEnsemble();
-  const [one, two, three] = ensemble.members as [Member, Member, Member];
+  const [one, two, three] = ensemble.members as [ProcessMember, ProcessMember, ProcessMember];
   const names = await write(one, "a");
   await ensemble.kill(1, 2, 3);
   for (const member of [two, three]) loseDisk(member);
@@ -136,7 +140,7 @@ it("chooses between diverged histories, one machine at a time", async () => {
 
 it("restores a copy with a hole, whichever members start first", async () => {
   await using ensemble = await startEnsemble();
-  const [one] = ensemble.members as [Member];
+  const [one] = ensemble.members as [ProcessMember];
   const names = await writeAroundHole(one);
   const copy = join(one.directory, "copy");
   cpSync(filesOf(one), copy, { recursive: true });
@@ -154,7 +158,7 @@ it("restores a copy with a hole, whichever members start first", async () => {
 
 it("continues alone after a lost quorum, and grows again with a seed", async () => {
   await using ensemble = await startEnsemble();
-  const [one, two, three] = ensemble.members as [Member, Member, Member];
+  const [one, two, three] = ensemble.members as [ProcessMember, ProcessMember, ProcessMember];
   const names = await write(one, "a");
   await ensemble.kill(1, 2, 3);
   for (const member of [two, three]) loseDisk(member);
@@ -171,7 +175,7 @@ it("continues alone after a lost quorum, and grows again with a seed", async () 
 
 it("continues alone with a dynamic configuration, and grows again by reconfig", async () => {
   await using ensemble = await startEnsemble({ membership: "dynamic" });
-  const [one, two, three] = ensemble.members as [Member, Member, Member];
+  const [one, two, three] = ensemble.members as [ProcessMember, ProcessMember, ProcessMember];
   const members = (): Promise<string[]> =>
     withClient(one, async (zk) => {
       await zk.sync("/");

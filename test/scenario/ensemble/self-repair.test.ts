@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { range } from "../../support/data/storage.ts";
-import { EnsembleProcesses, type Member } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
 import { Checkout } from "../../support/repository/checkout.ts";
 import { until } from "../../support/until.ts";
 
@@ -24,15 +24,15 @@ function startEnsemble(): Promise<EnsembleProcesses> {
   return EnsembleProcesses.start({ members: ["menagerie", "menagerie", "menagerie"], program, config });
 }
 
-const filesOf = ({ dataDir }: Member): string => join(dataDir, "version-2");
-const wipe = (member: Member): void => rmSync(filesOf(member), { recursive: true });
+const filesOf = ({ dataDir }: ProcessMember): string => join(dataDir, "version-2");
+const wipe = (member: ProcessMember): void => rmSync(filesOf(member), { recursive: true });
 
-function pathsOf(member: Member, prefix: string): string[] {
+function pathsOf(member: ProcessMember, prefix: string): string[] {
   const names = readdirSync(filesOf(member)).filter((name) => name.startsWith(prefix));
   return names.map((name) => join(filesOf(member), name));
 }
 
-function logWith(member: Member, text: string): string | undefined {
+function logWith(member: ProcessMember, text: string): string | undefined {
   return pathsOf(member, "log.").find((path) => readFileSync(path).includes(text));
 }
 
@@ -42,11 +42,11 @@ async function write(ensemble: EnsembleProcesses, batch: string, bytes = 100): P
   await using zk = await connect(running[0]!.address);
   const data = "x".repeat(bytes);
   await Promise.all(range(1, COUNT).map((number) => zk.create(`/${batch}-${number}`, { data })));
-  const isLogged = (member: Member): boolean => logWith(member, `/${batch}-${COUNT}`) !== undefined;
+  const isLogged = (member: ProcessMember): boolean => logWith(member, `/${batch}-${COUNT}`) !== undefined;
   await until("every member has logged the batch", () => running.every(isLogged), 20_000);
 }
 
-async function expectServed(members: readonly Member[], ...batches: string[]): Promise<void> {
+async function expectServed(members: readonly ProcessMember[], ...batches: string[]): Promise<void> {
   const names = batches.flatMap((batch) => range(1, COUNT).map((number) => `${batch}-${number}`));
   for (const member of members) {
     await using zk = await connect(member.address);
@@ -56,14 +56,14 @@ async function expectServed(members: readonly Member[], ...batches: string[]): P
 }
 
 /** Zeroes the first whole sector after the start of a batch, as a torn write or a copy during writes does. */
-function tear(member: Member, batch: string): void {
+function tear(member: ProcessMember, batch: string): void {
   const path = logWith(member, `/${batch}-1`)!;
   const bytes = readFileSync(path);
   const from = Math.ceil(bytes.indexOf(`/${batch}-1`) / 512) * 512;
   writeFileSync(path, bytes.fill(0, from, from + 512));
 }
 
-function untilLogged(member: Member, text: string): Promise<unknown> {
+function untilLogged(member: ProcessMember, text: string): Promise<unknown> {
   return until(`server ${member.sid} logs "${text}"`, () => member.log().includes(text), 30_000);
 }
 
@@ -98,7 +98,7 @@ it("a new disk with db.autocreate=false does not block the member with the torn 
 
 it("empty members do not outvote a directory that was copied from a running server", async () => {
   await using ensemble = await startEnsemble();
-  const [first, second, third] = ensemble.members as [Member, Member, Member];
+  const [first, second, third] = ensemble.members as [ProcessMember, ProcessMember, ProcessMember];
   await write(ensemble, "a");
   await write(ensemble, "copied");
   await ensemble.kill(1, 2, 3);
@@ -135,7 +135,7 @@ it("a bad sector in files without a commit record is not mistaken for a torn wri
 
 it("two members fetch a deleted or shortened log, and lost snapshots, from the third", async () => {
   await using ensemble = await startEnsemble();
-  const [first, second] = ensemble.members as [Member, Member];
+  const [first, second] = ensemble.members as [ProcessMember, ProcessMember];
   for (const batch of ["a", "b", "c"]) {
     await write(ensemble, batch);
     await ensemble.kill(1, 2, 3);
@@ -161,7 +161,7 @@ it.each(["an empty directory", "an older copy", "a deleted log"])(
   "the ensemble halts while a member has writes that a quorum with %s lacked",
   async (replacement) => {
     await using ensemble = await startEnsemble();
-    const [first, second, third] = ensemble.members as [Member, Member, Member];
+    const [first, second, third] = ensemble.members as [ProcessMember, ProcessMember, ProcessMember];
     await write(ensemble, "a");
     await ensemble.stop(2);
     await ensemble.leader();

@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { isAlive } from "../../../src/cli/pid-file.ts";
 import { connect } from "../../../src/client/connect.ts";
 import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
-import { Checkout, freePort, type Outcome } from "../../support/repository/checkout.ts";
+import { Checkout, type CommandResult, freePort } from "../../support/repository/checkout.ts";
 
 let checkout: Checkout;
 
@@ -24,7 +24,7 @@ afterEach(() => {
     checkout.remove(name);
 });
 
-const zkServer = (...args: string[]): Promise<Outcome> => checkout.run("bin/zkServer.sh", args);
+const zkServer = (...args: string[]): Promise<CommandResult> => checkout.run("bin/zkServer.sh", args);
 
 /** The tutorial setup: three directories, three `myid` files and three zoo.cfg files. Returns the client ports. */
 async function tutorial({ hasClientParts = false, more = "" } = {}): Promise<number[]> {
@@ -83,7 +83,7 @@ describe("the tutorial's three servers on one machine", () => {
     expect(modes.filter((output) => output.includes("Mode: leader"))).toHaveLength(1);
     expect((await zkServer("stop", `zk${others[0]}.cfg`)).code).toBe(0);
     // One of three is not a quorum, so it runs but does not serve.
-    let alone: Outcome;
+    let alone: CommandResult;
     do alone = await zkServer("status", `zk${others[1]}.cfg`);
     while (alone.code === 0);
     expect(alone.code).toBe(1);
@@ -132,7 +132,7 @@ describe("the tutorial's three servers on one machine", () => {
   }, 60_000);
 });
 
-describe("an invalid setup is rejected with the reason and the remedy", () => {
+describe("an invalid setup is rejected with the reason and the fix", () => {
   async function rejection(sid = 1): Promise<string> {
     const { code, stdout, stderr } = await zkServer("start", `zk${sid}.cfg`);
     expect([code, stdout], stderr).toEqual([1, "Starting zookeeper ... FAILED TO START\n"]);

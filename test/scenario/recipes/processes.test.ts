@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { type FaultProxy, startFaultProxy } from "../../../src/testing/index.ts";
-import { Changes } from "../../support/data/changes.ts";
+import { ChangeNotifier } from "../../support/data/changes.ts";
 import type { HolderEvent } from "../../support/processes/holder.ts";
 import { bundle } from "../../support/repository/bundle.ts";
 import { RecipeWorld } from "../../support/servers/recipe-world.ts";
@@ -35,7 +35,7 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 class Holder {
   readonly proxy: FaultProxy;
   readonly child: ChildProcess;
-  readonly #changes = new Changes();
+  readonly #changes = new ChangeNotifier();
   delivered: HolderEvent[] = [];
 
   private constructor(proxy: FaultProxy, name: string) {
@@ -65,8 +65,8 @@ class Holder {
 
 const FAULTS: Readonly<Record<string, (holder: Holder) => void>> = {
   "is killed": ({ child }) => child.kill("SIGKILL"),
-  "stands still": ({ child }) => child.kill("SIGSTOP"),
-  "stands still, with its network gone": ({ child, proxy }) => {
+  "is paused": ({ child }) => child.kill("SIGSTOP"),
+  "is paused, with its network gone": ({ child, proxy }) => {
     proxy.drop("both");
     child.kill("SIGSTOP");
   },
@@ -86,12 +86,12 @@ it.each(Object.entries(FAULTS))(
     await second.all("held");
 
     // Unless it is still running, all its reports so far precede the next holder's acquisition.
-    if (!name.startsWith("stands still"))
+    if (!name.startsWith("is paused"))
       expect(first.of("lost").sort()).toEqual(name === "is killed" ? [] : [...KINDS].sort());
     first.delivered = [];
     if (name === "is killed") return;
     first.child.kill("SIGCONT");
-    if (name.startsWith("stands still")) await first.all("lost");
+    if (name.startsWith("is paused")) await first.all("lost");
     expect(first.of("works")).toEqual([]);
     await first.proxy.close();
     await second.proxy.close();

@@ -10,7 +10,7 @@ import { configFromEntries } from "../../../src/config/load.ts";
 import { whyNotAdmitted } from "../../../src/core/access/admission-policy.ts";
 import { portRules } from "../../../src/server/admin/client-admission.ts";
 import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
-import { ApiCaller } from "../../support/dashboard/api-caller.ts";
+import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { until } from "../../support/until.ts";
 
@@ -180,8 +180,8 @@ async function get({ adminPort: port }: Fixture, caller: Caller, path: string, m
   return body;
 }
 
-async function visit({ adminPort }: Fixture, caller: Caller): Promise<ApiCaller> {
-  const api = new ApiCaller(adminPort, {}, tlsOptions(caller));
+async function visit({ adminPort }: Fixture, caller: Caller): Promise<DashboardCaller> {
+  const api = new DashboardCaller(adminPort, {}, tlsOptions(caller));
   if (caller.login) await api.signIn({ scheme: caller.login[0], user: caller.login[1], password: "pw" });
   return api;
 }
@@ -284,7 +284,7 @@ describe("settings that deliberately affect only some access paths", () => {
       const headers = { "x-forwarded-for": value as string };
       const answers = [
         await get(fixture, {}, "/v1/znodes/z", headers),
-        await new ApiCaller(fixture.adminPort, headers)
+        await new DashboardCaller(fixture.adminPort, headers)
           .call("znode", { path: "/z" })
           .then(JSON.stringify, String),
       ];

@@ -9,7 +9,7 @@ import { dashboardPlugin } from "../../../src/dashboard/embedded.ts";
 import type { RunningServer } from "../../../src/server/running-server.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { eventStream } from "../../support/clients/event-stream.ts";
-import { ApiCaller } from "../../support/dashboard/api-caller.ts";
+import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { runHistoricalCommand } from "../../support/history/run-command.ts";
 import { startWithAdmin } from "../../support/servers/admin-server.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
@@ -72,7 +72,7 @@ async function waysToRead(server: RunningServer, leaks: readonly Leak[], auth = 
     add("/v1/watch", data);
     if (Number(id) >= end) break;
   }
-  const dashboard = new ApiCaller(server.adminPort!);
+  const dashboard = new DashboardCaller(server.adminPort!);
   const [user, password] = auth.split(":");
   await dashboard.signIn({ user, password });
   const run = async (way: string, line: string) =>
@@ -147,7 +147,7 @@ describe("redact", () => {
       const { server } = await standalone();
       const zk = await clientOf(server, "ann:pw");
       // A reader keeps the changes in memory.
-      await new ApiCaller(server.adminPort!).call("changes");
+      await new DashboardCaller(server.adminPort!).call("changes");
       const leak = await leakIn(zk);
       expect(await waysToRead(server, [leak])).toEqual(leak.path === "/again" ? WAYS_BUT_UNDO : WAYS);
       expect(await redact(addressOf(server), leak.path)).toMatchObject({ code: 0 });

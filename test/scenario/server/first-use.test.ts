@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
-import { ApiCaller } from "../../support/dashboard/api-caller.ts";
+import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { freeBasePort } from "../../support/free-port.ts";
 import { Checkout } from "../../support/repository/checkout.ts";
 
@@ -52,7 +52,7 @@ async function tryEveryTool(
   const top = await succeeds("top --once");
   for (const server of servers) expect(top).toContain(server);
   expect(top).not.toMatch(/does not list/);
-  const dashboard = new ApiCaller(Number(new URL(url).port));
+  const dashboard = new DashboardCaller(Number(new URL(url).port));
   const serving = async () =>
     (await dashboard.call("overview")).members.filter(({ role }) => /leader|follower|standalone/.test(role));
   await expect.poll(serving, { timeout: 30_000 }).toHaveLength(servers.length);

@@ -1,14 +1,14 @@
 import { existsSync } from "node:fs";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
 import { isAlive } from "../../../src/cli/pid-file.ts";
-import { Checkout, freePort, type Outcome } from "../../support/repository/checkout.ts";
+import { Checkout, type CommandResult, freePort } from "../../support/repository/checkout.ts";
 
 /** A running server whose pid file is missing or names another process. */
 let checkout: Checkout;
 let server: number;
 const PID_FILE = "data/zookeeper_server.pid";
 
-const zkServer = (verb: string): Promise<Outcome> => checkout.run("bin/zkServer.sh", [verb]);
+const zkServer = (verb: string): Promise<CommandResult> => checkout.run("bin/zkServer.sh", [verb]);
 
 beforeAll(async () => {
   checkout = await Checkout.create();

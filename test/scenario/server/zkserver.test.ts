@@ -4,9 +4,9 @@ import { createServer } from "node:net";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { isAlive } from "../../../src/cli/pid-file.ts";
 import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
-import { Changes } from "../../support/data/changes.ts";
+import { ChangeNotifier } from "../../support/data/changes.ts";
 import { GrowingText } from "../../support/growing-text.ts";
-import { Checkout, freePort, type Outcome } from "../../support/repository/checkout.ts";
+import { Checkout, type CommandResult, freePort } from "../../support/repository/checkout.ts";
 
 let checkout: Checkout;
 let port: number;
@@ -45,8 +45,8 @@ function configure(more = ""): void {
   checkout.write("conf/zoo.cfg", text + more);
 }
 
-const zkServer = (...args: string[]): Promise<Outcome> => checkout.run("bin/zkServer.sh", args);
-const zkServerWith = (variables: Record<string, string>, ...args: string[]): Promise<Outcome> =>
+const zkServer = (...args: string[]): Promise<CommandResult> => checkout.run("bin/zkServer.sh", args);
+const zkServerWith = (variables: Record<string, string>, ...args: string[]): Promise<CommandResult> =>
   checkout.run("bin/zkServer.sh", args, variables);
 const pid = (): number => Number(checkout.read("data/zookeeper_server.pid"));
 const header = (configFile = "conf/zoo.cfg"): string =>
@@ -318,7 +318,7 @@ describe("environment", () => {
 /** Resolves when a server has written `text` to a log file. The file's directory must exist. */
 async function untilLogged(directory: string, text: string): Promise<void> {
   const file = `${directory}/zookeeper-zk-server-host.out`;
-  const changes = new Changes();
+  const changes = new ChangeNotifier();
   const watcher = watch(checkout.path(directory), changes.note);
   try {
     await changes.until(

@@ -2,7 +2,7 @@ import { exitCodeOf } from "../../../src/cli/toolkits/terminal.ts";
 import type { Client } from "../../../src/client/index.ts";
 import { snapshotFileAt } from "../../../src/tools/toolkits/data-files.ts";
 import { zxidInName } from "../../../src/tools/toolkits/snapshot-file.ts";
-import type { Outcome } from "../repository/checkout.ts";
+import type { CommandResult } from "../repository/checkout.ts";
 
 /** Sets the root's data until the server has a snapshot of all earlier writes, and returns that file. */
 export async function writeUntilSnapshot(zk: Client, dataDir: string): Promise<string> {
@@ -16,7 +16,7 @@ export async function writeUntilSnapshot(zk: Client, dataDir: string): Promise<s
 export async function runTool(
   tool: Parameters<typeof exitCodeOf>[0],
   input: readonly string[] = [],
-): Promise<Outcome> {
+): Promise<CommandResult> {
   const unread = [...input];
   const out: string[] = [];
   const err: string[] = [];

@@ -22,25 +22,29 @@ const VALUES = {
   function: () => {},
   promise: Promise.resolve("text"),
 } as const;
-export type Sample = keyof typeof VALUES;
-export const ALL = Object.keys(VALUES) as Sample[];
+export type SampleName = keyof typeof VALUES;
+export const ALL = Object.keys(VALUES) as SampleName[];
 
 /** An argument or an option: a valid value, and the samples that are valid for it. */
 export interface Argument {
   readonly name: string;
   readonly right?: unknown;
-  readonly takes: readonly Sample[];
+  readonly takes: readonly SampleName[];
   /** For an options object, what each option accepts. */
-  readonly fields?: Readonly<Record<string, readonly Sample[]>>;
+  readonly fields?: Readonly<Record<string, readonly SampleName[]>>;
 }
 
 /** An argument for which these samples are valid. */
-export const one = (name: string, right: unknown, ...takes: Sample[]): Argument => ({ name, right, takes });
+export const one = (name: string, right: unknown, ...takes: SampleName[]): Argument => ({
+  name,
+  right,
+  takes,
+});
 /** An options object, and what each option accepts. */
 export function given(fields: Argument["fields"] = {}, right: object = {}): Argument {
   return { name: "", right, takes: ["undefined", "null", "object"], fields };
 }
-export type Call = (...args: unknown[]) => unknown;
+export type AnyFunction = (...args: unknown[]) => unknown;
 
 /** The rejection, or whatever happened instead. */
 async function rejectionOf(call: () => unknown): Promise<unknown> {
@@ -60,7 +64,7 @@ function expectRejection(error: unknown, name: string, what: string): void {
 /** Makes the call with each invalid argument in turn. */
 export async function refuses(
   args: readonly Argument[],
-  call: Call,
+  call: AnyFunction,
   requested: readonly string[],
 ): Promise<void> {
   const right = args.map((argument) => argument.right);

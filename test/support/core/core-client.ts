@@ -31,7 +31,7 @@ export const bytes = (text: string): Uint8Array => utf8.encode(text);
 export const text = (data: Uint8Array | null): string | null =>
   data === null ? null : new TextDecoder().decode(data);
 
-export interface CreateOptions {
+export interface CoreCreateOptions {
   readonly data?: Uint8Array | null;
   readonly acl?: readonly ACL[] | null;
   readonly flags?: number;
@@ -40,21 +40,25 @@ export interface CreateOptions {
 
 /** Shorthands for each operation. Every function returns the reply's error code unless documented otherwise. */
 export const zk = {
-  createBody(path: string | null, options: CreateOptions = {}): Uint8Array {
+  createBody(path: string | null, options: CoreCreateOptions = {}): Uint8Array {
     const { data = null, acl = OPEN_ACL, flags = 0 } = options;
     return CreateRequest.encode({ path, data, acl, flags });
   },
-  create(client: Client, path: string | null, options: CreateOptions = {}): number {
+  create(client: Client, path: string | null, options: CoreCreateOptions = {}): number {
     return client.call(options.opcode ?? OpCode.create, zk.createBody(path, options)).err;
   },
   /** Creates and returns the path of the reply. */
-  created(client: Client, path: string, options: CreateOptions = {}): string | null {
+  created(client: Client, path: string, options: CoreCreateOptions = {}): string | null {
     const reply = client.call(options.opcode ?? OpCode.create, zk.createBody(path, options));
     if (reply.err !== 0) throw new Error(`create ${path}: error ${reply.err}`);
     return CreateResponse.read(reply.body).path;
   },
   /** Creates with create2, or another opcode of its shape, and returns path and Stat. */
-  created2(client: Client, path: string, options: CreateOptions = {}): { path: string | null; stat: Stat } {
+  created2(
+    client: Client,
+    path: string,
+    options: CoreCreateOptions = {},
+  ): { path: string | null; stat: Stat } {
     const reply = client.call(options.opcode ?? OpCode.create2, zk.createBody(path, options));
     if (reply.err !== 0) throw new Error(`create2 ${path}: error ${reply.err}`);
     return Create2Response.read(reply.body);

@@ -37,7 +37,7 @@ export interface HarnessOptions {
   readonly autoPersist?: boolean;
 }
 
-export interface Reply {
+export interface HarnessReply {
   readonly xid: number;
   readonly zxid: number;
   readonly err: number;
@@ -294,17 +294,17 @@ export class Client {
   }
 
   /** Sends a request and takes its reply, which must be the next frame. */
-  call(type: number, body?: Uint8Array, xid?: number): Reply {
+  call(type: number, body?: Uint8Array, xid?: number): HarnessReply {
     this.request(type, body, xid);
     return this.reply();
   }
 
-  callRecord<T>(type: number, codec: RecordCodec<T>, value: T, xid?: number): Reply {
+  callRecord<T>(type: number, codec: RecordCodec<T>, value: T, xid?: number): HarnessReply {
     return this.call(type, codec.encode(value), xid);
   }
 
   /** Takes the next frame, which must be a reply. */
-  reply(): Reply {
+  reply(): HarnessReply {
     const frame = this.frames.shift();
     if (frame === undefined) throw new Error("there is no reply");
     const body = new JuteReader(frame);
@@ -335,7 +335,7 @@ export class Client {
   }
 }
 
-export interface ConnectFields {
+export interface HarnessConnectFields {
   readonly timeoutMs?: number;
   readonly session?: SessionId;
   readonly password?: Uint8Array | null;
@@ -344,7 +344,7 @@ export interface ConnectFields {
   readonly hasReadOnly?: boolean;
 }
 
-export function connectPayload(fields: ConnectFields = {}): Uint8Array {
+export function connectPayload(fields: HarnessConnectFields = {}): Uint8Array {
   return encodeConnectRequest(
     {
       protocolVersion: fields.protocolVersion ?? 0,

@@ -7,7 +7,7 @@ import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { ElectionNetwork } from "../../../src/server/ensemble/election-network.ts";
 import { nodeClock, nodeTimer } from "../../../src/server/node-ports.ts";
 import { createNodeNetwork } from "../../../src/transport/node-network.ts";
-import { Changes } from "../data/changes.ts";
+import { ChangeNotifier } from "../data/changes.ts";
 
 /** A server that takes part in elections over real sockets, and does nothing else. */
 export class ElectionMember {
@@ -15,7 +15,7 @@ export class ElectionMember {
   readonly #links: ElectionNetwork;
   readonly #machine: FastLeaderElection;
   readonly #self: ElectionSelf;
-  readonly #changes = new Changes();
+  readonly #changes = new ChangeNotifier();
   /** The servers whose notifications have arrived since the election began. */
   readonly #heard = new Set<number>();
   #cancelTick: (() => void) | undefined;

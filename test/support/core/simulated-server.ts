@@ -1,4 +1,4 @@
-import type { VirtualClient, VirtualLink } from "../../../sim/virtual/virtual-client.ts";
+import type { ServerChannel, VirtualClient } from "../../../sim/virtual/virtual-client.ts";
 import type { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
 import { VirtualServer } from "../../../sim/virtual/virtual-server.ts";
@@ -86,7 +86,7 @@ class VirtualSocket implements ClientLink {
   readonly #handler: ClientLinkHandler;
   readonly #gone: () => void;
   readonly #frames = new FrameReader();
-  #upstream: VirtualLink | undefined;
+  #upstream: ServerChannel | undefined;
   #lastAtMs = 0;
   #isOver = false;
 
@@ -108,7 +108,7 @@ class VirtualSocket implements ClientLink {
 
   open(server: VirtualServer): void {
     const end = {
-      connect: (link: VirtualLink): void => {
+      connect: (link: ServerChannel): void => {
         this.#upstream = link;
       },
       receive: (bytes: Uint8Array, isClosing: boolean): void => {

@@ -4,7 +4,7 @@ import { text } from "node:stream/consumers";
 import { type Answers, type Pieces, TOKEN_HEADER } from "../../../src/dashboard/shared/api.ts";
 
 /** Calls a dashboard on this machine as its pages do. A failure is thrown as `CODE: message`. */
-export class ApiCaller {
+export class DashboardCaller {
   readonly headers: Record<string, string>;
   readonly #options: RequestOptions;
 

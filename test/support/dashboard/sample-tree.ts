@@ -2,7 +2,7 @@ import { deflateSync, gzipSync } from "node:zlib";
 import { type Client, CREATOR_ACL, type Data, op, READ_ACL } from "../../../src/client/index.ts";
 import { LeaderLatch, Lock, ServiceDiscovery } from "../../../src/recipes/index.ts";
 import { until } from "../until.ts";
-import type { Stage } from "./stage.ts";
+import type { DashboardFixture } from "./stage.ts";
 
 /** Alice alone may read /vault, and alone may change /config/limits. */
 export const ALICE = { user: "alice", password: "alice-s3cr3t" };
@@ -71,7 +71,7 @@ export interface Cast {
 }
 
 /** Fills an ensemble with something for each view of the dashboard. */
-export async function plantSampleTree(stage: Stage): Promise<Cast> {
+export async function plantSampleTree(stage: DashboardFixture): Promise<Cast> {
   const alice = await stage.client({ auth: [{ scheme: "digest", auth: `${ALICE.user}:${ALICE.password}` }] });
   for (const [path, data] of Object.entries(PERSISTENT)) await alice.createAll(path, { data });
   for (const [path, data] of Object.entries(EPHEMERAL))

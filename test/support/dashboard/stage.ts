@@ -1,13 +1,13 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { type Client, type ConnectOptions, connect } from "../../../src/client/index.ts";
-import { type EnsembleOptions, EnsembleProcesses } from "../ensemble/ensemble.ts";
+import { EnsembleProcesses, type EnsembleProcessesOptions } from "../ensemble/ensemble.ts";
 import { freePort } from "../free-port.ts";
 import type { SubjectKind } from "../servers/apache.ts";
 import { until } from "../until.ts";
 
 /** Three server processes with their AdminServers, and the clients and dashboards that were started for them. */
-export class Stage implements AsyncDisposable {
+export class DashboardFixture implements AsyncDisposable {
   readonly ensemble: EnsembleProcesses;
   readonly adminPorts: readonly number[];
   readonly #endings: (() => Promise<unknown>)[] = [];
@@ -18,7 +18,10 @@ export class Stage implements AsyncDisposable {
     this.adminPorts = adminPorts;
   }
 
-  static async start(kind: SubjectKind, options: Partial<EnsembleOptions> = {}): Promise<Stage> {
+  static async start(
+    kind: SubjectKind,
+    options: Partial<EnsembleProcessesOptions> = {},
+  ): Promise<DashboardFixture> {
     const ports = [await freePort(), await freePort(), await freePort()];
     const urls = ports.map((port, index) => `${index + 1}=http://127.0.0.1:${port}`).join(",");
     const config = {
@@ -31,7 +34,7 @@ export class Stage implements AsyncDisposable {
       ...options.config,
     };
     const members = ports.map((port) => ({ kind, config: { "admin.serverPort": port } }));
-    const stage = new Stage(await EnsembleProcesses.start({ ...options, members, config }), ports);
+    const stage = new DashboardFixture(await EnsembleProcesses.start({ ...options, members, config }), ports);
     for (const sid of [1, 2, 3])
       await until(
         "the AdminServer",

@@ -1,5 +1,5 @@
 /** Lets a test wait for a condition, which is rechecked only when its subject changes. */
-export class Changes {
+export class ChangeNotifier {
   readonly #waiting = new Set<() => void>();
 
   /** Signals a change. */

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Workload } from "../consistency/workload.ts";
 import type { SubjectKind } from "../servers/apache.ts";
-import { type EnsembleOptions, EnsembleProcesses } from "./ensemble.ts";
+import { EnsembleProcesses, type EnsembleProcessesOptions } from "./ensemble.ts";
 import type { FaultScript } from "./ensemble-faults.ts";
 import { verdict } from "./ensemble-verdict.ts";
 
@@ -11,7 +11,7 @@ export interface FaultSuiteOptions {
   /** Returns the bundle of our server. Called before the ensemble is created. */
   readonly program?: () => Promise<string>;
   /** Additional keys for every zoo.cfg. */
-  readonly config?: EnsembleOptions["config"];
+  readonly config?: EnsembleProcessesOptions["config"];
   /** Per fault, in ms. */
   readonly timeoutMs?: number;
 }

@@ -1,6 +1,6 @@
 import type { Workload } from "../consistency/workload.ts";
 import { until } from "../until.ts";
-import type { EnsembleProcesses, Member } from "./ensemble.ts";
+import type { EnsembleProcesses, ProcessMember } from "./ensemble.ts";
 
 /** The number of acknowledged writes that prove that the ensemble is serving. */
 const SERVICE = 40;
@@ -14,13 +14,17 @@ export interface FaultScript {
   readonly run: (ensemble: EnsembleProcesses, workload: Workload) => Promise<void>;
 }
 
-async function aFollower(ensemble: EnsembleProcesses): Promise<Member> {
+async function aFollower(ensemble: EnsembleProcesses): Promise<ProcessMember> {
   const leader = await ensemble.leader();
   return ensemble.participants.find((each) => each !== leader)!;
 }
 
 /** Resolves when the others have elected a leader other than `before`, and acknowledge writes. */
-async function failover(ensemble: EnsembleProcesses, workload: Workload, before: Member): Promise<void> {
+async function failover(
+  ensemble: EnsembleProcesses,
+  workload: Workload,
+  before: ProcessMember,
+): Promise<void> {
   await ensemble.leaderOtherThan(before.sid);
   await workload.acknowledged(SERVICE);
 }
@@ -45,7 +49,7 @@ async function recovered(ensemble: EnsembleProcesses, workload: Workload): Promi
 /** A leader fault. The others continue without it. */
 function leaderScript(
   name: string,
-  inject: (leader: Member, ensemble: EnsembleProcesses) => Promise<void> | void,
+  inject: (leader: ProcessMember, ensemble: EnsembleProcesses) => Promise<void> | void,
 ): FaultScript {
   return {
     name,
@@ -61,7 +65,7 @@ function leaderScript(
 /** A fault in a minority that excludes the leader. Writes continue immediately. */
 function followerScript(
   name: string,
-  inject: (follower: Member, ensemble: EnsembleProcesses) => Promise<void> | void,
+  inject: (follower: ProcessMember, ensemble: EnsembleProcesses) => Promise<void> | void,
 ): FaultScript {
   return {
     name,
@@ -75,25 +79,28 @@ function followerScript(
 
 const killLeader = leaderScript("the leader is killed", (leader) => leader.kill());
 const stopLeader = leaderScript("the leader is stopped", (leader) => leader.stop());
-const pauseLeader = leaderScript("the leader stands still", (leader) => leader.pause());
+const pauseLeader = leaderScript("the leader is paused", (leader) => leader.pause());
 const cutLeader = leaderScript("the leader's links break", ({ sid }, ensemble) => {
   for (const link of ensemble.linksAround(sid)) link.cut();
 });
 const silenceLeader = leaderScript("the leader's links fall silent", ({ sid }, ensemble) => {
   for (const link of ensemble.linksAround(sid)) link.silence();
 });
-const muteLeader = leaderScript("nobody hears the leader any more", ({ sid }, ensemble) => {
+const muteLeader = leaderScript("the leader's outgoing traffic is dropped", ({ sid }, ensemble) => {
   for (const link of ensemble.linksAround(sid)) link.silence(sid);
 });
-export const blockLeaderInput = leaderScript("the leader hears nobody any more", ({ sid }, ensemble) => {
-  for (const link of ensemble.linksAround(sid)) link.silence(link.sids.find((each) => each !== sid));
-});
+export const blockLeaderInput = leaderScript(
+  "the leader's incoming traffic is dropped",
+  ({ sid }, ensemble) => {
+    for (const link of ensemble.linksAround(sid)) link.silence(link.sids.find((each) => each !== sid));
+  },
+);
 
 const killFollower = followerScript("a follower is killed", (follower) => follower.kill());
 const stopFollower = followerScript("a follower is stopped", (follower) => follower.stop());
-const pauseFollower = followerScript("a follower stands still", (follower) => follower.pause());
+const pauseFollower = followerScript("a follower is paused", (follower) => follower.pause());
 const pauseFollowerLong = followerScript(
-  "a follower stands still until it is dropped",
+  "a follower is paused until it is dropped",
   async (follower, ensemble) => {
     follower.pause();
     await dropped(ensemble);
@@ -103,7 +110,7 @@ export const cutFollower = followerScript("a follower's links break", ({ sid }, 
   for (const link of ensemble.linksAround(sid)) link.cut();
 });
 const muteFollower = followerScript(
-  "nobody hears a follower, until it is dropped",
+  "a follower's outgoing traffic is lost until it is dropped",
   async ({ sid }, ensemble) => {
     for (const link of ensemble.linksAround(sid)) link.silence(sid);
     await dropped(ensemble);

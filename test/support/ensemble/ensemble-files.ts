@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-export type MemberRole = "participant" | "observer";
+export type ConfiguredRole = "participant" | "observer";
 
 /** Where a member listens. */
 export interface MemberPorts {
@@ -13,7 +13,7 @@ export interface MemberPorts {
 /** A line of the configuration as one member sees it. */
 export interface ServerLine extends MemberPorts {
   readonly sid: number;
-  readonly role: MemberRole;
+  readonly role: ConfiguredRole;
   /** Default 127.0.0.1. */
   readonly host?: string | undefined;
 }

@@ -5,7 +5,7 @@ import { freePort } from "../free-port.ts";
 import { fourLetterWord, Subject, type SubjectKind, type SubjectOptions } from "../servers/apache.ts";
 import { until } from "../until.ts";
 import {
-  type MemberRole,
+  type ConfiguredRole,
   prepareMember,
   type ServerLine,
   serverAddress,
@@ -20,7 +20,7 @@ export type ServerMode = "leader" | "follower" | "observer" | "read-only" | "sta
 export interface MemberOptions extends Pick<SubjectOptions, "host" | "launcher"> {
   readonly kind: SubjectKind;
   /** Default "participant". */
-  readonly role?: MemberRole;
+  readonly role?: ConfiguredRole;
   /** Only its own configuration lists it until a reconfig adds it. {@link EnsembleProcesses.startAll} skips it. */
   readonly isJoining?: boolean;
   /** Additional keys for its zoo.cfg. */
@@ -28,7 +28,7 @@ export interface MemberOptions extends Pick<SubjectOptions, "host" | "launcher">
   readonly systemProperties?: SubjectOptions["systemProperties"];
 }
 
-export interface EnsembleOptions {
+export interface EnsembleProcessesOptions {
   /** Their sids are 1, 2, 3 …, in this order. With equal logs the last participant wins the election. */
   readonly members: readonly (SubjectKind | MemberOptions)[];
   /** Keys of every zoo.cfg. */
@@ -61,9 +61,9 @@ const SERVING_DEADLINE_MS = 40_000;
 const PROBE_TIMEOUT_MS = 1000;
 
 /** One server of an ensemble; its kind may change, its sid, ports and directories stay. */
-export class Member {
+export class ProcessMember {
   readonly sid: number;
-  readonly role: MemberRole;
+  readonly role: ConfiguredRole;
   readonly clientPort: number;
   readonly dataDir: string;
   readonly directory: string;
@@ -104,7 +104,7 @@ export class Member {
   }
 
   /** `server.N=…` for a reconfig, in its own role or another. */
-  serverLine(role: MemberRole = this.role): string {
+  serverLine(role: ConfiguredRole = this.role): string {
     return `server.${this.sid}=${serverAddress({ ...this.#line, role })}`;
   }
 
@@ -170,7 +170,7 @@ export class Member {
     return fourLetterWord(this.clientPort, word, timeoutMs, this.#line.host);
   }
 
-  async standing(): Promise<ServerMode> {
+  async serverMode(): Promise<ServerMode> {
     if (!this.isRunning || this.isPaused) return "none";
     const answer = await this.sendCommand("srvr", PROBE_TIMEOUT_MS).catch(() => "");
     return (/^Mode: (\S+)/m.exec(answer)?.[1] as ServerMode | undefined) ?? "none";
@@ -189,18 +189,18 @@ export class Member {
 
 /** An ensemble of server processes on this machine, of Apache's and our servers in any mix. */
 export class EnsembleProcesses implements AsyncDisposable {
-  readonly members: readonly Member[];
+  readonly members: readonly ProcessMember[];
   readonly links: readonly MemberLink[];
   readonly #directory: string;
 
-  private constructor(directory: string, members: readonly Member[], links: readonly MemberLink[]) {
+  private constructor(directory: string, members: readonly ProcessMember[], links: readonly MemberLink[]) {
     this.#directory = directory;
     this.members = members;
     this.links = links;
   }
 
   /** Creates the files and links, but starts nothing. */
-  static async create(options: EnsembleOptions): Promise<EnsembleProcesses> {
+  static async create(options: EnsembleProcessesOptions): Promise<EnsembleProcesses> {
     const directory = mkdtempSync(join(tmpdir(), "ensemble-"));
     const lines: ServerLine[] = [];
     const wanted = options.members.map(
@@ -220,7 +220,7 @@ export class EnsembleProcesses implements AsyncDisposable {
   }
 
   /** Creates an ensemble and resolves when all members are serving. `ledBy` as in {@link startAll}. */
-  static async start(options: EnsembleOptions, ledBy?: number): Promise<EnsembleProcesses> {
+  static async start(options: EnsembleProcessesOptions, ledBy?: number): Promise<EnsembleProcesses> {
     const ensemble = await EnsembleProcesses.create(options);
     try {
       await ensemble.startAll(ledBy);
@@ -231,7 +231,7 @@ export class EnsembleProcesses implements AsyncDisposable {
     return ensemble;
   }
 
-  member(sid: number): Member {
+  member(sid: number): ProcessMember {
     const member = this.members.find((each) => each.sid === sid);
     if (member === undefined) throw new Error(`no server ${sid}`);
     return member;
@@ -242,7 +242,7 @@ export class EnsembleProcesses implements AsyncDisposable {
     return this.members.map(({ address }) => address).join(",");
   }
 
-  get participants(): readonly Member[] {
+  get participants(): readonly ProcessMember[] {
     return this.members.filter(({ role, isJoining }) => role === "participant" && !isJoining);
   }
 
@@ -296,23 +296,23 @@ export class EnsembleProcesses implements AsyncDisposable {
 
   /** Each member's reported role, by sid. */
   async roles(): Promise<Map<number, ServerMode>> {
-    const modes = this.members.map(async (each) => [each.sid, await each.standing()] as const);
+    const modes = this.members.map(async (each) => [each.sid, await each.serverMode()] as const);
     return new Map(await Promise.all(modes));
   }
 
   /** The leader, as soon as exactly one member reports that role. */
-  leader(deadlineMs = SERVING_DEADLINE_MS): Promise<Member> {
+  leader(deadlineMs = SERVING_DEADLINE_MS): Promise<ProcessMember> {
     return this.#described("a leader", deadlineMs, async () => {
-      const leaders = [...(await this.roles())].filter(([, standing]) => standing === "leader");
+      const leaders = [...(await this.roles())].filter(([, serverMode]) => serverMode === "leader");
       return leaders.length === 1 ? this.member(leaders[0]![0]) : undefined;
     });
   }
 
   /** The member that leads in place of `sid`, which may still believe that it does. */
-  leaderOtherThan(sid: number, deadlineMs = SERVING_DEADLINE_MS): Promise<Member> {
+  leaderOtherThan(sid: number, deadlineMs = SERVING_DEADLINE_MS): Promise<ProcessMember> {
     return this.#described(`another leader than ${sid}`, deadlineMs, async () => {
       const leaders = [...(await this.roles())].filter(
-        ([other, standing]) => standing === "leader" && other !== sid,
+        ([other, serverMode]) => serverMode === "leader" && other !== sid,
       );
       return leaders.length === 1 ? this.member(leaders[0]![0]) : undefined;
     });
@@ -328,7 +328,7 @@ export class EnsembleProcesses implements AsyncDisposable {
   ): Promise<void> {
     await this.#described(`servers ${sids.join(", ")} serve`, deadlineMs, async () => {
       const roles = await this.roles();
-      const leaders = [...roles.values()].filter((standing) => standing === "leader");
+      const leaders = [...roles.values()].filter((serverMode) => serverMode === "leader");
       return leaders.length === 1 && sids.every((sid) => SERVING.has(roles.get(sid)!));
     });
   }
@@ -409,8 +409,8 @@ function createMember(
   member: MemberOptions,
   view: readonly ServerLine[],
   directory: string,
-  ensemble: EnsembleOptions,
-): Member {
+  ensemble: EnsembleProcessesOptions,
+): ProcessMember {
   const dataDir = prepareMember(directory, line.sid);
   const membership =
     ensemble.membership === "dynamic"
@@ -420,7 +420,7 @@ function createMember(
           standaloneEnabled: false,
         }
       : serverLines(view);
-  return new Member(line, member, directory, {
+  return new ProcessMember(line, member, directory, {
     dataDir,
     host: member.host,
     launcher: member.launcher,

@@ -1,6 +1,6 @@
 import { PROGRAM } from "../../../src/cli/definitions/index.ts";
 import { runCommandLine } from "../../../src/cli/frame/run-command-line.ts";
-import type { Member } from "./ensemble.ts";
+import type { ProcessMember } from "./ensemble.ts";
 
 /** The settings with which `menagerie leader transfer` finds a member's AdminServer. */
 export const WITH_ADMIN_SERVER = {
@@ -11,7 +11,7 @@ export const WITH_ADMIN_SERVER = {
 
 /** Runs `menagerie leader transfer` against a member, and returns its exit code and all that it printed. */
 export async function transferCommand(
-  at: Pick<Member, "address">,
+  at: Pick<ProcessMember, "address">,
   ...args: string[]
 ): Promise<{ exitCode: number; text: string }> {
   let text = "";

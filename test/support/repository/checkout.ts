@@ -21,7 +21,7 @@ import { bundlePrograms } from "./programs.ts";
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..");
 
 /** A program's result. */
-export interface Outcome {
+export interface CommandResult {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
@@ -83,7 +83,7 @@ export class Checkout {
     args: readonly string[],
     variables: Readonly<Record<string, string>> = {},
     cwd: string = this.root,
-  ): Promise<Outcome> {
+  ): Promise<CommandResult> {
     const env = { PATH: process.env.PATH ?? "", HOME: this.root, USER: "zk", HOSTNAME: "host", ...variables };
     return new Promise((resolve) => {
       execFile(program, args, { env, cwd, timeout: 25_000 }, (error, stdout, stderr) => {

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-export interface Subject {
+export interface CertificateSubject {
   /** As openssl takes it: `/CN=alice/O=Zoo`. By default the file's name. */
   readonly subject?: string;
   /** `subjectAltName` and other extensions, one per line. */
@@ -34,7 +34,7 @@ export class Certificates {
   /** Creates `<name>.key`, `<name>.pem` and `<name>-store.pem`, which holds both. */
   issue(
     name: string,
-    { subject = `/CN=${name}`, extensions = [], validity = ["-days", "2"] }: Subject = {},
+    { subject = `/CN=${name}`, extensions = [], validity = ["-days", "2"] }: CertificateSubject = {},
   ): void {
     const [key, request, certificate] = [`${name}.key`, `${name}.csr`, `${name}.pem`].map((file) =>
       this.path(file),

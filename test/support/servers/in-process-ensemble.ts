@@ -4,7 +4,7 @@ import type { Config } from "../../../src/config/config.ts";
 import { configFromEntries, loadConfig } from "../../../src/config/load.ts";
 import type { RunningServer } from "../../../src/server/running-server.ts";
 import { type ServerPorts, startServer } from "../../../src/server/start-server.ts";
-import { Changes } from "../data/changes.ts";
+import { ChangeNotifier } from "../data/changes.ts";
 import { freePort } from "../free-port.ts";
 import { RecordedLog, temporaryDirectory } from "./test-server.ts";
 
@@ -32,7 +32,7 @@ export class InProcessEnsemble {
   readonly #entries: Readonly<Record<string, string>>;
   readonly #root = temporaryDirectory("ensemble");
   readonly #members = new Map<number, Member>();
-  readonly #changes = new Changes();
+  readonly #changes = new ChangeNotifier();
   readonly #watchers: FSWatcher[] = [];
 
   private constructor(entries: Readonly<Record<string, string>>) {

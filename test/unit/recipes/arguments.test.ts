@@ -3,8 +3,8 @@ import { type Client, Int64 } from "../../../src/client/index.ts";
 import * as recipes from "../../../src/recipes/index.ts";
 import {
   ALL,
+  type AnyFunction,
   type Argument,
-  type Call,
   given,
   methodsOf,
   one,
@@ -286,7 +286,7 @@ function silentClient(): { readonly client: Client; readonly invoked: string[] }
 
 const exported = recipes as unknown as Record<
   string,
-  Call & (new (...args: unknown[]) => Record<string, Call>)
+  AnyFunction & (new (...args: unknown[]) => Record<string, AnyFunction>)
 >;
 
 it("the lists are complete", () => {

@@ -64,7 +64,7 @@ describe("the rules reject what commit 1b53b295 did", () => {
   it("two shortened logs are never filled from the intact one", () => {
     const phase = waiting(ALL, { namesFix: false });
     expect(verdictOn("intact,old-log-shortened,old-log-shortened", phase)).toEqual([
-      "no-loss: stops without naming the way out",
+      "no-loss: stops without naming the fix",
       "repair-when-possible: no server serves",
     ]);
   });

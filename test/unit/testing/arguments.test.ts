@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import * as testing from "../../../src/testing/index.ts";
 import {
+  type AnyFunction,
   type Argument,
-  type Call,
   given,
   methodsOf,
   one,
@@ -33,12 +33,12 @@ const TEST_ENSEMBLE = {
   log: ["function"],
 } as const;
 
-it.each<[string, Call, Argument]>([
-  ["startTestServer", startTestServer as Call, given(TEST_SERVER, { storage: "disk" })],
-  ["startTestEnsemble", startTestEnsemble as Call, given(TEST_ENSEMBLE)],
+it.each<[string, AnyFunction, Argument]>([
+  ["startTestServer", startTestServer as AnyFunction, given(TEST_SERVER, { storage: "disk" })],
+  ["startTestEnsemble", startTestEnsemble as AnyFunction, given(TEST_ENSEMBLE)],
   [
     "startFaultProxy",
-    startFaultProxy as Call,
+    startFaultProxy as AnyFunction,
     { ...given({ target: [], port: ["zero", "number"] }, { target: "127.0.0.1:1" }), takes: [] },
   ],
 ])("%s rejects an invalid option", async (_, start, options) => {
@@ -94,7 +94,7 @@ describe("an invalid argument is rejected", () => {
       close: [],
     },
   };
-  const subjects: Record<string, Record<string, Call> & AsyncDisposable> = {};
+  const subjects: Record<string, Record<string, AnyFunction> & AsyncDisposable> = {};
 
   beforeAll(async () => {
     const server = await startTestServer();

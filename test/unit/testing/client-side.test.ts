@@ -22,7 +22,7 @@ it("frames sent while the server is not listening are delivered afterwards in or
   listener.frame(stays, Buffer.from("b"));
   expect(received).toEqual([]);
   goes.isOpen = false;
-  side.hear();
+  side.releaseFrames();
   listener.frame(stays, Buffer.from("c"));
   expect(received).toEqual(["a", "b", "c"]);
 });

@@ -7,7 +7,7 @@ import { BacklogBudget } from "../../../src/transport/backlog-budget.ts";
 import type { ClientConnection, ClientHandler } from "../../../src/transport/client-connection.ts";
 import { type ClientListener, listenForClients } from "../../../src/transport/client-listener.ts";
 import { frame, WireClient } from "../../support/clients/wire-client.ts";
-import { Changes } from "../../support/data/changes.ts";
+import { ChangeNotifier } from "../../support/data/changes.ts";
 
 interface Line {
   readonly level: string;
@@ -24,7 +24,7 @@ class Recorder implements ClientHandler {
   closedCount = 0;
   rejectedCount = 0;
   onFrame: (connection: ClientConnection, bytes: Buffer) => unknown = () => {};
-  readonly #changes = new Changes();
+  readonly #changes = new ChangeNotifier();
 
   readonly log: Log = Object.fromEntries(
     ["debug", "info", "warn", "error", "fatal"].map((level) => [
@@ -479,7 +479,7 @@ describe.runIf(process.platform !== "win32")("a connection that waits for the en
   /** Connects a client to a listener whose turns end only in `endBurst`, as those of a paused test server do. */
   async function waiting(options: Parameters<typeof listen>[0] = {}) {
     const turns: (() => void)[] = [];
-    const changes = new Changes();
+    const changes = new ChangeNotifier();
     const soon = (callback: () => void): void => {
       turns.push(callback);
       changes.note();

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import type { NetLink, NetListener } from "../../../src/base/ports.ts";
 import { createNodeNetwork } from "../../../src/transport/node-network.ts";
 import { UnknownNames } from "../../support/clients/unknown-names.ts";
-import { Changes } from "../../support/data/changes.ts";
+import { ChangeNotifier } from "../../support/data/changes.ts";
 
 const HOST = "127.0.0.1";
 const network = createNodeNetwork();
@@ -18,7 +18,7 @@ class End {
   link!: NetLink;
   text = "";
   reason: string | undefined;
-  readonly #changes = new Changes();
+  readonly #changes = new ChangeNotifier();
 
   serve(link: NetLink) {
     this.link = link;

@@ -1,6 +1,6 @@
 import { inParallel } from "../../../base/concurrency.ts";
 import { childOf } from "../../../protocol/path.ts";
-import { type Visited, walk } from "../../../subtree/walk.ts";
+import { type WalkEntry, walk } from "../../../subtree/walk.ts";
 import type { ShellCommand } from "../command.ts";
 import { byteCount } from "../parsing/byte-count.ts";
 import { LEVELS_OPTION, readLevels } from "../parsing/levels.ts";
@@ -44,7 +44,7 @@ interface Branch {
 }
 
 /** Yields the lines of the drawing below `root`. It is iterative, because a deep tree could overflow the call stack. */
-function* branches(met: ReadonlyMap<string, Visited>, root: string): Iterable<Branch> {
+function* branches(met: ReadonlyMap<string, WalkEntry>, root: string): Iterable<Branch> {
   const below = (path: string, indent: string): (Branch & { readonly indent: string })[] => {
     const names = (met.get(path)?.children ?? []).filter((name) => met.has(childOf(path, name)));
     return names.map((name, at) => {
@@ -65,7 +65,7 @@ interface Nested {
   readonly children: readonly Nested[];
 }
 
-function nested(met: ReadonlyMap<string, Visited>, path: string, name: string): Nested {
+function nested(met: ReadonlyMap<string, WalkEntry>, path: string, name: string): Nested {
   const names = (met.get(path)?.children ?? []).filter((child) => met.has(childOf(path, child)));
   return { name, children: names.map((child) => nested(met, childOf(path, child), child)) };
 }

@@ -36,9 +36,9 @@ export function rejectionOf(
   if (configVersion > view.committed.version) {
     return `its configuration is of version ${zxidToHex(configVersion)}, ahead of ours, ${zxidToHex(view.committed.version)}`;
   }
-  const twin = learners.liveRemoteOf(sid);
-  if (twin !== undefined)
-    return `server ${sid} is connected from ${twin}, and answers: two servers have the same myid`;
+  const duplicate = learners.liveRemoteOf(sid);
+  if (duplicate !== undefined)
+    return `server ${sid} is connected from ${duplicate}, and answers: two servers have the same myid`;
   if (isKnown(sid, view)) return undefined;
   if (sid < 0) return `server ${sid} is not in the configuration`;
   const nonMembers = [...learners.byLink.values()].filter(

@@ -53,7 +53,7 @@ export type SyncPlan =
  * Chooses DIFF, TRUNC or SNAP (quorum-protocol 3.4).
  *
  * The rules are stricter than Apache's. An Apache learner does not truncate correctly to a zxid that it received as a
- * snapshot: it keeps the txns after it (fault scenario F64). So TRUNC discards txns for good only on a learner that
+ * snapshot: it keeps the txns after it (fault scenario F64). So TRUNC discards txns permanently only on a learner that
  * truncates exactly. A snapshot does not remove txns from an Apache learner's log either, and a restart replays all
  * txns above the snapshot's zxid. So an Apache learner that is ahead gets a snapshot labelled with the first zxid of
  * the current epoch, which is above its stale txns.

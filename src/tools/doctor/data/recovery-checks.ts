@@ -275,7 +275,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
   },
 ];
 
-/** Finds the rejections of one kind, without the list of remedies that the server would log after them. */
+/** Finds the rejections of one kind, without the list of fixes that the server would log after them. */
 function rejections(wanted: string): (facts: DataFacts) => string[] {
   return (facts) =>
     facts.rejections

@@ -1,6 +1,6 @@
 import type { Client, connect } from "../../../../src/client/index.ts";
 import type { FaultProxy } from "../../../../src/testing/index.ts";
-import { Changes } from "../../../support/data/changes.ts";
+import { ChangeNotifier } from "../../../support/data/changes.ts";
 
 /** A server that the suite runs against. */
 export interface SuiteServer {
@@ -41,7 +41,7 @@ export const textOf = (data: Uint8Array | null): string | null =>
 /** Collects events and lets a test wait for the n-th. */
 export class Events<E> {
   readonly all: E[] = [];
-  readonly #changes = new Changes();
+  readonly #changes = new ChangeNotifier();
   readonly take = (event: E): void => {
     this.all.push(event);
     this.#changes.note();

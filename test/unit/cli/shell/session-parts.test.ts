@@ -13,7 +13,7 @@ import { KeeperError } from "../../../../src/client/errors.ts";
 import type { Stat } from "../../../../src/protocol/records/data.ts";
 import { ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
 import { parseExport } from "../../../../src/subtree/export-format.ts";
-import { levelOrder, type Visited, walk } from "../../../../src/subtree/walk.ts";
+import { levelOrder, type WalkEntry, walk } from "../../../../src/subtree/walk.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "shell-unit-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -142,7 +142,7 @@ describe("walking a subtree", () => {
   it("lists level by level, as ls -R does, and skips znodes that are deleted meanwhile", async () => {
     const met = await walk(client, "/");
     expect(levelOrder(met, "/")).toEqual(["/", "/a", "/b", "/a/x", "/a/x/deep"]);
-    expect((met.get("/a/x") as Visited).depth).toBe(2);
+    expect((met.get("/a/x") as WalkEntry).depth).toBe(2);
   });
 
   it("stops at a depth", async () => {

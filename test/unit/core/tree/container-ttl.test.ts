@@ -111,7 +111,7 @@ describe("ContainerReaper", () => {
       if (nowMs > untilMs) return proposed;
       for (const path of reaper.step(at(nowMs))) proposed.push([nowMs, path]);
     }
-    throw new Error("the reaper does not come to rest");
+    throw new Error("the reaper does not become idle");
   }
 
   it("runs its first scan after one interval", () => {

@@ -1,5 +1,10 @@
 import type { DurableState } from "../../../../sim/observe/durable-view.ts";
-import type { Checker, Facts, LearnerLink, Observation } from "../../../../sim/observe/observation.ts";
+import type {
+  Checker,
+  Facts,
+  Observation,
+  ObservedLearnerLink,
+} from "../../../../sim/observe/observation.ts";
 import { quorumRuleOf } from "../../../../sim/observe/quorum-rule.ts";
 import { TxnHistory } from "../../../../sim/observe/txn-history.ts";
 import { Database } from "../../../../src/core/tree/database.ts";
@@ -72,7 +77,7 @@ export function txn(
 }
 
 /** Server 1 follows server 3. */
-const LINK: LearnerLink = { id: 1, learner: 1, leader: 3, isRelayed: false };
+const LINK: ObservedLearnerLink = { id: 1, learner: 1, leader: 3, isRelayed: false };
 
 export function fromLeader(
   type: number,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { AckEpoch } from "../../../../sim/checkers/ack-epoch.ts";
 import { Electable } from "../../../../sim/checkers/electable.ts";
-import { EpochFiles } from "../../../../sim/checkers/epoch-files.ts";
+import { EpochFilesChecker } from "../../../../sim/checkers/epoch-files.ts";
 import { LeaderCompleteness } from "../../../../sim/checkers/leader-completeness.ts";
 import { OneLeader } from "../../../../sim/checkers/one-leader.ts";
 import { Votes } from "../../../../sim/checkers/votes.ts";
@@ -124,7 +124,7 @@ describe("electable", () => {
 describe("epoch-files", () => {
   it("fails if an epoch decreases or exceeds the accepted one", () => {
     const facts = new FakeFacts();
-    const checker = new EpochFiles();
+    const checker = new EpochFilesChecker();
     const disk = facts.durable(1);
     const probe = (): string | undefined => checker.see({ kind: "durable", server: 1 }, facts);
     Object.assign(disk, { accepted: 2, current: 1 });

@@ -184,6 +184,6 @@ describe("steady and phantoms", () => {
     facts.expected.replay(txn(z(1, 1)));
     const phantoms = new Phantoms();
     expect(phantoms.see({ kind: "quiescent", sessions: [OWN] }, facts)).toBeUndefined();
-    expect(phantoms.see({ kind: "quiescent", sessions: [] }, facts)).toMatch(/lives and is nobody's/);
+    expect(phantoms.see({ kind: "quiescent", sessions: [] }, facts)).toMatch(/belongs to no client/);
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { Alive } from "../../../../sim/checkers/alive.ts";
-import { Membership } from "../../../../sim/checkers/membership.ts";
-import { Service } from "../../../../sim/checkers/service.ts";
+import { MembershipChecker } from "../../../../sim/checkers/membership.ts";
+import { ServiceChecker } from "../../../../sim/checkers/service.ts";
 import { Startable } from "../../../../sim/checkers/startable.ts";
 import type { Observation } from "../../../../sim/observe/observation.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
@@ -14,12 +14,12 @@ const { ACK, NEWLEADER, UPTODATE } = PacketType;
 describe("service", () => {
   it("fails if a leader does not wait for the acknowledgement", () => {
     const sent = [fromLeader(NEWLEADER, z(1, 0)), fromLeader(UPTODATE, -1 as Zxid)];
-    expect(show(new Service(), new FakeFacts(), ...sent)[1]).toMatch(/which it has not acknowledged/);
+    expect(show(new ServiceChecker(), new FakeFacts(), ...sent)[1]).toMatch(/which it has not acknowledged/);
   });
 
   it("fails if a server replies before it may serve, also after a new election", () => {
     const facts = new FakeFacts();
-    const checker = new Service();
+    const checker = new ServiceChecker();
     const served = (server: number): Observation => ({ kind: "served", server, as: "member" });
     expect(show(checker, facts, started(1), served(1))[1]).toMatch(/before it may/);
     const sync = [fromLeader(NEWLEADER, z(1, 0)), fromLearner(ACK, z(1, 0), null, "arrived"), served(3)];
@@ -37,7 +37,7 @@ describe("service", () => {
 describe("membership", () => {
   it("fails if a server activates an uncommitted or older configuration", () => {
     const facts = new FakeFacts();
-    const checker = new Membership();
+    const checker = new MembershipChecker();
     const disk = facts.durable(1);
     const probe = (version: Zxid): string | undefined => {
       disk.configVersion = version;

@@ -112,7 +112,7 @@ describe("an empty directory", () => {
 });
 
 describe("a log without a snapshot", () => {
-  it("is rejected, with a remedy if it is complete", async () => {
+  it("is rejected, with a fix if it is complete", async () => {
     const refused = await rejection(await diskWith({ "log.1": range(1, 5) }, []));
     expect(refused.reason).toBe("snapshot-missing");
     expect(refused.message).toContain("No snapshot found, but there are log entries");
@@ -313,7 +313,7 @@ describe("gaps and duplicates", () => {
 });
 
 describe("a rejection explains how to continue without the rest, and what that loses", () => {
-  /** Performs the last suggested remedy, using only its text. */
+  /** Performs the last suggested fix, using only its text. */
   async function follow(disk: VirtualDisk, message: string): Promise<string> {
     const way = /Or by hand: copy version-2, (.*), and start\. Then the server (.*)\.$/.exec(message)!;
     const [, steps, outcome] = way;

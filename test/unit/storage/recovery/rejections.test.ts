@@ -27,7 +27,7 @@ async function restored(): Promise<VirtualDisk> {
   return disk;
 }
 
-it("a snapshot and a log of different ages: each remedy is listed with what it loses, and the last one works", async () => {
+it("a snapshot and a log of different ages: each fix is listed with what it loses, and the last one works", async () => {
   const disk = await restored();
   const refused = await recoverZxids(disk).catch((error: unknown) => error);
   expect(refused).toBeInstanceOf(StartRejectedError);
@@ -72,7 +72,7 @@ it.each([
   expect((await rejectionOf(disk)).includes("Move the damaged snapshots out")).toBe(isOffered);
 });
 
-it("the remedy for a gap also moves the damaged snapshots after it", async () => {
+it("the fix for a gap also moves the damaged snapshots after it", async () => {
   const disk = await restored();
   disk.put(`${DIR}/snapshot.2d`, DAMAGED_SNAPSHOT);
   expect(await rejectionOf(disk)).toContain(`all later log files and ${DIR}/snapshot.2d out of it`);

@@ -1,8 +1,8 @@
-import { isCode } from "../protocol/is-code.ts";
-import { parentOf } from "../protocol/path.ts";
-import type { BasicCalls } from "./basic-calls.ts";
-import type { CreateOptions } from "./call-options.ts";
-import type { CreateResult } from "./types.ts";
+import { isCode } from "../../protocol/is-code.ts";
+import { parentOf } from "../../protocol/path.ts";
+import type { BasicCalls } from "../basic-calls.ts";
+import type { CreateOptions } from "../call-options.ts";
+import type { CreateResult } from "../types.ts";
 
 /** Creates `path` and its missing ancestors. `ensure` creates one znode unless it exists. */
 export async function ensureServerPath(path: string, ensure: (path: string) => Promise<void>): Promise<void> {

@@ -1,14 +1,14 @@
-import { OpCode } from "../protocol/opcode.ts";
-import { CONFIG_PATH } from "../protocol/path.ts";
-import type { ValueOf } from "../protocol/record.ts";
-import type { ReconfigRequest } from "../protocol/records/proto.ts";
-import type { CallDispatcher } from "./call-dispatcher.ts";
-import { RECONFIG, type ReconfigOptions, WATCHABLE, type WatchableOptions } from "./call-options.ts";
-import { type EnsembleConfig, parseEnsembleConfig } from "./ensemble-config.ts";
-import { MisuseError } from "./errors.ts";
-import { Call } from "./machine/call.ts";
-import type { Watcher } from "./machine/watch-registry.ts";
-import type { GetResult } from "./types.ts";
+import { OpCode } from "../../protocol/opcode.ts";
+import { CONFIG_PATH } from "../../protocol/path.ts";
+import type { ValueOf } from "../../protocol/record.ts";
+import type { ReconfigRequest } from "../../protocol/records/proto.ts";
+import type { CallDispatcher } from "../call-dispatcher.ts";
+import { RECONFIG, type ReconfigOptions, WATCHABLE, type WatchableOptions } from "../call-options.ts";
+import { type EnsembleConfig, parseEnsembleConfig } from "../ensemble-config.ts";
+import { MisuseError } from "../errors.ts";
+import { Call } from "../machine/call.ts";
+import type { Watcher } from "../machine/watch-registry.ts";
+import type { GetResult } from "../types.ts";
 
 const ANY_CONFIG = -1;
 

@@ -1,16 +1,16 @@
-import type { Rng } from "../base/ports.ts";
-import { znodePath } from "../protocol/argument-schemas.ts";
-import type { BasicCalls } from "./basic-calls.ts";
-import type { BulkCalls } from "./bulk/bulk-calls.ts";
-import type { CallDispatcher } from "./call-dispatcher.ts";
-import { type CreateOptions, ENSURE, type EnsureOptions } from "./call-options.ts";
-import { asCall } from "./call-site.ts";
-import { withChroot } from "./client-paths.ts";
-import { createCall, creationOptions, withOwnData } from "./create-call.ts";
+import type { Rng } from "../../base/ports.ts";
+import { znodePath } from "../../protocol/argument-schemas.ts";
+import type { BasicCalls } from "../basic-calls.ts";
+import type { BulkCalls } from "../bulk/bulk-calls.ts";
+import type { CallDispatcher } from "../call-dispatcher.ts";
+import { type CreateOptions, ENSURE, type EnsureOptions } from "../call-options.ts";
+import { asCall } from "../call-site.ts";
+import { withChroot } from "../client-paths.ts";
+import { createCall, creationOptions, withOwnData } from "../create-call.ts";
+import type { CreateResult } from "../types.ts";
+import { encodeJson } from "../values/codecs.ts";
 import { createProtected, randomGuid } from "./protected-create.ts";
 import { createAll, ensureServerPath } from "./subtrees.ts";
-import type { CreateResult } from "./types.ts";
-import { encodeJson } from "./values/codecs.ts";
 
 /** The client's calls that create znodes. */
 export class CreationCalls {

@@ -1,11 +1,11 @@
-import type { MultiResult } from "../protocol/multi.ts";
-import { OpCode } from "../protocol/opcode.ts";
-import type { CallDispatcher } from "./call-dispatcher.ts";
-import { CALL, type CallOptions, READ, type ReadOptions } from "./call-options.ts";
-import { attributeError } from "./call-site.ts";
-import { Call } from "./machine/call.ts";
-import { type ReadResults, readResults, type WriteResults, wireOp, writeResults } from "./multi-op.ts";
-import { READS, type ReadOp, WRITES, type WriteOp } from "./operations.ts";
+import type { MultiResult } from "../../protocol/multi.ts";
+import { OpCode } from "../../protocol/opcode.ts";
+import type { CallDispatcher } from "../call-dispatcher.ts";
+import { CALL, type CallOptions, READ, type ReadOptions } from "../call-options.ts";
+import { attributeError } from "../call-site.ts";
+import { Call } from "../machine/call.ts";
+import { type ReadResults, readResults, type WriteResults, wireOp, writeResults } from "../multi-op.ts";
+import { READS, type ReadOp, WRITES, type WriteOp } from "../operations.ts";
 
 export async function multi<const T extends readonly WriteOp[]>(
   dispatcher: CallDispatcher,

@@ -1,9 +1,9 @@
-import type { Rng } from "../base/ports.ts";
-import { childOf, nameOf, parentOf } from "../protocol/path.ts";
-import type { BasicCalls } from "./basic-calls.ts";
-import type { CreateOptions } from "./call-options.ts";
-import { ConnectionError, MisuseError, ZooKeeperError } from "./errors.ts";
-import type { CreateResult } from "./types.ts";
+import type { Rng } from "../../base/ports.ts";
+import { childOf, nameOf, parentOf } from "../../protocol/path.ts";
+import type { BasicCalls } from "../basic-calls.ts";
+import type { CreateOptions } from "../call-options.ts";
+import { ConnectionError, MisuseError, ZooKeeperError } from "../errors.ts";
+import type { CreateResult } from "../types.ts";
 
 /** The start of Curator's prefix for protected names, `_c_<guid>-`. */
 const PREFIX = "_c_";
