@@ -4,12 +4,13 @@ import { Socket, type SocketConstructorOpts } from "node:net";
 import type { OnBytes } from "./accepted-socket.ts";
 import type { ClientSocket } from "./client-socket.ts";
 import { CLOSES } from "./close-queue.ts";
+import { sliceLargeWrites, UNSLICED_BYTES_MAX } from "./sliced-writes.ts";
 import { tryRead, tryWrite } from "./socket-descriptor.ts";
 import type { TcpHandle } from "./tcp-handle.ts";
 
 /**
  * An accepted TCP connection without Node's stream, which takes memory for each idle client and time for each
- * reset (docs/internals/decisions/0030). It gets a stream only when the operating system does not take a write at once.
+ * reset (docs/internals/decisions/0030). It gets a stream only for a write that is not completed at once.
  */
 export class LeanSocket extends EventEmitter implements ClientSocket {
   /** Undefined if the peer left while the connection waited to be accepted. */
@@ -65,7 +66,8 @@ export class LeanSocket extends EventEmitter implements ClientSocket {
   write(bytes: Uint8Array): boolean {
     // The descriptor of a destroyed socket may belong to something else by now.
     if (this.destroyed) return false;
-    const written = this.writableLength === 0 ? tryWrite(this.#fd, bytes) : 0;
+    const isDirect = this.writableLength === 0 && bytes.length <= UNSLICED_BYTES_MAX;
+    const written = isDirect ? tryWrite(this.#fd, bytes) : 0;
     if (written === bytes.length) return true;
     this.#stream ??= this.#openStream();
     return this.#stream.write(bytes.subarray(written));
@@ -133,6 +135,7 @@ export class LeanSocket extends EventEmitter implements ClientSocket {
     const stream = new Socket({ handle, readable: false, allowHalfOpen: true } as SocketConstructorOpts);
     // The stream has put its own reader in the place of ours.
     handle.onread = () => this.#read();
+    sliceLargeWrites(stream);
     stream.on("drain", () => this.emit("drain"));
     stream.on("error", (error) => this.emit("error", error));
     stream.on("close", () => this.emit("close"));

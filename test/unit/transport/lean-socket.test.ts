@@ -4,6 +4,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { LeanSocket } from "../../../src/transport/lean-socket.ts";
+import { WRITE_SLICE_BYTES } from "../../../src/transport/sliced-writes.ts";
 import { acceptHandles, type TcpHandle } from "../../../src/transport/tcp-handle.ts";
 
 const READ_BYTES = 4;
@@ -89,6 +90,13 @@ describe.runIf(process.platform !== "win32")("a lean socket", () => {
     expect((await received).equals(Buffer.concat([LARGE, Buffer.from("queued"), LARGE]))).toBe(true);
     await closed;
     expect(seen).toEqual(["end"]);
+  });
+
+  it("gives the kernel only one slice of a large output before the next turn", async () => {
+    const { socket, handle } = await connection();
+    socket.write(LARGE);
+    expect((handle as TcpHandle & { bytesWritten: number }).bytesWritten).toBe(WRITE_SLICE_BYTES);
+    expect(socket.writableLength).toBe(LARGE.length);
   });
 
   it("closes if the client is reset while output waits", async () => {
