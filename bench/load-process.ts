@@ -9,6 +9,7 @@ import type {
   LoadReply,
   LoadResult,
 } from "./load/jobs.ts";
+import { isInstalled } from "./machine.ts";
 import { bundled } from "./paths.ts";
 
 /** How long a load runs before it is measured, so that it reaches a steady state. */
@@ -36,9 +37,13 @@ function nextMessage<T>(child: ChildProcess): Promise<T> {
 export class LoadProcess implements Disposable {
   readonly #child: ChildProcess;
 
-  /** @param isPinned whether to pin it to the last CPU */
-  constructor(isPinned: boolean) {
-    const node = [process.execPath, "--max-semi-space-size=64", bundled("load")];
+  /**
+   * @param isPinned whether to pin it to the last CPU
+   * @param isBackground whether any other process preempts it at once, where `chrt` is installed
+   */
+  constructor(isPinned: boolean, isBackground = false) {
+    const policy = isBackground && isInstalled("chrt") ? ["chrt", "--idle", "0"] : [];
+    const node = [...policy, process.execPath, "--max-semi-space-size=64", bundled("load")];
     const command = isPinned ? ["taskset", "-c", String(availableParallelism() - 1), ...node] : node;
     this.#child = spawn(command[0]!, command.slice(1), { stdio: ["ignore", "inherit", "inherit", "ipc"] });
   }

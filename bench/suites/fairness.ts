@@ -34,7 +34,8 @@ const METRICS = [
 async function beside(stage: Stage, greed: Load): Promise<Measured> {
   const { subjects, rounds, seconds, warmup } = stage.options;
   const ms = seconds * 1000;
-  using greedy = new LoadProcess(canPin());
+  // Both clients share a processor. At equal priority, the small reads would wait for the greedy client's time slice.
+  using greedy = new LoadProcess(canPin(), true);
   const together = async (cluster: Cluster, load: Load & { kind: "throughput" }, measureMs: number) => {
     const [greedyResult, small] = await Promise.all([
       greedy.measure(cluster, greed, measureMs + MARGIN_MS, MARGIN_MS),
