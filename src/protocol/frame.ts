@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { bufferView } from "./buffer-view.ts";
 
 /** The size of a frame's big-endian length prefix. The length excludes the prefix itself (client-protocol 1.1). */
 export const FRAME_HEADER_BYTES = 4;
@@ -19,6 +20,7 @@ export class FrameLengthError extends Error {
 }
 
 const EMPTY = Buffer.alloc(0);
+const EMPTY_MEMORY = EMPTY.buffer;
 
 /** Caps the initial size of a reassembly buffer, so that a peer cannot claim memory just by announcing a length. */
 const ASSEMBLY_BYTES_INITIAL = 16 * 1024;
@@ -34,6 +36,9 @@ export class FrameReader {
   /** Limit of one payload in bytes. */
   readonly frameBytesMax: number;
   #chunk: Buffer = EMPTY;
+  /** The memory of the chunk, and its offset there. Asking the chunk for them is a slow call. */
+  #memory: ArrayBufferLike = EMPTY_MEMORY;
+  #offset = 0;
   #at = 0;
   /** The reassembly buffer for an incomplete frame, including its header. `#heldLength` bytes of it are filled. */
   #held: Buffer = EMPTY;
@@ -49,6 +54,8 @@ export class FrameReader {
     const bytes = Buffer.isBuffer(chunk) ? chunk : Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
     const isRead = this.#at === this.#chunk.length;
     this.#chunk = isRead ? bytes : Buffer.concat([this.#chunk.subarray(this.#at), bytes]);
+    this.#memory = this.#chunk.buffer;
+    this.#offset = this.#chunk.byteOffset;
     this.#at = 0;
   }
 
@@ -74,10 +81,11 @@ export class FrameReader {
     const chunk = this.#chunk;
     const at = this.#at;
     if (this.#heldLength === 0 && chunk.length - at >= FRAME_HEADER_BYTES) {
-      const end = at + FRAME_HEADER_BYTES + this.#checked(chunk.readInt32BE(at));
+      const length = (chunk[at]! << 24) | (chunk[at + 1]! << 16) | (chunk[at + 2]! << 8) | chunk[at + 3]!;
+      const end = at + FRAME_HEADER_BYTES + this.#checked(length);
       if (end <= chunk.length) {
         this.#at = end;
-        return chunk.subarray(at + FRAME_HEADER_BYTES, end);
+        return bufferView(this.#memory, this.#offset + at + FRAME_HEADER_BYTES, length);
       }
     }
     return this.#nextHeld();
@@ -86,9 +94,16 @@ export class FrameReader {
   /** Returns a copy of all unread bytes and empties the reader. */
   takeRest(): Buffer {
     const rest = Buffer.concat([this.#held.subarray(0, this.#heldLength), this.#chunk.subarray(this.#at)]);
-    this.#held = this.#chunk = EMPTY;
-    this.#heldLength = this.#at = 0;
+    this.#held = EMPTY;
+    this.#heldLength = 0;
+    this.#dropChunk();
     return rest;
+  }
+
+  #dropChunk(): void {
+    this.#chunk = EMPTY;
+    this.#memory = EMPTY_MEMORY;
+    this.#at = 0;
   }
 
   #checked(length: number): number {
@@ -115,10 +130,7 @@ export class FrameReader {
       this.#append(this.#chunk.subarray(this.#at, this.#at + count));
       this.#at += count;
     }
-    if (this.#at === this.#chunk.length) {
-      this.#chunk = EMPTY;
-      this.#at = 0;
-    }
+    if (this.#at === this.#chunk.length) this.#dropChunk();
   }
 
   #append(bytes: Buffer): void {

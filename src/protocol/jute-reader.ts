@@ -1,4 +1,6 @@
 import { Buffer } from "node:buffer";
+import { bufferView } from "./buffer-view.ts";
+import { decodeString } from "./decode-string.ts";
 import { Int64 } from "./int64.ts";
 import { isExactZxid, type Zxid, zxidFromHalves } from "./zxid.ts";
 
@@ -114,7 +116,7 @@ export class JuteReader {
     const length = this.#readLength("buffer");
     if (length < 0) return null;
     const at = this.#take(length, "buffer");
-    return this.#bytes.subarray(at, at + length);
+    return bufferView(this.#bytes.buffer, this.#bytes.byteOffset + at, length);
   }
 
   /** Reads a length-prefixed UTF-8 string, or null for length -1. Malformed bytes become U+FFFD, as in Java. */
@@ -122,13 +124,7 @@ export class JuteReader {
     const length = this.#readLength("string");
     if (length < 0) return null;
     const at = this.#take(length, "string");
-    const end = at + length;
-    const b = this.#bytes;
-    // Decoding is a native call. For pure ASCII, latin1 gives the same result and is the cheapest decoder.
-    for (let i = at; i < end; i++) {
-      if (b[i]! >= 0x80) return b.toString("utf8", at, end);
-    }
-    return b.toString("latin1", at, end);
+    return decodeString(this.#bytes, at, at + length);
   }
 
   /** Like {@link readString}, but faster for the ASCII texts in `common`, which need no decoding and no memory. */

@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { bufferView } from "./buffer-view.ts";
 import type { Int64 } from "./int64.ts";
 import { type Zxid, zxidHigh } from "./zxid.ts";
 
@@ -9,6 +10,7 @@ const SPARE_BYTES = 128;
 /** Appends jute values to a buffer that grows as needed. `bytes()` is a view; `take()` hands the memory over. */
 export class JuteWriter {
   #bytes: Buffer;
+  #view: DataView | undefined;
   #at = 0;
 
   /** @param initial the capacity to start with in bytes, or the memory to write into first */
@@ -26,13 +28,14 @@ export class JuteWriter {
 
   /** A view of what was written; valid until the next write or reset. */
   bytes(): Buffer {
-    return this.#bytes.subarray(0, this.#at);
+    return bufferView(this.#bytes.buffer, this.#bytes.byteOffset, this.#at);
   }
 
   /** Hands the written bytes over to the caller. The writer starts again with a new buffer of `bytesInitial` bytes. */
   take(bytesInitial = 256): Buffer {
     const out = this.#at === this.#bytes.length ? this.#bytes : this.bytes();
     this.#bytes = bytesInitial === 0 ? EMPTY : Buffer.allocUnsafe(bytesInitial);
+    this.#view = undefined;
     this.#at = 0;
     return out;
   }
@@ -44,14 +47,32 @@ export class JuteWriter {
 
   #reserve(count: number): number {
     const at = this.#at;
-    const needed = at + count;
-    if (needed > this.#bytes.length) {
-      const grown = Buffer.allocUnsafe(Math.max(needed + SPARE_BYTES, this.#bytes.length * 2));
-      this.#bytes.copy(grown, 0, 0, at);
-      this.#bytes = grown;
-    }
-    this.#at = needed;
+    if (at + count > this.#bytes.length) this.#grow(at + count);
+    this.#at = at + count;
     return at;
+  }
+
+  /** Kept apart, so that the compiler inlines only the usual case. */
+  #grow(needed: number): void {
+    const grown = Buffer.allocUnsafe(Math.max(needed + SPARE_BYTES, this.#bytes.length * 2));
+    this.#bytes.copy(grown, 0, 0, this.#at);
+    this.#bytes = grown;
+    this.#view = undefined;
+  }
+
+  /**
+   * Appends `count` uninitialized bytes, and returns a view of all output, which is valid until the next write. For a
+   * record of fixed size, filling them in is several times faster than writing field by field.
+   * @internal
+   */
+  extend(count: number): DataView {
+    this.#reserve(count);
+    return this.#view ?? this.#createView();
+  }
+
+  #createView(): DataView {
+    this.#view = new DataView(this.#bytes.buffer, this.#bytes.byteOffset, this.#bytes.length);
+    return this.#view;
   }
 
   /** Grows the buffer for `count` more bytes in one step, so that many small writes do not copy it again and again. */
@@ -148,4 +169,10 @@ export class JuteWriter {
     this.setInt(lengthAt, at - start);
     this.#at = at;
   }
+}
+
+/** Stores an integer within ±2^63, such as a zxid or a time, as an int64. */
+export function setLong(view: DataView, at: number, value: number): void {
+  view.setInt32(at, Math.floor(value / 0x1_0000_0000));
+  view.setInt32(at + 4, value);
 }

@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { bufferView } from "./buffer-view.ts";
 
 const SLAB_BYTES = 64 * 1024;
 
@@ -16,7 +17,7 @@ export function shortLivedBuffer(length: number): Buffer {
     slab = Buffer.allocUnsafeSlow(SLAB_BYTES).buffer as ArrayBuffer;
     usedBytes = 0;
   }
-  const buffer = Buffer.from(slab, usedBytes, length);
+  const buffer = bufferView(slab, usedBytes, length);
   usedBytes += length;
   return buffer;
 }

@@ -1,6 +1,6 @@
 import { ttlMsOf } from "../../protocol/ephemeral-owner.ts";
 import { Int64 } from "../../protocol/int64.ts";
-import type { JuteWriter } from "../../protocol/jute-writer.ts";
+import { type JuteWriter, setLong } from "../../protocol/jute-writer.ts";
 import type { ACL, Stat, StatPersisted } from "../../protocol/records/data.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { AclCache } from "./acl-cache.ts";
@@ -11,6 +11,7 @@ import { NO_NODE, type NodeRef, type OwnerKind } from "./tree-types.ts";
 import type { ZnodeStore } from "./znode-store.ts";
 
 const STAT = new RowStat();
+const STAT_BYTES = 68;
 
 /**
  * The read-only methods of the tree. Unless stated otherwise, a method requires a row that is in use and does not
@@ -233,18 +234,21 @@ export class ZnodeReader {
   writeStat(n: NodeRef, writer: JuteWriter): void {
     this.store.rows.readStat(n, STAT);
     const numChildren = this.numChildren(n);
-    writer.writeLong(STAT.czxid);
-    writer.writeLong(STAT.mzxid);
-    writer.writeLong(STAT.ctime);
-    writer.writeLong(STAT.mtime);
-    writer.writeInt(STAT.version);
-    writer.writeInt((2 * STAT.cversion - numChildren) | 0);
-    writer.writeInt(STAT.aversion);
     const isEphemeral = this.ownerRules.kindOf(STAT.ownerHi, STAT.ownerLo) === "session";
-    writer.writeHalves(isEphemeral ? STAT.ownerHi : 0, isEphemeral ? STAT.ownerLo : 0);
-    writer.writeInt(this.dataLength(n));
-    writer.writeInt(numChildren);
-    writer.writeLong(STAT.pzxid);
+    const at = writer.length;
+    const view = writer.extend(STAT_BYTES);
+    setLong(view, at, STAT.czxid);
+    setLong(view, at + 8, STAT.mzxid);
+    setLong(view, at + 16, STAT.ctime);
+    setLong(view, at + 24, STAT.mtime);
+    view.setInt32(at + 32, STAT.version);
+    view.setInt32(at + 36, 2 * STAT.cversion - numChildren);
+    view.setInt32(at + 40, STAT.aversion);
+    view.setInt32(at + 44, isEphemeral ? STAT.ownerHi : 0);
+    view.setInt32(at + 48, isEphemeral ? STAT.ownerLo : 0);
+    view.setInt32(at + 52, this.dataLength(n));
+    view.setInt32(at + 56, numChildren);
+    setLong(view, at + 60, STAT.pzxid);
   }
 
   /** The stat that snapshots store and from which the znode's digest is computed. */

@@ -1,7 +1,8 @@
 import { describe, expect, it } from "vitest";
+import { SHORT_STRING_BYTES_MAX } from "../../../src/protocol/decode-string.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";
 import { FIELD_BYTES_MAX, JuteError, JuteReader } from "../../../src/protocol/jute-reader.ts";
-import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
+import { JuteWriter, setLong } from "../../../src/protocol/jute-writer.ts";
 import { buffer, int, ustring, vector } from "../../../src/protocol/record.ts";
 import { ACL, Stat, StatPersisted } from "../../../src/protocol/records/data.ts";
 import { makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../src/protocol/zxid.ts";
@@ -107,6 +108,13 @@ describe("buffers and strings", () => {
     expect(reader("00000006 eda0bdedb880").readString()).toMatch(/^\ufffd+$/);
   });
 
+  it("reads strings of every length around the limit of the fast path, with and without ASCII", () => {
+    const lengths = Array.from({ length: SHORT_STRING_BYTES_MAX + 3 }, (_, length) => length);
+    const texts = lengths.flatMap((n) => ["a".repeat(n), "\x7f".repeat(n), `${"b".repeat(n)}ü`]);
+    const all = reader(written((w) => texts.map((text) => w.writeString(text))));
+    expect(texts.map(() => all.readString())).toEqual(texts);
+  });
+
   it("grows from one byte to any written size", () => {
     const text = "x€".repeat(5000);
     const writer = new JuteWriter(1);
@@ -188,6 +196,28 @@ describe("JuteWriter memory", () => {
       "00000001",
     ]);
   });
+
+  it("extends into its current memory, also after it has grown or was taken", () => {
+    const writer = new JuteWriter(Buffer.alloc(12).subarray(4));
+    writer.extend(4).setInt32(0, 1);
+    writer.extend(8).setInt32(8, 2);
+    writer.setInt(4, 0);
+    const taken = writer.take();
+    writer.extend(4).setInt32(0, 3);
+    expect([taken.toString("hex"), writer.bytes().toString("hex")]).toEqual([
+      "000000010000000000000002",
+      "00000003",
+    ]);
+  });
+
+  it.each([0, -1, 2 ** 31, 2 ** 32 + 5, -(2 ** 40) - 1, 2 ** 53 - 1, -(2 ** 63)])(
+    "stores %d as an int64",
+    (value) => {
+      const view = new JuteWriter().extend(8);
+      setLong(view, 0, value);
+      expect(view.getBigInt64(0)).toBe(BigInt(value));
+    },
+  );
 
   it("writes Int64 values that compare by value", () => {
     expect(new Int64(1, 2).equals(Int64.fromHex("0x100000002"))).toBe(true);

@@ -1,4 +1,4 @@
-import type { JuteWriter } from "../../../protocol/jute-writer.ts";
+import { type JuteWriter, setLong } from "../../../protocol/jute-writer.ts";
 import { Xid } from "../../../protocol/opcode.ts";
 import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { KEEPER_STATE_SYNC_CONNECTED, type WatchEventCode } from "../../watch/watch-types.ts";
@@ -9,6 +9,8 @@ import type { Outbox } from "./outbox.ts";
 /** The size of the length prefix plus the reply header (xid, zxid, err). */
 const HEADER_BYTES = 20;
 export const LENGTH_BYTES = 4;
+const XID_AT = 4;
+const ZXID_AT = 8;
 const ERR_AT = 16;
 
 /**
@@ -28,11 +30,13 @@ export class Replies {
   /** Starts a reply; its body goes into the returned writer. */
   begin(connection: Connection, xid: number, zxid: Zxid): JuteWriter {
     const writer = this.#outbox.writer(connection);
-    this.#start = writer.length;
-    writer.writeInt(0);
-    writer.writeInt(xid);
-    writer.writeZxid(zxid);
-    writer.writeInt(0);
+    const start = writer.length;
+    const view = writer.extend(HEADER_BYTES);
+    view.setInt32(start, 0);
+    view.setInt32(start + XID_AT, xid);
+    setLong(view, start + ZXID_AT, zxid);
+    view.setInt32(start + ERR_AT, 0);
+    this.#start = start;
     return writer;
   }
 

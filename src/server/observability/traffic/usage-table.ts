@@ -1,9 +1,4 @@
-import {
-  leadersOf,
-  TRAFFIC_MEASURES,
-  type TrafficMeasure,
-  type TrafficUsage,
-} from "../../../admin/top-traffic.ts";
+import { leadersOf, type TrafficMeasure, type TrafficUsage } from "../../../admin/top-traffic.ts";
 
 /** When a table has this many rows, it keeps only the top entries. */
 export const TABLE_ROWS_MAX = 512;
@@ -37,7 +32,9 @@ export class UsageTable<Label = undefined> {
   #add(key: string, label: Label, usage: TrafficUsage): void {
     let row = this.#rows.get(key);
     if (row === undefined) this.#rows.set(key, (row = { key, label, requests: 0, bytes: 0, time_ms: 0 }));
-    for (const measure of TRAFFIC_MEASURES) row[measure] += usage[measure];
+    row.requests += usage.requests;
+    row.bytes += usage.bytes;
+    row.time_ms += usage.time_ms;
   }
 
   #shrink(): void {
