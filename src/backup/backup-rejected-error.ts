@@ -1,4 +1,4 @@
-/** The names of the reasons for a rejection. docs/guides/backup.md explains each. */
+/** The names of the reasons for a rejection. `menagerie backup --help` explains those that reach users. */
 export type RejectionKind =
   | "broken"
   | "cut"

@@ -51,6 +51,24 @@ function backupCommand(name: BackupVerb, own: Omit<CommandDefinition, "name">): 
 const backup = backupCommand("backup", {
   group: "operate",
   summary: "take a full or incremental backup of a server",
+  details:
+    "If --admin lists several members, the first healthy one is used. A server started by `npm start` or " +
+    "`menagerie ensemble` needs no flags. A new location with an extension is a single file, which is " +
+    "rewritten for every backup. Other files in a directory are ignored. With --json, a failed backup or " +
+    "restore has one of these names in its `error` field:" +
+    `
+  broken        a backup file was modified, or the source is damaged
+  cut, missing  a backup file was truncated or deleted
+  partial       the selected backup is partial
+  archived      the object is in an archive storage class of S3
+  foreign       a file is not a backup, was renamed, or is from another ensemble
+  diverged      the source is behind the backups, or has a different history
+  password      the password is missing or wrong, or the backup is unencrypted
+  newer-format  a later release wrote the file
+  out-of-range  no backup contains that time or zxid
+  unreachable   a server or store is unavailable
+  disk          a local file cannot be read or written
+  usage         an option is invalid`,
   flags: [
     { syntax: "--full", description: "take a full backup, even if an incremental one is possible" },
     {
@@ -83,6 +101,11 @@ const backup = backupCommand("backup", {
 const restore = backupCommand("restore", {
   group: "operate",
   summary: "restore a backup into a running ensemble or a new data directory",
+  details:
+    "The command finds the leader, summarises the changes and prompts for confirmation. If several " +
+    "members share a host, list all their AdminServers in --admin, or set admin.memberUrls. With " +
+    "--data-dir, the directory must not contain data. If a backup file is damaged, copy it again, or " +
+    "restore an earlier zxid that `menagerie backup verify` lists.",
   flags: [
     { syntax: "--at <time>", description: `${POINT_IN_TIME} (default: the newest backup)` },
     {

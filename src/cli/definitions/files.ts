@@ -34,6 +34,10 @@ const log = defineCommand<WithDataDir<ListingOptions>>({
   name: "log",
   group: "files",
   summary: "print the operations in transaction logs",
+  details:
+    "The logs are in dataLogDir, which defaults to dataDir. The last operations in a member's log may be " +
+    "uncommitted. Files can be larger than memory. For a damaged file, the command prints what is " +
+    "readable and exits with 1.",
   args: [
     {
       syntax: "[files...]",
@@ -70,6 +74,9 @@ const snapshot = defineCommand<WithDataDir<SnapshotListingOptions>>({
   name: "snapshot",
   group: "files",
   summary: "print the znodes in a snapshot",
+  details:
+    "A snapshot may include some of the writes that arrived while it was being saved. Files can be larger " +
+    "than memory. For a damaged file, the command prints what is readable and exits with 1.",
   args: [
     { syntax: "[file]", description: "a snapshot, or a data directory for its newest one", complete: "file" },
   ],
@@ -114,7 +121,12 @@ const recover = defineCommand<WithDataDir<RecoverCommandOptions>>({
   name: "recover",
   group: "operate",
   summary: "recover an ensemble that cannot start, and show what each choice would lose",
-  details: "Old files are renamed, never deleted. docs/guides/recovery.md has the procedures.",
+  details:
+    "Without --keep, --seed or --discard, the command only reads. Reports contain no znode paths or data. " +
+    "The reported losses can include transactions that were never acknowledged, and `MAY LOSE` means that " +
+    "the logs needed for a comparison have been purged. A change needs memory for two copies of the tree " +
+    "and disk space for one snapshot, and can be repeated if it is interrupted. Old files are renamed, " +
+    "never deleted. docs/guides/recovery.md has the procedures.",
   args: [
     {
       syntax: "[sources...]",
@@ -153,7 +165,10 @@ const recover = defineCommand<WithDataDir<RecoverCommandOptions>>({
     DRY_RUN_FLAG,
     YES_FLAG,
   ],
-  examples: ["menagerie recover zk1/zoo.cfg zk2/zoo.cfg zk3/zoo.cfg  # only reports"],
+  examples: [
+    "menagerie recover zk1/zoo.cfg zk2/zoo.cfg zk3/zoo.cfg  # only reports",
+    "menagerie recover zk1/zoo.cfg zk2/zoo.cfg zk3/zoo.cfg --keep 1  # gives all three the data of server 1",
+  ],
   run: async ({ args, flags, variables }) =>
     (await import("../commands/recover.ts")).recover(sourcesOf(args, flags), flags, variables),
 });
@@ -203,6 +218,22 @@ const toolkit = defineCommand({
   name: "toolkit",
   group: "files",
   summary: "run one of Apache's toolkits, with its command line",
+  details:
+    "Each toolkit is also a script in `bin/`, such as `zkTxnLogToolkit.sh`. For a snapshot with millions " +
+    "of znodes, set `NODE_OPTIONS=--max-old-space-size=8192`." +
+    `
+  zkTxnLogToolkit LOG
+  prints every transaction
+
+  zkSnapShotToolkit [-d] [-json] SNAPSHOT
+  prints znodes and sessions; -d adds the data, and -json is for ncdu -f
+
+  zkSnapshotRecursiveSummaryToolkit SNAPSHOT PATH DEPTH
+  prints the size of each subtree, down to DEPTH levels (0 for all)
+
+  zkSnapshotComparer -l LEFT -r RIGHT -b BYTES -n NODES [-d] [-i]
+  prints subtrees that differ by more than BYTES or NODES;
+  -d adds the others, and -i is interactive`,
   emulatesApache: true,
   args: [
     {

@@ -19,7 +19,7 @@ export const HISTORY_FILE_FLAGS: readonly FlagDefinition[] = [
   { ...DATA_LOG_DIR_FLAG, parse: nonEmpty },
   {
     syntax: "--audit-log <file>",
-    description: "with --data-dir, an audit log that identifies users and addresses; may be repeated",
+    description: "with --data-dir, a Menagerie or Apache audit log that identifies clients; may be repeated",
     parse: repeated,
     complete: "file",
   },
@@ -63,6 +63,11 @@ const history = historyCommand(
   {
     group: "history",
     summary: "list who changed a znode, when and how",
+    details:
+      "The changes after --from, up to and including --to, are listed oldest first. A time without a zone " +
+      "is local, a time without a date means its most recent occurrence, and a plain number is always a " +
+      "zxid. Times are compared with the leader's timestamps. A session that an administrator terminated " +
+      "appears as expired, and only the audit log shows the difference.",
     args: [{ syntax: "<path>", description: "the znode", complete: "znode" }],
     flags: [
       { syntax: "-R, --recursive", description: "include all descendants" },
@@ -84,6 +89,7 @@ const diff = historyCommand(
   {
     group: "history",
     summary: "show how a subtree differs between two points in time",
+    details: "The command lists the znodes whose data, ACL or type differs.",
     args: [{ syntax: "[path]", description: "the root of the subtree (default: /)", complete: "znode" }],
     flags: RANGE_FLAGS,
     examples: ['menagerie diff /config --from "1d ago"'],
@@ -96,13 +102,16 @@ const undo = historyCommand(
   {
     group: "history",
     summary: "revert one transaction, or the changes of a period",
+    details:
+      "Ephemeral znodes, reconfigurations and redactions are skipped. With --data-dir, the plan is computed " +
+      "from the files, and is applied only if you add --server, which can be Apache ZooKeeper.",
     args: [
       { syntax: "[zxid]", description: "the transaction to revert; omitted with --from", complete: "znode" },
       { syntax: "[path]", description: "revert only changes in this subtree", complete: "znode" },
     ],
     flags: [
       ...RANGE_FLAGS,
-      { syntax: "--partial", description: "skip znodes that were changed again later, and revert the rest" },
+      { syntax: "--partial", description: "skip znodes that have a conflict, and revert the rest" },
       DRY_RUN_FLAG,
       YES_FLAG,
     ],

@@ -73,7 +73,10 @@ export const member = defineCommand({
   group: "operate",
   summary: "list, add, promote, remove and replace the servers of an ensemble",
   details:
-    "A change that would endanger the quorum is rejected. Changes need write permission on /zookeeper/config.",
+    "A change that would endanger the quorum is rejected, and repeating a change is harmless. Changes " +
+    "need a quorum, reconfigEnabled=true, write permission on /zookeeper/config and access to every " +
+    "member's client port. --dry-run does not check your permissions. Groups and weights are not " +
+    "supported.",
   examples: ["menagerie member list", "menagerie member remove 5 --dry-run"],
   subcommands: [list, add, promote, remove, replace],
 });

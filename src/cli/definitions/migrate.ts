@@ -8,7 +8,10 @@ import { ACCEPT_FLAG } from "./servers.ts";
 const plan = defineCommand<Omit<PlanOptions, "config"> & { configFile: string[] }>({
   name: "plan",
   summary: "examine an ensemble, and print the steps with their checks",
-  details: "Commands may use {id}, {host} and {port}.",
+  details:
+    "Commands may use {id}, {host} and {port}, and you can edit them for each server in plan.json. A stop " +
+    "command must succeed even if nothing was running. The servers must allow the four-letter commands " +
+    "`conf` and `mntr`, unless you specify --admin.",
   args: [SERVERS_ARGUMENT],
   flags: [
     {

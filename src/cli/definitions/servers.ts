@@ -65,6 +65,11 @@ const ensemble = defineCommand<Omit<EnsembleFlags, "dir"> & { dataDir: string }>
   name: "ensemble",
   group: "run",
   summary: "run an ensemble on this machine, until Ctrl-C",
+  details:
+    "The command reports every change of role, so you can kill or suspend a server and watch the others " +
+    "take over. Commands such as `menagerie top` and `menagerie backup` work on this ensemble without " +
+    "flags. The next run reuses each server's directory, which contains its zoo.cfg and server.log. A " +
+    "second ensemble needs its own --data-dir, and gets the next free ports.",
   args: [{ syntax: "[servers]", description: "the number of servers, 1 to 9", default: "3" }],
   flags: [
     {
@@ -90,6 +95,12 @@ const check = defineCommand<{ configDir?: string; accept: string[]; json?: boole
   name: "check",
   group: "run",
   summary: "validate a configuration without starting a server",
+  details:
+    "The command reports invalid settings, options that have no effect, and relevant differences from " +
+    "Apache ZooKeeper. It also reads the JAAS file, the key and trust stores, java.env, zookeeper-env.sh, " +
+    "and the variables `SERVER_JVMFLAGS`, `JVMFLAGS`, `JAVA_TOOL_OPTIONS` and `JMXPORT`. It cannot see " +
+    "the certificates of clients, or which jobs call the AdminServer. --accept does not apply to settings " +
+    "that would prevent the server from starting.",
   args: [
     {
       syntax: "[file]",
