@@ -4,6 +4,9 @@
 #   docker build --file deploy/Dockerfile --tag menagerie .
 #
 # --build-arg WITH_S3=true and --build-arg WITH_KERBEROS=true add the optional packages.
+#
+# A container that starts as root makes user 1000 the owner of the server's directories, and then runs as that user.
+# Servers cannot share a volume. JVMFLAGS, SERVER_JVMFLAGS and ZK_SERVER_HEAP work as they do for zkServer.sh.
 FROM node:26-bookworm-slim
 
 ENV ZOO_CONF_DIR=/conf

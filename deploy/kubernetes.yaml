@@ -1,4 +1,12 @@
 # Three servers for Kubernetes 1.28 or later. Clients connect to zookeeper:2181. See docs/guides/kubernetes.md.
+#
+# - Each pod needs its own node. Remove `affinity` to try the manifest on a smaller cluster.
+# - The NetworkPolicy opens port 2181 to everyone, and ports 2888 and 3888 to the members. Add a rule for a metrics
+#   port.
+# - To open the dashboard, run `kubectl port-forward zookeeper-1 8080`.
+# - `kubectl scale` does not change the membership. For five servers, change both `replicas` and `ZOO_SERVERS` before
+#   the first start.
+# - `/conf` is regenerated for each pod. If you set `reconfigEnabled=true`, move that directory to the `data` volume.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,10 +1,12 @@
-# See docs/guides/kubernetes.md.
+# See docs/guides/kubernetes.md. Unknown values are rejected.
 
-# The number of voters: 1, 3, 5 or 7. Change it with `helm upgrade`.
+# The number of voters: 1, 3, 5 or 7. Change it with `helm upgrade`. New servers catch up as observers and then vote.
+# Existing pods restart only if there was one replica. A pod is ready while its server votes in a quorum, and stays live
+# without a quorum. `helm test` checks that exactly this many voters are serving, and writes a znode.
 replicas: 3
 
 image:
-  # The image that you built from deploy/Dockerfile.
+  # The image that you built from deploy/Dockerfile. Its build arguments are needed only for S3 and Kerberos.
   repository: menagerie
   # The default is the chart's appVersion.
   tag: ""
@@ -20,7 +22,7 @@ clusterDomain: cluster.local
 # For this long after the installation, empty servers may create or restore an ensemble. With 0 they never do.
 bootstrapMinutes: 15
 
-# Further lines of zoo.cfg.
+# Further lines of zoo.cfg. Keys that the chart manages are rejected.
 config:
   tickTime: 2000
   initLimit: 10
@@ -30,8 +32,11 @@ config:
   answerOversizeRequests: true
   4lw.commands.whitelist: srvr,ruok
 
+# Generated passwords are stored in the Secrets NAME-users and NAME-auth, and are kept across upgrades. A password
+# cannot contain control characters or "${".
 auth:
-  # Whether clients must log in with SASL. Servers always do.
+  # Whether clients must log in with SASL. Servers always do. Anyone who can reach the client port can run srvr and
+  # ruok. The AdminServer listens only inside each pod.
   requireClientLogin: true
   # The users that get a generated password.
   users: [app]
@@ -41,11 +46,14 @@ auth:
   existingSecret: ""
 
 # TLS for clients and between servers. It cannot be turned on or off after the installation.
+# Servers load a renewed certificate without a restart, within seconds of the kubelet updating it. To change the CA,
+# first add the new CA certificate to ca.crt.
 tls:
   enabled: false
-  # A Secret with the keys tls.crt, tls.key and ca.crt.
+  # A Secret with the keys tls.crt, tls.key and ca.crt. The certificate must be valid for server and client use, and
+  # for the names *.NAME-members.NAMESPACE.svc.cluster.local and NAME.NAMESPACE.svc.cluster.local.
   existingSecret: ""
-  # Instead of existingSecret: the issuer of a cert-manager Certificate. It must provide ca.crt.
+  # Instead of existingSecret: the `name` and `kind` of a cert-manager issuer. It must provide ca.crt.
   certManager:
     issuerRef: {}
     duration: 2160h
@@ -55,6 +63,7 @@ tls:
   # Whether clients need a certificate: none, want or need.
   clientAuth: none
 
+# An upgrade cannot change these values.
 persistence:
   size: 10Gi
   # The default is the cluster's default class.
@@ -85,6 +94,8 @@ backup:
 
 restore:
   # A new release starts with the data of these backups. The last three values are like those of `backup`.
+  # The first pod restores only onto an empty volume, within bootstrapMinutes, and if the other seeds have never been
+  # part of an ensemble. If that time has passed, install the release again.
   from: ""
   # A zxid or a time. The default is the newest backup.
   at: ""
@@ -95,17 +106,20 @@ restore:
 metrics:
   # Serves /metrics on port 7000, without a login.
   enabled: false
+  # These two are for the Prometheus Operator, and use the job NAMESPACE/NAME.
   serviceMonitor: { enabled: false, interval: 30s, labels: {} }
   prometheusRule: { enabled: false, labels: {} }
-  # A ConfigMap with the board, for Grafana's sidecar.
+  # A ConfigMap with the dashboard, for Grafana's sidecar.
   grafanaDashboard: { enabled: false, labels: { grafana_dashboard: "1" } }
 
+# Restricts ports 2888 and 3888 to the servers.
 networkPolicy:
   enabled: true
   # The NetworkPolicy peers that may reach the client port and the metrics port. An empty list allows all.
   clients: []
   scrapers: []
 
+# Lets a node drain evict only one server at a time.
 podDisruptionBudget:
   enabled: true
 
@@ -134,6 +148,7 @@ extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
+# These defaults meet the `restricted` Pod Security level.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 1000
