@@ -105,12 +105,6 @@ export const EXCEPTIONS: readonly Exception[] = [
     instead: "/opt/menagerie/bin/zkServer start /etc/zookeeper/zoo.cfg",
   },
   {
-    page: "docs/guides/install.md",
-    command: "sudo systemctl restart zookeeper",
-    why: CHANGES_THE_MACHINE,
-    instead: "/opt/menagerie/bin/zkServer restart /etc/zookeeper/zoo.cfg",
-  },
-  {
     page: "docs/guides/kubernetes.md",
     command: "kubectl apply --filename deploy/kubernetes.yaml",
     why: "needs a cluster; test/interop/tools checks the file against the schemas",
@@ -135,11 +129,6 @@ export const EXCEPTIONS: readonly Exception[] = [
     page: "docs/guides/install.md",
     command: "docker exec zookeeper zkServer.sh status",
     why: DOCKER,
-  },
-  {
-    page: "docs/guides/ensemble.md",
-    command: "zkCli -server zk1:2181",
-    why: "changes who belongs to an ensemble; test/interop/shell types the same",
   },
   {
     page: "docs/internals/simulation.md",

@@ -9,7 +9,6 @@ const ROOT = join(import.meta.dirname, "../../..");
 const SLOW = new Set([
   "docs/guides/backup.md",
   "docs/internals/benchmarks.md",
-  "docs/guides/ensemble.md",
   "docs/guides/security.md",
   "docs/internals/simulation.md",
 ]);
