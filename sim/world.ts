@@ -203,7 +203,7 @@ export class World implements Facts, NetworkTap {
       const { trace } = this.#options;
       const detail = trace.isRead && Object.keys(fields).length > 0 ? ` ${JSON.stringify(fields)}` : "";
       trace.logEvent(hostOf(server), `${level}: ${message}`, detail);
-      this.see({ kind: "said", server, level, message });
+      this.see({ kind: "logLine", server, level, message });
     };
     return {
       debug: line("debug"),
@@ -323,7 +323,7 @@ export class World implements Facts, NetworkTap {
     let exchange = this.#exchanges.get(info.id);
     if (exchange === undefined) {
       exchange = new ClientExchange({
-        greeted: (greeting) => this.see({ kind: "greeted", server, client, greeting }),
+        connectReplied: (exchange) => this.see({ kind: "connectReplied", server, client, exchange }),
         replied: (reply) =>
           this.see({ kind: "replied", server, client, reply: { ...reply, connection: info.id } }),
         lastAcknowledged: () => this.#lastAcknowledged,
@@ -333,7 +333,7 @@ export class World implements Facts, NetworkTap {
     if (byDialer) exchange.request(bytes);
     else {
       exchange.reply(bytes);
-      this.see({ kind: "served", server, as: exchange.speaker });
+      this.see({ kind: "served", server, as: exchange.servingMode });
     }
   }
 

@@ -58,10 +58,10 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     seed: 2,
     patch: replacing(
       LogTailGatherer.prototype,
-      "judge",
-      (judge) =>
+      "classify",
+      (classify) =>
         function (this: LogTailGatherer) {
-          const end = judge.call(this);
+          const end = classify.call(this);
           return end.kind === "corrupt" ? { ...end, kind: "torn" } : end;
         },
     ),

@@ -102,7 +102,7 @@ export function readOnlySessionLivesOn(): PeerMutation {
     last = undefined;
     return copy;
   });
-  const lives: PeerMutation = {
+  const keepsSession: PeerMutation = {
     step: step!,
     ready(ready, peer) {
       if (!isReadOnly(peer)) return ready;
@@ -121,7 +121,7 @@ export function readOnlySessionLivesOn(): PeerMutation {
   const isRevived = (session: Uint8Array): boolean =>
     revived?.every((byte, i) => byte === session[i]) === true;
   return several(
-    () => lives,
+    () => keepsSession,
     () => revalidatesByItself(isRevived),
   );
 }

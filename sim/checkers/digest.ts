@@ -4,13 +4,13 @@ import { show } from "../observe/txn-history.ts";
 /** S20: no server reports a digest mismatch, and every committed txn carries the digest of the expected tree. */
 export class Digest implements Checker {
   readonly name = "digest";
-  readonly kinds = ["committed", "said", "damaged"] as const;
+  readonly kinds = ["committed", "logLine", "damaged"] as const;
   /** The servers whose files were damaged on purpose. The digest may be how they notice it. */
   readonly #damaged = new Set<number>();
 
   see(seen: Observation, facts: Facts): string | undefined {
     if (seen.kind === "damaged") this.#damaged.add(seen.server);
-    if (seen.kind === "said" && /digest/i.test(seen.message) && seen.level !== "debug") {
+    if (seen.kind === "logLine" && /digest/i.test(seen.message) && seen.level !== "debug") {
       if (this.#damaged.has(seen.server) && isAboutDamage(seen, facts)) return undefined;
       return `server ${seen.server}: ${seen.message}`;
     }

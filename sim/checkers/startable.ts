@@ -6,12 +6,12 @@ import type { Checker, Observation } from "../observe/observation.ts";
  */
 export class Startable implements Checker {
   readonly name = "startable";
-  readonly kinds = ["refused", "damaged", "snapshotDamaged", "said"] as const;
+  readonly kinds = ["refused", "damaged", "snapshotDamaged", "logLine"] as const;
   readonly #damaged = new Set<number>();
 
   see(seen: Observation): string | undefined {
     if (seen.kind === "damaged" || seen.kind === "snapshotDamaged") this.#damaged.add(seen.server);
-    if (seen.kind === "said" && isCertainDamage(seen.message) && !this.#damaged.has(seen.server))
+    if (seen.kind === "logLine" && isCertainDamage(seen.message) && !this.#damaged.has(seen.server))
       return `server ${seen.server} does not start from its own data: ${seen.message}`;
     if (seen.kind !== "refused" || seen.isExpected) return undefined;
     return `server ${seen.server} does not start from its own data: ${seen.reason}`;

@@ -6,14 +6,14 @@ const LOOKING = 0;
 /** S17: a server that votes for itself reports the last zxid and the epoch that are on its disk (ZOOKEEPER-2845). */
 export class Votes implements Checker {
   readonly name = "votes";
-  readonly kinds = ["voted", "durable", "ended", "said"] as const;
+  readonly kinds = ["voted", "durable", "ended", "logLine"] as const;
   /** The servers that have been damaged or have stepped down since their start. They may repeat an abstention later. */
   readonly #abstaining = new Set<number>();
   /**
    * The votes for a server that other servers have sent to it. Such a vote can predate the truncation of its log, and
    * the server repeats the best vote like any other. If it wins, ACKEPOCH compares its real log (quorum-protocol 3.2).
    */
-  readonly #heard = new Set<string>();
+  readonly #received = new Set<string>();
 
   /** When a server abstained. A leader that steps down logs its reason later in the same turn. */
   readonly #unexplained = new Map<number, number>();
@@ -21,7 +21,7 @@ export class Votes implements Checker {
   see(seen: Observation, facts: Facts): string | undefined {
     if (seen.kind === "ended") this.#abstaining.delete(seen.server);
     if (seen.kind === "durable" && facts.durable(seen.server).isFenced) this.#abstaining.add(seen.server);
-    if (seen.kind === "said" && seen.message.includes("stepping down for an ordinary election")) {
+    if (seen.kind === "logLine" && seen.message.includes("stepping down for an ordinary election")) {
       this.#abstaining.add(seen.server);
       this.#unexplained.delete(seen.server);
     }
@@ -31,8 +31,8 @@ export class Votes implements Checker {
     const { state, leader, zxid, peerEpoch, round } = seen.notification;
     if (state !== LOOKING) return undefined;
     const vote = `${leader} ${zxid} ${peerEpoch} ${round}`;
-    if (leader === seen.to) this.#heard.add(vote);
-    if (leader !== seen.from || this.#heard.has(vote)) return undefined;
+    if (leader === seen.to) this.#received.add(vote);
+    if (leader !== seen.from || this.#received.has(vote)) return undefined;
     if (zxid === -1) {
       if (!this.#abstaining.has(seen.from)) this.#unexplained.set(seen.from, facts.nowMs);
       return undefined;

@@ -39,7 +39,7 @@ export class JoinCheckers {
       },
       {
         name: "joining",
-        kinds: ["logged", "said", "voted", "sent", "committed"],
+        kinds: ["logged", "logLine", "voted", "sent", "committed"],
         see: (seen, facts) => this.#seeJoin(seen, facts),
       },
     ];
@@ -79,7 +79,7 @@ export class JoinCheckers {
       case "logged":
         if (seen.zxid > this.#latest) this.#latest = seen.zxid;
         return undefined;
-      case "said":
+      case "logLine":
         return seen.message.includes("creates a new ensemble") && seen.level === "info" && this.#latest > 0
           ? `server ${seen.server} creates a second ensemble`
           : undefined;

@@ -147,7 +147,7 @@ class JoinRun {
 
   #grow(members: readonly VirtualMember[]): void {
     for (const member of members) {
-      this.#count(member.lives === 0 ? "a new server starts" : "a removed server starts again");
+      this.#count(member.startCount === 0 ? "a new server starts" : "a removed server starts again");
       // A server that was removed joins again only after a restart.
       member.kill();
       member.isWanted = true;

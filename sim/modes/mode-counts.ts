@@ -1,6 +1,6 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
 import { epochOf } from "../../src/protocol/zxid.ts";
-import type { Greeting } from "../observe/client-exchange.ts";
+import type { ConnectExchange } from "../observe/client-exchange.ts";
 import type { Checker, Observation } from "../observe/observation.ts";
 
 const LOOKING = 0;
@@ -8,7 +8,7 @@ const LOOKING = 0;
 /** Counts the events that are specific to a mode. It never reports a violation. */
 export class ModeCounts implements Checker {
   readonly name = "mode-counts";
-  readonly kinds = ["sent", "voted", "ended", "greeted", "state", "said"] as const;
+  readonly kinds = ["sent", "voted", "ended", "connectReplied", "state", "logLine"] as const;
   readonly counts = new Map<string, number>();
   /** The latest epoch of each current leader. An entry is removed when the server starts an election. */
   readonly #led = new Map<number, number>();
@@ -23,8 +23,8 @@ export class ModeCounts implements Checker {
   see(seen: Observation): undefined {
     if (seen.kind === "ended") this.#led.delete(seen.server);
     else if (seen.kind === "voted" && seen.notification.state === LOOKING) this.#led.delete(seen.from);
-    else if (seen.kind === "said") this.#said(seen.message);
-    else if (seen.kind === "greeted") this.#greeted(seen.greeting);
+    else if (seen.kind === "logLine") this.#logLine(seen.message);
+    else if (seen.kind === "connectReplied") this.#connectReplied(seen.exchange);
     else if (seen.kind === "state" && seen.state === "connectedReadOnly")
       this.count("clients gone read-only");
     else if (seen.kind === "sent" && seen.isFromLeader && !seen.link.isRelayed) {
@@ -33,7 +33,7 @@ export class ModeCounts implements Checker {
     }
   }
 
-  #said(message: string): void {
+  #logLine(message: string): void {
     if (message.startsWith("repaired the log")) this.count("holes repaired");
     else if (message.includes("has taken the leader's data")) this.count("repairs by a leader's snapshot");
     else if (message.startsWith("leading without server")) this.count("leaders without their partner");
@@ -41,7 +41,7 @@ export class ModeCounts implements Checker {
       this.count(message.endsWith(" 0 writes") ? "holds resumed" : "holds resumed with writes");
   }
 
-  #greeted({ session, isReadOnly, requested }: Greeting): void {
+  #connectReplied({ session, isReadOnly, requested }: ConnectExchange): void {
     if (session === undefined) this.count("sessions refused");
     else if (isReadOnly) this.count("connections read-only");
     else if (requested.session !== undefined) this.count("sessions continued");

@@ -10,7 +10,7 @@ const FRAME_MAX = 0x7fffffff;
 const REPLY_HEADER_BYTES = 16;
 
 /** A server's response to a ConnectRequest. Sessions are identified by their keys, and undefined means none. */
-export interface Greeting {
+export interface ConnectExchange {
   readonly requested: { readonly session: string | undefined; readonly allowsReadOnly: boolean };
   /** The session that was granted, or undefined if the server reported it as expired. */
   readonly session: string | undefined;
@@ -36,10 +36,10 @@ export interface SeenReply {
 }
 
 /** The role in which a server replies: as an ensemble member, in read-only mode, or to a four-letter word. */
-export type Speaker = "member" | "read-only" | "word";
+export type ServingMode = "member" | "read-only" | "word";
 
 export interface ExchangeHandlers {
-  greeted(greeting: Greeting): void;
+  connectReplied(exchange: ConnectExchange): void;
   replied(reply: Omit<SeenReply, "connection">): void;
   lastAcknowledged(): Zxid;
 }
@@ -52,23 +52,23 @@ export class ClientExchange {
   readonly #requests = new FrameReader(FRAME_MAX);
   readonly #replies = new FrameReader(FRAME_MAX);
   readonly #pending = new Map<number, Pick<SeenReply, "op" | "acknowledgedBefore">>();
-  #requested: Greeting["requested"] | undefined;
-  #greeting: Greeting | undefined;
-  #speaker: Speaker = "member";
+  #requested: ConnectExchange["requested"] | undefined;
+  #exchange: ConnectExchange | undefined;
+  #servingMode: ServingMode = "member";
 
   constructor(handlers: ExchangeHandlers) {
     this.#handlers = handlers;
   }
 
-  get speaker(): Speaker {
-    return this.#speaker;
+  get servingMode(): ServingMode {
+    return this.#servingMode;
   }
 
   /** Consumes bytes that the client sent. */
   request(bytes: Uint8Array): void {
-    if (this.#speaker === "word") return;
+    if (this.#servingMode === "word") return;
     if (this.#requested === undefined && isWord(bytes)) {
-      this.#speaker = "word";
+      this.#servingMode = "word";
       return;
     }
     this.#requests.push(Buffer.from(bytes));
@@ -87,23 +87,23 @@ export class ClientExchange {
 
   /** Consumes bytes that the server sent. */
   reply(bytes: Uint8Array): void {
-    if (this.#speaker === "word") return;
+    if (this.#servingMode === "word") return;
     this.#replies.push(Buffer.from(bytes));
     for (let frame = this.#replies.next(); frame !== undefined; frame = this.#replies.next()) {
-      if (this.#greeting === undefined) this.#greet(frame);
-      else this.#take(this.#greeting, frame);
+      if (this.#exchange === undefined) this.#handshake(frame);
+      else this.#take(this.#exchange, frame);
     }
   }
 
-  #greet(frame: Uint8Array): void {
+  #handshake(frame: Uint8Array): void {
     const { record } = decodeConnectResponse(frame);
     const session = record.timeOut <= 0 || record.sessionId.isZero() ? undefined : record.sessionId.key;
-    this.#greeting = { requested: this.#requested!, session, isReadOnly: record.readOnly };
-    if (record.readOnly) this.#speaker = "read-only";
-    this.#handlers.greeted(this.#greeting);
+    this.#exchange = { requested: this.#requested!, session, isReadOnly: record.readOnly };
+    if (record.readOnly) this.#servingMode = "read-only";
+    this.#handlers.connectReplied(this.#exchange);
   }
 
-  #take({ session, isReadOnly }: Greeting, frame: Buffer): void {
+  #take({ session, isReadOnly }: ConnectExchange, frame: Buffer): void {
     const xid = frame.readInt32BE(0);
     const request = this.#pending.get(xid);
     this.#pending.delete(xid);

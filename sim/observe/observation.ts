@@ -1,7 +1,7 @@
 import type { ClientState } from "../../src/client/types.ts";
 import type { Database } from "../../src/core/tree/database.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
-import type { Greeting, SeenReply, Speaker } from "./client-exchange.ts";
+import type { ConnectExchange, SeenReply, ServingMode } from "./client-exchange.ts";
 import type { DurableState } from "./durable-view.ts";
 import type { QuorumRule } from "./quorum-rule.ts";
 import type { SeenNotification, SeenPacket } from "./quorum-stream.ts";
@@ -71,13 +71,13 @@ export type Observation =
       readonly isExpected: boolean;
     }
   /** A server sends bytes to a client. */
-  | { readonly kind: "served"; readonly server: number; readonly as: Speaker }
+  | { readonly kind: "served"; readonly server: number; readonly as: ServingMode }
   /** A server writes its reply to a client's handshake or request. */
   | {
-      readonly kind: "greeted";
+      readonly kind: "connectReplied";
       readonly server: number;
       readonly client: string;
-      readonly greeting: Greeting;
+      readonly exchange: ConnectExchange;
     }
   | { readonly kind: "replied"; readonly server: number; readonly client: string; readonly reply: SeenReply }
   /** The history has marked these txns as committed. */
@@ -110,7 +110,7 @@ export type Observation =
   /** A server's final in-memory state, after the faults. */
   | { readonly kind: "settled"; readonly server: number; readonly database: Database }
   /** One line of a server's log. */
-  | { readonly kind: "said"; readonly server: number; readonly level: string; readonly message: string };
+  | { readonly kind: "logLine"; readonly server: number; readonly level: string; readonly message: string };
 
 /** The shared state that checkers can inspect. */
 export interface Facts {

@@ -70,7 +70,7 @@ export async function runRecoveryCase(
 /** Collects the servers' log messages for the operator. */
 class Messages implements Checker {
   readonly name = "messages";
-  readonly kinds = ["said", "started", "failed", "refused"] as const;
+  readonly kinds = ["logLine", "started", "failed", "refused"] as const;
   /** The servers that have logged the recovery command since their last start. */
   readonly advisers = new Set<number>();
   /** The servers that have served, so that their files must be complete at any later start. */
@@ -81,9 +81,13 @@ class Messages implements Checker {
     if (seen.kind === "started") this.advisers.delete(seen.server);
     if (seen.kind === "failed" || seen.kind === "refused")
       this.faults.push(`server ${seen.server}: ${seen.reason}`);
-    if (seen.kind === "said" && seen.level !== "info" && seen.message.includes("menagerie recover"))
+    if (seen.kind === "logLine" && seen.level !== "info" && seen.message.includes("menagerie recover"))
       this.advisers.add(seen.server);
-    if (seen.kind === "said" && this.recovered.has(seen.server) && seen.message.includes("server is damaged"))
+    if (
+      seen.kind === "logLine" &&
+      this.recovered.has(seen.server) &&
+      seen.message.includes("server is damaged")
+    )
       this.faults.push(`server ${seen.server} has served, and now says that ${seen.message}`);
     return undefined;
   };

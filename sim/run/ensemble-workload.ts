@@ -167,7 +167,7 @@ export class WorkloadClient {
           await this.client.ensurePath(path);
           break;
         } catch (error) {
-          this.#judge(error);
+          this.#checkError(error);
           await this.#process.wait(100);
         }
       }
@@ -200,12 +200,12 @@ export class WorkloadClient {
       await act(this);
     } catch (error) {
       this.failed++;
-      this.#judge(error);
+      this.#checkError(error);
     }
   }
 
   /** Calls are expected to fail under faults, but only with known errors. */
-  #judge(error: unknown): void {
+  #checkError(error: unknown): void {
     if (error instanceof ZooKeeperError) return;
     this.#options.world.fail(
       "client",

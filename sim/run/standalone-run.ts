@@ -20,7 +20,7 @@ export interface StandaloneRunOptions {
   readonly rounds?: number;
   readonly compression?: SnapshotCompression;
   /** Crashes in a row (default 1), each followed by recovery, a check, and more work. */
-  readonly lives?: number;
+  readonly startCount?: number;
   /** A planted bug, see VirtualServerOptions. */
   readonly hasAckBeforeSync?: boolean;
 }
@@ -45,7 +45,7 @@ export async function runStandalone(options: StandaloneRunOptions): Promise<Stan
   const rng = createPrng(options.seed);
   const clock = new VirtualClock();
   const history = new RecoveryOracle();
-  const lives = options.lives ?? 1;
+  const startCount = options.startCount ?? 1;
   let disk = new VirtualDisk({
     rng,
     delay: (operation) => pause(clock, operation === "write" || operation === "sync" ? rng.below(8) : 0),
@@ -60,7 +60,7 @@ export async function runStandalone(options: StandaloneRunOptions): Promise<Stan
     else {
       history.checkRecovered(server.database);
       recoveries++;
-      if (life === lives) break;
+      if (life === startCount) break;
       await work(server, clock, rng, history, options.rounds ?? 20);
       server.kill();
       expectAlive(server, disk);
@@ -69,7 +69,7 @@ export async function runStandalone(options: StandaloneRunOptions): Promise<Stan
     const isCutByItself = disk.isOff;
     if (options.cutAt !== undefined && !isCutByItself) break;
     disk = disk.reboot(options.crash ?? "torn", rng);
-    if (options.cutAt === undefined && life < lives - 1) disk.cutPowerAt(rng.below(80));
+    if (options.cutAt === undefined && life < startCount - 1) disk.cutPowerAt(rng.below(80));
   }
   return { changes, acknowledged: history.acknowledged, recoveries, interruptedStarts };
 }

@@ -206,7 +206,7 @@ export class MemberOperator {
     const { sid } = member;
     this.#roles.set(sid, rng.below(4) === 0 ? "observer" : "participant");
     member.isWanted = true;
-    const isBack = member.lives > 0;
+    const isBack = member.startCount > 0;
     this.#count(isBack ? "came back" : "began");
     if (member.isOn) return sid;
     // A server that was stopped before it learned of its removal may still be listed in its stored configuration.

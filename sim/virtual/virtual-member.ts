@@ -65,7 +65,7 @@ export class VirtualMember {
   #isExpected = false;
   #isStopping = false;
   #crash: CrashKind = "torn";
-  #lives = 0;
+  #startCount = 0;
   readonly #rng: Rng;
   readonly #options: VirtualMemberOptions;
 
@@ -111,8 +111,8 @@ export class VirtualMember {
     return this.#disk;
   }
 
-  get lives(): number {
-    return this.#lives;
+  get startCount(): number {
+    return this.#startCount;
   }
 
   /** Sids of the configuration that the server would start with. */
@@ -171,7 +171,7 @@ export class VirtualMember {
     // The new process is still allowed to fail if the disk is still full or broken.
     this.#isExpected = this.#disk.isFailing;
     this.#isStopping = false;
-    this.#lives++;
+    this.#startCount++;
     world.see({ kind: "started", server: sid });
     const attached = network.attach(this.host, process);
     const { wrapDisk = (disk: Disk): Disk => disk } = this.#options;

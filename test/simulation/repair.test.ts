@@ -91,7 +91,7 @@ describe("a damaged member", { timeout: 120_000 }, () => {
         member.start();
         expect(await cluster.settle(WAIT_MS)).toBe(true);
         expect(keeps(member, bytes)).toBe(true);
-        wasCut = member.lives > 2;
+        wasCut = member.startCount > 2;
       });
     }
     expect(cuts).toBeGreaterThan(20);

@@ -38,7 +38,12 @@ describe("a complete standalone server under power failures", () => {
     "seed %i: recovers from several random failures in a row",
     async (seed) => {
       const crash = CRASHES[seed % CRASHES.length]!;
-      const run = await replayable({ seed, crash, lives: 6, compression: seed % 2 === 0 ? "snappy" : "" });
+      const run = await replayable({
+        seed,
+        crash,
+        startCount: 6,
+        compression: seed % 2 === 0 ? "snappy" : "",
+      });
       expect(run.recoveries).toBeGreaterThan(1);
     },
   );
@@ -46,8 +51,8 @@ describe("a complete standalone server under power failures", () => {
   it("the check fails if a server acknowledges a write before it is on disk", async () => {
     const caught: string[] = [];
     for (let seed = 1; seed <= 20; seed++) {
-      await runStandalone({ seed, crash: "lost", lives: 4, hasAckBeforeSync: true }).catch((error: Error) =>
-        caught.push(error.message),
+      await runStandalone({ seed, crash: "lost", startCount: 4, hasAckBeforeSync: true }).catch(
+        (error: Error) => caught.push(error.message),
       );
     }
     expect(caught.join("\n")).toMatch(/lost: zxid \d+ was acknowledged/);

@@ -1,7 +1,7 @@
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { decodeTxn } from "../../../src/protocol/txn.ts";
 import type { SessionKind } from "../../modes/mode.ts";
-import type { Greeting } from "../../observe/client-exchange.ts";
+import type { ConnectExchange } from "../../observe/client-exchange.ts";
 import { typeOfTxn } from "../../observe/membership-txn.ts";
 import type { Checker, Facts, Observation } from "../../observe/observation.ts";
 import { show } from "../../observe/txn-history.ts";
@@ -18,7 +18,7 @@ interface Home {
  */
 export class LocalSessions implements Checker {
   readonly name = "local-sessions";
-  readonly kinds = ["logged", "ended", "greeted"] as const;
+  readonly kinds = ["logged", "ended", "connectReplied"] as const;
   readonly #kind: SessionKind;
   readonly #homes = new Map<string, Home>();
   /** Sessions whose createSession txn is on at least one disk. */
@@ -32,8 +32,8 @@ export class LocalSessions implements Checker {
     switch (seen.kind) {
       case "logged":
         return this.#logged(seen.zxid, seen.bytes);
-      case "greeted":
-        return seen.greeting.isReadOnly ? undefined : this.#greeted(seen.server, seen.greeting, facts);
+      case "connectReplied":
+        return seen.exchange.isReadOnly ? undefined : this.#connectReplied(seen.server, seen.exchange, facts);
       case "ended":
         this.#stopped(seen.server, facts);
         return undefined;
@@ -54,7 +54,11 @@ export class LocalSessions implements Checker {
     return this.#homes.has(key) ? undefined : `${show(zxid)} makes session ${key} global, which nobody had`;
   }
 
-  #greeted(server: number, { requested, session }: Greeting, { nowMs }: Facts): string | undefined {
+  #connectReplied(
+    server: number,
+    { requested, session }: ConnectExchange,
+    { nowMs }: Facts,
+  ): string | undefined {
     if (session === undefined || this.#global.has(session)) return undefined;
     if (this.#kind === "global") return `server ${server} gives session ${session}, which no txn has made`;
     const home = this.#homes.get(session);

@@ -3,7 +3,7 @@ import { ErrorCode } from "../../../src/protocol/error-code.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { decodeTxn } from "../../../src/protocol/txn.ts";
 import { counterOf, type Zxid } from "../../../src/protocol/zxid.ts";
-import type { Greeting, SeenReply } from "../../observe/client-exchange.ts";
+import type { ConnectExchange, SeenReply } from "../../observe/client-exchange.ts";
 import type { Checker, Facts, Observation } from "../../observe/observation.ts";
 import { show } from "../../observe/txn-history.ts";
 
@@ -38,7 +38,7 @@ export class ReadOnly implements Checker {
     "durable",
     "started",
     "ended",
-    "greeted",
+    "connectReplied",
     "replied",
     "committed",
   ] as const;
@@ -60,8 +60,8 @@ export class ReadOnly implements Checker {
         // A new leader stores its epoch before it sends anything, so its read-only mode must count as over already.
         if (!seen.isFromLeader) this.#serving.delete(seen.link.leader);
         return undefined;
-      case "greeted":
-        return this.#greeted(seen.server, seen.greeting, facts);
+      case "connectReplied":
+        return this.#connectReplied(seen.server, seen.exchange, facts);
       case "replied":
         return seen.reply.isReadOnly ? replied(seen.server, seen.reply, facts) : undefined;
       case "logged":
@@ -88,7 +88,11 @@ export class ReadOnly implements Checker {
     return this.#serving.has(server) && !facts.rule.isQuorum([server]);
   }
 
-  #greeted(server: number, { requested, session, isReadOnly }: Greeting, facts: Facts): string | undefined {
+  #connectReplied(
+    server: number,
+    { requested, session, isReadOnly }: ConnectExchange,
+    facts: Facts,
+  ): string | undefined {
     if (session === undefined) return undefined;
     const home = this.#sessions.get(session);
     if (!isReadOnly) {

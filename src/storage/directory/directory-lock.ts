@@ -144,14 +144,14 @@ class Contenders {
   async #removeDead(): Promise<LockFile | undefined> {
     const names = await this.#system.list(this.#directory);
     const others = names.filter((name) => isLockFile(name) && name !== this.#own);
-    const found = await Promise.all(others.map((name) => this.#judge(name)));
+    const found = await Promise.all(others.map((name) => this.#classify(name)));
     const alive = found.find((lockFile) => lockFile !== undefined);
     if (alive === undefined) await this.#removeStraySockets(names);
     return alive;
   }
 
   /** Returns the lock file if its process is alive. Otherwise deletes it, if it still exists, and returns undefined. */
-  async #judge(name: string): Promise<LockFile | undefined> {
+  async #classify(name: string): Promise<LockFile | undefined> {
     const known = this.#alive.get(name);
     if (known !== undefined) return known;
     const text = await this.#system.read(this.#path(name));

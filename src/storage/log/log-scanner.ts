@@ -87,12 +87,12 @@ export class LogScanner {
       const record = this.#readRecord();
       if (record !== undefined) return record;
     }
-    return this.#isFinished && this.#tail !== undefined ? this.#judge(this.#tail) : undefined;
+    return this.#isFinished && this.#tail !== undefined ? this.#classify(this.#tail) : undefined;
   }
 
   /** Classifies the tail at the end of the file. Returns the last record if it lacks only its end byte. */
-  #judge(tail: LogTailGatherer): LogRecord | undefined {
-    this.#end = this.#isHeaderRead ? tail.judge() : tail.classifyHeader(EXPECTED_START);
+  #classify(tail: LogTailGatherer): LogRecord | undefined {
+    this.#end = this.#isHeaderRead ? tail.classify() : tail.classifyHeader(EXPECTED_START);
     return this.#end.kind === "unterminated" ? tail.unterminated() : undefined;
   }
 

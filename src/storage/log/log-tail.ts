@@ -65,7 +65,7 @@ export class LogTailGatherer {
   }
 
   /** Classifies how the file ends. Call it after adding the file's last byte. */
-  judge(): LogEnd {
+  classify(): LogEnd {
     const tail = {
       bytes: this.#kept.subarray(0, this.#length),
       offset: this.#offset,
@@ -77,7 +77,7 @@ export class LogTailGatherer {
     return { kind: "clean", offset: this.#offset, detail: "end of the records", recordsBehind: 0 };
   }
 
-  /** Returns the record that {@link judge} found to be unterminated: its checksum is valid but it has no end byte. */
+  /** Returns the record that {@link classify} found to be unterminated: its checksum is valid but it has no end byte. */
   unterminated(): LogRecord {
     const kept = this.#kept.subarray(0, this.#length);
     const { checksum, length } = headOf(kept);
@@ -87,7 +87,7 @@ export class LogTailGatherer {
     return { zxid, bytes, offset: this.#offset, checksum };
   }
 
-  /** Like {@link judge}, for a file without a valid header. Either its creation was interrupted or it is not a log. */
+  /** Like {@link classify}, for a file without a valid header. Either its creation was interrupted or it is not a log. */
   classifyHeader(expected: Buffer): LogEnd {
     const there = this.#kept.subarray(0, Math.min(this.#length, expected.length));
     const isBegun = there.equals(expected.subarray(0, there.length)) && this.#length < LOG_HEADER_BYTES;

@@ -14,13 +14,13 @@ export interface EpochGap {
  * first txn of an epoch can follow any other, so only the tree digest reveals it: from there on it never matches.
  */
 export class EpochGapFinder {
-  readonly #judge: () => DigestVerdict;
+  readonly #checkDigest: () => DigestVerdict;
   #suspect: EpochGap | undefined;
   #hasDiffered = false;
 
-  /** @param judge compares the tree with the digest of the txn that was replayed last */
-  constructor(judge: () => DigestVerdict) {
-    this.#judge = judge;
+  /** @param checkDigest compares the tree with the digest of the txn that was replayed last */
+  constructor(checkDigest: () => DigestVerdict) {
+    this.#checkDigest = checkDigest;
   }
 
   /** The gap, if the txns so far show one. */
@@ -30,13 +30,13 @@ export class EpochGapFinder {
 
   /** Call it before the first txn of an epoch is replayed. */
   epochBegins(place: EpochGap): void {
-    if (this.#judge() !== "differs") this.#suspect ??= place;
+    if (this.#checkDigest() !== "differs") this.#suspect ??= place;
   }
 
   /** Call it after each txn. The first txn of an epoch is not enough, because a failed request has no digest. */
   replayed(): void {
     if (this.#suspect === undefined) return;
-    const verdict = this.#judge();
+    const verdict = this.#checkDigest();
     if (verdict !== "unknown") this.#hasDiffered = verdict === "differs";
     if (verdict === "agrees") this.#suspect = undefined;
   }

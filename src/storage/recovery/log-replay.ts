@@ -61,7 +61,7 @@ class LogReplay {
   readonly #unterminated: { name: string; offset: number }[] = [];
   readonly #empty: string[] = [];
   readonly #notices: string[] = [];
-  readonly #gaps = new EpochGapFinder(() => this.#judge());
+  readonly #gaps = new EpochGapFinder(() => this.#checkDigest());
   #end: Replayed["end"];
   #zeroed: Replayed["zeroed"];
   /** An earlier file ends with a torn record: the next record must follow without a gap. */
@@ -116,7 +116,7 @@ class LogReplay {
     if (!isNext && (this.#tornBefore !== undefined || !isNewEpoch)) {
       throw rejectGap(context, last, record, path, { torn: this.#tornBefore, bridge });
     }
-    const before = isNewEpoch ? this.#judge() : "unknown";
+    const before = isNewEpoch ? this.#checkDigest() : "unknown";
     // A standalone server, whose txns are of epoch 0, deletes stale ephemeral znodes without a txn.
     const wasStandalone = isNewEpoch && last > 0 && epochOf(last) === 0;
     if (isNewEpoch && !wasStandalone) this.#gaps.epochBegins({ path, after: last });
@@ -130,7 +130,7 @@ class LogReplay {
     this.#records++;
   }
 
-  #judge(): DigestVerdict {
+  #checkDigest(): DigestVerdict {
     return this.#options.target.validateLastTxn?.() ?? "unknown";
   }
 
@@ -163,7 +163,7 @@ class LogReplay {
     }: { isNext: boolean; before: DigestVerdict; bridge: SkippedSnapshot | undefined },
   ): void {
     const { context } = this.#options;
-    const verdict = this.#judge();
+    const verdict = this.#checkDigest();
     const isCutOff = this.#tornBefore !== undefined && before === "agrees" && verdict === "differs";
     const isWhole = isNext && !isCutOff && (verdict !== "differs" || context.snapshot !== undefined);
     if (verdict !== "agrees" && !isWhole) {

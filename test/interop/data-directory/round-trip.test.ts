@@ -49,11 +49,11 @@ async function mntr(subject: Subject, key: string): Promise<string | undefined> 
 
 /** What Apache itself counts when it opens these files. */
 async function mismatchesSeenByApache(config: Config, dataDir: string): Promise<string | undefined> {
-  const judge = await startSubject("apache-3.9", { config, dataDir });
+  const verifier = await startSubject("apache-3.9", { config, dataDir });
   try {
-    return await mntr(judge, "zk_digest_mismatches_count");
+    return await mntr(verifier, "zk_digest_mismatches_count");
   } finally {
-    await judge.dispose();
+    await verifier.dispose();
   }
 }
 

@@ -13,7 +13,7 @@ import { FrozenTime } from "../../support/servers/frozen-time.ts";
 import { eventually } from "../../support/servers/recipe-world.ts";
 
 /** A server that greets with these bytes, stays silent, or closes the connection. */
-async function strangeServer(greet: (socket: Socket) => void): Promise<Server> {
+async function foreignServer(greet: (socket: Socket) => void): Promise<Server> {
   const server = createServer((socket) => {
     socket.on("error", () => {});
     greet(socket);
@@ -69,7 +69,7 @@ describe("invalid input is rejected with a reason", () => {
   };
 
   const strange = async (greet: (socket: Socket) => void): Promise<string> => {
-    const server = await strangeServer(greet);
+    const server = await foreignServer(greet);
     servers.push(server);
     return `127.0.0.1:${portOf(server)}`;
   };

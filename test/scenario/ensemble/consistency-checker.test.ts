@@ -51,7 +51,7 @@ beforeAll(async () => {
   await workload.close();
 });
 
-function judge(tamper: (evidence: Loose) => void): string[] {
+function violationsAfter(tamper: (evidence: Loose) => void): string[] {
   const loose: Loose = {
     writes: [...honest.history.writes],
     reads: [...honest.history.reads],
@@ -100,7 +100,7 @@ function remove(evidence: Loose, path: string): void {
   evidence.other.delete(path);
 }
 
-function told(evidence: Loose, record: WriteRecord, change: Partial<WriteRecord["outcome"]>): void {
+function setOutcome(evidence: Loose, record: WriteRecord, change: Partial<WriteRecord["outcome"]>): void {
   evidence.writes[record.id] = {
     ...record,
     outcome: { ...record.outcome, ...change } as WriteRecord["outcome"],
@@ -109,7 +109,7 @@ function told(evidence: Loose, record: WriteRecord, change: Partial<WriteRecord[
 
 describe("the consistency checker", () => {
   it("accepts a correct history that covers every kind of operation", () => {
-    expect(judge(() => {})).toEqual([]);
+    expect(violationsAfter(() => {})).toEqual([]);
     const { writes, reads } = honest.history;
     const kinds = new Set(writes.flatMap(({ actions }) => actions.map(({ kind }) => kind)));
     expect([...kinds].sort()).toEqual(
@@ -201,7 +201,7 @@ describe("the consistency checker", () => {
         const sets = setsOf(e, `${LOAD_ROOT}/counter-0`);
         const [a, b] = [sets.at(-2)!, sets.at(-1)!];
         const stats = statsOf(b).map((stat) => ({ ...stat!, version: statsOf(a)[0]!.version }));
-        told(e, b, { stats });
+        setOutcome(e, b, { stats });
       },
     ],
     [
@@ -256,7 +256,7 @@ describe("the consistency checker", () => {
       /one zxid/,
       (e) => {
         const known = e.writes.filter((w) => zxidOf(w) !== undefined);
-        told(e, known.at(-1)!, { zxid: zxidOf(known.at(-2)!) });
+        setOutcome(e, known.at(-1)!, { zxid: zxidOf(known.at(-2)!) });
       },
     ],
     [
@@ -265,7 +265,7 @@ describe("the consistency checker", () => {
       (e) => {
         const items = e.writes.filter((w) => w.actions[0]!.kind === "createSequential");
         remove(e, pathIn(items.at(-1)!));
-        told(e, items.at(-1)!, { paths: [pathIn(items.at(-2)!)] });
+        setOutcome(e, items.at(-1)!, { paths: [pathIn(items.at(-2)!)] });
       },
     ],
     [
@@ -294,7 +294,7 @@ describe("the consistency checker", () => {
       },
     ],
   ])("detects when %s", (_, problem, tamper) => {
-    expect(judge(tamper).join("\n")).toMatch(problem);
+    expect(violationsAfter(tamper).join("\n")).toMatch(problem);
   });
 });
 
@@ -312,6 +312,6 @@ function setsOf({ writes }: Loose, path: string): WriteRecord[] {
 }
 
 function swapZxids(evidence: Loose, a: WriteRecord, b: WriteRecord): void {
-  told(evidence, a, { zxid: zxidOf(b) });
-  told(evidence, b, { zxid: zxidOf(a) });
+  setOutcome(evidence, a, { zxid: zxidOf(b) });
+  setOutcome(evidence, b, { zxid: zxidOf(a) });
 }

@@ -64,15 +64,15 @@ describe("a member that must not start", () => {
   it("finds its election port in use, and exits with code 14", async () => {
     ensemble = await InProcessEnsemble.create(3);
     const electionPort = Number(/:(\d+):participant/.exec(ensemble.member(1).line)![1]);
-    const squatter = createServer().listen(electionPort, "127.0.0.1");
-    await once(squatter, "listening");
+    const portHolder = createServer().listen(electionPort, "127.0.0.1");
+    await once(portHolder, "listening");
     try {
       await expect(ensemble.startWith(1, {}, { electionPortBindRetry: "1" })).rejects.toMatchObject({
         exitCode: 14,
         message: expect.stringContaining("the port is in use"),
       });
     } finally {
-      squatter.close();
+      portHolder.close();
     }
     await ensemble.start();
     await ensemble.untilServing();

@@ -143,10 +143,10 @@ describe("start", () => {
   });
 
   test("reports a port in use", async () => {
-    const squatter = createServer();
-    await new Promise<void>((resolve) => squatter.listen(port, resolve));
+    const portHolder = createServer();
+    await new Promise<void>((resolve) => portHolder.listen(port, resolve));
     const { code, stdout, stderr } = await zkServer("start");
-    await new Promise((resolve) => squatter.close(resolve));
+    await new Promise((resolve) => portHolder.close(resolve));
     expect([code, stdout]).toEqual([1, "Starting zookeeper ... FAILED TO START\n"]);
     expect(stderr).toContain(`cannot listen on *:${port}: the port is in use`);
   });

@@ -17,7 +17,7 @@ export class ElectionMember {
   readonly #self: ElectionSelf;
   readonly #changes = new ChangeNotifier();
   /** The servers whose notifications have arrived since the election began. */
-  readonly #heard = new Set<number>();
+  readonly #received = new Set<number>();
   #cancelTick: (() => void) | undefined;
   decided: { state: PeerState; vote: ElectionVote } | undefined;
   readonly lines: string[] = [];
@@ -54,7 +54,7 @@ export class ElectionMember {
       sendsV2: false,
       received: (from, payload) => {
         this.#machine.receive(from, payload, now());
-        this.#heard.add(from);
+        this.#received.add(from);
         this.#perform();
       },
       unreachable: (peer) => {
@@ -77,7 +77,7 @@ export class ElectionMember {
   /** Begins an election; resolves with its result. */
   async elect(): Promise<{ state: PeerState; vote: ElectionVote }> {
     this.decided = undefined;
-    this.#heard.clear();
+    this.#received.clear();
     this.#links.forget();
     this.#machine.start(this.#self, now());
     this.#perform();
@@ -87,7 +87,7 @@ export class ElectionMember {
 
   /** Resolves once it has received the vote of `sid` in this election. */
   async hears(sid: number): Promise<void> {
-    await this.#changes.until(() => this.#heard.has(sid));
+    await this.#changes.until(() => this.#received.has(sid));
   }
 
   /** Continues as after a sync, and reports `epoch` to looking peers. */

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { breakOff, type Fault, faultless, Leg } from "../../../src/testing/fault-leg.ts";
-import { redirectReplies } from "./election-greeting.ts";
+import { redirectReplies } from "./election-handshake.ts";
 
 /**
  * How long a dial to a quorum port waits for a listener, because a leader opens the port shortly after its election.

@@ -60,7 +60,7 @@ function borrowing(suspectedLoss?: SuspectedLoss) {
     repair,
     requests,
     step: links.step,
-    hear: (from: number, request?: RepairMessage) =>
+    receive: (from: number, request?: RepairMessage) =>
       fetcher.notified({ kind: "notification", from, payload: VOTE }, request),
     lend: (skip: number, bytes: Uint8Array) =>
       fetcher.answered(1, { kind: "records", after: zx(5), skip, bytes }),
@@ -71,9 +71,9 @@ function borrowing(suspectedLoss?: SuspectedLoss) {
 }
 
 test("a member that appears is queried once, and its vote waits two ticks for the records", () => {
-  const { hear, tick, requests, step } = borrowing();
-  hear(1);
-  hear(1);
+  const { receive, tick, requests, step } = borrowing();
+  receive(1);
+  receive(1);
   expect(requests).toEqual(["server 1, from byte 0"]);
   tick(1);
   expect(step).not.toHaveBeenCalled();
@@ -98,8 +98,8 @@ test("a source that had no records is queried again after each syncLimit", () =>
 });
 
 test("the operator is reminded of the silent voters after initLimit, and then once a minute", () => {
-  const { hear, tick, repair } = borrowing();
-  hear(1);
+  const { receive, tick, repair } = borrowing();
+  receive(1);
   tick(59);
   expect(repair.remind.mock.calls).toEqual([[[3]], [[3]]]);
 });
@@ -112,9 +112,14 @@ test.each([
 ])(
   "if doubtful server %i can read up to txn %i, server 2 with 5 truncates its log first: %s",
   (sid, readable, cuts) => {
-    const { hear, tick, repair } = borrowing({ kind: "torn", lastZxid: zx(5) });
-    hear(sid, { kind: "doubtful", after: zx(readable), skip: 0, bytes: encodeReadable(zx(readable), zx(0)) });
-    hear(4 - sid);
+    const { receive, tick, repair } = borrowing({ kind: "torn", lastZxid: zx(5) });
+    receive(sid, {
+      kind: "doubtful",
+      after: zx(readable),
+      skip: 0,
+      bytes: encodeReadable(zx(readable), zx(0)),
+    });
+    receive(4 - sid);
     tick(2);
     expect(repair.resume).toHaveBeenCalledTimes(cuts ? 1 : 0);
   },

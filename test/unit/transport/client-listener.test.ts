@@ -332,14 +332,14 @@ describe("limits", () => {
       /maxClientBacklogBytes = 4194304.* 2097152 bytes of this/,
     );
 
-    const deaf = await fallBehind();
+    const stalled = await fallBehind();
     const slow = await fallBehind();
     recorder.connections[4]!.send(Buffer.alloc(MIB));
     expect(recorder.connections.slice(3).map(({ isOpen }) => isOpen)).toEqual([false, true]);
     slow.socket.resume();
     await reaches(0);
     expect(recorder.warnings()).toHaveLength(2);
-    deaf.destroy();
+    stalled.destroy();
   });
 
   it("resumes reading once the client has caught up", async () => {
@@ -392,10 +392,10 @@ describe("closing", () => {
 
   it("detects a client that closes, and one whose connection breaks", async () => {
     const { recorder, port } = await listen();
-    const [polite, rude] = [await WireClient.open(port), await WireClient.open(port)];
+    const [closing, resetting] = [await WireClient.open(port), await WireClient.open(port)];
     await recorder.until(() => recorder.connections.length === 2);
-    polite.socket.end();
-    rude.socket.resetAndDestroy();
+    closing.socket.end();
+    resetting.socket.resetAndDestroy();
     await recorder.until(() => recorder.closedCount === 2);
     expect(recorder.warnings()).toEqual([]);
   });

@@ -4,7 +4,7 @@ import { LocalSessions } from "../../../../sim/checkers/clients/local-sessions.t
 import { Phantoms } from "../../../../sim/checkers/clients/phantoms.ts";
 import { ReadOnly } from "../../../../sim/checkers/clients/read-only.ts";
 import { Steady } from "../../../../sim/checkers/steady.ts";
-import type { Greeting, SeenReply } from "../../../../sim/observe/client-exchange.ts";
+import type { ConnectExchange, SeenReply } from "../../../../sim/observe/client-exchange.ts";
 import type { Observation } from "../../../../sim/observe/observation.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
@@ -13,9 +13,17 @@ import { FakeFacts, txn, z } from "./bad-history.ts";
 
 const OWN = new Int64(0, 7).key;
 
-function greeted(server: number, greeting: Partial<Greeting> & { readonly session: string }): Observation {
+function connectReplied(
+  server: number,
+  exchange: Partial<ConnectExchange> & { readonly session: string },
+): Observation {
   const requested = { session: undefined, allowsReadOnly: true };
-  return { kind: "greeted", server, client: "c1", greeting: { requested, isReadOnly: false, ...greeting } };
+  return {
+    kind: "connectReplied",
+    server,
+    client: "c1",
+    exchange: { requested, isReadOnly: false, ...exchange },
+  };
 }
 
 function replied(server: number, reply: Partial<SeenReply>): Observation {
@@ -33,7 +41,8 @@ function logged(server: number, counter: number, bytes: Uint8Array): Observation
 }
 
 describe("read-only", () => {
-  const readOnly = (server = 1, session = "r"): Observation => greeted(server, { session, isReadOnly: true });
+  const readOnly = (server = 1, session = "r"): Observation =>
+    connectReplied(server, { session, isReadOnly: true });
 
   it("fails if a server without a quorum acknowledges a write, or shows state that is not in its log", () => {
     const facts = new FakeFacts();
@@ -75,7 +84,7 @@ describe("read-only", () => {
       isReadOnly: true,
       requested: { session: undefined, allowsReadOnly: false },
     };
-    expect(checker.see(greeted(1, uninvited), facts)).toMatch(/did not ask/);
+    expect(checker.see(connectReplied(1, uninvited), facts)).toMatch(/did not ask/);
     checker.see(readOnly(), facts);
     expect(checker.see(logged(1, 1, txn(z(1, 1))), facts)).toMatch(/logs 1:1/);
     facts.durable(1).accepted = 1;
@@ -104,7 +113,7 @@ describe("read-only", () => {
     const checker = new ReadOnly();
     checker.see(readOnly(1, OWN), facts);
     expect(checker.see(readOnly(2, OWN), facts)).toMatch(/server 2 continues session .* server 1 made/);
-    expect(checker.see(greeted(1, { session: OWN }), facts)).toMatch(/server 1 continues/);
+    expect(checker.see(connectReplied(1, { session: OWN }), facts)).toMatch(/server 1 continues/);
     const bytes = txn(z(1, 1));
     const txns = [{ zxid: z(1, 1), bytes, previous: undefined }];
     expect(checker.see({ kind: "committed", txns }, facts)).toMatch(/1:1 is of session/);
@@ -118,8 +127,8 @@ describe("local-sessions", () => {
     const facts = new FakeFacts();
     const checker = new LocalSessions("upgrading");
     const again = (server: number) =>
-      greeted(server, { session: OWN, requested: { session: OWN, allowsReadOnly: false } });
-    expect(checker.see(greeted(1, { session: OWN }), facts)).toBeUndefined();
+      connectReplied(server, { session: OWN, requested: { session: OWN, allowsReadOnly: false } });
+    expect(checker.see(connectReplied(1, { session: OWN }), facts)).toBeUndefined();
     expect(checker.see(again(1), facts)).toBeUndefined();
     expect(checker.see(again(2), facts)).toMatch(/made by server 1/);
     checker.see({ kind: "ended", server: 1 }, facts);
@@ -137,7 +146,9 @@ describe("local-sessions", () => {
     );
     expect(new LocalSessions("upgrading").see(logged(1, 1, txn(z(1, 1))), facts)).toMatch(/nobody had/);
     expect(new LocalSessions("global").see(logged(1, 2, close), facts)).toMatch(/no txn has made/);
-    expect(new LocalSessions("global").see(greeted(1, { session: OWN }), facts)).toMatch(/no txn has made/);
+    expect(new LocalSessions("global").see(connectReplied(1, { session: OWN }), facts)).toMatch(
+      /no txn has made/,
+    );
   });
 });
 

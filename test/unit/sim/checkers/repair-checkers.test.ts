@@ -23,7 +23,7 @@ it.each([
 
 it("fails on a safety halt", () => {
   const message = "this server has stopped serving to protect data: server 2 holds txns";
-  const output = { kind: "said", server: 1, level: "error", message } as const;
+  const output = { kind: "logLine", server: 1, level: "error", message } as const;
   expect(show(new NoHalt(), new FakeFacts(), output, { ...output, message: "leading" })).toEqual([
     `server 1: ${message}`,
     quiet,

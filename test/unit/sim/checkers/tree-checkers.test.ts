@@ -22,7 +22,7 @@ describe("the tree checkers", () => {
   it("digest fails on a txn with a different digest, and if a server reports a mismatch", () => {
     const facts = new FakeFacts();
     const output: Observation = {
-      kind: "said",
+      kind: "logLine",
       server: 1,
       level: "error",
       message: "digest mismatch at 1:1",
@@ -89,7 +89,7 @@ describe("the tree checkers", () => {
 
 it("excuses a wrong digest only until the damaged files are repaired", () => {
   const [checker, facts] = [new Digest(), new FakeFacts()];
-  const output = { kind: "said", server: 1, level: "error", message: "the digest differs" } as const;
+  const output = { kind: "logLine", server: 1, level: "error", message: "the digest differs" } as const;
   facts.durable(1).isDamaged = true;
   checker.see({ kind: "damaged", server: 1 }, facts);
   expect(checker.see(output, facts)).toBeUndefined();

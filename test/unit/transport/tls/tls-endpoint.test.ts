@@ -98,9 +98,9 @@ describe("certificates", () => {
 
   describe.each(["TLSv1.2", "TLSv1.3"])("%s", (protocol) => {
     it.each(Object.entries(bad))("rejects in both directions: %s", async (_, { pem, words }) => {
-      const [judge, culprit] = [await side({ ...strict, protocol }), await side({}, { key: pem })];
-      expect((await meet(judge, culprit)).atServer).toContain(words);
-      expect((await meet(culprit, judge)).atClient).toContain(words);
+      const [verifier, culprit] = [await side({ ...strict, protocol }), await side({}, { key: pem })];
+      expect((await meet(verifier, culprit)).atServer).toContain(words);
+      expect((await meet(culprit, verifier)).atClient).toContain(words);
     });
   });
 
@@ -164,9 +164,9 @@ describe("Java's trust rules", () => {
 
   /** The verdicts on `peer` as a client and as a server. */
   async function verdicts(peer: Built, settings: Partial<TlsSettings> = {}, files = {}) {
-    const judge = await side(settings, { trust, ...files });
+    const verifier = await side(settings, { trust, ...files });
     const other = await side(weak, { key: peer.store });
-    return [(await meet(judge, other)).atServer, (await meet(other, judge)).atClient];
+    return [(await meet(verifier, other)).atServer, (await meet(other, verifier)).atClient];
   }
   const twice = (words: RegExp) => [expect.stringMatching(words), expect.stringMatching(words)];
 
