@@ -18,11 +18,11 @@ const paths: Schema<readonly string[]> = listOf(znodePath, "paths such as /name/
 export class MultiLock {
   readonly #locks: readonly Lock[];
 
-  constructor(client: Client, places: readonly string[], options: LockOptions = {}) {
+  constructor(client: Client, lockPaths: readonly string[], options: LockOptions = {}) {
     aClient.check(client, "MultiLock", "client");
-    paths.check(places, "MultiLock", "paths");
+    paths.check(lockPaths, "MultiLock", "paths");
     LOCK.given(options, "MultiLock");
-    this.#locks = [...new Set(places)].sort().map((path) => new Lock(client, path, options));
+    this.#locks = [...new Set(lockPaths)].sort().map((path) => new Lock(client, path, options));
   }
 
   /** Resolves with a {@link MultiHold} once all locks are held. On failure, the locks acquired so far are released. */

@@ -44,6 +44,8 @@ export type Change<T> = (value: T) => T;
  * A value that several processes share through a znode. Updates use the znode's version for optimistic locking, so none
  * is lost.
  *
+ * `initial` is the value while the znode is missing or empty. Without a `codec`, values are bytes.
+ *
  * Layout (Curator's SharedValue): the persistent znode `<path>` stores the value. It is created with the initial value.
  */
 export class SharedValue<T = Uint8Array> implements AsyncDisposable {

@@ -68,7 +68,10 @@ export class TestMember {
     return this.#server !== undefined;
   }
 
-  /** The server's current role, or null if it is not serving clients because it is stopped or has no leader. */
+  /**
+   * The server's current role: "leader", "follower", "observer" or "read-only". It is null if the server is stopped or
+   * has no leader.
+   */
   get role(): Exclude<ServerState, "standalone"> | null {
     const view = this.#server?.view;
     const state = view?.isServing() ? view.serverState() : "standalone";

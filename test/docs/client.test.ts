@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { CREATE } from "../../src/client/call-options.ts";
 import { CONNECT, TLS } from "../../src/client/options.ts";
+import { callTable } from "./call-table.ts";
 import { docsPath, readDocs, withSection } from "./generated-section.ts";
 import { optionTable } from "./option-table.ts";
 
@@ -8,9 +9,10 @@ const SECTIONS: Record<string, string> = {
   "connect options": optionTable("client/options.ts", "CONNECT", CONNECT),
   "tls options": optionTable("client/options.ts", "TLS", TLS),
   "create options": optionTable("client/call-options.ts", "CREATE", CREATE),
+  calls: callTable("client/client.ts", "Client", "paragraph"),
 };
 
-it("docs/reference/client.md has a row for every option (regenerate with: npx vitest run test/docs -u)", async () => {
+it("docs/reference/client.md has a row for every option and call (regenerate with: npx vitest run test/docs -u)", async () => {
   let document = readDocs("reference/client.md");
   for (const [name, table] of Object.entries(SECTIONS)) document = withSection(document, name, table);
   await expect(document).toMatchFileSnapshot(docsPath("reference/client.md"));

@@ -9,9 +9,7 @@ import { tableOf } from "./generated-section.ts";
  * column. @throws if an option has no comment
  */
 export function optionTable(file: string, name: string, description: Options<Fields>): string {
-  const texts = commentsOf(file, name, (path) =>
-    readFileSync(new URL(`../../src/${path}`, import.meta.url), "utf8"),
-  );
+  const texts = commentsOf(file, name, readSource);
   const rows = description.rows().map((row) => {
     const text = texts.get(row.name);
     if (text === undefined) throw new Error(`${file}: the option ${row.name} of ${name} has no comment`);
@@ -42,7 +40,11 @@ export function withoutDefault(
   return meaning;
 }
 
-function cell(text: string): string {
+export function readSource(path: string): string {
+  return readFileSync(new URL(`../../src/${path}`, import.meta.url), "utf8");
+}
+
+export function cell(text: string): string {
   return text.replaceAll("|", "\\|");
 }
 
@@ -64,7 +66,7 @@ export function commentsOf(path: string, name: string, read: (path: string) => s
 }
 
 /** `{@link AbortedError}` becomes `AbortedError`; lines are joined. */
-function plain(comment: string): string {
+export function plain(comment: string): string {
   return comment
     .replace(/\n\s*\*/g, " ")
     .replace(/\{@link ([^}]+)\}/g, "`$1`")

@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import { TEST_ENSEMBLE } from "../../src/testing/test-ensemble-options.ts";
 import { TEST_SERVER } from "../../src/testing/test-server-options.ts";
 import { runNodeTest } from "../support/repository/node-test.ts";
+import { callTable } from "./call-table.ts";
 import { docsPath, readDocs, withSection } from "./generated-section.ts";
 import { optionTable } from "./option-table.ts";
 
@@ -10,12 +11,19 @@ const guidePath = (file: string): string => new URL(`testing-guide/${file}`, imp
 const code = (language: string, file: string): string =>
   `\`\`\`${language}\n${readFileSync(guidePath(file), "utf8").replace(/\n\n$/, "\n")}\`\`\`\n`;
 
-it("docs/reference/testing.md shows the current options", async () => {
-  const server = optionTable("testing/test-server-options.ts", "TEST_SERVER", TEST_SERVER);
-  const withServer = withSection(readDocs("reference/testing.md"), "server options", server);
-  const members = optionTable("testing/test-ensemble-options.ts", "TEST_ENSEMBLE", TEST_ENSEMBLE);
-  const withOptions = withSection(withServer, "ensemble options", members);
-  await expect(withOptions).toMatchFileSnapshot(docsPath("reference/testing.md"));
+const SECTIONS: Record<string, string> = {
+  "server options": optionTable("testing/test-server-options.ts", "TEST_SERVER", TEST_SERVER),
+  "server calls": callTable("testing/test-server.ts", "TestServer", "paragraph"),
+  "ensemble options": optionTable("testing/test-ensemble-options.ts", "TEST_ENSEMBLE", TEST_ENSEMBLE),
+  "ensemble calls": callTable("testing/test-ensemble.ts", "TestEnsemble", "paragraph"),
+  "member calls": callTable("testing/test-member.ts", "TestMember", "paragraph"),
+  "proxy calls": callTable("testing/fault-proxy.ts", "FaultProxy", "paragraph"),
+};
+
+it("docs/reference/testing.md shows the current options and calls", async () => {
+  let document = readDocs("reference/testing.md");
+  for (const [name, table] of Object.entries(SECTIONS)) document = withSection(document, name, table);
+  await expect(document).toMatchFileSnapshot(docsPath("reference/testing.md"));
 });
 
 // registration.test.ts and failover.test.ts run as separate tests.

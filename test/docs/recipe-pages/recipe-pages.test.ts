@@ -1,31 +1,42 @@
 import { readdirSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Client } from "../../../src/client/index.ts";
+import * as recipes from "../../../src/recipes/index.ts";
 import { WAIT } from "../../../src/recipes/internal/deadline.ts";
 import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
-import { docsPath, tableRows, withSection } from "../generated-section.ts";
+import { callTable } from "../call-table.ts";
+import { docsPath, readDocs, tableRows, withSection } from "../generated-section.ts";
 import { optionTable } from "../option-table.ts";
 import { blockOf, Examples, readPage } from "./example.ts";
-import { TABLES } from "./tables.ts";
+import { CLASSES, TABLES } from "./tables.ts";
 
 const PAGES = Object.keys(TABLES);
 
 /** The sections of a page, each of which describes one recipe or a family of recipes. */
-const sectionsOf = (page: string): { heading: string; text: string }[] =>
-  readPage(page)
+const sectionsIn = (page: string): { heading: string; text: string }[] =>
+  page
     .split(/^## /m)
     .slice(1)
     .map((text) => ({ heading: text.slice(0, text.indexOf("\n")), text }));
+const sectionsOf = (name: string) => sectionsIn(readPage(name));
 const SECTIONS = PAGES.flatMap(sectionsOf);
 
-const labelsOf = (text: string): string[] => text.match(/^\*\*.+?\*\*/gm) ?? [];
-/** Every section has paragraphs with these labels: one on connection loss and, last, one on the znodes. */
-const LABELS = labelsOf(SECTIONS[0]!.text).filter((label) =>
-  SECTIONS.every(({ text }) => labelsOf(text).includes(label)),
+/** The descriptions of the recipes' znodes, under the same headings. */
+const LAYOUTS = new Map(
+  sectionsIn(readDocs("internals/recipes.md")).map(({ heading, text }) => [heading, text]),
 );
 
-it("the sections have two labelled paragraphs in common", () => {
-  expect(LABELS.length, LABELS.join(", ")).toBeGreaterThanOrEqual(2);
+it.each(SECTIONS)("$heading: documents its guarantees, connection loss and znodes", ({ heading, text }) => {
+  expect(text).toMatch(/^\*\*Guarantees\.\*\* \S/m);
+  expect(text).toMatch(/^\*\*Connection loss\.\*\* \S/m);
+  expect([...LAYOUTS.keys()]).toContain(heading);
+});
+
+it("the pages list the members of every exported class", () => {
+  const listed = SECTIONS.flatMap(({ heading }) => CLASSES[heading]!).map((entry) => entry.split("#")[1]);
+  const exported = Object.keys(recipes).filter((name) => /^[A-Z]/.test(name));
+  // The README describes the two that all recipes share.
+  expect([...listed, "Hold", "LostError"].sort()).toEqual(exported.sort());
 });
 
 it("every page and section has its tables, and every page is listed", () => {
@@ -38,22 +49,31 @@ it("every page and section has its tables, and every page is listed", () => {
 });
 
 // `npx vitest run test/docs/recipe-pages -u` regenerates the tables.
-it("README: the table of common options matches the schema", async () => {
+it("README: the tables of common options and of Hold match the source", async () => {
   const table = optionTable("recipes/internal/deadline.ts", "WAIT", WAIT);
-  const whole = withSection(readPage("README"), "options", table);
+  const hold = callTable("recipes/hold.ts", "Hold", "sentence");
+  const whole = withSection(withSection(readPage("README"), "options", table), "Hold", hold);
   await expect(whole).toMatchFileSnapshot(docsPath("reference/recipes/README.md"));
 });
 
-it.each(Object.entries(TABLES))("%s: the option tables match the schemas", async (page, sections) => {
-  let whole = readPage(page);
-  for (const [heading, tables] of Object.entries(sections)) {
-    const texts = tables.map(
-      ([calls, file, name, schema]) => `\`${calls}\`\n\n${optionTable(`recipes/${file}.ts`, name, schema)}`,
-    );
-    if (texts.length > 0) whole = withSection(whole, `${heading} options`, texts.join("\n"));
-  }
-  await expect(whole).toMatchFileSnapshot(docsPath(`reference/recipes/${page}.md`));
-});
+it.each(Object.entries(TABLES))(
+  "%s: the tables of calls and options match the source",
+  async (page, sections) => {
+    let whole = readPage(page);
+    for (const [heading, tables] of Object.entries(sections)) {
+      const members = CLASSES[heading]!.map((entry) => {
+        const [file, name] = entry.split("#");
+        return callTable(`recipes/${file}.ts`, name!, "sentence");
+      });
+      const options = tables.map(
+        ([calls, file, name, schema]) =>
+          `Options of \`${calls}\`:\n\n${optionTable(`recipes/${file}.ts`, name, schema)}`,
+      );
+      whole = withSection(whole, heading, [...members, ...options].join("\n"));
+    }
+    await expect(whole).toMatchFileSnapshot(docsPath(`reference/recipes/${page}.md`));
+  },
+);
 
 /** Converts a znode in a page's notation, `<path>/<uuid>-<seq>`, to a pattern. `paths` are those of the program. */
 function patternOf(args: string, paths: readonly string[]): RegExp {
@@ -69,7 +89,9 @@ function patternOf(args: string, paths: readonly string[]): RegExp {
 }
 
 describe("the example of each section", () => {
-  const programs = SECTIONS.map(({ heading, text }) => [heading.replaceAll(" ", "-"), text] as const);
+  const programs = SECTIONS.map(
+    ({ heading, text }) => [heading.replaceAll(" ", "-"), text, heading] as const,
+  );
   const examples = new Examples();
   let server: TestServer;
   let observer: Client;
@@ -87,7 +109,7 @@ describe("the example of each section", () => {
 
   it.each(programs)(
     "%s: prints the documented output and creates the documented znodes",
-    async (name, text) => {
+    async (name, text, heading) => {
       const created: string[] = [];
       const watch = await observer.watch("/", { mode: "persistent-recursive" });
       watch.on((event) => {
@@ -101,7 +123,7 @@ describe("the example of each section", () => {
       const paths = [...blockOf(text, "js").matchAll(/["`](\/[^"`]+)["`]/g)].map(([, path]) =>
         path!.replace(/\$\{\w+\}/g, "[^/]+"),
       );
-      const rows = tableRows(text.slice(text.indexOf(LABELS.at(-1)!)));
+      const rows = tableRows(LAYOUTS.get(heading)!);
       const patterns = rows.flatMap(([znodes]) =>
         znodes!.split(", ").map((znode) => patternOf(znode.replaceAll("`", ""), paths)),
       );

@@ -105,3 +105,35 @@ export const TABLES: Readonly<Record<string, Readonly<Record<string, readonly Ta
     ],
   },
 };
+
+/** The classes whose members a section lists, by the section's heading, as `<file in src/recipes>#<class>`. */
+export const CLASSES: Readonly<Record<string, readonly string[]>> = {
+  Barrier: ["barrier#Barrier"],
+  DoubleBarrier: ["double-barrier#DoubleBarrier"],
+  MemberQueue: ["member-queue#MemberQueue"],
+  TwoPhaseCommit: ["two-phase-commit#TwoPhaseCommit"],
+  LeaderLatch: ["leader-latch#LeaderLatch"],
+  LeaderSelector: ["leader-selector#LeaderSelector"],
+  Lock: ["lock#Lock"],
+  ReadWriteLock: ["read-write-lock#ReadWriteLock"],
+  MultiLock: ["multi-lock#MultiLock", "multi-lock#MultiHold"],
+  Semaphore: ["semaphore#Semaphore"],
+  "Lease and MultiLease": ["lease#Lease", "lease#MultiLease"],
+  "GroupMember and Party": ["group-member#GroupMember", "party#Party"],
+  ServiceDiscovery: [
+    "service-discovery#ServiceDiscovery",
+    "service-discovery#Registration",
+    "dubbo-registry#DubboRegistry",
+  ],
+  "PersistentNode and PersistentTtlNode": [
+    "persistent-node#PersistentNode",
+    "persistent-ttl-node#PersistentTtlNode",
+  ],
+  SetPartitioner: ["set-partitioner#SetPartitioner"],
+  "Queue and PriorityQueue": ["queue#Queue", "queue#PriorityQueue"],
+  LockingQueue: ["locking-queue#LockingQueue", "locking-queue#TakenItem"],
+  Caches: ["node-cache#NodeCache", "children-cache#ChildrenCache", "tree-cache#TreeCache"],
+  SharedValue: ["shared-value#SharedValue"],
+  "Counter and AtomicLong": ["counter#Counter", "atomic-long#AtomicLong"],
+  "Unique IDs": ["unique-ids#UniqueIds", "unique-ids#WorkerIds"],
+};
