@@ -33,6 +33,12 @@ export const OUTPUT_BYTES_MAX = 128 * 1024 * 1024;
  */
 const UNCOUNTED_BYTES_MAX = 64 * 1024;
 
+/**
+ * How many large outputs may wait behind earlier output without being copied. Copies of megabytes would cause a full
+ * garbage collection several times a second. The limit is needed because their memory is released only by a `drain`.
+ */
+export const UNCOPIED_OUTPUTS_MAX = 4;
+
 const WORD_BYTES = 4;
 
 /** The first two bytes of a TLS handshake. */
@@ -117,6 +123,8 @@ export class ClientConnection implements BacklogHolder {
   #oversize: OversizeFrame | undefined;
   #pauses = 0;
   #framesLeft = FRAMES_PER_TURN_MAX;
+  /** The large outputs that were queued behind earlier output since the last `drain`. */
+  #largeQueued = 0;
   #wasClosedHere = false;
   /** Whether the budget counts bytes of this connection. */
   #hasBacklog = false;
@@ -176,13 +184,18 @@ export class ClientConnection implements BacklogHolder {
    */
   send(bytes: Uint8Array, isLast = false): boolean {
     if (!this.isOpen) return true;
-    const isCopied = this.#socket.writableLength > 0;
+    const isCopied = this.#socket.writableLength > 0 && !this.#takesUncopied(bytes);
     if (bytes.length > 0) (this.#records ?? this.#socket).write(isCopied ? new Uint8Array(bytes) : bytes);
     const waiting = this.#socket.writableLength;
     if (isLast) this.close();
     else this.#boundOutput(waiting);
     if (waiting > UNCOUNTED_BYTES_MAX) this.#countBacklog();
     return isCopied || this.encryption !== undefined || waiting === 0;
+  }
+
+  #takesUncopied({ length }: Uint8Array): boolean {
+    if (length <= UNCOUNTED_BYTES_MAX || this.encryption !== undefined) return false;
+    return this.#largeQueued++ < UNCOPIED_OUTPUTS_MAX;
   }
 
   /**
@@ -238,6 +251,7 @@ export class ClientConnection implements BacklogHolder {
   }
 
   #drained(): void {
+    this.#largeQueued = 0;
     if (this.#hasBacklog) this.#countBacklog();
     this.#resume(Pause.output);
   }

@@ -4,7 +4,11 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Log } from "../../../src/base/ports.ts";
 import { SharedReader } from "../../../src/transport/accepted-socket.ts";
 import { BacklogBudget } from "../../../src/transport/backlog-budget.ts";
-import type { ClientConnection, ClientHandler } from "../../../src/transport/client-connection.ts";
+import {
+  type ClientConnection,
+  type ClientHandler,
+  UNCOPIED_OUTPUTS_MAX,
+} from "../../../src/transport/client-connection.ts";
 import { type ClientListener, listenForClients } from "../../../src/transport/client-listener.ts";
 import { frame, WireClient } from "../../support/clients/wire-client.ts";
 import { ChangeNotifier } from "../../support/data/changes.ts";
@@ -263,9 +267,10 @@ describe("limits", () => {
       if (isFree) memory.fill(0xff);
       else memory = Buffer.alloc(pieceBytes);
     }
-    // The kernel accepts some buffers fully and one partly, which must not be reused. Later ones are queued as copies.
+    // The kernel accepts some buffers fully and one partly, which must not be reused. Nor must the next few, which
+    // are queued as they are. Later ones are queued as copies.
     expect(answers[0]).toBe(true);
-    expect(answers.filter((isFree) => !isFree)).toHaveLength(1);
+    expect(answers.filter((isFree) => !isFree)).toHaveLength(1 + UNCOPIED_OUTPUTS_MAX);
     expect(answers.at(-1)).toBe(true);
     client.socket.resume();
     await client.closed;
@@ -275,6 +280,28 @@ describe("limits", () => {
       const piece = all.subarray((i - 1) * pieceBytes, i * pieceBytes);
       expect(piece.equals(Buffer.alloc(pieceBytes, i))).toBe(true);
     }
+  });
+
+  it("releases queued buffers once they are written, and then again queues large ones without a copy", async () => {
+    const { recorder, port } = await listen();
+    const client = await WireClient.open(port);
+    await recorder.until(() => recorder.connections.length === 1);
+    const connection = recorder.connections[0]!;
+    const received: Buffer[] = [];
+    client.socket.removeAllListeners("data").on("data", (chunk) => received.push(chunk));
+    const sent: Buffer[] = [];
+    for (let round = 0; round < 2; round++) {
+      const buffers = Array.from({ length: 1 + UNCOPIED_OUTPUTS_MAX }, () => Buffer.alloc(2 * 1024 * 1024));
+      const released = buffers.map((memory) => {
+        sent.push(Buffer.from(memory.fill(sent.length + 1)));
+        expect(connection.send(memory)).toBe(false);
+        return new Promise((resolve) => connection.whenReleased(() => resolve(memory.fill(0xff))));
+      });
+      await Promise.all(released);
+    }
+    connection.close();
+    await client.closed;
+    expect(Buffer.concat(received).equals(Buffer.concat(sent))).toBe(true);
   });
 
   it("stops reading from a client that does not read, and disconnects it at the limit", async () => {
