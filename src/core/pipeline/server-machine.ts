@@ -286,10 +286,14 @@ export class ServerMachine {
     return this.#context.stats;
   }
 
-  /** Whether many requests are in process and the next `Ready` will stop reading from the connection. */
+  /**
+   * Whether many requests are in process, and the connection's next frames should wait for the end of the turn. Either
+   * the next `Ready` will stop reading from it, or it has had its share of this turn.
+   */
   isPausing(id: ConnectionId): boolean {
-    const { connections, pressure } = this.#context;
-    return pressure.inProcess > BUSY_REQUESTS && connections.byId.get(id)?.isReadingPaused === true;
+    const { connections, fairShare, pressure } = this.#context;
+    const connection = pressure.inProcess > BUSY_REQUESTS ? connections.byId.get(id) : undefined;
+    return connection !== undefined && (connection.isReadingPaused || fairShare.hasFilledTurn(connection));
   }
 
   /** Requests accepted and not answered. */

@@ -13,7 +13,7 @@ export type CommandHandler = (
 export interface GatewayOptions {
   /** Passes an input to the machine. */
   readonly step: (input: Input) => void;
-  /** Whether the machine is busy, and has decided to stop reading from the connection. */
+  /** Whether the machine is busy, and wants no more frames of the connection in this turn. */
   readonly isPausing?: (connection: number) => boolean;
   readonly answerCommand: CommandHandler;
   /** A client went away by itself; the server has not closed the connection. */

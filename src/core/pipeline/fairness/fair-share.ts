@@ -22,6 +22,8 @@ const WRITE_DEBT = 8;
 const DEBT_EXTRA_MS = 100;
 /** The server is contended while it has served two different connections within this time. */
 const CONTENTION_MS = 100;
+/** While it is contended, one connection adds this many writes in a turn. They take about one default slice. */
+export const WRITES_PER_TURN = 32;
 
 /** The dependencies of {@link FairShare}. */
 export interface FairShareDeps {
@@ -77,6 +79,23 @@ export class FairShare {
     if (this.#turnCost >= slice * FULL_TURN && share.servedTurn === this.#turn) return false;
     if (this.#longReadsCost < slice * LONG_READS_PER_TURN) return true;
     return expectedCost(request, this.#deps.tree) < slice * LONG_READ;
+  }
+
+  /** Records a write that has been read. It is charged only when it is answered, too late to shorten this turn. */
+  writeAccepted({ share }: Connection): void {
+    const { turn } = this.#outbox;
+    share.writes = share.writesTurn === turn ? share.writes + 1 : 1;
+    share.writesTurn = turn;
+  }
+
+  /** Whether the connection's further frames should wait for the next turn. A shallow pipeline is spared the pause. */
+  hasFilledTurn({ share, outstanding }: Connection): boolean {
+    return (
+      share.writes >= WRITES_PER_TURN &&
+      share.writesTurn === this.#outbox.turn &&
+      outstanding > WRITES_PER_TURN &&
+      this.#deps.pressure.isContended
+    );
   }
 
   /** Records the cost of an answered request. */

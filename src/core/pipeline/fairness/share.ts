@@ -7,4 +7,7 @@ export class Share {
   /** The last turn in which the connection was served, and its time. */
   servedTurn = -1;
   servedAtMs = 0;
+  /** The last turn in which a write of the connection was accepted, and how many were. */
+  writesTurn = -1;
+  writes = 0;
 }

@@ -22,13 +22,14 @@ export class Enqueue implements Stage {
   }
 
   take(request: Request): void {
-    const { pressure, stats } = this.#context;
+    const { fairShare, pressure, stats } = this.#context;
     const { connection, rejection } = request;
     stats.counters.prep_processor_request_queued++;
     if (rejection === ErrorCode.OK && this.#isToWait(request)) {
       const kept = request.keep();
       kept.isPending = true;
       pressure.accepted(kept);
+      if (connection !== null) fairShare.writeAccepted(connection);
       this.#enqueue(kept);
       this.#next.take(kept);
     } else if (connection === null || this.#mayRunNow(request, connection)) {

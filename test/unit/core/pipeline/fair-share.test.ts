@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { WRITES_PER_TURN } from "../../../../src/core/pipeline/fairness/fair-share.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { OpCode, Xid } from "../../../../src/protocol/opcode.ts";
 import { GetDataRequest, GetDataResponse, SetDataRequest } from "../../../../src/protocol/records/proto.ts";
@@ -112,6 +113,28 @@ describe("fair scheduling", () => {
     send(writer, OpCode.setData, set("/", 1), 600);
     endTurn();
     expect(harness.paused.has(writer.id)).toBe(isShared);
+  });
+
+  it.each([
+    ["after its share of each turn while another client is busy", true],
+    ["never while it is alone", false],
+  ])("tells the host to defer a writer's frames %s", (_, isShared) => {
+    const { harness, send, endTurn } = start();
+    const [other, writer] = [harness.connect(), harness.connect()];
+    harness.autoPersist = false;
+    harness.advance(1000);
+    send(isShared ? other : writer, OpCode.getData, get("/"));
+    endTurn();
+    send(writer, OpCode.getData, get("/"));
+    send(writer, OpCode.setData, set("/", 1), 100);
+    for (let turn = 0; turn < 2; turn++) {
+      endTurn();
+      expect(harness.machine.isPausing(writer.id)).toBe(false);
+      send(writer, OpCode.setData, set("/", 1), WRITES_PER_TURN - 1);
+      expect(harness.machine.isPausing(writer.id)).toBe(false);
+      send(writer, OpCode.setData, set("/", 1));
+      expect([writer, other].map(({ id }) => harness.machine.isPausing(id))).toEqual([isShared, false]);
+    }
   });
 
   it("does not let waiting reads see a later write of their session", () => {
