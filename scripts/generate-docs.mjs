@@ -7,6 +7,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Command } from "commander";
+import { adminCommandSections } from "./docs/admin-commands.mjs";
 import { commandSections } from "./docs/commands.mjs";
 import { differenceSections } from "./docs/differences.mjs";
 import { errorSections } from "./docs/errors.mjs";
@@ -19,6 +20,7 @@ const { check } = new Command("generate-docs").option("--check", "compare instea
 
 const GENERATORS = {
   "docs/compatibility.md": differenceSections,
+  "docs/reference/admin-commands.md": adminCommandSections,
   "docs/reference/commands.md": commandSections,
   "docs/reference/configuration.md": optionSections,
   "docs/reference/errors.md": errorSections,

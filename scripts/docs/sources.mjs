@@ -8,6 +8,8 @@ import { parseSync, Visitor } from "rolldown/utils";
 export const ROOT = join(import.meta.dirname, "../..");
 
 const MODULES = [
+  "admin/four-letter-words/word-table.ts",
+  "admin/http/command-table.ts",
   "cli/definitions/history.ts",
   "cli/definitions/index.ts",
   "cli/frame/definition.ts",
@@ -27,7 +29,7 @@ const MODULES = [
 const commentsOfRows = {
   name: "comments-of-rows",
   setup({ onLoad }) {
-    onLoad({ filter: /-options\.ts$/ }, async ({ path }) => {
+    onLoad({ filter: /(-options|word-table|http[\\/]command-table)\.ts$/ }, async ({ path }) => {
       const source = await readFile(path, "utf8");
       const { program, comments } = parseSync(path, source);
       let contents = "";
@@ -37,7 +39,7 @@ const commentsOfRows = {
         done = end;
       };
       new Visitor({
-        Property({ start, value }) {
+        Property({ start, key, value, shorthand }) {
           const comment = comments.findLast(({ end }) => end <= start);
           const isInRow = start < done;
           if (
@@ -46,9 +48,9 @@ const commentsOfRows = {
             source.slice(comment.end, start).trim() !== ""
           )
             return;
-          const meaning = comment.value.replace(/\s*\n\s*\*|^\*/g, " ").trim();
+          const meaning = comment.value.replace(/\s*\n\s*\* ?|^\*/g, " ").trim();
           copyTo(value.start);
-          contents += "{ ...(";
+          contents += shorthand ? `${key.name}: { ...(` : "{ ...(";
           copyTo(value.end);
           contents += `), meaning: ${JSON.stringify(meaning)} }`;
         },

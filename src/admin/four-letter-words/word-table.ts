@@ -8,9 +8,14 @@ import { gtmk, stmk } from "./trace-mask.ts";
 import { wchc, wchp, wchs } from "./watches.ts";
 import type { FourLetterWord } from "./word.ts";
 
-/** All four-letter words (operations 1.4). One with a longer response has its own file. */
+/**
+ * All four-letter words (operations 1.4). One with a longer response has its own file. The doc comment of each row is
+ * its description in docs/reference/admin-commands.md.
+ */
 export const FOUR_LETTER_WORDS = {
+  /** The current settings and directory sizes. A member of an ensemble adds its limits, ports and members. */
   conf: { whileNotServing: "line", answer: conf },
+  /** [One line for each connection](#fields-of-cons). */
   cons: {
     whileNotServing: "line",
     *answer(view) {
@@ -18,6 +23,7 @@ export const FOUR_LETTER_WORDS = {
       yield "\n";
     },
   },
+  /** Resets the statistics of every connection. */
   crst: {
     whileNotServing: "line",
     answer(view) {
@@ -25,6 +31,7 @@ export const FOUR_LETTER_WORDS = {
       return ["Connection stats reset.\n"];
     },
   },
+  /** The sizes of the data and log directories in bytes. */
   dirs: {
     whileNotServing: "line",
     async answer(view) {
@@ -32,7 +39,9 @@ export const FOUR_LETTER_WORDS = {
       return [`datadir_size: ${sizes.dataDirBytes}\n`, `logdir_size: ${sizes.dataLogDirBytes}\n`];
     },
   },
+  /** Sessions, their ephemeral znodes, and connections. Only the leader knows when sessions expire. */
   dump: { whileNotServing: "line", answer: dump },
+  /** The environment. The `java.*` keys describe Node.js, or are `<NA>`. */
   envi: {
     whileNotServing: "answers",
     *answer(view) {
@@ -40,13 +49,16 @@ export const FOUR_LETTER_WORDS = {
       for (const [key, value] of view.environment()) yield `${key}=${value}\n`;
     },
   },
+  /** The trace mask. */
   gtmk: { whileNotServing: "answers", answer: gtmk },
+  /** Digests of the tree at the most recent zxids that are divisible by 128. */
   hash: {
     whileNotServing: "bare",
     *answer(view) {
       for (const { zxid, digest } of view.digestLog()) yield `${zxidToHex(zxid)}: ${digest.toBigInt()}\n`;
     },
   },
+  /** `rw`, `ro`, or `null` if the server is not serving. */
   isro: {
     whileNotServing: "answers",
     answer(view) {
@@ -54,8 +66,11 @@ export const FOUR_LETTER_WORDS = {
       return [view.serverState() === "read-only" ? "ro" : "rw"];
     },
   },
+  /** All [metrics](metrics.md) in a fixed order, each as `zk_NAME`, a tab and the value. */
   mntr: { whileNotServing: "line", answer: mntr },
+  /** `imok`, even without a quorum, so it is not a useful health check. */
   ruok: { whileNotServing: "answers", answer: () => ["imok"] },
+  /** Resets latencies, packet counts, counters, summaries and proposal sizes. */
   srst: {
     whileNotServing: "line",
     answer(view) {
@@ -63,11 +78,17 @@ export const FOUR_LETTER_WORDS = {
       return ["Server stats reset.\n"];
     },
   },
+  /** Version, latency, packets, connections, zxid, mode and znode count. A leader adds proposal sizes. */
   srvr: { whileNotServing: "line", answer: srvr },
+  /** The output of `srvr`, and a short line for each connection. */
   stat: { whileNotServing: "line", answer: stat },
+  /** Sets the trace mask to the 8 big-endian bytes that follow the command, and returns it. */
   stmk: { whileNotServing: "answers", argumentBytes: 8, answer: stmk },
+  /** The paths that each session watches, excluding child watches. */
   wchc: { whileNotServing: "line", answer: wchc },
+  /** The sessions that watch each path, excluding child watches. */
   wchp: { whileNotServing: "line", answer: wchp },
+  /** The number of watching connections, watched paths and watches, excluding child watches. */
   wchs: { whileNotServing: "line", answer: wchs },
 } as const satisfies Record<string, FourLetterWord>;
 
