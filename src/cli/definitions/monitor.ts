@@ -93,6 +93,20 @@ const top = defineCommand<TopOptions>({
   name: "top",
   group: "monitor",
   summary: "watch servers and their clients in the terminal",
+  details: [
+    "Without an AdminServer, allow the four-letter commands `cons` for the client list, `conf` for server IDs, " +
+      "`mntr` for watch counts and `dump` for names. The command resets no statistics, and opens a session only " +
+      "to check that you may read the znodes from which it derives names. In the following columns, a dash means " +
+      "an unknown value. A narrow terminal omits the rightmost columns.",
+    "  CONNS              connections, including the one from this command",
+    "  QUEUED             requests that are waiting for a reply",
+    "  AVG MS             the average latency since the statistics were reset",
+    "  LAG                transactions behind the leader; ignore small values",
+    "  REQ/S, RECEIVED    packets per second and in total, including pings",
+    "  KB/S, BUSY %       traffic and share of a server's time (needs an AdminServer)",
+    "  AGE S, TIMEOUT MS  the age of the connection, and the session timeout",
+    '  NAME               the name of the session, such as "Kafka broker 2"',
+  ].join("\n"),
   usageExitCode: NOT_EXAMINED,
   args: [SERVERS_ARGUMENT],
   flags: [
@@ -110,7 +124,7 @@ const top = defineCommand<TopOptions>({
     },
     {
       syntax: "--once",
-      description: "print one screen as plain text, which is the default without a terminal",
+      description: "print one screen as plain text, the default without a terminal; fails if no server responds",
     },
     JSON_FLAG,
     ...MEMBER_FLAGS,
@@ -128,6 +142,10 @@ const dashboard = defineCommand<DashboardOptions>({
   name: "dashboard",
   group: "monitor",
   summary: "serve the web dashboard for Menagerie or Apache ZooKeeper, until Ctrl-C",
+  details:
+    "The TLS flags apply to the client ports, and a SASL login in --client-configuration is ignored. " +
+    "The command presents no certificate to AdminServers, and trusts additional CAs through `NODE_EXTRA_CA_CERTS`. " +
+    "For HTTPS, use a reverse proxy, which may serve the dashboard under any path that ends with a slash.",
   args: [SERVERS_ARGUMENT],
   flags: [
     { syntax: "--port <port>", description: "the port to listen on; 0 for any free port", default: "8180" },

@@ -35,6 +35,14 @@ const certs = defineCommand({
   name: "certs",
   group: "security",
   summary: "create a CA, and certificates for servers and clients",
+  details: [
+    "Each certificate has its own directory, which contains these files:",
+    "  keystore.pem     the unencrypted private key and its certificate",
+    "  truststore.pem   the CA's certificate",
+    "  *.p12            both stores as PKCS#12, for Java 8u301 or later, Windows and browsers",
+    "  *.jks            both stores as JKS, for any Java version",
+    "  password         the password of the PKCS#12 and JKS files, for the passwordPath options",
+  ].join("\n"),
   examples: [
     "menagerie certs init",
     "menagerie certs server zk1.example.com 10.0.0.1",
@@ -54,7 +62,7 @@ const certs = defineCommand({
       summary: "create the key and certificate of a server",
       args: [
         { syntax: "<host>", description: "the server's host name" },
-        { syntax: "[hosts...]", description: "its other names and addresses" },
+        { syntax: "[hosts...]", description: "its other names, which may be wildcards, and its addresses" },
       ],
       flags: [daysFlag("365"), AT_FLAG],
       examples: ["menagerie certs server zk1.example.com 10.0.0.1"],
@@ -67,12 +75,18 @@ const certs = defineCommand({
     }),
     certsCommand("renew", {
       summary: "renew certificates",
+      details:
+        "A certificate is due in the last third of its lifetime. Keys, passwords and names stay the same. " +
+        "Renewing the CA also renews all other certificates.",
       args: [{ syntax: "[names...]", description: "the certificates to renew (default: all that are due)" }],
       flags: [daysFlag("the previous period")],
       examples: ["menagerie certs renew"],
     }),
     certsCommand("revoke", {
       summary: "revoke certificates, and write the revocation list",
+      details:
+        "The list also covers earlier versions of a renewed certificate, and is valid for as long as the CA. " +
+        "To reuse a revoked name, delete its directory and create a new certificate.",
       args: [
         {
           syntax: "[names...]",
@@ -94,7 +108,9 @@ const passwd = defineCommand<PasswdOptions>({
   name: "passwd",
   group: "security",
   summary: "set a user's password for SASL",
-  details: "The password is read from the terminal, or from the first line of standard input.",
+  details:
+    "The password is read from the terminal, or from the first line of standard input. " +
+    "The file has one `user:realm:hash` line for each user.",
   args: [
     {
       syntax: "<file>",
