@@ -124,7 +124,8 @@ const top = defineCommand<TopOptions>({
     },
     {
       syntax: "--once",
-      description: "print one screen as plain text, the default without a terminal; fails if no server responds",
+      description:
+        "print one screen as plain text, the default without a terminal; fails if no server responds",
     },
     JSON_FLAG,
     ...MEMBER_FLAGS,
