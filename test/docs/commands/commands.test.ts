@@ -1,27 +1,27 @@
 import { expect, it } from "vitest";
-import { BEFORE } from "./before.ts";
 import { EXCEPTIONS } from "./exceptions.ts";
-import { follow } from "./follow.ts";
-import { bare, stepsOf } from "./page-steps.ts";
+import { stepsOf, withoutComment } from "./page-steps.ts";
 import { PAGES, pagesWithCommands, readPage } from "./pages.ts";
+import { PREREQUISITES } from "./prerequisites.ts";
+import { runPage } from "./run-page.ts";
 
 it.each(pagesWithCommands("quick"))(
   "%s: its commands work in order and print the documented output",
   async (page) => {
-    await expect(follow(page)).resolves.toBeUndefined();
+    await expect(runPage(page)).resolves.toBeUndefined();
   },
 );
 
 it("every exception is a command that appears on its page, and is listed once", () => {
   const written = PAGES.flatMap((page) =>
     stepsOf(readPage(page)).flatMap((step) =>
-      step.kind === "command" ? [`${page}: ${bare(step.command)}`] : [],
+      step.kind === "command" ? [`${page}: ${withoutComment(step.command)}`] : [],
     ),
   );
   const rows = EXCEPTIONS.map(({ page, command }) => `${page}: ${command}`);
   expect(rows.filter((row) => !written.includes(row))).toEqual([]);
   expect(new Set(rows).size).toBe(rows.length);
-  expect(Object.keys(BEFORE).filter((page) => !PAGES.includes(page))).toEqual([]);
+  expect(Object.keys(PREREQUISITES).filter((page) => !PAGES.includes(page))).toEqual([]);
 });
 
 // docs/internals/protocol/ describes Apache's programs, and the example tests generate the output on their pages.

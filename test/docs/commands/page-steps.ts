@@ -35,7 +35,7 @@ export function stepsOf(page: string): Step[] {
 }
 
 /** Without its trailing comment. */
-export function bare(command: string): string {
+export function withoutComment(command: string): string {
   return command.replace(/\s+# .*$/, "");
 }
 

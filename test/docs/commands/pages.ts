@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { EXCEPTIONS } from "./exceptions.ts";
-import { bare, type Step, stepsOf } from "./page-steps.ts";
+import { type Step, stepsOf, withoutComment } from "./page-steps.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
@@ -34,10 +34,12 @@ export function pagesWithCommands(which: "quick" | "all"): readonly string[] {
 }
 
 /** The steps of a page, with the exceptions applied. */
-export function stepsToFollow(page: string): Step[] {
+export function stepsToRun(page: string): Step[] {
   return stepsOf(readPage(page)).flatMap((step): Step[] => {
     if (step.kind === "file") return [step];
-    const exception = EXCEPTIONS.find((row) => row.page === page && row.command === bare(step.command));
+    const exception = EXCEPTIONS.find(
+      (row) => row.page === page && row.command === withoutComment(step.command),
+    );
     if (exception === undefined) return [step];
     return exception.instead === undefined ? [] : [{ ...step, command: exception.instead }];
   });

@@ -20,9 +20,9 @@ const fs = require("node:fs");
 const [user, output, upload, method, data, seconds, retries] = ["-u", "-o", "--data-binary", "-X", "-d", "--max-time", "--retry"].map((flag) => process.argv.find((_, at, all) => all[at - 1] === flag));
 const headers = user ? { Authorization: "Basic " + btoa(user) } : {};
 const body = upload ? fs.readFileSync(upload.slice(1)) : data;
-const ask = (left) => fetch(url, { headers, body, method: method ?? (body ? "POST" : "GET") })
-  .catch((error) => (left > 0 ? require("node:timers/promises").setTimeout(1000, left - 1).then(ask) : Promise.reject(error)));
-ask(Number(retries)).then(async (answer) => {
+const send = (left) => fetch(url, { headers, body, method: method ?? (body ? "POST" : "GET") })
+  .catch((error) => (left > 0 ? require("node:timers/promises").setTimeout(1000, left - 1).then(send) : Promise.reject(error)));
+send(Number(retries)).then(async (answer) => {
   if (!answer.ok && process.argv.some((word) => /^(--fail|-f$)/.test(word))) process.exitCode = 22;
   if (output) fs.writeFileSync(output, Buffer.from(await answer.arrayBuffer()));
   else if (!seconds) console.log(await answer.text());

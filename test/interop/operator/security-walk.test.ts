@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { connect, type TlsOptions } from "../../../src/client/index.ts";
-import { stepsToFollow } from "../../docs/commands/pages.ts";
-import { Reader } from "../../docs/commands/reader.ts";
+import { PageRunner } from "../../docs/commands/page-runner.ts";
+import { stepsToRun } from "../../docs/commands/pages.ts";
 
 /** Keeps a session writing. The returned function stops it, and checks that it has lost nothing. */
 async function keepWriting(servers: string, path: string, tls?: TlsOptions): Promise<() => Promise<void>> {
@@ -35,28 +35,28 @@ async function keepWriting(servers: string, path: string, tls?: TlsOptions): Pro
 }
 
 test("docs/guides/security.md secures an open ensemble without losing a session or a write", async () => {
-  await using reader = await Reader.create({}, process.execPath);
-  const all = stepsToFollow("docs/guides/security.md");
+  await using runner = await PageRunner.create({}, process.execPath);
+  const all = stepsToRun("docs/guides/security.md");
   // The TLS procedure begins with its configuration file. The commands before it are for another server.
   const steps = all.slice(all.findIndex((step) => step.kind === "file"));
   const followUpTo = (text: string) => {
     const at = steps.findIndex((step) => step.kind === "command" && step.command.includes(text));
     expect(at).toBeGreaterThan(0);
-    return reader.follow(steps.splice(0, at));
+    return runner.runSteps(steps.splice(0, at));
   };
-  const plain = reader.address("localhost:2181,localhost:2182,localhost:2183");
-  const secure = reader.address("localhost:2281,localhost:2282,localhost:2283");
+  const plain = runner.address("localhost:2181,localhost:2182,localhost:2183");
+  const secure = runner.address("localhost:2281,localhost:2282,localhost:2283");
 
   await followUpTo("certs init");
   const endPlain = await keepWriting(plain, "/plain");
   await followUpTo("sed -i");
   await endPlain();
-  const keyStore = Buffer.from(reader.read("certs/billing/keystore.pem"));
+  const keyStore = Buffer.from(runner.read("certs/billing/keystore.pem"));
   const endSecure = await keepWriting(secure, "/secure", {
     keyStore,
-    ca: reader.read("certs/billing/truststore.pem"),
+    ca: runner.read("certs/billing/truststore.pem"),
   });
   await followUpTo("zkServer stop");
   await endSecure();
-  await reader.follow(steps);
+  await runner.runSteps(steps);
 }, 240_000);

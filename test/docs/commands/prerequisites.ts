@@ -1,5 +1,5 @@
 /** The prerequisites of a page. */
-interface Before {
+interface Prerequisites {
   /** Setup that runs before the page, in the same format as a page. */
   readonly text: string;
   /** Maps the page's hosts to local addresses. */
@@ -21,7 +21,7 @@ zkServer start /etc/${name}/zoo.cfg
 `;
 
 /** The pages that need more than the installed package. */
-export const BEFORE: Readonly<Record<string, Before>> = {
+export const PREREQUISITES: Readonly<Record<string, Prerequisites>> = {
   "docs/guides/migration.md": {
     text: `
 Save this as \`/etc/zookeeper/zoo.cfg\`:

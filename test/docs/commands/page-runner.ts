@@ -46,7 +46,7 @@ const SYSTEM_PATHS = /(?<![\w.])\/(?=(?:etc|var\/lib|var\/log|opt|srv|tmp)\/)/g;
  * Simulates a reader of a page: runs its commands in order in one shell of a new checkout, and compares the output with
  * the page. Ports and absolute paths are remapped, so that pages can run concurrently.
  */
-export class Reader implements AsyncDisposable {
+export class PageRunner implements AsyncDisposable {
   readonly #checkout: Checkout;
   readonly #ports: ReadonlyMap<string, string>;
   readonly #hosts: Readonly<Record<string, string>>;
@@ -89,7 +89,7 @@ export class Reader implements AsyncDisposable {
   }
 
   /** Takes the local addresses of the page's hosts: `{ "zk1:2181": "localhost:2181" }`. `node` runs all commands. */
-  static async create(hosts: Readonly<Record<string, string>>, node: string): Promise<Reader> {
+  static async create(hosts: Readonly<Record<string, string>>, node: string): Promise<PageRunner> {
     const checkout = await Checkout.create();
     const ports = new Map<string, string>();
     for (const port of PORTS) ports.set(port, String(await freePort()));
@@ -97,7 +97,7 @@ export class Reader implements AsyncDisposable {
     const base = await freeBasePort([0, 707, 1007, 1707].flatMap((first) => [first, first + 1, first + 2]));
     for (const i of [0, 1, 2]) ports.set(String(2181 + i), String(base + i));
     for (const i of [0, 1, 2]) ports.set(String(3188 + i), String(base + 1007 + i));
-    return new Reader(checkout, ports, hosts, node);
+    return new PageRunner(checkout, ports, hosts, node);
   }
 
   /** The local address that replaces one in the page, such as `localhost:2181`. */
@@ -111,7 +111,7 @@ export class Reader implements AsyncDisposable {
   }
 
   /** @throws if a command fails, or its output differs from the page. */
-  async follow(steps: readonly Step[]): Promise<void> {
+  async runSteps(steps: readonly Step[]): Promise<void> {
     for (const step of steps) {
       if (step.kind === "command") await this.#type(step);
       else this.#write(this.#here(step.path), this.#here(step.text));
@@ -125,11 +125,11 @@ export class Reader implements AsyncDisposable {
     if (step.typed.length > 0) this.#write(typed, this.#here(`${step.typed.join("\n")}\n`));
     if (SERVES.test(command)) {
       await this.#pressCtrlC();
-      const pid = await this.#ask(`{ ${command}\n} <${typed} >${output} 2>&1 & echo $!`);
+      const pid = await this.#runInShell(`{ ${command}\n} <${typed} >${output} 2>&1 & echo $!`);
       await this.#untilShown(step, output, Number(pid));
       return;
     }
-    const code = await this.#ask(`{ ${command}\n} <${typed} >${output} 2>&1; echo $?`);
+    const code = await this.#runInShell(`{ ${command}\n} <${typed} >${output} 2>&1; echo $?`);
     const messages = readFileSync(output, "utf8");
     if (code !== "0") throw new Error(`exit code ${code} of: ${command}\n${messages}`);
     const missing = this.#firstMissing(step, messages);
@@ -140,7 +140,7 @@ export class Reader implements AsyncDisposable {
     const messages = (): string => (existsSync(output) ? readFileSync(output, "utf8") : "");
     const isShown = (): boolean => messages() !== "" && this.#firstMissing(step, messages()) === undefined;
     const hasEnded = async (): Promise<boolean> =>
-      (await this.#ask(`kill -0 ${pid} 2>/dev/null; echo $?`)) !== "0";
+      (await this.#runInShell(`kill -0 ${pid} 2>/dev/null; echo $?`)) !== "0";
     // The error below is more informative than a timeout.
     await until("the output", () => isShown() || hasEnded(), TIMEOUT_MS).catch(() => {});
     if (!isShown())
@@ -162,7 +162,7 @@ export class Reader implements AsyncDisposable {
     });
   }
 
-  #ask(command: string): Promise<string> {
+  #runInShell(command: string): Promise<string> {
     const answer = once(this.#answers, "line").then(([line]) => line as string);
     this.#shell.stdin!.write(`${command}\n`);
     return answer;
@@ -189,7 +189,7 @@ export class Reader implements AsyncDisposable {
   }
 
   async #pressCtrlC(): Promise<void> {
-    await this.#ask('for job in $(jobs -p); do kill -INT -- "-$job"; done; wait; echo');
+    await this.#runInShell('for job in $(jobs -p); do kill -INT -- "-$job"; done; wait; echo');
   }
 
   /** Stops whatever the page has left running. */
