@@ -7,6 +7,7 @@ import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
 import type { Stage } from "../stage.ts";
 import { cost, type Measured, type Workload } from "../workloads.ts";
+import { longWork, requireCount, timeAndStall } from "./long-work.ts";
 
 type Library = typeof import("../../src/client/index.ts") & typeof import("../../src/recipes/index.ts");
 
@@ -31,16 +32,9 @@ async function fill({ op }: Library, zk: Client, parent: string, count: number):
   }
 }
 
-/** Returns the time that `work` takes and the server's longest stall meanwhile, in ms. */
-async function timed(cluster: Cluster, work: () => Promise<number>, expected: number): Promise<number[]> {
-  const server = cluster.processes[0]!;
-  await cluster.settle();
-  await server.takeStallMs();
-  const startMs = performance.now();
-  const count = await work();
-  const tookMs = performance.now() - startMs;
-  if (count !== expected) throw new Error(`${count} znodes instead of ${expected}`);
-  return [tookMs, await server.takeStallMs()];
+/** Like `timeAndStall`, for work that must visit `expected` znodes. */
+function timed(cluster: Cluster, work: () => Promise<number>, expected: number): Promise<number[]> {
+  return timeAndStall(cluster, async () => requireCount(await work(), expected));
 }
 
 async function wideParent(stage: Stage): Promise<Measured> {
@@ -91,7 +85,7 @@ async function treeCache(stage: Stage): Promise<Measured> {
   return { metrics: [cost("one parent", "ms"), cost("1,000 parents", "ms")], figures };
 }
 
-/** The workloads of `npm run bench -- bulk`: Menagerie's client on large subtrees. */
+/** The workloads of `npm run bench -- bulk`: large subtrees and large requests. */
 export const BULK_WORKLOADS: readonly Workload[] = [
   {
     name: "wide-parent",
@@ -99,4 +93,5 @@ export const BULK_WORKLOADS: readonly Workload[] = [
     run: wideParent,
   },
   { name: "tree-cache", title: "load a TreeCache of 100,000 znodes", run: treeCache },
+  { name: "long-work", title: "single requests that take the server longest", run: longWork },
 ];
