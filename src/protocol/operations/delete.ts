@@ -2,8 +2,25 @@ import { int, record, ustring, type ValueOf } from "../record.ts";
 import { writePathAndNumber } from "./call-arguments.ts";
 import type { Operation } from "./operation.ts";
 
-export const DeleteRequest = record("DeleteRequest", { path: ustring, version: int });
-export const DeleteTxn = record("DeleteTxn", { path: ustring });
+export const DeleteRequest = record(
+  "DeleteRequest",
+  { path: ustring, version: int },
+  {
+    read: (reader) => ({ path: reader.readString(), version: reader.readInt() }),
+    write(writer, { path, version }) {
+      writer.writeString(path);
+      writer.writeInt(version);
+    },
+  },
+);
+export const DeleteTxn = record(
+  "DeleteTxn",
+  { path: ustring },
+  {
+    read: (reader) => ({ path: reader.readString() }),
+    write: (writer, { path }) => writer.writeString(path),
+  },
+);
 export type DeleteTxn = ValueOf<typeof DeleteTxn>;
 
 const operation = {

@@ -6,7 +6,17 @@ import { readStat } from "../stat-reader.ts";
 import { writePathAndFlag } from "./call-arguments.ts";
 import type { Operation } from "./operation.ts";
 
-export const GetDataRequest = record("GetDataRequest", { path: ustring, watch: boolean });
+export const GetDataRequest = record(
+  "GetDataRequest",
+  { path: ustring, watch: boolean },
+  {
+    read: (reader) => ({ path: reader.readString(), watch: reader.readBoolean() }),
+    write(writer, { path, watch }) {
+      writer.writeString(path);
+      writer.writeBoolean(watch);
+    },
+  },
+);
 export const GetDataResponse = record("GetDataResponse", { data: buffer, stat: Stat });
 
 export function readDataAndStat(reader: JuteReader): { data: Uint8Array | null; stat: Stat } {

@@ -34,7 +34,7 @@ function writeParts(writer: JuteWriter, { extra }: CallArguments): void {
 function readResults(reader: JuteReader): readonly MultiResult[] {
   return readMultiResponse(reader).map((result) =>
     result.type === getData.opcode && result.data !== null
-      ? { ...result, data: Buffer.from(result.data) }
+      ? { type: result.type, data: Buffer.from(result.data), stat: result.stat }
       : result,
   );
 }
