@@ -13,31 +13,29 @@ import type { PrepareContext } from "./operation.ts";
 export const closeSession = writeOperation("closeSession", {
   prepare(context) {
     context.startClosingSession();
-    const paths = context.changes.ephemeralsOf(context.session);
-    recordDeletes(context, paths);
     // The list is optional: without it, each server finds the same ephemerals in its own tree (storage-formats 3.6).
-    const isListed = context.listsEphemeralsInCloseSession && context.budget.hasRoomForPaths(paths);
-    return { type: OpCode.closeSession, paths2Delete: isListed ? paths : null };
+    const paths2Delete = context.listsEphemeralsInCloseSession
+      ? context.budget.listIfRoom(context.changes.ephemeralsOf(context.session))
+      : null;
+    recordDeletes(context);
+    return { type: OpCode.closeSession, paths2Delete };
   },
   respond() {},
 });
 
 /** Changes each parent once, however many children it loses, because each change digests all of its data again. */
-function recordDeletes(context: PrepareContext, paths: readonly string[]): void {
-  const { changes, zxid } = context;
+function recordDeletes(context: PrepareContext): void {
+  const { changes, session, tree, zxid } = context;
   const parents = new Map<TextKey, { readonly record: ChangeRecord; lost: number }>();
-  for (const path of paths) {
-    const node = changes.find(path);
-    if (node === undefined) continue;
-    const parentPath = parentOf(path)!;
+  const lose = (parentPath: string, lost: number): void => {
     const key = textKeyOf(parentPath);
     const parent = parents.get(key);
-    if (parent !== undefined) parent.lost++;
-    else {
-      const record = changes.find(parentPath);
-      if (record === undefined) continue;
-      parents.set(key, { record, lost: 1 });
-    }
+    const record = parent?.record ?? changes.find(parentPath);
+    if (record !== undefined) parents.set(key, { record, lost: lost + (parent?.lost ?? 0) });
+  };
+  for (const [row, lost] of changes.removeUnrecordedEphemerals(session)) lose(tree.pathOf(row), lost);
+  for (const node of changes.recordedEphemeralsOf(session)) {
+    lose(parentOf(node.path)!, 1);
     recordGone(context, node);
   }
   for (const { record, lost } of parents.values()) {

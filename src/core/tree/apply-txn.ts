@@ -3,8 +3,8 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import type { Stat } from "../../protocol/records/data.ts";
 import type { TxnHeader } from "../../protocol/records/txn.ts";
+import type { SessionId } from "../../protocol/session-id.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
-import type { OwnerIndex } from "./owner-index.ts";
 import type { ChangeResult, TreeChanges } from "./tree-changes.ts";
 import type { ChangeSink, DataTreeOptions, NodeRef, TxnResult } from "./tree-types.ts";
 
@@ -14,10 +14,9 @@ const NO_PATH = "null";
 /** The parts of the tree that {@link TxnApplier} uses. */
 export interface TxnApplierDeps {
   readonly changes: TreeChanges;
-  readonly owners: OwnerIndex;
   readonly options: DataTreeOptions;
   stat(row: NodeRef): Stat;
-  pathOf(row: NodeRef): string;
+  ephemeralsOf(session: SessionId): readonly string[];
 }
 
 /** Applies a txn of any type to the tree. Live commits and log replay both use this code. */
@@ -108,15 +107,14 @@ export class TxnApplier {
 
   /** Deletes the paths listed in the txn, whoever owns them now, and then the session's remaining ephemerals. */
   #closeSession(header: TxnHeader, listed: readonly (string | null)[] | null, sink: ChangeSink): void {
-    for (const path of listed ?? []) this.#changes.delete(path ?? NO_PATH, header.zxid, sink);
-    const rest = Array.from(this.#parts.owners.ephemeralsOf(header.clientId), (row) =>
-      this.#parts.pathOf(row),
-    );
-    if (listed !== null && rest.length > 0) {
-      const { clientId: session, zxid } = header;
-      this.#parts.options.onReport?.({ kind: "ephemeralsMissingInTxn", session, zxid, paths: rest });
+    const { clientId: session, zxid } = header;
+    if (listed !== null) {
+      for (const path of listed) this.#changes.delete(path ?? NO_PATH, zxid, sink);
+      const paths = this.#parts.ephemeralsOf(session);
+      if (paths.length === 0) return;
+      this.#parts.options.onReport?.({ kind: "ephemeralsMissingInTxn", session, zxid, paths });
     }
-    for (const path of rest) this.#changes.delete(path, header.zxid, sink);
+    this.#changes.deleteEphemerals(session, zxid, sink);
   }
 }
 

@@ -57,10 +57,9 @@ export class DataTree extends ZnodeReader {
     this.#changes = new TreeChanges(parts);
     this.#applier = new TxnApplier({
       changes: this.#changes,
-      owners: this.#owners,
       options,
       stat: (row) => this.stat(row),
-      pathOf: (row) => this.pathOf(row),
+      ephemeralsOf: (session) => this.ephemeralsOf(session),
     });
     this.loader = new TreeLoader(parts, this.#changes, ownerRules, options);
     plantSystemZnodes(this.loader);
@@ -131,16 +130,16 @@ export class DataTree extends ZnodeReader {
 
   /** Paths of the session's ephemerals, in the order of their creation. */
   ephemeralsOf(session: SessionId): readonly string[] {
-    // Most are siblings, so the path of their parent is built once.
-    let parent = this.store.root;
-    let prefix = "";
-    return Array.from(this.#owners.ephemeralsOf(session), (row) => {
-      if (this.parent(row) !== parent) {
-        parent = this.parent(row);
-        prefix = parent === this.store.root ? "" : this.pathOf(parent);
-      }
-      return `${prefix}/${this.nameOf(row)}`;
-    });
+    return [...this.ephemeralPathsOf(session)];
+  }
+
+  /** Like {@link ephemeralsOf}, but builds each path when it is consumed. */
+  ephemeralPathsOf(session: SessionId): Iterable<string> {
+    return this.store.paths(this.#owners.ephemeralsOf(session));
+  }
+
+  ephemeralRowsOf(session: SessionId): Iterable<NodeRef> {
+    return this.#owners.ephemeralsOf(session);
   }
 
   ephemeralCountOf(session: SessionId): number {
@@ -162,7 +161,7 @@ export class DataTree extends ZnodeReader {
    */
   removeEphemerals(session: SessionId, sink: ChangeSink): readonly string[] {
     const paths = this.ephemeralsOf(session);
-    for (const path of paths) this.#changes.delete(path, this.lastProcessedZxid, sink);
+    this.#changes.deleteEphemerals(session, this.lastProcessedZxid, sink);
     return paths;
   }
 

@@ -73,12 +73,18 @@ function nameEqualsWide(
   return from === bytesEnd;
 }
 
+/** Copying a short name here is cheaper than creating a Buffer around it. */
+const SHORT_NAME = Buffer.alloc(256);
+
 /** Decodes a name into a new string. Unlike a substring, it does not keep a whole path in memory. */
 export function decodeName(bytes: Uint8Array, at: number, length: number): string {
   const end = at + length;
+  const isShort = length <= SHORT_NAME.length;
   for (let i = at; i < end; i++) {
     if (bytes[i]! >= 0x80) return decodeWide(bytes, at, end);
+    if (isShort) SHORT_NAME[i - at] = bytes[i]!;
   }
+  if (isShort) return SHORT_NAME.toString("latin1", 0, length);
   return Buffer.from(bytes.buffer, bytes.byteOffset + at, length).toString("latin1");
 }
 

@@ -19,6 +19,8 @@ export class OwnerIndex {
   readonly #containers = new Set<NodeRef>();
   readonly #ttls = new Set<NodeRef>();
   #ephemeralCount = 0;
+  /** The session that was looked up last. Formatting its key would take longer than the rest of a delete. */
+  #recent: SessionRows | undefined;
 
   constructor(rules: OwnerRules) {
     this.#rules = rules;
@@ -52,9 +54,11 @@ export class OwnerIndex {
         this.#ttls.add(row);
         return;
       case "session": {
-        const id = new Int64(ownerHi, ownerLo);
-        let session = this.#sessions.get(id.key);
-        if (session === undefined) this.#sessions.set(id.key, (session = { id, rows: new Set() }));
+        let session = this.#sessionOf(ownerHi, ownerLo);
+        if (session === undefined) {
+          session = { id: new Int64(ownerHi, ownerLo), rows: new Set() };
+          this.#sessions.set(session.id.key, session);
+        }
         session.rows.add(row);
         this.#ephemeralCount++;
         return;
@@ -65,12 +69,23 @@ export class OwnerIndex {
 
   remove(row: NodeRef, ownerHi: number, ownerLo: number): void {
     if (ownerHi === 0 && ownerLo === 0) return;
-    if (this.#containers.delete(row) || this.#ttls.delete(row)) return;
-    const { key } = new Int64(ownerHi, ownerLo);
-    const session = this.#sessions.get(key);
+    const kind = this.#rules.kindOf(ownerHi, ownerLo);
+    if (kind !== "session") {
+      (kind === "container" ? this.#containers : this.#ttls).delete(row);
+      return;
+    }
+    const session = this.#sessionOf(ownerHi, ownerLo);
     if (session === undefined || !session.rows.delete(row)) return;
     this.#ephemeralCount--;
-    if (session.rows.size === 0) this.#sessions.delete(key);
+    if (session.rows.size > 0) return;
+    this.#sessions.delete(session.id.key);
+    this.#recent = undefined;
+  }
+
+  #sessionOf(hi: number, lo: number): SessionRows | undefined {
+    if (this.#recent?.id.hi !== hi || this.#recent.id.lo !== lo)
+      this.#recent = this.#sessions.get(new Int64(hi, lo).key);
+    return this.#recent;
   }
 
   /** Rows of the session's ephemerals, in the order of their creation. */

@@ -1,10 +1,11 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { ACL } from "../../protocol/records/data.ts";
+import type { SessionId } from "../../protocol/session-id.ts";
 import type { AclCache } from "./acl-cache.ts";
 import type { DigestTracker } from "./digest-tracker.ts";
 import { DoubleField, IntField } from "./node-rows.ts";
 import type { OwnerIndex } from "./owner-index.ts";
-import { ROOT_PATH } from "./path.ts";
+import { childOf, ROOT_PATH } from "./path.ts";
 import type { QuotaRegistry } from "./quota.ts";
 import { rowDigest } from "./row-digest.ts";
 import { SubtreeCounter } from "./subtree-counter.ts";
@@ -113,13 +114,41 @@ export class TreeChanges {
     this.#raisePzxid(parent, path, slash, zxid);
     const row = this.#store.child(parent, path, slash + 1, path.length);
     if (row === NO_NODE) return ErrorCode.NONODE;
+    this.#deleteChild(parent, slash === 0 ? ROOT_PATH : path.slice(0, slash), row, path, slash + 1, sink);
+    return parent;
+  }
+
+  /** Deletes all ephemerals of a session. No path is looked up, and consecutive siblings share their parent's work. */
+  deleteEphemerals(session: SessionId, zxid: number, sink: ChangeSink): void {
+    const store = this.#store;
+    let parent: NodeRef = NO_NODE;
+    let parentPath = "";
+    let prefix = "";
+    for (const row of this.#owners.ephemeralsOf(session)) {
+      if (store.parent(row) !== parent) {
+        parent = store.parent(row);
+        parentPath = store.path(parent);
+        prefix = childOf(parentPath, "");
+        this.#raisePzxid(parent, prefix, prefix.length - 1, zxid);
+      }
+      this.#deleteChild(parent, parentPath, row, prefix + store.name(row), prefix.length, sink);
+    }
+  }
+
+  #deleteChild(
+    parent: NodeRef,
+    parentPath: string,
+    row: NodeRef,
+    path: string,
+    nameAt: number,
+    sink: ChangeSink,
+  ): void {
     if (this.#store.firstChild(row) !== NO_NODE) this.#removeDescendants(row, path);
     const aclSlot = this.#store.rows.int(row, IntField.aclSlot);
-    this.#remove(row, path);
+    this.#remove(row, path, nameAt);
     sink.deleted(path, this.#acls.idOf(aclSlot));
-    sink.childrenChanged(slash === 0 ? ROOT_PATH : path.slice(0, slash), this.#aclIdOf(parent));
+    sink.childrenChanged(parentPath, this.#aclIdOf(parent));
     this.#acls.release(aclSlot);
-    return parent;
   }
 
   /** Replaces a znode's data and sets its version to `version`. */
@@ -203,19 +232,19 @@ export class TreeChanges {
     for (let row = firstLeaf(store, top); row !== top; row = firstLeaf(store, top)) {
       const path = `${topPath}/${pathBelow(store, top, row)}`;
       const aclSlot = store.rows.int(row, IntField.aclSlot);
-      this.#remove(row, path);
+      this.#remove(row, path, path.lastIndexOf("/") + 1);
       this.#acls.release(aclSlot);
     }
   }
 
-  #remove(row: NodeRef, path: string): void {
+  #remove(row: NodeRef, path: string, nameAt: number): void {
     const { rows } = this.#store;
     const bytes = this.#store.dataLength(row);
     if (this.#digests.isEnabled) this.#digests.sum.subtract(rows.int(row, IntField.digest) >>> 0);
     const { ephemeralCount } = this.#owners;
     this.#owners.remove(row, rows.int(row, IntField.ownerHi), rows.int(row, IntField.ownerLo));
     this.ephemerals.changed(path, this.#owners.ephemeralCount - ephemeralCount);
-    this.#store.removeLeaf(row, path, path.lastIndexOf("/") + 1, path.length);
+    this.#store.removeLeaf(row, path, nameAt, path.length);
     this.#pathChars -= path.length;
     this.#quota.deleted(path, bytes);
   }

@@ -238,6 +238,19 @@ export class ZnodeStore {
     return `/${path}`;
   }
 
+  /** The paths of rows other than the root. Consecutive siblings share the work for the path of their parent. */
+  *paths(rows: Iterable<NodeRef>): Iterable<string> {
+    let parent = this.root;
+    let prefix = "/";
+    for (const row of rows) {
+      if (this.parent(row) !== parent) {
+        parent = this.parent(row);
+        prefix = parent === this.root ? "/" : `${this.path(parent)}/`;
+      }
+      yield prefix + this.name(row);
+    }
+  }
+
   firstChild(row: NodeRef): NodeRef {
     return this.rows.int(row, IntField.firstChild);
   }

@@ -7,7 +7,7 @@ import type { DataTree } from "../../tree/data-tree.ts";
 import { DigestSum, nodeDigest } from "../../tree/digest.ts";
 import { parentOf } from "../../tree/path.ts";
 import { type TextKey, textKeyOf } from "../../tree/text-key.ts";
-import type { NodeRef } from "../../tree/tree-types.ts";
+import { NO_NODE, type NodeRef } from "../../tree/tree-types.ts";
 
 /** The map of records is copied at most once in this many releases, so that copying costs little for each. */
 const RENEWAL_RELEASES_MIN = 512;
@@ -74,6 +74,15 @@ export class ChangeRecord {
   }
 }
 
+/** One change that deletes all ephemerals that a session has in the tree, except those that have a record. */
+class SessionEnd {
+  readonly session: SessionId;
+
+  constructor(session: SessionId) {
+    this.session = session;
+  }
+}
+
 /**
  * Tracks the znodes changed by txns that are prepared but not yet applied. Validation looks here before it looks in the
  * tree, so pipelined writes behave as if executed one by one (client-protocol 4.3). It also computes the digest that
@@ -85,7 +94,9 @@ export class OutstandingChanges {
   #records = new Map<TextKey, ChangeRecord>();
   #releasedSinceRenewal = 0;
   /** One element per change, in the order of preparation. */
-  readonly #changes = new Fifo<ChangeRecord>();
+  readonly #changes = new Fifo<ChangeRecord | SessionEnd>();
+  /** The keys of the sessions that have a {@link SessionEnd} among the changes. */
+  readonly #ending = new Set<string>();
   readonly #digest = new DigestSum();
   /** The undo log of the multi being prepared, oldest first. `before` is undefined for a newly tracked record. */
   #undo: { readonly record: ChangeRecord; readonly before: ChangeRecord | undefined }[] | undefined;
@@ -109,15 +120,23 @@ export class OutstandingChanges {
 
   exists(path: string): boolean {
     const record = this.#records.get(textKeyOf(path));
-    return record === undefined ? this.#tree.lookup(path) >= 0 : record.exists;
+    return record === undefined ? this.#lookup(path) >= 0 : record.exists;
   }
 
   /** Returns the znode's future state, or undefined if it will not exist. Call {@link change} before modifying it. */
   find(path: string): ChangeRecord | undefined {
     const record = this.#records.get(textKeyOf(path));
     if (record !== undefined) return record.exists ? record : undefined;
-    const node = this.#tree.lookup(path);
+    const node = this.#lookup(path);
     return node < 0 ? undefined : this.#fromTree(path, node);
+  }
+
+  /** Finds a znode that has no record, unless the end of its session will delete it. */
+  #lookup(path: string): NodeRef {
+    const tree = this.#tree;
+    const node = tree.lookup(path);
+    if (this.#ending.size === 0 || node === NO_NODE || tree.ownerKind(node) !== "session") return node;
+    return this.#ending.has(tree.ephemeralOwner(node).key) ? NO_NODE : node;
   }
 
   /** Must be called before the txn being prepared modifies `record`. Call {@link changed} afterwards. */
@@ -183,6 +202,10 @@ export class OutstandingChanges {
   release(count: number): void {
     for (let i = 0; i < count; i++) {
       const record = this.#changes.shift()!;
+      if (record instanceof SessionEnd) {
+        this.#ending.delete(record.session.key);
+        continue;
+      }
       if (--record.pendingCount > 0) continue;
       if (record.isEphemeral && record.exists) this.#ephemeralsPending--;
       this.#records.delete(textKeyOf(record.path));
@@ -201,22 +224,60 @@ export class OutstandingChanges {
     this.#releasedSinceRenewal = 0;
   }
 
-  /** The session's ephemerals once everything outstanding is applied. */
-  ephemeralsOf(session: SessionId): readonly string[] {
-    const committed = this.#tree.ephemeralsOf(session);
-    if (this.#changes.length === 0) return committed;
-    const paths = new Map<TextKey, string>();
-    for (const path of committed) {
-      const record = this.#records.get(textKeyOf(path));
-      if (record === undefined || (record.exists && isOwnedBy(record, session)))
-        paths.set(textKeyOf(path), path);
+  /** The session's ephemerals once everything outstanding is applied. Paths are built only as they are consumed. */
+  *ephemeralsOf(session: SessionId): Iterable<string> {
+    const recorded = new Set(this.recordedEphemeralsOf(session));
+    const isEnding = this.#ending.has(session.key);
+    for (const path of this.#tree.ephemeralPathsOf(session)) {
+      const record = this.#records.size === 0 ? undefined : this.#records.get(textKeyOf(path));
+      if (record === undefined ? !isEnding : recorded.delete(record)) yield path;
     }
-    if (this.#ephemeralsPending > 0) {
-      for (const record of this.#records.values()) {
-        if (record.exists && isOwnedBy(record, session)) paths.set(textKeyOf(record.path), record.path);
-      }
+    for (const { path } of recorded) yield path;
+  }
+
+  /** The records of the znodes that the session will own. */
+  recordedEphemeralsOf(session: SessionId): ChangeRecord[] {
+    const owned: ChangeRecord[] = [];
+    if (this.#ephemeralsPending === 0) return owned;
+    for (const record of this.#records.values())
+      if (record.exists && isOwnedBy(record, session)) owned.push(record);
+    return owned;
+  }
+
+  /**
+   * Deletes the session's ephemerals that have no record, as a single change: a record for each would take several
+   * times as long. It cannot be rolled back. The caller must delete {@link recordedEphemeralsOf} and update the parents.
+   *
+   * @returns how many children each parent loses, by its row
+   */
+  removeUnrecordedEphemerals(session: SessionId): ReadonlyMap<NodeRef, number> {
+    const tree = this.#tree;
+    const losses = new Map<NodeRef, number>();
+    if (tree.ephemeralCountOf(session) === 0 || this.#ending.has(session.key)) return losses;
+    const recorded = this.#recordedRows(session);
+    if (this.#hasDigest && this.#changes.length === 0) this.#digest.set(tree.treeDigest());
+    for (const row of tree.ephemeralRowsOf(session)) {
+      if (recorded.has(row)) continue;
+      if (this.#hasDigest) this.#digest.subtract(tree.nodeDigest(row));
+      const parent = tree.parent(row);
+      losses.set(parent, (losses.get(parent) ?? 0) + 1);
     }
-    return [...paths.values()];
+    this.#ending.add(session.key);
+    this.#changes.push(new SessionEnd(session));
+    return losses;
+  }
+
+  /** Rows that have a record, including all such rows of the session. It visits the smaller of the two collections. */
+  #recordedRows(session: SessionId): ReadonlySet<NodeRef> {
+    const tree = this.#tree;
+    const rows = new Set<NodeRef>();
+    if (this.#records.size < tree.ephemeralCountOf(session)) {
+      for (const { path } of this.#records.values()) rows.add(tree.lookup(path));
+    } else {
+      for (const path of tree.ephemeralPathsOf(session))
+        if (this.#records.has(textKeyOf(path))) rows.add(tree.lookup(path));
+    }
+    return rows;
   }
 
   /** The znodes below `top` that will exist but are not in the tree yet, by the path of their parent. */

@@ -80,10 +80,15 @@ export class TxnBudget {
     return this.#bytesLeft >= 0;
   }
 
-  /** Whether a txn that lists these paths stays within the size limit. */
-  hasRoomForPaths(paths: readonly string[]): boolean {
+  /** Collects the paths, or returns null as soon as a txn that lists them would exceed the size limit. */
+  listIfRoom(paths: Iterable<string>): string[] | null {
+    const listed: string[] = [];
     let bytes = FRAME_BYTES;
-    for (const path of paths) bytes += 4 + path.length * 3;
-    return bytes <= this.#recordBytesMax;
+    for (const path of paths) {
+      bytes += 4 + path.length * 3;
+      if (bytes > this.#recordBytesMax) return null;
+      listed.push(path);
+    }
+    return listed;
   }
 }

@@ -1,0 +1,77 @@
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { OpCode } from "../../src/protocol/opcode.ts";
+import { SubtreeRequest } from "../../src/protocol/operations/bulk/reads.ts";
+import { DeleteRequest, SetDataRequest } from "../../src/protocol/records/proto.ts";
+import { bulkMulti, createOp } from "../support/core/bulk-requests.ts";
+import { bytes, zk } from "../support/core/core-client.ts";
+import { CoreHarness } from "../support/core/core-harness.ts";
+
+const SESSIONS = 4;
+const PARENTS = ["/a", "/b"];
+const PATHS = ["/e", "/a/0", "/a/1", "/a/2", "/a/3", "/b/0", "/b/1"];
+
+const session = fc.nat(SESSIONS - 1);
+const path = fc.constantFrom(...PATHS, ...PARENTS);
+const REQUESTS = {
+  ephemeral: (path: string) => [OpCode.create, zk.createBody(path, { flags: 1 })],
+  persistent: (path: string) => [OpCode.create, zk.createBody(path)],
+  delete: (path: string) => [OpCode.delete, DeleteRequest.encode({ path, version: -1 })],
+  set: (path: string) => [OpCode.setData, SetDataRequest.encode({ path, data: bytes(path), version: -1 })],
+  remove: (path: string) => [OpCode.removeRecursive, SubtreeRequest.encode({ path, limit: -1 })],
+  failingMulti: (path: string) => [OpCode.multi, bulkMulti([createOp(path), createOp("/no/parent")])],
+  close: () => [OpCode.closeSession, undefined],
+} satisfies Record<string, (path: string) => [number, Uint8Array | undefined]>;
+
+const step = fc.record({
+  session,
+  path,
+  kind: fc.constantFrom(...(Object.keys(REQUESTS) as (keyof typeof REQUESTS)[])),
+  persisted: fc.constantFrom(0, 0, 0, 1, 2),
+});
+type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
+
+/** Returns the txns, with the digest that each predicts, and the tree's final digest. */
+function run(
+  owners: readonly number[],
+  steps: readonly Step[],
+  isListed: boolean,
+  isPipelined: boolean,
+): unknown {
+  const harness = new CoreHarness({ server: { listsEphemeralsInCloseSession: isListed } });
+  const clients = Array.from({ length: SESSIONS }, () => harness.connect());
+  for (const parent of PARENTS) zk.created(clients[0]!, parent);
+  for (const [at, owner] of owners.entries()) zk.created(clients[owner]!, PATHS[at]!, { flags: 1 });
+  harness.autoPersist = !isPipelined;
+  const closed = new Set<number>();
+  for (const { session, path, kind, persisted } of steps) {
+    if (closed.has(session)) continue;
+    if (kind === "close") closed.add(session);
+    const [type, body] = REQUESTS[kind](path);
+    clients[session]!.request(type, body);
+    harness.persist(persisted);
+  }
+  harness.persist();
+  expect(harness.digestMismatches).toEqual([]);
+  const txns = harness.txns().map(({ body, digest }) => ({
+    // The order of the list depends on which creates are outstanding.
+    body: body.type === OpCode.closeSession ? body.paths2Delete?.toSorted() : body,
+    digest,
+  }));
+  return { txns, digest: harness.machine.database.tree.treeDigest() };
+}
+
+it("writes that are prepared while sessions end have the same txns as if each had waited for the one before", () => {
+  const owners = fc.array(session, { minLength: 3, maxLength: PATHS.length });
+  fc.assert(
+    fc.property(
+      owners,
+      fc.array(step, { minLength: 4, maxLength: 24 }),
+      fc.boolean(),
+      (owners, steps, isListed) => {
+        expect(run(owners, steps, isListed, true)).toEqual(run(owners, steps, isListed, false));
+      },
+    ),
+    { numRuns: 400 },
+  );
+});
