@@ -1,6 +1,18 @@
 /** Enough requests in flight to hide network latency, but few enough to be fair to other clients. */
 const IN_FLIGHT_DEFAULT = 64;
 
+/** Requests each item of `source` while the one before is being used. `source` is not closed after an early exit. */
+export async function* readAhead<T>(source: AsyncIterable<T>): AsyncGenerator<T, void, undefined> {
+  const items = source[Symbol.asyncIterator]();
+  for (let item = await items.next(); item.done !== true; ) {
+    const next = items.next();
+    // A failure is reported when the consumer gets to this item, which it may never do.
+    next.catch(() => {});
+    yield item.value;
+    item = await next;
+  }
+}
+
 /**
  * Runs `task` on all items, at most `limit` at a time, and resolves with the results in order. Rejects with the first
  * error, and starts no further task after it.

@@ -1,6 +1,6 @@
 import { isNumber, mustBe, type OptionsOf, options, Schema, string } from "../base/arguments/index.ts";
 import { batches } from "../base/batches.ts";
-import { inParallel } from "../base/concurrency.ts";
+import { inParallel, readAhead } from "../base/concurrency.ts";
 import {
   type Client,
   type GapEvent,
@@ -222,21 +222,24 @@ export class TreeCache implements AsyncDisposable {
         for (const { name, data, stat } of children) keep({ path: childOf(path, name), data, stat });
         return;
       }
-      const all = (await this.#list(path)).map((name) => childOf(path, name));
-      const read = async (paths: string[]): Promise<void> => {
+      const read = async (names: string[]): Promise<void> => {
         if (this.#isClosed) return;
+        const paths = names.map((name) => childOf(path, name));
         const results = await retryAcrossSessions(client, () => client.getMany(paths, FOR_EVER));
         for (const [at, result] of results.entries()) {
           if (result.isOk) keep({ path: paths[at]!, data: result.data, stat: result.stat });
           else if (result.error.code !== "NONODE") throw result.error;
         }
       };
-      // With two requests in flight, the server reads one part while the other is decoded here.
-      await inParallel(
-        batches(all, { count: STEP_ZNODES / 2, bytes: Number.POSITIVE_INFINITY, bytesOf: () => 0 }),
-        read,
-        2,
-      );
+      let cursor: string | undefined;
+      await retryAcrossSessions(client, async () => {
+        for await (const page of readAhead(client.childrenPages(path, { ...LARGE_PAGES, cursor }))) {
+          if (this.#isClosed) return;
+          // With two requests in flight, the server reads one part while the other is decoded here.
+          await inParallel(batches(page.children, HALF_STEPS), read, 2);
+          cursor = page.cursor;
+        }
+      });
     } catch (error) {
       if (!isCode(error, "NONODE")) throw error;
     }
@@ -288,10 +291,12 @@ export class TreeCache implements AsyncDisposable {
 
   #keep(node: CachedNode): void {
     if (this.#isClosed) return;
-    const before = this.#nodes.get(node.path);
+    const isObserved = this.#events.hasListeners;
+    const before = isObserved ? this.#nodes.get(node.path) : undefined;
     // Reads within a session never go back in time, so overwriting is safe. A repair and an event can both load the
     // same state, so "changed" is emitted only for a new mzxid.
     this.#nodes.set(node.path, node);
+    if (!isObserved) return;
     if (before === undefined) this.#events.emit({ type: "added", node });
     else if (before.stat.mzxid !== node.stat.mzxid) this.#events.emit({ type: "changed", node, before });
   }
@@ -310,3 +315,4 @@ const LARGE_PAGES = { ...FOR_EVER, pageSize: 10_000 } as const;
 
 /** The most znodes that a load reads at a time. On Apache each is a request, so this stays below `pendingCallsMax`. */
 const STEP_ZNODES = 1000;
+const HALF_STEPS = { count: STEP_ZNODES / 2, bytes: Number.POSITIVE_INFINITY, bytesOf: () => 0 };

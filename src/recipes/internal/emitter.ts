@@ -12,6 +12,10 @@ export class Emitter<T> {
     return () => this.#listeners.delete(listener);
   }
 
+  get hasListeners(): boolean {
+    return this.#listeners.size > 0;
+  }
+
   emit(event: T): void {
     for (const listener of [...this.#listeners]) queueMicrotask(() => listener(event));
   }
