@@ -21,6 +21,7 @@ import type {
   DeleteAllOptions,
   PageOptions,
 } from "./bulk/bulk-options.ts";
+import { REMOVE_SUBTREE } from "./bulk/remove-subtree.ts";
 import { CallDispatcher } from "./call-dispatcher.ts";
 import {
   type AclVersionOptions,
@@ -261,6 +262,11 @@ export class Client implements AsyncDisposable {
    */
   deleteAll(path: string, options?: DeleteAllOptions): Promise<void> {
     return this.#bulk.deleteAll(path, options);
+  }
+
+  /** @internal See `SubtreeDeletion.removeAtomically`. */
+  [REMOVE_SUBTREE](path: string, znodesMax: number): Promise<number> {
+    return this.#bulk.removeSubtree(path, znodesMax);
   }
 
   /**

@@ -7,6 +7,7 @@ import { runZkCli } from "../../src/cli/shell/run-zk-cli.ts";
 import { type Client, connect } from "../../src/client/index.ts";
 import { startFaultProxy, startTestServer } from "../../src/testing/index.ts";
 import { GrowingText } from "../support/growing-text.ts";
+import { fourLetterWord } from "../support/servers/apache.ts";
 import { ClientTestServer } from "../support/servers/client-server.ts";
 
 /** Our shell's extensions to Apache's, and its error messages, against our server. */
@@ -106,6 +107,52 @@ it("deleteall handles znodes whose names together exceed the request size", asyn
   await Promise.all(names.map((name) => zk.create(name)));
   expect(await json(["deleteall", "/long"])).toMatchObject({ deleted: 901, failed: 0 });
   expect(await zk.exists("/long")).toBeNull();
+});
+
+describe("deleteall on a server with removeRecursive", () => {
+  const plantParent = async (path: string, children: number): Promise<void> => {
+    await zk.create(path);
+    await Promise.all(Array.from({ length: children }, (_, i) => zk.create(`${path}/${i}`)));
+  };
+  const received = async (): Promise<number> =>
+    Number(/^Received: (\d+)/m.exec(await fourLetterWord(server.port, "srvr"))![1]);
+
+  it("needs no request for each znode of a small subtree", async () => {
+    await plantParent("/small", 200);
+    const before = await received();
+    expect(await json(["deleteall", "/small"])).toEqual({ path: "/small", deleted: 201, failed: 0 });
+    expect((await received()) - before).toBeLessThan(100);
+    expect(await zk.exists("/small")).toBeNull();
+  });
+
+  it("deletes each subtree that fits into a batch in a txn of its own", async () => {
+    await plantParent("/large", 3);
+    for (const name of ["a", "b", "c"]) await plantParent(`/large/${name}`, 100);
+    await using watch = await zk.watch("/large", { mode: "persistent-recursive" });
+    const printed = await json(["deleteall", "-b", "150", "/large"]);
+    expect(printed).toEqual({ path: "/large", deleted: 307, failed: 0 });
+    const deletesByZxid = new Map<unknown, number>();
+    for await (const event of watch) {
+      if (event.type !== "deleted") continue;
+      deletesByZxid.set(event.zxid, (deletesByZxid.get(event.zxid) ?? 0) + 1);
+      if (event.path === "/large") break;
+    }
+    expect([...deletesByZxid.values()]).toEqual([101, 101, 101, 4]);
+  });
+
+  it("deletes nothing if a znode may not be listed", async () => {
+    await plantParent("/mixed", 2);
+    await zk.create("/mixed/secret", { acl: [{ perms: 30, id: { scheme: "world", id: "anyone" } }] });
+    const { err, exitCode } = await call(["deleteall", "/mixed"]);
+    expect([err, exitCode]).toEqual([["Insufficient permission : /mixed/secret"], 1]);
+    expect((await zk.exists("/mixed"))!.numChildren).toBe(3);
+  });
+
+  it("deletes a leaf that grants no DELETE, which removeRecursive rejects", async () => {
+    await zk.create("/top");
+    await zk.create("/top/leaf", { acl: [{ perms: 1, id: { scheme: "world", id: "anyone" } }] });
+    expect(await json(["deleteall", "/top"])).toMatchObject({ deleted: 2, failed: 0 });
+  });
 });
 
 describe("the 3.4 syntax", () => {

@@ -95,6 +95,10 @@ export class BulkCalls {
     return createIfAbsent(this.#dispatcher, this.#context.offer, serverPath, options);
   }
 
+  removeSubtree(path: string, znodesMax: number): Promise<number> {
+    return new SubtreeDeletion(this.#context, {}, undefined).removeAtomically(path, znodesMax);
+  }
+
   async deleteAll(path: string, options: DeleteAllOptions | undefined): Promise<void> {
     znodePath.check(path, "deleteAll", "path");
     const { onProgress } = DELETE_ALL.given(options, "deleteAll");

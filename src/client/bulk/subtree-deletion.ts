@@ -1,11 +1,11 @@
 import { batches } from "../../base/batches.ts";
+import { readAhead } from "../../base/concurrency.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import { childOf } from "../../protocol/path.ts";
 import type { CallOptions } from "../call-options.ts";
 import { withChroot } from "../client-paths.ts";
 import { KeeperError, MisuseError } from "../errors.ts";
 import { Call } from "../machine/call.ts";
-import { op } from "../operations.ts";
 import { type BulkContext, forEachPath, requestBatches } from "./bulk-context.ts";
 import type { DeleteAllOptions } from "./bulk-options.ts";
 import { childrenPages } from "./children-pages.ts";
@@ -51,6 +51,19 @@ export class SubtreeDeletion {
     }
   }
 
+  /**
+   * Deletes a subtree in one txn and returns its size. Returns 0 and deletes nothing if the server does not offer that
+   * or declines, if the subtree has more than `znodesMax` znodes, or if one of them may not be read.
+   */
+  async removeAtomically(path: string, znodesMax: number): Promise<number> {
+    if (!(await this.#context.offer.offers(OpCode.removeRecursive, this.#options))) return 0;
+    const below = await this.#attempt<string[]>(OpCode.listRecursive, path, znodesMax);
+    if (below === NOT_OFFERED || below.length >= znodesMax) return 0;
+    // The list omits unreadable znodes, so the subtree exceeds this limit if it has any.
+    const size = below.length + 1;
+    return (await this.#attempt(OpCode.removeRecursive, path, size)) === NOT_OFFERED ? 0 : size;
+  }
+
   /** A znode that gains children meanwhile is left for the next round. */
   async #deleteChildren(parents: readonly string[]): Promise<void> {
     for await (const paths of this.#childrenOf(parents)) {
@@ -70,7 +83,7 @@ export class SubtreeDeletion {
       yield lists.flat();
       return;
     }
-    for (const parent of parents) yield* this.#pagesOf(parent);
+    for (const parent of parents) yield* readAhead(this.#pagesOf(parent));
   }
 
   async #allChildren(parent: string): Promise<string[]> {
@@ -105,7 +118,7 @@ export class SubtreeDeletion {
     if (paths.length > 1 && !this.#isVersioned) {
       const failure = await client
         .multi(
-          paths.map((path) => op.delete(path)),
+          paths.map((path) => ({ type: "delete", path })),
           this.#options,
         )
         .then(
@@ -161,10 +174,10 @@ export class SubtreeDeletion {
   }
 
   /** If the server declines, ordinary calls take over. They need other permissions, and report the precise error. */
-  async #attempt<T>(opcode: number, path: string): Promise<T | typeof NOT_OFFERED> {
+  async #attempt<T>(opcode: number, path: string, limit = STEP_ZNODES): Promise<T | typeof NOT_OFFERED> {
     const { client, offer } = this.#context;
     const serverPath = withChroot(client.chroot, path);
-    const call = new Call(opcode, serverPath, { extra: { path: serverPath, limit: STEP_ZNODES } });
+    const call = new Call(opcode, serverPath, { extra: { path: serverPath, limit } });
     try {
       return await offer.submit<T>(call, this.#options);
     } catch (error) {

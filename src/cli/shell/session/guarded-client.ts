@@ -1,3 +1,4 @@
+import { REMOVE_SUBTREE } from "../../../client/bulk/remove-subtree.ts";
 import { AuthFailedError, ConnectionError, DeadlineError } from "../../../client/errors.ts";
 import { commandError } from "../output/error-text.ts";
 import type { ShellConnection } from "./connection.ts";
@@ -19,6 +20,7 @@ const CALLS = [
   "ephemerals",
   "countDescendants",
   "multi",
+  REMOVE_SUBTREE,
   "config",
   "reconfig",
   "watch",
@@ -33,7 +35,7 @@ export function guardedClient(
   timeoutMs: number,
   signal: AbortSignal,
 ): ShellClient {
-  const guarded: Record<string, unknown> = {
+  const guarded: Record<string | symbol, unknown> = {
     batches: (...args: Parameters<ShellClient["batches"]>) => connection.client.batches(...args),
     addAuth: (scheme: string, auth: string | null) => connection.client.addAuth(scheme, auth),
   };

@@ -1,4 +1,5 @@
 import type { ChildrenPage, PageOptions } from "../../../client/bulk/bulk-options.ts";
+import { REMOVE_SUBTREE } from "../../../client/bulk/remove-subtree.ts";
 import type {
   AclVersionOptions,
   BatchesOptions,
@@ -53,6 +54,8 @@ export interface ShellClient {
   batches<T extends WriteOp>(operations: readonly T[], options?: BatchesOptions): Iterable<T[]>;
   /** Executes the operations atomically. */
   multi(ops: readonly WriteOp[], options?: CallOptions): Promise<unknown>;
+  /** Deletes a subtree of up to `znodesMax` znodes in one request. Resolves with their number, or 0 if it cannot. */
+  [REMOVE_SUBTREE](path: string, znodesMax: number): Promise<number>;
   config(options?: WatchableOptions): Promise<EnsembleConfig>;
   reconfig(request: ReconfigOptions): Promise<EnsembleConfig>;
   watch(
