@@ -2,7 +2,11 @@ import type { Rng } from "../../src/base/ports.ts";
 import { writeBulkMulti } from "../../src/protocol/bulk-multi.ts";
 import { writeMultiRequest } from "../../src/protocol/multi.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
-import { SubtreeRequest } from "../../src/protocol/operations/bulk/reads.ts";
+import {
+  FilteredListRequest,
+  StatPattern,
+  SubtreeRequest,
+} from "../../src/protocol/operations/bulk/reads.ts";
 import type { ACL } from "../../src/protocol/records/data.ts";
 import {
   CreateRequest,
@@ -15,6 +19,9 @@ import type { VirtualClient } from "../virtual/virtual-client.ts";
 
 const OPEN: readonly ACL[] = [{ perms: 31, id: { scheme: "world", id: "anyone" } }];
 const READABLE: readonly ACL[] = [{ perms: 17, id: { scheme: "world", id: "anyone" } }];
+
+/** A pattern for checkStat that compares only the number of children. */
+const CHILDLESS = { ...StatPattern.decode(new Uint8Array(StatPattern.bytesMin).fill(0xff)), numChildren: 0 };
 
 type SendKind = (client: VirtualClient, rng: Rng, path: string, data: Uint8Array) => void;
 
@@ -56,6 +63,15 @@ const KINDS: readonly SendKind[] = [
         { type: OpCode.removeRecursive, path: "/b", limit: 100 },
         { type: OpCode.tryRemove, path: "/c/a", version: -1 },
         { type: OpCode.checkNotExists, path: "/c", version: 1 },
+      ]),
+    ),
+  (client, rng, path) =>
+    client.request(OpCode.filteredList, FilteredListRequest, { path, watch: false, filter: rng.below(3) }),
+  (client, _rng, path, data) =>
+    client.requestWith(OpCode.multi, (writer) =>
+      writeBulkMulti(writer, [
+        { type: OpCode.checkStat, path, version: -1, stat: CHILDLESS },
+        { type: OpCode.setData, path, data, version: -1 },
       ]),
     ),
 ];
