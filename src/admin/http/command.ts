@@ -41,12 +41,15 @@ export interface RequiredPermission {
   /** Bits of `Perms`. */
   readonly permissions: number;
   readonly path: string;
-  /** True if the command reads or replaces znodes, so that the rules of the client ports apply too. */
-  readonly reachesData?: boolean;
+  /** True if `world:anyone` is not enough, and the login rules of the client ports apply too. */
+  readonly needsAdministrator?: boolean;
 }
 
 /** Read, write, create, delete and admin on the root. */
 export const ALL_ON_ROOT: RequiredPermission = { permissions: 31, path: "/" };
+
+/** The same permissions, granted to the caller by name. Any password satisfies the default ACL of the root. */
+export const ADMINISTRATOR: RequiredPermission = { ...ALL_ON_ROOT, needsAdministrator: true };
 
 /** One admin command: its names, how it is called, and its response (operations 2.2). */
 export interface AdminCommand {

@@ -76,7 +76,7 @@ async function post(
   }
   if (status === 200 && !reply.error) return reply;
   const isDenied = status === 401 || status === 403;
-  const advice = isDenied ? " Name a user with all permissions on / with --auth." : "";
+  const advice = isDenied ? " Specify an administrator with --auth." : "";
   const code = isDenied ? "NOAUTH" : reply.outcome?.toUpperCase();
   throw new CliError(`The transfer did not succeed: ${reply.error}.${advice}`, CliExit.failed, code);
 }

@@ -77,3 +77,23 @@ test("a stopping server replies to the writes that a limit has delayed", async (
   await server.close();
   expect((await results).map(({ status }) => status)).toEqual(["fulfilled", "fulfilled", "fulfilled"]);
 });
+
+test.each([
+  ["by default", {}],
+  [
+    "if clients must log in",
+    {
+      "enforce.auth.enabled": "true",
+      "enforce.auth.schemes": "x509",
+      "authProvider.x509": "org.apache.zookeeper.server.auth.X509AuthenticationProvider",
+      "admin.admitAllCallers": "true",
+    },
+  ],
+])("%s, an arbitrary password neither limits clients nor moves the leader", async (_, entries) => {
+  const { command, http } = await startWithAdmin(entries);
+  const headers = { Authorization: "digest nobody:s3cr3t" };
+  const body = JSON.stringify({ rules: ["address * bytes=1"] });
+  for (const name of ["set_client_limits", "transfer_leadership"])
+    expect((await http(`/commands/${name}`, { method: "POST", headers, body })).status).toBe(403);
+  expect((await command("client_limits")).rules).toEqual([]);
+});

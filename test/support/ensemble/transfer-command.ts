@@ -2,11 +2,12 @@ import { PROGRAM } from "../../../src/cli/definitions/index.ts";
 import { runCommandLine } from "../../../src/cli/frame/run-command-line.ts";
 import type { ProcessMember } from "./ensemble.ts";
 
-/** The settings with which `menagerie leader transfer` finds a member's AdminServer. */
+/** The settings with which `menagerie leader transfer` finds and may use a member's AdminServer. */
 export const WITH_ADMIN_SERVER = {
   "admin.enableServer": true,
   "admin.serverAddress": "127.0.0.1",
   "admin.serverPort": 0,
+  "admin.trustLocalCallers": true,
 };
 
 /** Runs `menagerie leader transfer` against a member, and returns its exit code and all that it printed. */

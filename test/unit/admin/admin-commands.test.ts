@@ -24,6 +24,7 @@ beforeEach(async () => {
   log = new FakeLog();
   app = await createAdminApp({
     ...unusedServices,
+    backups: { ...unusedServices.backups, rejection: () => undefined },
     view,
     log,
     commandUrl: "/commands",

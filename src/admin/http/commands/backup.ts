@@ -1,13 +1,13 @@
 import { isExactZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { BackupError, type BackupQuery } from "../../backups.ts";
-import { type AdminCommand, ALL_ON_ROOT, reply } from "../command.ts";
+import { ADMINISTRATOR, type AdminCommand, reply } from "../command.ts";
 
 /** Writes a snapshot, and sends it unless the parameter `streaming` says otherwise. */
 export const snapshot: AdminCommand = {
   aliases: ["snap"],
   method: "GET",
   needsServer: true,
-  requires: { ...ALL_ON_ROOT, reachesData: true },
+  requires: ADMINISTRATOR,
   async run({ backups, caller, parameters }) {
     const taken = await backups.snapshot(caller);
     const headers = { last_zxid: zxidText(taken.zxid), snapshot_size: String(taken.bytes) };
@@ -21,7 +21,7 @@ export const restore: AdminCommand = {
   aliases: ["rest"],
   method: "POST",
   needsServer: true,
-  requires: { ...ALL_ON_ROOT, reachesData: true },
+  requires: ADMINISTRATOR,
   takesStream: true,
   async run({ backups, caller, stream }) {
     const { snapshotZxid, zxid, warnings } = await backups.restore(caller, stream);
@@ -35,7 +35,7 @@ export const backup: AdminCommand = {
   aliases: [],
   method: "GET",
   needsServer: true,
-  requires: { ...ALL_ON_ROOT, reachesData: true },
+  requires: ADMINISTRATOR,
   async run({ backups, caller, parameters }) {
     const { checkpoint, chunks } = await backups.read(caller, queryOf(parameters));
     const headers = { "Backup-Checkpoint": JSON.stringify(checkpoint), "Cache-Control": "no-store" };

@@ -1,6 +1,6 @@
 import { LimitRuleError, parseLimitRules } from "../../../core/pipeline/fairness/limit-rules.ts";
 import type { AdminView } from "../../admin-view.ts";
-import { type AdminCommand, ALL_ON_ROOT, type CommandReply, reply } from "../command.ts";
+import { ADMINISTRATOR, type AdminCommand, type CommandReply, reply } from "../command.ts";
 
 /** The rules of `clientLimits` that are in effect on this server. */
 export const clientLimits: AdminCommand = {
@@ -15,7 +15,7 @@ export const setClientLimits: AdminCommand = {
   aliases: [],
   method: "POST",
   needsServer: true,
-  requires: ALL_ON_ROOT,
+  requires: ADMINISTRATOR,
   auditedAs: "setClientLimits",
   run({ view, body }) {
     const texts = textsOf(body);

@@ -1,5 +1,5 @@
 import type { TransferResult } from "../../../core/zab/transfer/transfer-result.ts";
-import { type AdminCommand, ALL_ON_ROOT, reply } from "../command.ts";
+import { ADMINISTRATOR, type AdminCommand, reply } from "../command.ts";
 
 const STATUS: Readonly<Record<TransferResult["outcome"], number>> = {
   handedOver: 200,
@@ -16,7 +16,7 @@ export const transferLeadership: AdminCommand = {
   aliases: [],
   method: "POST",
   needsServer: true,
-  requires: ALL_ON_ROOT,
+  requires: ADMINISTRATOR,
   auditedAs: "transferLeadership",
   async run({ view, body, parameters }) {
     const successor = successorIn(body);
