@@ -39,7 +39,7 @@ export interface ElectionOutput {
   /** Configurations in notifications that could not be read, one line for each. */
   readonly malformed: readonly string[];
   /** Peers that sent an invalid notification, with the reason. The caller closes their links. */
-  readonly nonsense: readonly { readonly from: number; readonly reason: string }[];
+  readonly invalid: readonly { readonly from: number; readonly reason: string }[];
 }
 
 const NOTHING: ElectionOutput = Object.freeze({
@@ -48,7 +48,7 @@ const NOTHING: ElectionOutput = Object.freeze({
   adoptConfig: undefined,
   disloyalVoters: Object.freeze([]),
   malformed: Object.freeze([]),
-  nonsense: Object.freeze([]),
+  invalid: Object.freeze([]),
 });
 
 /** The delay before an unreachable peer is tried again during a search. */
@@ -96,7 +96,7 @@ export class FastLeaderElection {
   #adoptConfig: Membership | undefined;
   readonly #disloyalVoters = new Set<number>();
   #malformed: string[] = [];
-  #nonsense: { from: number; reason: string }[] = [];
+  #invalid: { from: number; reason: string }[] = [];
 
   constructor(options: ElectionOptions) {
     this.#options = options;
@@ -257,21 +257,21 @@ export class FastLeaderElection {
       adoptConfig: this.#adoptConfig,
       disloyalVoters: [...this.#disloyalVoters],
       malformed: this.#malformed,
-      nonsense: this.#nonsense,
+      invalid: this.#invalid,
     };
     this.#send = [];
     this.#decided = undefined;
     this.#adoptConfig = undefined;
     this.#disloyalVoters.clear();
     this.#malformed = [];
-    this.#nonsense = [];
+    this.#invalid = [];
     return output;
   }
 
   /** Whether {@link take} has nothing to report. */
   get isSilent(): boolean {
     if (this.#send.length > 0 || this.#decided !== undefined || this.#adoptConfig !== undefined) return false;
-    return this.#disloyalVoters.size + this.#malformed.length + this.#nonsense.length === 0;
+    return this.#disloyalVoters.size + this.#malformed.length + this.#invalid.length === 0;
   }
 
   /**
@@ -290,7 +290,7 @@ export class FastLeaderElection {
       return decodeNotification(payload);
     } catch (error) {
       if (!(error instanceof JuteError || error instanceof RangeError)) throw error;
-      this.#nonsense.push({ from: fromSid, reason: error.message });
+      this.#invalid.push({ from: fromSid, reason: error.message });
       return undefined;
     }
   }

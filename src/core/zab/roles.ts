@@ -170,7 +170,7 @@ export class Roles {
       const output = this.#election.take();
       for (const message of output.malformed)
         this.#context.notice("warn", `malformed notification of ${message}`);
-      for (const { from, reason } of output.nonsense) this.#context.out.endElectionLink(from, reason);
+      for (const { from, reason } of output.invalid) this.#context.out.endElectionLink(from, reason);
       if (output.disloyalVoters.length > 0) this.#current?.disloyal?.();
       const hasChanged = this.#elected(output);
       // Send after the role change, because entering a role discards all queued notifications.

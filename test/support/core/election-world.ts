@@ -40,7 +40,7 @@ export interface ElectionServer {
   readonly malformed: string[];
 }
 
-const CALM: ElectionFaults = { delayMinMs: 1, delayMaxMs: 5, loss: 0 };
+const NO_FAULTS: ElectionFaults = { delayMinMs: 1, delayMaxMs: 5, loss: 0 };
 const TICK_MS = 50;
 /** How long a follower tries to reach a leader that does not lead, and a leader waits for followers. */
 const FOLLOW_MS = 500;
@@ -54,7 +54,7 @@ const LEAD_MS = 2000;
 export class ElectionWorld {
   readonly servers = new Map<number, ElectionServer>();
   readonly membership: Membership;
-  faults: ElectionFaults = CALM;
+  faults: ElectionFaults = NO_FAULTS;
   nowMs = 0;
   /** Which messages a pair's link delivers. Default: all. */
   isCut: (from: number, to: number) => boolean = () => false;
@@ -215,9 +215,9 @@ export class ElectionWorld {
   }
 
   #perform(server: ElectionServer): void {
-    const { send, decided, adoptConfig, malformed, nonsense } = server.machine.take();
+    const { send, decided, adoptConfig, malformed, invalid } = server.machine.take();
     for (const { to, payload } of send) this.#post(server.sid, to, payload);
-    server.malformed.push(...malformed, ...nonsense.map(({ reason }) => reason));
+    server.malformed.push(...malformed, ...invalid.map(({ reason }) => reason));
     if (decided !== undefined) {
       server.state = decided.state;
       server.vote = decided.vote;

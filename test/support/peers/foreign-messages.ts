@@ -40,14 +40,19 @@ export function joinAs(
 }
 
 /** The vote of a looking server. */
-export interface Wish {
+export interface ForeignVote {
   readonly leader: number;
   readonly zxid: number;
   readonly electionEpoch: number;
   readonly peerEpoch: number;
 }
 
-export function wish(cluster: PeerCluster, from: number, to: number, { zxid, ...vote }: Wish): void {
+export function sendVote(
+  cluster: PeerCluster,
+  from: number,
+  to: number,
+  { zxid, ...vote }: ForeignVote,
+): void {
   const words = { ...vote, zxid: zxid as Zxid, version: 2, state: "looking" as const };
   const payload = encodeNotification(words, new Uint8Array(0));
   cluster.step(to, { kind: "notification", from, payload });
@@ -55,7 +60,7 @@ export function wish(cluster: PeerCluster, from: number, to: number, { zxid, ...
 
 /** Delivers votes for `leader` from all these servers. */
 export function voteFor(cluster: PeerCluster, leader: number, to: number, ...from: number[]): void {
-  for (const sid of from) wish(cluster, sid, to, { leader, zxid: 0, electionEpoch: 1, peerEpoch: 0 });
+  for (const sid of from) sendVote(cluster, sid, to, { leader, zxid: 0, electionEpoch: 1, peerEpoch: 0 });
 }
 
 /** A create as encoded in the log and in a PROPOSAL. */

@@ -1,7 +1,7 @@
 import { PacketType } from "../../../src/core/zab/packets.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { membershipOf } from "./ensemble-defaults.ts";
-import { APACHE, errorTxn, int, OURS, wish } from "./foreign-messages.ts";
+import { APACHE, errorTxn, int, OURS, sendVote } from "./foreign-messages.ts";
 import type { Impostor } from "./impostor.ts";
 import { type ClusterOptions, PeerCluster } from "./peer-cluster.ts";
 
@@ -23,7 +23,7 @@ export function followImpostor(options: ClusterOptions = {}): {
 /** Server 1 starts an election, and finds the impostor again. */
 export function elect(cluster: PeerCluster, leaders: readonly Impostor[], round = 1): Impostor {
   const before = leaders.length;
-  wish(cluster, 2, 1, { leader: 2, zxid: makeZxid(99, 0), electionEpoch: round, peerEpoch: 99 });
+  sendVote(cluster, 2, 1, { leader: 2, zxid: makeZxid(99, 0), electionEpoch: round, peerEpoch: 99 });
   cluster.until(() => leaders.length > before);
   return leaders.at(-1)!;
 }
@@ -71,7 +71,7 @@ export function ledByImpostor(txns = 0): LedByImpostor {
     cluster.until(() => {
       if (links.length > before) return true;
       const electionEpoch = cluster.peer(1).state === "looking" ? 1 + links.length * 10 : 1;
-      wish(cluster, 2, 1, { leader: 2, zxid: makeZxid(8, 1), electionEpoch, peerEpoch: 8 });
+      sendVote(cluster, 2, 1, { leader: 2, zxid: makeZxid(8, 1), electionEpoch, peerEpoch: 8 });
       return links.length > before;
     });
   };

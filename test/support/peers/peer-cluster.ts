@@ -213,8 +213,8 @@ export class PeerCluster {
   // Peers that a test impersonates
 
   /** A scripted learner, which sends the leader `sid` whatever the test wants. */
-  intrude(sid: number): Impostor {
-    const impostor = this.network.intrude(this.nodes.get(sid)!);
+  connectImpostor(sid: number): Impostor {
+    const impostor = this.network.connectImpostor(this.nodes.get(sid)!);
     this.settle();
     return impostor;
   }

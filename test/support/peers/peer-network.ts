@@ -48,7 +48,7 @@ export class PeerNetwork {
   }
 
   /** An impostor connects to the server. */
-  intrude(node: PeerNode): Impostor {
+  connectImpostor(node: PeerNode): Impostor {
     const id = ++this.#accepted;
     const impostor = this.#impostorOn(node, id);
     this.#world.input(node, { kind: "linkAccepted", link: id, remote: "impostor:1" });

@@ -109,7 +109,7 @@ it("a Menagerie leader discards the ACKs of a follower that reconnects", () => {
   const proposed = logOf(cluster, 3).at(-1)!;
   expect(logOf(cluster, 1)).toContain(proposed);
   cluster.kill(1);
-  expect(joinAs(cluster.intrude(3), 1, proposed).types).toContain(TRUNC);
+  expect(joinAs(cluster.connectImpostor(3), 1, proposed).types).toContain(TRUNC);
   cluster.persist(3);
   expect(hasNode(cluster, 3, "/a")).toBe(false);
   cluster.persist(2);

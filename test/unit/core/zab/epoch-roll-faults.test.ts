@@ -15,7 +15,7 @@ const COUNTER_MAX = 10;
 /** A Menagerie follower that the test impersonates, in sync with leader 3. */
 function follower(cluster: PeerCluster, sid: number): Impostor {
   return cluster
-    .intrude(3)
+    .connectImpostor(3)
     .send(PacketType.FOLLOWERINFO, 0, learnerInfo(sid, OURS))
     .send(PacketType.ACKEPOCH, cluster.peer(3).lastZxid, int(-1));
 }

@@ -102,7 +102,7 @@ describe("a misbehaving learner: its link is closed with one log line that gives
   for (const [name, act, why] of cases) {
     test(name, () => {
       const cluster = started();
-      const impostor = cluster.intrude(3);
+      const impostor = cluster.connectImpostor(3);
       act(impostor);
       expect(impostor.isClosed).toBe(true);
       expect(notices(cluster, 3)).toMatch(why);
@@ -116,13 +116,13 @@ describe("a misbehaving learner: its link is closed with one log line that gives
 test("a second server with the same id replaces the first only after the first has been silent for a tick", () => {
   const cluster = started();
   for (let tries = 0; tries < 5; tries++) {
-    expect(cluster.intrude(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(2)).isClosed).toBe(true);
+    expect(cluster.connectImpostor(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(2)).isClosed).toBe(true);
     cluster.advance(500);
     expect(cluster.peer(2).isServing).toBe(true);
   }
   const isTaken: boolean[] = [];
   cluster.stall(2, 3500, () => {
-    const { isClosed } = cluster.intrude(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(2));
+    const { isClosed } = cluster.connectImpostor(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(2));
     isTaken.push(!isClosed);
   });
   // One tick after its last reply.
@@ -136,11 +136,11 @@ test.each([false, true])(
     const cluster = new PeerCluster(membershipOf(4), { server: { allowsReconfig } });
     startServing(cluster, 1, 2, 3);
     const nonMembers = Array.from({ length: 65 }, (_, at) =>
-      cluster.intrude(3).send(PacketType.OBSERVERINFO, 0, learnerInfo(100 + at)),
+      cluster.connectImpostor(3).send(PacketType.OBSERVERINFO, 0, learnerInfo(100 + at)),
     );
     expect(nonMembers.map(({ isClosed }) => isClosed).lastIndexOf(false)).toBe(63);
     expect(notices(cluster, 3)).toMatch(/server 164 is not in the configuration, and neither are 64 others/);
-    expect(cluster.intrude(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(4)).isClosed).toBe(false);
+    expect(cluster.connectImpostor(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(4)).isClosed).toBe(false);
   },
 );
 
@@ -148,9 +148,9 @@ test("a non-member cannot make the leader consume epochs, whether or not it is e
   const cluster = new PeerCluster(membershipOf(3), { server: { allowsReconfig: true } });
   cluster.start(2, 3);
   cluster.until(() => cluster.peer(3).state === "leading");
-  cluster.intrude(3).send(PacketType.FOLLOWERINFO, makeZxid(500, 0), learnerInfo(9));
+  cluster.connectImpostor(3).send(PacketType.FOLLOWERINFO, makeZxid(500, 0), learnerInfo(9));
   untilServing(cluster, 2);
-  cluster.intrude(3).send(PacketType.FOLLOWERINFO, makeZxid(900, 0), learnerInfo(8));
+  cluster.connectImpostor(3).send(PacketType.FOLLOWERINFO, makeZxid(900, 0), learnerInfo(8));
   cluster.advance(1000);
   expect([cluster.store(3).accepted, cluster.store(2).accepted]).toEqual([1, 1]);
   expect(cluster.peer(2).isServing).toBe(true);
@@ -175,7 +175,7 @@ test("a COMMIT of a proposal from before NEWLEADER waits for UPTODATE, because A
   cluster.slowDisks.add(1);
   const body = CreateRequest.encode({ path: "/a", data: null, acl: OPEN_ACL, flags: 0 });
   client.request(OpCode.create, body);
-  const follower = join(cluster.intrude(3));
+  const follower = join(cluster.connectImpostor(3));
   const before = follower.types.length;
   expect(follower.types.slice(-2)).toEqual([PROPOSAL, NEWLEADER]);
   cluster.slowDisks.delete(1);

@@ -86,7 +86,7 @@ describe("among Java servers", () => {
     const cluster = servingCluster(4);
     cluster.kill(1);
     const info = learnerInfo(1).subarray(0, 12);
-    const follower = cluster.intrude(4).send(FOLLOWERINFO, 0, info).send(ACKEPOCH, 0, int(0));
+    const follower = cluster.connectImpostor(4).send(FOLLOWERINFO, 0, info).send(ACKEPOCH, 0, int(0));
     expect(follower.types.slice(0, 3)).toEqual([LEADERINFO, DIFF, NEWLEADER]);
     follower.send(ACK, makeZxid(1, 0)).send(ACK, makeZxid(1, 0));
     expect(zk.create(cluster.connect(4), "/a")).toBe(0);
@@ -105,7 +105,7 @@ describe("among Java servers", () => {
     const cluster = servingCluster(4);
     cluster.kill(1);
     const client = cluster.connect(4);
-    const follower = joinAs(cluster.intrude(4), 1, 0);
+    const follower = joinAs(cluster.connectImpostor(4), 1, 0);
     cluster.slowDisks.add(2).add(3);
     for (const path of ["/a", "/b"]) client.request(OpCode.create, zk.createBody(path));
     follower.send(ACK, makeZxid(1, 0));

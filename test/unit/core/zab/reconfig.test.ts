@@ -144,7 +144,7 @@ test("a leader whose quorum port moves hands over to another voter", () => {
 test("a leader that leaves proposes nothing later, and names a voter that has all proposals", () => {
   const cluster = new PeerCluster(membershipOf(3), { server: RECONFIG_OPEN });
   startServing(cluster, 2, 3);
-  const ahead = joinAs(cluster.intrude(3), 1, 0).send(PacketType.ACK, makeZxid(1, 0));
+  const ahead = joinAs(cluster.connectImpostor(3), 1, 0).send(PacketType.ACK, makeZxid(1, 0));
   const [operator, writer] = [cluster.connect(3), cluster.connect(3)];
   reconfig(operator, { leavingServers: "3" });
   cluster.hold(2, 3);

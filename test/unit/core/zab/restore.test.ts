@@ -136,7 +136,7 @@ describe("a restore is rejected", () => {
     const cluster = withOldData();
     cluster.kill(1);
     cluster
-      .intrude(3)
+      .connectImpostor(3)
       .send(PacketType.FOLLOWERINFO, 0, learnerInfo(1))
       .send(PacketType.ACKEPOCH, cluster.peer(3).lastZxid, int(-1));
     expect(blocker(cluster, 3)).toContain("Server 1 runs Apache ZooKeeper");

@@ -190,7 +190,7 @@ test.each([1, 5])(
 test("a probe that an older observer master forwards gets its reply in order, and a follower's own probe immediately", () => {
   const cluster = servingCluster(3);
   cluster.kill(1);
-  const follower = joinAs(cluster.intrude(3), 1, 0).send(PacketType.ACK, makeZxid(1, 0));
+  const follower = joinAs(cluster.connectImpostor(3), 1, 0).send(PacketType.ACK, makeZxid(1, 0));
   const writer = cluster.connect(3);
   cluster.slowDisks.add(2);
   writer.request(OpCode.create, zk.createBody("/slow"));

@@ -40,7 +40,7 @@ test("a learner waits beyond initLimit for a snapshot as long as bytes of it arr
 test("a leader waits beyond initLimit for a learner as long as the learner keeps reading", () => {
   const cluster = servingCluster(3);
   cluster.kill(1);
-  const learner = joinAs(cluster.intrude(3), 1, 0);
+  const learner = joinAs(cluster.connectImpostor(3), 1, 0);
   const { link } = [...(cluster.peer(3).role as Leader).learners.values()].find(({ sid }) => sid === 1)!;
   for (let slice = 0; slice < 3; slice++) {
     cluster.step(3, { kind: "linkProgress", link });

@@ -13,7 +13,7 @@ import {
   int,
   learnerInfo,
   OURS,
-  wish,
+  sendVote,
 } from "../../../../support/peers/foreign-messages.ts";
 import type { Impostor } from "../../../../support/peers/impostor.ts";
 import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
@@ -40,21 +40,21 @@ describe("F69: an Apache server that is ahead connects before a quorum has the l
     store.accepted = store.current = 1;
     cluster.start(5);
     for (const from of [1, 2])
-      wish(cluster, from, 5, { leader: 5, zxid: LAST, electionEpoch: 1, peerEpoch: 1 });
+      sendVote(cluster, from, 5, { leader: 5, zxid: LAST, electionEpoch: 1, peerEpoch: 1 });
     cluster.until(() => cluster.peer(5).state === "leading");
     return cluster;
   }
 
   /** An Apache server with txns that no other server has. */
   function joinAhead(cluster: PeerCluster, sid: number, type: number = FOLLOWERINFO): Impostor {
-    const learner = cluster.intrude(5).send(type, makeZxid(1, 0), learnerInfo(sid, APACHE));
+    const learner = cluster.connectImpostor(5).send(type, makeZxid(1, 0), learnerInfo(sid, APACHE));
     return learner.send(ACKEPOCH, AHEAD, int(1));
   }
 
   /** Menagerie servers that lack the leader's last txn. The epoch is chosen once 1 and 2 have connected. */
   function followers(cluster: PeerCluster): Impostor[] {
     const both = [1, 2].map((sid) =>
-      cluster.intrude(5).send(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(sid, OURS)),
+      cluster.connectImpostor(5).send(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(sid, OURS)),
     );
     for (const follower of both) follower.send(ACKEPOCH, LAST - 1, int(1));
     expect(both.map(({ types }) => types.slice(0, 2))).toEqual([

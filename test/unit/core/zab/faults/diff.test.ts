@@ -163,7 +163,7 @@ describe("F20: ACKs other than the ACK of NEWLEADER (ZOOKEEPER-4685)", () => {
     cluster.until(() => isDown(cluster, 3));
     expect(cluster.peer(2).state).toBe("leading");
     const learner = cluster
-      .intrude(2)
+      .connectImpostor(2)
       .send(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(3, OURS))
       .send(ACKEPOCH, makeZxid(2, 1), int(1));
     expect(learner.types.at(-1)).toBe(NEWLEADER);

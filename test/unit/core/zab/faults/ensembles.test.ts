@@ -20,7 +20,7 @@ describe("fault scenarios (quorum-protocol 8.3): zxid counter exhaustion", () =>
   test("F40: with an Apache follower the leader steps down, and the next epoch continues in the same log", () => {
     const cluster = servingCluster(3, 0, { ensemble: { counterMax: 5 } });
     cluster.kill(1);
-    const apache = joinAs(cluster.intrude(3), 1, 0).send(ACK, makeZxid(1, 0));
+    const apache = joinAs(cluster.connectImpostor(3), 1, 0).send(ACK, makeZxid(1, 0));
     expect(apache.types.at(-1)).toBe(UPTODATE);
     const client = cluster.connect(2);
     while (counterOf(cluster.peer(3).lastZxid) < 5) zk.create(client, `/n${cluster.peer(3).lastZxid}`);
@@ -44,7 +44,10 @@ describe("fault scenarios (quorum-protocol 8.3): a server that cannot follow", (
     // With an Apache observer in the ensemble, the epoch cannot change without an election.
     const cluster = servingCluster(3, 1);
     cluster.kill(1, 4);
-    const apache = joinAs(cluster.intrude(3), 4, 0, PacketType.OBSERVERINFO).send(ACK, makeZxid(1, 0));
+    const apache = joinAs(cluster.connectImpostor(3), 4, 0, PacketType.OBSERVERINFO).send(
+      ACK,
+      makeZxid(1, 0),
+    );
     expect(apache.types.at(-1)).toBe(UPTODATE);
     const client = cluster.connect(2);
     cluster.store(1).accepted = 7;

@@ -75,7 +75,7 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
     cluster.slowDisks.add(1).add(2);
     for (const path of ["/b", "/c"]) client.request(OpCode.create, zk.createBody(path));
     cluster.slowSnapshots.add(3);
-    const observer = joinAs(cluster.intrude(3), 4, 0, OBSERVERINFO);
+    const observer = joinAs(cluster.connectImpostor(3), 4, 0, OBSERVERINFO);
     // It receives no uncommitted proposal.
     expect(observer.types.filter((type) => type === PROPOSAL)).toHaveLength(mode === "DIFF" ? 2 : 0);
     cluster.slowDisks.clear();
@@ -133,14 +133,14 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
       const { cluster, master } = fed();
       expect(zk.create(cluster.connect(4), "/before")).toBe(0);
       const { lastZxid } = cluster.peer(master);
-      const refused = joinAs(cluster.intrude(master), 4, lastZxid + 1, OBSERVERINFO);
+      const refused = joinAs(cluster.connectImpostor(master), 4, lastZxid + 1, OBSERVERINFO);
       expect(refused.types).toEqual([LEADERINFO]);
       expect(refused.isClosed).toBe(true);
       expect(zk.create(cluster.connect(master), "/a")).toBe(0);
-      const taken = joinAs(cluster.intrude(master), 4, lastZxid + 1, OBSERVERINFO);
+      const taken = joinAs(cluster.connectImpostor(master), 4, lastZxid + 1, OBSERVERINFO);
       expect(taken.types.slice(0, 2)).toEqual([LEADERINFO, DIFF]);
       // This master has the complete history of a finished epoch.
-      const old = joinAs(cluster.intrude(master), 4, makeZxid(0, 9), OBSERVERINFO);
+      const old = joinAs(cluster.connectImpostor(master), 4, makeZxid(0, 9), OBSERVERINFO);
       expect(old.isClosed).toBe(false);
     });
 

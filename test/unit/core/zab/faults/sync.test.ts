@@ -61,7 +61,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
     cluster.kill(1);
     const before = cluster.peer(4).lastZxid;
     for (const path of ["/a", "/b", "/c"]) expect(zk.create(client, path)).toBe(0);
-    const follower = joinAs(cluster.intrude(4), 1, before);
+    const follower = joinAs(cluster.connectImpostor(4), 1, before);
     const synced = range(before + 1, before + 3);
     expect(follower.types.slice(-8)).toEqual([DIFF, ...synced.flatMap(() => [PROPOSAL, COMMIT]), NEWLEADER]);
     // As observed with 3.8.0 (quorum-protocol 3.5): ACK 1:0, UPTODATE, ACK 1:0, and then one ACK per txn.
@@ -86,7 +86,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
 
   test("F61: the immediate ACKs of a non-voting follower commit nothing (C6)", () => {
     const cluster = servingCluster(3, 0, { server: { allowsReconfig: true } });
-    const outsider = joinAs(cluster.intrude(3), 9, 0).send(ACK, makeZxid(1, 0));
+    const outsider = joinAs(cluster.connectImpostor(3), 9, 0).send(ACK, makeZxid(1, 0));
     expect(outsider.types.at(-1)).toBe(UPTODATE);
     cluster.slowDisks.add(1).add(2);
     const client = cluster.open(3);
@@ -186,7 +186,7 @@ describe("fault scenario F68 (quorum-protocol 8.3): unexpected packets", () => {
     cluster.kill(1);
     const client = cluster.connect(3);
     cluster.slowSnapshots.add(3);
-    const learner = joinAs(cluster.intrude(3), 1, 0);
+    const learner = joinAs(cluster.connectImpostor(3), 1, 0);
     expect(zk.create(client, "/meanwhile")).toBe(0);
     cluster.advance(9_000);
     // The stream is incomplete, so any packet sent now would be read as part of it.

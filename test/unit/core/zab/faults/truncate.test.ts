@@ -85,7 +85,7 @@ describe("F28: an old leader with txns of epoch 1 that no other server has, whil
     cluster.kill(1);
     write(cluster, 3, "/of-epoch-3");
     const learner = cluster
-      .intrude(3)
+      .connectImpostor(3)
       .send(FOLLOWERINFO, makeZxid(2, 0), learnerInfo(1, protocolVersion))
       .send(ACKEPOCH, makeZxid(2, 1), int(2));
     const to = packet === TRUNC ? last : cluster.peer(3).lastZxid;
@@ -107,7 +107,7 @@ it.each([
     const cluster = dividedCluster("/kept");
     const lost = logOf(cluster, 3).at(-1)!;
     const learner = cluster
-      .intrude(2)
+      .connectImpostor(2)
       .send(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(3, version))
       .send(ACKEPOCH, lost, int(1));
     const zxid = epoch === 0 ? lost - 1 : makeZxid(epoch, 0);
@@ -127,7 +127,7 @@ it("an Apache follower that reconnects with its leader's uncommitted proposal is
   client.request(OpCode.create, zk.createBody("/a"));
   const proposed = logOf(cluster, 3).at(-1)!;
   const learner = cluster
-    .intrude(3)
+    .connectImpostor(3)
     .send(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(1, 0x10000))
     .send(ACKEPOCH, proposed, int(-1));
   expect(learner.received[1]).toMatchObject({ type: TRUNC, zxid: proposed - 1 });
