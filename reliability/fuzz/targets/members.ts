@@ -85,7 +85,7 @@ export function learnerPackets(): Target {
       cluster.start(2);
       voteFor(cluster, 2, 2, 1);
       cluster.until(() => cluster.peer(2).state === "leading");
-      sendBytes(cluster.intrude(2), input);
+      sendBytes(cluster.connectImpostor(2), input);
     },
   };
 }

@@ -64,7 +64,7 @@ it("three servers elect a leader over real sockets, and a restarted one rejoins"
 it("unknown peers that send garbage do not disturb an election", async () => {
   const { made, ports } = await ensemble(3);
   await Promise.all(made.map((member) => member.listen()));
-  const nonsense = [
+  const invalid = [
     "GET / HTTP/1.1\r\n\r\n",
     "",
     "\x16\x03\x01\x02\x00",
@@ -72,7 +72,7 @@ it("unknown peers that send garbage do not disturb an election", async () => {
     "\xff".repeat(100),
     "\0".repeat(5000),
   ];
-  const sockets = nonsense.flatMap((text) =>
+  const sockets = invalid.flatMap((text) =>
     ports.map((port) => {
       const socket = connect(port, "127.0.0.1");
       socket.on("error", () => {});

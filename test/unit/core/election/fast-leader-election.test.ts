@@ -586,8 +586,8 @@ it("a malformed notification changes nothing and is reported (F9)", () => {
   sent();
   machine.receive(1, Buffer.alloc(27), now);
   machine.receive(1, Buffer.alloc(44, 9), now);
-  const { nonsense, send } = machine.take();
-  expect(nonsense).toEqual([
+  const { invalid, send } = machine.take();
+  expect(invalid).toEqual([
     { from: 1, reason: "a notification of 27 bytes" },
     { from: 1, reason: expect.stringMatching(/^a notification of state/) },
   ]);
