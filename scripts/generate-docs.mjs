@@ -14,6 +14,7 @@ import { errorSections } from "./docs/errors.mjs";
 import { fillSections } from "./docs/markdown.mjs";
 import { metricSections } from "./docs/metrics.mjs";
 import { optionSections } from "./docs/options.mjs";
+import { shellSections } from "./docs/shell.mjs";
 import { loadSources, ROOT } from "./docs/sources.mjs";
 
 const { check } = new Command("generate-docs").option("--check", "compare instead of writing").parse().opts();
@@ -25,6 +26,7 @@ const GENERATORS = {
   "docs/reference/configuration.md": optionSections,
   "docs/reference/errors.md": errorSections,
   "docs/reference/metrics.md": metricSections,
+  "docs/reference/shell.md": shellSections,
 };
 
 const sources = await loadSources();

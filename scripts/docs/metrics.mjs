@@ -2,7 +2,30 @@
 
 import { code, table } from "./markdown.mjs";
 
-const description = ({ help, fedBy }) => (fedBy === "ensemble" ? `${help} *(ensemble)*` : help);
+/** Capitalises a help text, unless it begins with an identifier, and puts metric and option names into code spans. */
+function prose(text) {
+  const marked = text.replace(/\b[a-z]+(?:[._][a-z]+)+\b/g, code);
+  return marked.replace(/^[a-z](?=[a-z-]*(?: |$))/, (first) => first.toUpperCase());
+}
+
+const description = ({ help, fedBy }) => prose(help) + (fedBy === "ensemble" ? " *(ensemble)*" : "");
+
+/** The exporter defines its metrics as it produces them, so this runs it on empty readings. */
+function prometheusRows({ ownMetrics, OversizeMetrics, trafficMetrics, Summary }) {
+  const empty = new Summary();
+  const readings = {
+    holds: { durationMs: empty },
+    eventLoopLagMs: empty,
+    fsyncMs: empty,
+    batchTxns: empty,
+    stageTimesUs: [],
+  };
+  return [
+    ...ownMetrics(readings),
+    ...new OversizeMetrics().exported(),
+    ...trafficMetrics({ clients: [], paths: [], window_ms: 0 }, false),
+  ].map(({ name, type, help }) => [code(name), type, prose(help)]);
+}
 
 function metricTable(rows, describe = description) {
   return table(
@@ -18,7 +41,7 @@ function setRows(type, rows) {
 export function metricSections(sources) {
   return {
     gauges: metricTable({ ...sources.SERVER_GAUGES, ...sources.BACKUP_GAUGES }),
-    "quorum gauges": metricTable(sources.QUORUM_GAUGES, ({ help }) => help),
+    "quorum gauges": metricTable(sources.QUORUM_GAUGES, ({ help }) => prose(help)),
     counters: metricTable(sources.COUNTERS),
     summaries: metricTable(sources.SUMMARIES),
     "percentile summaries": metricTable(sources.PERCENTILE_SUMMARIES),
@@ -31,9 +54,10 @@ export function metricSections(sources) {
         ...setRows("summary with percentiles", sources.PERCENTILE_SUMMARY_SETS),
       ],
     ),
+    prometheus: table(["Name", "Type", "Description"], prometheusRows(sources)),
     "left out": table(
       ["Name", "Reason"],
-      Object.entries(sources.OMITTED_METRICS).map(([name, reason]) => [code(name), reason]),
+      Object.entries(sources.OMITTED_METRICS).map(([name, reason]) => [code(name), prose(reason)]),
     ),
   };
 }

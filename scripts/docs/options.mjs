@@ -1,6 +1,6 @@
 // The tables of docs/reference/configuration.md. The comment above each row of src/config/schema/ describes the option.
 
-import { code, table } from "./markdown.mjs";
+import { code, sentence, table } from "./markdown.mjs";
 
 /** Which sections of the schema make up each table of the page. */
 const TABLES = {
@@ -35,9 +35,17 @@ function typeCell({ type }) {
     : `${type.name}: ${type.range}`;
 }
 
+/** Defaults that describe a state, and are not values that one could write in zoo.cfg. */
+const NOT_LITERAL = new Set(["anything", "none", "off", "required", "unset"]);
+
 function defaultCell(option) {
-  const text = option.defaultText ?? String(option.default);
-  return /^[\w."/+-]+$/.test(text) && option.defaultText !== "unset" ? code(text) : text;
+  const { defaultText, default: value, type } = option;
+  if (defaultText === undefined) {
+    if (value === null || String(value) === "") return type.name === "text" ? code('""') : "unset";
+    if (type.name === "yes/no") return code(value ? "yes" : "no");
+  }
+  const text = defaultText ?? String(value);
+  return /^[\w."/+-]+$/.test(text) && !NOT_LITERAL.has(defaultText) ? code(text) : text;
 }
 
 function effectNote(effect) {
@@ -82,7 +90,7 @@ export function optionSections({ schema, authFamilies, noEffectOptions }) {
       noEffectOptions.map((option) => [
         keyCell({ ...option, properties: [] }),
         option.meaning,
-        option.reason,
+        sentence(option.reason),
       ]),
     ),
   };

@@ -24,13 +24,19 @@ export const COUNTERS = {
   watch_bytes: { fedBy: "machine", help: "bytes of watch events" },
   unrecoverable_error_count: { fedBy: "host", help: "errors that terminate the process" },
 
-  prep_processor_request_queued: { fedBy: "machine", help: "requests that reached the pipeline" },
-  outstanding_changes_queued: { fedBy: "machine", help: "changes recorded between prep and apply" },
-  outstanding_changes_removed: { fedBy: "machine", help: "recorded changes removed after apply" },
-  sync_processor_request_queued: { fedBy: "host", help: "txns handed to the log worker" },
+  prep_processor_request_queued: { fedBy: "machine", help: "requests that entered the request pipeline" },
+  outstanding_changes_queued: {
+    fedBy: "machine",
+    help: "pending znode changes recorded for writes that are not yet applied",
+  },
+  outstanding_changes_removed: {
+    fedBy: "machine",
+    help: "pending znode changes removed after their writes were applied",
+  },
+  sync_processor_request_queued: { fedBy: "host", help: "transactions queued for the transaction log" },
   tree_memory_rejected_writes: {
     fedBy: "machine",
-    help: "writes rejected because the tree is full (leader)",
+    help: "writes rejected because of treeMemoryLimit (leader or standalone server)",
   },
   throttled_ops: { fedBy: "machine", help: "requests answered with THROTTLEDOP" },
   fair_share_waits: {
@@ -46,7 +52,7 @@ export const COUNTERS = {
   large_requests_rejected: { fedBy: "machine", help: "requests rejected by the limit on large requests" },
   digest_mismatches_count: {
     fedBy: "machine",
-    help: "transactions after which the tree's digest was not the expected one",
+    help: "transactions after which the tree had an unexpected digest",
   },
   ttl_node_created_count: { fedBy: "machine", help: "TTL znodes created" },
   ttl_node_deleted_count: { fedBy: "machine", help: "TTL znodes deleted" },
@@ -70,8 +76,8 @@ export const COUNTERS = {
   ...operationCounters((help) => ({ fedBy: "machine", help }) as const),
 
   looking_count: { fedBy: "ensemble", help: "times this server entered an election" },
-  diff_count: { fedBy: "ensemble", help: "learners synced by diff" },
-  snap_count: { fedBy: "ensemble", help: "learners synced by snapshot" },
+  diff_count: { fedBy: "ensemble", help: "learners synchronised by sending the missing transactions" },
+  snap_count: { fedBy: "ensemble", help: "learners synchronised by sending a snapshot" },
   commit_count: { fedBy: "ensemble", help: "commits sent as leader" },
   proposal_count: { fedBy: "ensemble", help: "proposals sent as leader" },
   revalidate_count: { fedBy: "ensemble", help: "sessions revalidated for learners" },

@@ -2,73 +2,127 @@ import type { MetricRow } from "./metric-row.ts";
 
 /** Summaries with mean, minimum, maximum, count and sum (operations 3.4, level B); times in ms. */
 export const SUMMARIES = {
-  fsynctime: { fedBy: "host", help: "ms of an fsync of the transaction log" },
-  snapshottime: { fedBy: "host", help: "ms from the start to the end of a snapshot" },
-  restore_time: { fedBy: "admin", help: "ms of a restore by the admin command" },
-  dbinittime: { fedBy: "host", help: "ms to load the database at start" },
-  startup_txns_loaded: { fedBy: "host", help: "txns replayed at start" },
-  startup_txns_load_time: { fedBy: "host", help: "ms to replay the txns at start" },
-  startup_snap_load_time: { fedBy: "host", help: "ms to read the snapshot at start" },
+  fsynctime: { fedBy: "host", help: "duration of an fsync of the transaction log, in ms" },
+  snapshottime: { fedBy: "host", help: "time to write a snapshot, in ms" },
+  restore_time: { fedBy: "admin", help: "duration of a restore command, in ms" },
+  dbinittime: { fedBy: "host", help: "time to load the database at startup, in ms" },
+  startup_txns_loaded: { fedBy: "host", help: "transactions replayed at startup" },
+  startup_txns_load_time: { fedBy: "host", help: "time to replay the transaction log at startup, in ms" },
+  startup_snap_load_time: { fedBy: "host", help: "time to read the snapshot at startup, in ms" },
   connection_token_deficit: {
     fedBy: "machine",
-    help: "tokens missing from the connection throttle per handshake",
+    help: "tokens missing from the connection throttle's bucket at each handshake",
   },
-  node_created_watch_count: { fedBy: "machine", help: "watches fired by one created event" },
-  node_deleted_watch_count: { fedBy: "machine", help: "watches fired by one deleted event" },
-  node_changed_watch_count: { fedBy: "machine", help: "watches fired by one data-changed event" },
-  node_children_watch_count: { fedBy: "machine", help: "watches fired by one children-changed event" },
-  prep_processor_queue_size: { fedBy: "host", help: "inputs processed in one event loop iteration" },
-  prep_process_time: { fedBy: "host", help: "ms to process the inputs of one event loop iteration" },
-  proposal_process_time: { fedBy: "host", help: "ms to submit the output of one event loop iteration" },
-  sync_processor_queue_size: { fedBy: "host", help: "txns waiting when the log worker takes a batch" },
-  sync_process_time: { fedBy: "host", help: "ms to write one batch to the log, without the fsync" },
-  sync_processor_batch_size: { fedBy: "host", help: "txns made durable by one fsync" },
+  node_created_watch_count: { fedBy: "machine", help: "watches triggered by the creation of a znode" },
+  node_deleted_watch_count: { fedBy: "machine", help: "watches triggered by the deletion of a znode" },
+  node_changed_watch_count: { fedBy: "machine", help: "watches triggered by a change to a znode's data" },
+  node_children_watch_count: {
+    fedBy: "machine",
+    help: "watches triggered by a change to a znode's children",
+  },
+  prep_processor_queue_size: {
+    fedBy: "host",
+    help: "requests and other events processed in one event loop iteration",
+  },
+  prep_process_time: {
+    fedBy: "host",
+    help: "time to process the requests and other events of one event loop iteration, in ms",
+  },
+  proposal_process_time: {
+    fedBy: "host",
+    help: "time to pass the output of one event loop iteration to the sockets and the log, in ms",
+  },
+  sync_processor_queue_size: {
+    fedBy: "host",
+    help: "transactions waiting when a batch is written to the log",
+  },
+  sync_process_time: {
+    fedBy: "host",
+    help: "time to write one batch to the log, excluding the fsync, in ms",
+  },
+  sync_processor_batch_size: { fedBy: "host", help: "transactions made durable by one fsync" },
 
-  follower_sync_time: { fedBy: "ensemble", help: "ms to sync with the leader as follower" },
-  observer_sync_time: { fedBy: "ensemble", help: "ms to sync with the leader as observer" },
-  election_time: { fedBy: "ensemble", help: "ms from the start of an election to leading or following" },
-  unavailable_time: { fedBy: "ensemble", help: "ms without service between two broadcast phases" },
+  follower_sync_time: {
+    fedBy: "ensemble",
+    help: "time that a follower took to synchronise with the leader, in ms",
+  },
+  observer_sync_time: {
+    fedBy: "ensemble",
+    help: "time that an observer took to synchronise with the leader, in ms",
+  },
+  election_time: {
+    fedBy: "ensemble",
+    help: "time from the start of an election until the server leads or follows, in ms",
+  },
+  unavailable_time: {
+    fedBy: "ensemble",
+    help: "time from losing a leader until the server serves again, in ms",
+  },
   leader_unavailable_time: { fedBy: "ensemble", help: "unavailable_time on a server that becomes leader" },
   inflight_snap_count: { fedBy: "ensemble", help: "snapshots being sent to learners" },
-  inflight_diff_count: { fedBy: "ensemble", help: "diffs being sent to learners" },
+  inflight_diff_count: { fedBy: "ensemble", help: "learners that are receiving missing transactions" },
 } as const satisfies Record<string, MetricRow>;
 
 /** Summaries that also have percentiles (level A). */
 export const PERCENTILE_SUMMARIES = {
-  readlatency: { fedBy: "machine", help: "ms from arrival to reply, for reads" },
-  updatelatency: { fedBy: "machine", help: "ms from arrival to reply, for writes" },
-  propagation_latency: { fedBy: "machine", help: "ms from the txn's timestamp until it is applied" },
-  request_throttle_queue_time_ms: { fedBy: "machine", help: "ms a request waited in the throttler" },
-  sync_processor_queue_time_ms: { fedBy: "host", help: "ms a txn waited for the log worker" },
-  sync_processor_queue_flush_time_ms: { fedBy: "host", help: "ms of one flush of the log worker" },
+  readlatency: { fedBy: "machine", help: "time from the arrival of a read to its reply, in ms" },
+  updatelatency: { fedBy: "machine", help: "time from the arrival of a write to its reply, in ms" },
+  propagation_latency: { fedBy: "machine", help: "age of a transaction when it is applied, in ms" },
+  request_throttle_queue_time_ms: {
+    fedBy: "machine",
+    help: "time that a request waited in the throttler, in ms",
+  },
+  sync_processor_queue_time_ms: {
+    fedBy: "host",
+    help: "time that a transaction waited to be written to the log, in ms",
+  },
+  sync_processor_queue_flush_time_ms: {
+    fedBy: "host",
+    help: "duration of one flush of the transaction log, in ms",
+  },
   sync_processor_queue_and_flush_time_ms: {
     fedBy: "host",
-    help: "ms from queuing a transaction until it is durable",
+    help: "time from queuing a transaction until it is durable, in ms",
   },
-  jvm_pause_time_ms: { fedBy: "host", help: "ms of event loop delay (jvm.pause.monitor)" },
+  jvm_pause_time_ms: { fedBy: "host", help: "event loop delay, in ms (requires jvm.pause.monitor)" },
 
-  read_commitproc_time_ms: { fedBy: "machine", help: "ms a read waited behind writes of its session" },
+  read_commitproc_time_ms: {
+    fedBy: "machine",
+    help: "time that a read waited for earlier writes of its session, in ms",
+  },
   write_commitproc_time_ms: {
     fedBy: "machine",
-    help: "ms from a write's arrival to its commit; the same as updatelatency",
+    help: "time from the arrival of a write to its commit, in ms (the same as updatelatency)",
   },
-  proposal_latency: { fedBy: "ensemble", help: "ms from the txn's timestamp to the proposal's arrival" },
-  proposal_ack_creation_latency: { fedBy: "ensemble", help: "ms from the txn's timestamp to the ack" },
+  proposal_latency: { fedBy: "ensemble", help: "age of a transaction when its proposal arrives, in ms" },
+  proposal_ack_creation_latency: {
+    fedBy: "ensemble",
+    help: "age of a transaction when this server acknowledges it, in ms",
+  },
   commit_propagation_latency: {
     fedBy: "ensemble",
-    help: "ms from the transaction's timestamp to the commit's arrival",
+    help: "age of a transaction when its commit arrives, in ms",
   },
-  quorum_ack_latency: { fedBy: "ensemble", help: "ms from the txn's timestamp to a quorum of acks" },
+  quorum_ack_latency: {
+    fedBy: "ensemble",
+    help: "age of a transaction when a quorum has acknowledged it, in ms",
+  },
 } as const satisfies Record<string, MetricRow>;
 
 /** Summaries with one set of numbers per key: first path component, or the learner's server id. */
 export const SUMMARY_SETS = {
-  write_per_namespace: { fedBy: "machine", help: "bytes per write: path and data" },
-  read_per_namespace: { fedBy: "machine", help: "bytes per read: path, data and 68 for the stat" },
+  write_per_namespace: { fedBy: "machine", help: "size of the path and data of a write, in bytes" },
+  read_per_namespace: {
+    fedBy: "machine",
+    help: "size of the path and data of a read, plus 68 for the Stat, in bytes",
+  },
 } as const satisfies Record<string, MetricRow>;
 
 export const PERCENTILE_SUMMARY_SETS = {
-  ack_latency: { fedBy: "ensemble", help: "ms from the txn's timestamp to the ack of a learner" },
+  ack_latency: {
+    fedBy: "ensemble",
+    help: "age of a transaction when a learner's acknowledgement arrives, in ms",
+  },
 } as const satisfies Record<string, MetricRow>;
 
 export type SummaryName = keyof typeof SUMMARIES | keyof typeof PERCENTILE_SUMMARIES;

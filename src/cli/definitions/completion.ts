@@ -7,7 +7,7 @@ export function completionCommand(program: () => CommandDefinition): CommandDefi
     name: "completion",
     group: "other",
     summary: "print a script that completes commands, flags and znode paths",
-    details: `Add the line for your shell to its start-up file:
+    details: `Up to 1,000 znode paths are completed from the server on the command line or in the environment, if it responds within two seconds. Add the line for your shell to its start-up file:
   bash        eval "$(menagerie completion bash)"
   zsh         eval "$(menagerie completion zsh)"
   fish        menagerie completion fish | source

@@ -9,7 +9,10 @@ const COMMAND: ArgumentDefinition = {
   complete: "file",
 };
 const DETAILS =
-  "The command receives MENAGERIE_FENCING_TOKEN. Signals are forwarded to it, and its exit code is returned. If the connection is lost or the znode is deleted, the command is stopped, and the exit code is 76.";
+  "Your command receives MENAGERIE_FENCING_TOKEN, and its exit code is returned. " +
+  "If the connection is lost or the znode is deleted, your command is stopped, and the exit code is 76. " +
+  "SIGINT, SIGTERM, SIGHUP, SIGQUIT and SIGUSR2 are forwarded to its process group, and Ctrl-Z is ignored. " +
+  "It inherits the standard streams but has no controlling terminal, so sudo and ssh cannot prompt for a password.";
 
 const HOLD_FLAGS: readonly FlagDefinition[] = [
   {
@@ -23,14 +26,14 @@ const HOLD_FLAGS: readonly FlagDefinition[] = [
   },
   {
     syntax: "--session-timeout <duration>",
-    description: "how long the others wait if this process or its machine dies",
+    description: "how many seconds the other contenders wait if this process or its machine dies",
     parse: seconds(0.1, 3600),
     default: 15,
   },
   {
     syntax: "--kill-after <duration>",
     description:
-      "when the lock or leadership is lost, the time between SIGTERM and SIGKILL (default: a sixth of the session timeout)",
+      "when the lock or leadership is lost, the delay between SIGTERM and SIGKILL (default: a sixth of the session timeout)",
     parse: seconds(0, 3600),
   },
 ];

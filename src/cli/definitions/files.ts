@@ -143,7 +143,7 @@ const recover = defineCommand<WithDataDir<RecoverCommandOptions>>({
     },
     {
       syntax: "--seed <snapshot>",
-      description: "continue with the snapshot that --keep has written on another machine",
+      description: "continue with the snapshot that --keep wrote on another machine",
       complete: "file",
     },
     {
@@ -217,7 +217,7 @@ const purge = defineCommand({
 const toolkit = defineCommand({
   name: "toolkit",
   group: "files",
-  summary: "run one of Apache's toolkits, with its command line",
+  summary: "run one of Apache's toolkits, using Apache's arguments",
   details:
     "Each toolkit is also a script in `bin/`, such as `zkTxnLogToolkit.sh`. For a snapshot with millions " +
     "of znodes, set `NODE_OPTIONS=--max-old-space-size=8192`." +

@@ -82,13 +82,13 @@ const run = defineCommand<RunFlags>({
     },
     {
       syntax: "--timeout <duration>",
-      description: "the timeout for each command and each check",
+      description: "the timeout for each command and each check, in seconds",
       parse: seconds(1, 86_400),
       default: 300,
     },
     {
       syntax: "--settle <duration>",
-      description: "the pause after each server",
+      description: "the pause after each server, in seconds",
       parse: seconds(0, 86_400),
       default: 10,
     },

@@ -14,7 +14,7 @@ const DATA: ArgumentDefinition = {
   syntax: "[data]",
   description: "the data as text; put -- first if it starts with a dash",
 };
-const ACL_SYNTAX = "scheme:id:perms, separated by commas, with perms from cdrwa";
+const ACL_SYNTAX = "comma-separated scheme:id:perms entries, where perms are letters from cdrwa";
 const FILE_FLAG: FlagDefinition = {
   syntax: "-f, --file <file>",
   description: "read the data from this file, byte for byte; - is standard input",
@@ -58,7 +58,7 @@ export const create = defineCommand<CreateFlags>({
     { syntax: "-s, --sequential", description: "append a sequence number to the name" },
     {
       syntax: "-c, --container",
-      description: "create a container, which is deleted after its last child",
+      description: "create a container, which is deleted when its last child is deleted",
       conflicts: ["sequential", "ttl"],
     },
     {
@@ -133,7 +133,15 @@ export const importTree = defineCommand<ImportFlags>({
   name: "import",
   group: "data",
   summary: "create znodes from an export of Menagerie, ZooNavigator or zk-shell",
-  details: "The whole file is checked before anything is written. Existing znodes are kept.",
+  details: [
+    "The whole file is checked before anything is written. Existing znodes are kept. " +
+      "If the file has several topmost znodes, they are all created under the destination. " +
+      "The following files are accepted:",
+    "  Menagerie     JSON, imported to its original path by default",
+    "  ZooNavigator  znode-export-*.gz (up to 500 MiB uncompressed) or its JSON,",
+    "                imported to the znode's name under / by default",
+    "  zk-shell      the JSON from cp /path json://..., imported to its topmost path",
+  ].join("\n"),
   args: [
     {
       syntax: "<file>",
@@ -163,12 +171,12 @@ export const copy = defineCommand<CopyFlags>({
   group: "data",
   summary: "copy a subtree with its ACLs, within an ensemble or to another one",
   details:
-    "Ephemeral znodes are skipped, and existing znodes are kept. The source's credentials are never sent to --to-server.",
+    "Ephemeral znodes are skipped, and existing znodes are kept. The connection to --to-server uses only the flags for the destination, never the source's credentials or environment variables.",
   args: [
     { syntax: "<source>", description: "the root of the subtree", complete: "znode" },
     {
       syntax: "[destination]",
-      description: "the path of the copy (default with --to-server: the same)",
+      description: "the path of the copy; with --to-server, it defaults to the source path",
       complete: "znode",
     },
   ],

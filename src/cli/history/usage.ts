@@ -8,7 +8,7 @@ export const HISTORY_COMMANDS = {
   diff: ["--from time [--to time] [path]", "show how a subtree differs between two points in time"],
   undo: [
     "zxid [path] | --from time [--to time] path [--yes] [--partial] [--dry-run]",
-    "revert one txn, or the changes of a period",
+    "revert one transaction, or the changes of a period",
   ],
 } as const;
 

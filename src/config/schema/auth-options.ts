@@ -55,7 +55,7 @@ export const authOptions = {
     importance: "should",
     since: "3.4",
   }),
-  /** A name that stands for every SASL user in ACLs: with `anyone`, `sasl:anyone:r` lets them all read. */
+  /** An ACL id that matches every SASL user. If it is `anyone`, then `sasl:anyone:r` lets all SASL users read. */
   anySaslUser: passThrough({
     key: "letAnySaslUserDoX",
     type: orNull(text("name")),
@@ -81,7 +81,7 @@ export const authOptions = {
     importance: "should",
     since: "3.9.3",
   }),
-  /** The section of the JAAS file for clients that log in. */
+  /** The JAAS section that the server uses to authenticate clients. */
   saslServerSection: passThrough({
     key: "sasl.serverconfig",
     type: text("name"),
@@ -124,7 +124,7 @@ export const authOptions = {
     importance: "rarely",
     since: "3.4",
   }),
-  /** How Kerberos principals become short names. */
+  /** The rules that map Kerberos principals to short names. */
   principalRules: passThrough({
     key: "security.auth_to_local",
     type: principalRules(),

@@ -65,7 +65,7 @@ export const clientsOptions = {
     importance: "should",
     since: "3.6",
   }),
-  /** The total size of unread replies and partial requests at which slow clients are disconnected; 0: no limit. */
+  /** Slow clients are disconnected when unread replies and partial requests reach this total. 0 disables it. */
   backlogBytesMax: passThrough<number | null>({
     key: "maxClientBacklogBytes",
     type: integer("bytes", { min: 0, bits: 64 }),
@@ -98,7 +98,7 @@ export const clientsOptions = {
     importance: "must",
     since: "3.5",
   }),
-  /** How many TLS handshakes may run or wait at the same time. Further ones are rejected. */
+  /** The maximum number of running and waiting TLS handshakes. Further connections are rejected. */
   outstandingHandshakesMax: passThrough({
     key: "netty.server.outstandingHandshake.limit",
     aliases: ["outstandingHandshake.limit"],

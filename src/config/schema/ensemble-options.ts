@@ -54,7 +54,7 @@ export const ensembleOptions = {
     importance: "must",
     since: "3.3",
   }),
-  /** How long a learner may take to connect and synchronise. */
+  /** How long a learner (a follower or observer) may take to connect and synchronise. */
   initLimitTicks: quorumNamed({
     key: "initLimit",
     type: integer("ticks", { min: 0 }),
@@ -72,7 +72,7 @@ export const ensembleOptions = {
     importance: "must",
     since: "3.0",
   }),
-  /** How long a learner may take to connect, without the synchronisation. */
+  /** How long a learner may take to connect, excluding synchronisation. */
   connectLimitTicks: quorumNamed({
     key: "connectToLearnerMasterLimit",
     type: integer("ticks", { min: 0 }),
@@ -107,7 +107,7 @@ export const ensembleOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-  /** In an ensemble of two voters, a file that lets this server continue alone while it begins with `1`. */
+  /** With two voters, the oracle file. This server may continue alone while the file begins with `1`. */
   oraclePath: quorumNamed({
     key: "oraclePath",
     type: orNull(text("path")),

@@ -25,7 +25,7 @@ export const joiningOptions = {
   seeds: passThrough({ key: "member.seeds", type: list(), default: [], ...OURS }),
   /** This server's address, written like the value of a `server.N` line: `zk4:2888:3888;2181`. */
   address: passThrough({ key: "member.address", type: orNull(text("address")), default: null, ...OURS }),
-  /** The server id. `host` uses the number that ends the short host name in `member.address`; `host+N` adds N. */
+  /** The server id. `host` takes it from the host name in `member.address` (2 for `zk-2`), and `host+N` adds N. */
   id: passThrough({
     key: "member.id",
     type: orNull(text("id")),
@@ -56,7 +56,7 @@ export const joiningOptions = {
     default: "digest",
     ...OURS,
   }),
-  /** Connect to the seeds with TLS, with the stores of `ssl.*`. */
+  /** Connect to the seeds over TLS, using the `ssl.*` stores. */
   usesTls: passThrough<boolean | null>({
     key: "member.tls",
     type: orNull(bool()),

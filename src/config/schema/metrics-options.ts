@@ -69,7 +69,7 @@ export const metricsOptions = {
     importance: "should",
     since: "3.10",
   }),
-  /** Export the series `jvm_*` and `process_*` too. */
+  /** Also export the `jvm_*` and `process_*` metrics. */
   exportsProcess: named({
     key: "metricsProvider.exportJvmInfo",
     type: bool(),
@@ -153,7 +153,7 @@ export const pathStatsOptions = {
   slotCapacity: pathStat("slotCapacity", integer("slots", { min: 1 }), 60),
   /** The length of a time slot. */
   slotDurationMs: pathStat("slotDuration", integer("s", { min: 1, scale: 1000 }), 15_000, "15"),
-  /** The depth at which paths are truncated, here and in `top_traffic`. */
+  /** The depth at which paths are truncated in path statistics and in `top_traffic`. */
   depthMax: pathStat("maxDepth", integer("levels", { min: 1 }), 6),
   /** The fraction of requests that are sampled. */
   sampleRate: pathStat("sampleRate", ratio(0, 1), 0.1),

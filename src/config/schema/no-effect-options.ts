@@ -96,7 +96,12 @@ export const noEffectOptions: readonly NoEffectOption[] = [
   jvm("3.9", "ssl.sslProvider", "TLS library of the Netty factory.", NETTY),
   jvm("3.5.5", "ssl.context.supplier.class", "A class that creates the TLS context.", JAVA),
   jvm("3.5.5", "ssl.quorum.context.supplier.class", "A class that creates the TLS context.", JAVA),
-  jvm("3.6", "admin.httpVersion", "Version number of Jetty's HTTP.", "the admin server speaks HTTP/1.1"),
+  jvm(
+    "3.6",
+    "admin.httpVersion",
+    "The HTTP version that Jetty uses.",
+    "the AdminServer always uses HTTP/1.1",
+  ),
   row("jvm-only", "3.4.10", "quorum.cnxn.threads.size", "Threads for quorum connections.", THREADS, {
     isNamed: true,
   }),

@@ -111,7 +111,7 @@ export const adminOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
-  /** Enables the dashboard at `/`. With `readOnly`, nobody can change data through it. */
+  /** Enables the dashboard at `/`. With `readonly`, nobody can change data through it. */
   dashboardMode: passThrough<"on" | "readOnly" | "off">({
     key: "admin.dashboard",
     type: choice({ on: "on", readonly: "readOnly", off: "off" }),
@@ -153,7 +153,7 @@ export const adminOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
-  /** Lets `world:anyone` run `snapshot` and `restore`, and opens the dashboard to callers without a client port. */
+  /** Lets `world:anyone` run `snapshot` and `restore`, and admits HTTP callers that the client ports would reject. */
   admitsAllCallers: passThrough({
     key: "admin.admitAllCallers",
     type: bool(),
@@ -161,7 +161,7 @@ export const adminOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
-  /** Lets programs on this machine, but no web page or proxy, back up and restore while `/` is open to everybody. */
+  /** Lets local programs back up and restore while `/` has the open ACL. Web pages and proxies are excluded. */
   trustsLocalCallers: passThrough({
     key: "admin.trustLocalCallers",
     type: bool(),
@@ -189,7 +189,7 @@ export const auditOptions = {
     importance: "should",
     since: "3.6",
   }),
-  /** Records the user and address of each session that writes, for `history`. `audit.enable` does that too. */
+  /** Records the user and address of each writing session for `history`. `audit.enable` implies this option. */
   recordsClients: passThrough({
     key: "history.recordClients",
     type: bool(),

@@ -168,7 +168,7 @@ export const requestsOptions = {
     since: "3.6",
     effect: { kind: "none", reason: "large lists are always cached, in up to 64 MiB" },
   }),
-  /** Serve reads to clients that allow it while the quorum is lost; also whitelists `isro`. */
+  /** Without a quorum, keep serving clients that accept read-only mode. This also enables the `isro` command. */
   hasReadOnlyMode: passThrough({
     key: "readonlymode.enabled",
     properties: ["readonlymode.enabled"],
@@ -178,7 +178,7 @@ export const requestsOptions = {
     since: "3.4",
     effect: ENSEMBLE,
   }),
-  /** Announces ClickHouse Keeper's operations at `/keeper/feature_flags`, so that ClickHouse uses them. */
+  /** Advertise ClickHouse Keeper's operations at `/keeper/feature_flags`, so that ClickHouse uses them. */
   hasKeeperDiscovery: passThrough({
     key: "keeperDiscovery.enabled",
     type: bool(),

@@ -23,7 +23,7 @@ export const sessionsOptions = {
     importance: "must",
     since: "3.0",
   }),
-  /** Clients that request a shorter session timeout get this one. */
+  /** The minimum session timeout. A shorter request is raised to this value. */
   timeoutMinMs: named({
     key: "minSessionTimeout",
     type: integer("ms", { min: -1 }),
@@ -32,7 +32,7 @@ export const sessionsOptions = {
     importance: "must",
     since: "3.3",
   }),
-  /** Clients that request a longer session timeout get this one. */
+  /** The maximum session timeout. A longer request is lowered to this value. */
   timeoutMaxMs: named({
     key: "maxSessionTimeout",
     type: integer("ms", { min: -1 }),
@@ -41,7 +41,7 @@ export const sessionsOptions = {
     importance: "must",
     since: "3.3",
   }),
-  /** Create sessions locally on one server, without a quorum write. They cannot own ephemeral znodes until upgraded. */
+  /** Create sessions on one server, without a quorum write. A local session cannot own ephemeral znodes. */
   hasLocalSessions: named({
     key: "localSessionsEnabled",
     type: bool(),

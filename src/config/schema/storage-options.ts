@@ -6,7 +6,7 @@ import { historyOptions } from "./history-options.ts";
 
 /** Transaction logs and snapshots. */
 export const storageOptions = {
-  /** The number of transactions between snapshots and log rolls, randomised between 50% and 100% of this value. */
+  /** Transactions between snapshots and log rolls, randomised to 50-100% of this value. Below 2, it counts as 2. */
   snapCount: passThrough({
     key: "snapCount",
     type: integer("txns", { raiseTo: 2 }),
@@ -52,7 +52,7 @@ export const storageOptions = {
     importance: "should",
     since: "3.0",
   }),
-  /** Sync the log to the device before a write is acknowledged. `no` risks losing acknowledged writes. */
+  /** Sync the log before acknowledging a write. Only `no` disables this, and risks losing acknowledged writes. */
   syncsLog: passThrough({
     key: "forceSync",
     type: onUnlessNo(),
@@ -60,7 +60,7 @@ export const storageOptions = {
     importance: "must",
     since: "3.0",
   }),
-  /** A sync that takes longer is logged as a warning and counted. */
+  /** An fsync that takes longer than this is logged as a warning and counted. */
   fsyncWarningThresholdMs: passThrough({
     key: "fsync.warningthresholdms",
     properties: ["zookeeper.fsync.warningthresholdms", "fsync.warningthresholdms"],
@@ -103,7 +103,7 @@ export const storageOptions = {
     since: "3.6",
     effect: ENSEMBLE,
   }),
-  /** Sync a learner from the on-disk log if that takes at most this fraction of the snapshot size. Negative: never. */
+  /** Send a learner the log instead of a snapshot, up to this fraction of the snapshot's size. -1 disables it. */
   snapshotSizeFactor: passThrough({
     key: "snapshotSizeFactor",
     type: ratio(0, 1, { below: -1, above: 0.33 }),
@@ -145,7 +145,7 @@ export const storageOptions = {
     importance: "should",
     since: "3.9",
   }),
-  /** The number of snapshots that a purge keeps, together with their logs. */
+  /** The number of snapshots that a purge keeps, together with their logs. Lower values are raised to 3. */
   purgeRetainCount: named({
     key: "autopurge.snapRetainCount",
     type: integer("snapshots", { raiseTo: 3 }),

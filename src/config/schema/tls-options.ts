@@ -67,7 +67,7 @@ function tlsStoresOptions(prefix: string, verifiesClientName: boolean) {
       defaultText: "those of the protocol",
       ...STORE_META,
     }),
-    /** The cipher suites, by Java's or OpenSSL's names, the preferred one first. */
+    /** The cipher suites in order of preference, as Java or OpenSSL names. */
     cipherSuites: row({
       key: "ciphersuites",
       type: list(),
@@ -86,7 +86,7 @@ function tlsStoresOptions(prefix: string, verifiesClientName: boolean) {
     }),
     /** Verify the host name in a server's certificate. `false` also disables `clientHostnameVerification`. */
     verifiesServerName: flag("hostnameVerification", true, "3.5.5", "must"),
-    /** Require that a connecting peer's certificate has its address, or a name that resolves to its address. */
+    /** Require a connecting peer's certificate to contain the peer's address, or a name that resolves to it. */
     verifiesClientName: flag("clientHostnameVerification", verifiesClientName, "3.9.4", "should"),
     /** Also accept a certificate for the server's address, or for a name that resolves to it (without PTR lookups). */
     allowsReverseDns: flag("allowReverseDnsLookup", false, "3.9.5", "should"),
@@ -98,7 +98,7 @@ function tlsStoresOptions(prefix: string, verifiesClientName: boolean) {
     crlLocation: { ...path("crl.location"), importance: "rarely", since: "Menagerie 0.1" },
     /** Node cannot verify OCSP responses, so the server refuses to start with `true`. Use `crl.location`. */
     checksOcsp: flag("ocsp", false, "3.5.5", "rarely"),
-    /** Also accept certificates with SHA-1 signatures or RSA keys of 1024 bits, as Java does. Meant for a migration. */
+    /** Also accept certificates with SHA-1 signatures or RSA keys of 1024 bits, as Java does. Use it only to migrate. */
     allowsWeakCertificates: flag("allowWeakCertificates", false, "Menagerie 0.1", "rarely"),
     /** How long a unified port waits for the first byte before it treats a connection as plain. */
     handshakeDetectionTimeoutMs: row({

@@ -19,7 +19,7 @@ export const treeOptions = {
     importance: "must",
     since: "3.5.4",
   }),
-  /** Read the encoding of TTL znodes that 3.5.3 wrote. */
+  /** Read TTL znodes in the format of ZooKeeper 3.5.3. */
   emulates353TtlNodes: passThrough({
     key: "emulate353TTLNodes",
     type: bool(),
@@ -45,7 +45,7 @@ export const treeOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-  /** A container that never had a child is deleted after this time; 0: never. */
+  /** A container that never had a child is deleted after this time. 0 keeps such containers. */
   containerNeverUsedMaxMs: passThrough({
     key: "znode.container.maxNeverUsedIntervalMs",
     properties: ["znode.container.maxNeverUsedIntervalMs"],

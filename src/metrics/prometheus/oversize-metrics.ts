@@ -30,19 +30,19 @@ export class OversizeMetrics {
     return [
       {
         name: "menagerie_oversize_requests_total",
-        help: "requests above jute.maxbuffer",
+        help: "requests larger than jute.maxbuffer",
         type: "counter",
         samples: [{ value: this.#total }],
       },
       {
         name: "menagerie_oversize_requests_by_client_total",
-        help: "requests above jute.maxbuffer, for the most recent clients and paths",
+        help: `oversize requests by client address and path, for the ${OVERSIZE_SERIES_MAX} most recent pairs (labels: client, path)`,
         type: "counter",
         samples: senders.map(({ labels, count }) => ({ labels, value: count })),
       },
       {
         name: "menagerie_oversize_request_bytes",
-        help: "size of the last request above jute.maxbuffer, for the most recent clients and paths",
+        help: "size of the last oversize request of each recent pair (labels: client, path)",
         type: "gauge",
         samples: senders.map(({ labels, lastBytes }) => ({ labels, value: lastBytes })),
       },

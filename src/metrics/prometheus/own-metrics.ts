@@ -45,7 +45,7 @@ export function ownMetrics(readings: OwnReadings): ExportedMetric[] {
   return [
     {
       name: "menagerie_info",
-      help: "always 1; the labels give the version, the server id and the role",
+      help: "always 1 (labels: version, server_id, role)",
       type: "gauge",
       samples: [{ labels: { version, server_id: serverId, role: role ?? "none" }, value: 1 }],
     },
@@ -57,18 +57,23 @@ export function ownMetrics(readings: OwnReadings): ExportedMetric[] {
     },
     {
       name: "menagerie_high_sequence_counter",
-      help: "the highest sequence counter of any znode, or 0 while all are below 1000000000",
+      help: "the highest sequence counter of any znode, or 0 while all are below 1,000,000,000",
       type: "gauge",
       samples: highSequenceCounter === null ? [] : [{ value: highSequenceCounter }],
     },
-    histogram("event_loop_lag_seconds", "how late a timer ran", MILLISECONDS, [
+    histogram("event_loop_lag_seconds", "delay of a timer that runs every 100 ms", MILLISECONDS, [
       [{}, readings.eventLoopLagMs],
     ]),
-    histogram("fsync_seconds", "time of one fsync of the log", MILLISECONDS, [[{}, readings.fsyncMs]]),
-    histogram("log_batch_txns", "txns made durable by one fsync", COUNTS, [[{}, readings.batchTxns]]),
+    histogram(
+      "fsync_seconds",
+      "duration of one fsync of the log, measured to the millisecond",
+      MILLISECONDS,
+      [[{}, readings.fsyncMs]],
+    ),
+    histogram("log_batch_txns", "transactions made durable by one fsync", COUNTS, [[{}, readings.batchTxns]]),
     histogram(
       "request_stage_seconds",
-      "time that a sampled request took from the previous stage to this one",
+      "time from the previous stage to this one, sampled for one read and one write every 100 ms (labels: kind, stage)",
       MICROSECONDS,
       readings.stageTimesUs,
     ),
@@ -83,10 +88,24 @@ function holdMetrics({
   durationMs,
 }: HoldReadings): ExportedMetric[] {
   return [
-    counter("hold_kept_connections_total", "client connections kept through an election", keptConnections),
-    counter("hold_resubmitted_writes_total", "writes submitted again to a new leader", resubmittedWrites),
-    counter("hold_abandoned_total", "holds that ended by closing all connections", abandoned),
-    histogram("hold_seconds", "how long clients waited for a new leader", MILLISECONDS, [[{}, durationMs]]),
+    counter(
+      "hold_kept_connections_total",
+      "client connections that stayed open during an election",
+      keptConnections,
+    ),
+    counter(
+      "hold_resubmitted_writes_total",
+      "writes that were resubmitted to a new leader",
+      resubmittedWrites,
+    ),
+    counter(
+      "hold_abandoned_total",
+      "waits for a new leader that ended with all client connections being closed",
+      abandoned,
+    ),
+    histogram("hold_seconds", "time that clients waited for each new leader", MILLISECONDS, [
+      [{}, durationMs],
+    ]),
   ];
 }
 

@@ -36,7 +36,7 @@ function gauges(
   );
   return MEASURES.map(({ measure, name, help, scale }) => ({
     name: `menagerie_top_${subject}_${name}`,
-    help: `${help} per second in the last minute, for the busiest ${subject}s`,
+    help: `${help} per second over the last minute, for the busiest ${subject}s (label: ${label})`,
     type: "gauge",
     samples: leaders.map((row) => ({
       labels: { [label]: row.value },

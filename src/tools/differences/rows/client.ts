@@ -4,8 +4,8 @@ import { type Difference, whenSet } from "../difference.ts";
 /** The differences on the client wire. */
 export const CLIENT_ROWS: readonly Difference[] = [
   {
-    case: "a client with ADMIN on the parent creates `.menagerie-counter-N`",
-    apache: "an ordinary create",
+    case: "a client creates `.menagerie-counter-N` under a znode on which it has ADMIN permission",
+    apache: "creates an ordinary znode",
     menagerie: "also raises the parent's sequence counter to N",
     why: "[undo](guides/history.md#sequence-counters) restores counters with it",
     check: "requests",
@@ -87,10 +87,10 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
-    case: "the opcodes 0x66656564 and 0x68697374",
+    case: "a client sends the opcode 0x66656564 or 0x68697374",
     apache: "UNIMPLEMENTED, connection closed",
     menagerie:
-      "a request for [the change feed](guides/change-feed.md) or for [history](internals/history.md#on-the-client-port)",
+      "serves [the change feed](guides/change-feed.md) or [history](internals/history.md#on-the-client-port)",
     why: "clients need no additional port or login",
     check: "requests",
   },
@@ -191,7 +191,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     id: "result-order",
     case: "order of the results of getChildren, getEphemerals and whoAmI",
     apache: "the order of a Java hash table",
-    menagerie: "may be another order",
+    menagerie: "the order can differ",
     why: "ZooKeeper promises no order",
     check: "requests",
   },
@@ -199,7 +199,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     id: "ephemeral-deletion-order",
     case: "order in which the end of a session deletes its ephemerals",
     apache: "the order of a Java hash table",
-    menagerie: "may be another order, and the watch events follow it",
+    menagerie: "the order can differ, and so can the order of the watch events",
     why: "all are deleted by one transaction",
     check: "requests",
   },
@@ -207,7 +207,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     id: "auth-acl-order",
     case: "order of the entries that an `auth` ACL expands to",
     apache: "the order of a Java hash table",
-    menagerie: "may be another order",
+    menagerie: "the order can differ",
     why: "the order does not affect permissions",
     check: "requests",
   },
@@ -215,7 +215,8 @@ export const CLIENT_ROWS: readonly Difference[] = [
     id: "write-times",
     case: "ctime and mtime of a write",
     apache: "the time when the write is checked",
-    menagerie: "the start of the event-loop turn that checks it, which can be just before the client sent it",
+    menagerie:
+      "the start of the event loop iteration that checks the write, which can be just before the client sent it",
     why: "reading the clock costs as much as decoding a request",
     check: "always",
   },
@@ -277,7 +278,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
-    case: "a write that grows a tree which fills the memory",
+    case: "a write adds data when the tree already fills the memory",
     apache: "accepted, until the servers run out of heap",
     menagerie: "fails with `APIERROR`, above `treeMemoryLimit`",
     why: "[one client must not crash all servers](guides/overload.md#limit-the-memory-of-the-tree)",
@@ -285,7 +286,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
   },
   {
     case: "many clients with unread replies or incomplete requests",
-    apache: "no limit on their sum by default",
+    apache: "does not limit their total size by default",
     menagerie: "closes the connections that have been behind for longest, above `maxClientBacklogBytes`",
     why: "stuck clients must not crash the server",
     check: "requests",
@@ -301,7 +302,7 @@ export const CLIENT_ROWS: readonly Difference[] = [
     case: "the opcodes 71 and 500 to 507",
     apache: "UNIMPLEMENTED, and closes the connection",
     menagerie: "serves them as [bulk operations](reference/bulk-operations.md)",
-    why: "large subtrees need pages and recursive deletes",
+    why: "large subtrees need pagination and recursive deletes",
     check: "requests",
   },
   {

@@ -126,7 +126,7 @@ export const DISK_ROWS: readonly Difference[] = [
     case: "epochs above 2,097,151",
     apache: "allowed",
     menagerie: "rejected with an explicit error",
-    why: "[decisions/0002](internals/decisions/0002-64-bit-values.md)",
+    why: "[a zxid must fit in a JavaScript number](internals/decisions/0002-64-bit-values.md)",
     check: epochLimit,
   },
   {

@@ -13,7 +13,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: "failure",
   },
   {
-    case: "a session reconnects to a member, and syncs before it writes or restarts its xids",
+    case: "a session reconnects to a member, and then sends `sync` before any write, or restarts its request numbers (xids)",
     apache: "consumes no zxid",
     menagerie: "commits a multi that only checks `/`, unless `leaderChange.holdTime=0`",
     why: "this prevents the previous server from submitting the session's old writes to a new leader",
@@ -36,7 +36,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: "failure",
   },
   {
-    case: "a quorum needs a member whose directory was emptied",
+    case: "a quorum can form only with a member whose data directory was emptied",
     apache: "serves at once",
     menagerie: "waits two ticks for the absent voters",
     why: "one of them may have transactions that the others lack",
@@ -52,7 +52,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: "failure",
   },
   {
-    case: "`sync` while the leader has lost its quorum and has not noticed",
+    case: "a `sync` reaches a leader that has not yet noticed the loss of its quorum",
     apache: "is answered, so the next read can be stale",
     menagerie: "waits until a quorum has [confirmed the leader](guides/client.md#linearizable-reads)",
     why: "a read after `sync` must be linearizable",
@@ -103,16 +103,16 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: whenRejected("quorum-key-missing", /TLS between servers needs a key/),
   },
   {
-    case: "the oracle allows a server that is empty or knows that it is behind",
+    case: "the oracle permits a server to lead alone, but the server is empty or known to be behind",
     apache: "it leads",
     menagerie: "it logs the reason and waits",
     why: "acknowledged writes would be lost",
     check: whenSet("oracle", /^oraclePath=./i),
   },
   {
-    case: "the oracle allows a server that has just started or has lost its peer",
+    case: "the oracle permits a server to lead alone just after it starts or loses its peer",
     apache: "it leads almost at once",
-    menagerie: "it waits `syncLimit` after a start, otherwise one tick",
+    menagerie: "it waits `syncLimit` ticks after starting, or one tick after losing its peer",
     why: "the other server may have newer data",
     check: whenSet("oracle", /^oraclePath=./i),
   },
@@ -126,7 +126,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
   {
     case: "in-memory state when a server changes role",
     apache: "is trusted as it is",
-    menagerie: "is brought in line with the disk, or else reloaded from it (ZOOKEEPER-2845, -3642, -5094)",
+    menagerie: "is reconciled with the disk, or else reloaded from it (ZOOKEEPER-2845, -3642, -5094)",
     why: "a server's vote must reflect its log",
     check: "failure",
   },
@@ -175,7 +175,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: "always",
   },
   {
-    case: "the zxids of an epoch are used up",
+    case: "the zxids of an epoch are exhausted",
     apache: "holds an election, which disconnects all clients",
     menagerie:
       "starts the next epoch over the open connections; holds an election only if there is an Apache learner",
@@ -193,7 +193,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     apache: "a new leader accepts it and chooses an even higher epoch",
     menagerie:
       "the leader refuses it and logs why ([0041](internals/decisions/0041-limit-on-epoch-increases.md))",
-    why: "one packet could use up all epochs",
+    why: "one packet could exhaust all epochs",
     check: "failure",
   },
   {
@@ -309,7 +309,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     case: "a server that is not in the configuration, without `reconfigEnabled`",
     apache: "accepted",
     menagerie:
-      "accepted as a non-voter, except by an observer master, or if its verified quorum certificate is for no host in a `server.N` line. List it on the others first",
+      "accepted as a non-voter. It is rejected by an observer master, and if its verified quorum certificate matches no host in a `server.N` line; in those cases, add it to the other servers' configuration first",
     why: "it would receive all data",
     check: "peers",
   },
@@ -344,7 +344,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     case: "a learner stops reading from its connection",
     apache: "its queue grows without limit",
     menagerie:
-      "closes the connection when 256 MiB are queued; see [limits](reference/limits.md#limits-between-servers)",
+      "closes the connection when 256 MiB are queued; see [limits](internals/zab.md#limits-between-servers)",
     why: "memory use must be bounded",
     check: "failure",
   },

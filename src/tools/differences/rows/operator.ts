@@ -130,7 +130,7 @@ export const OPERATOR_ROWS: readonly Difference[] = [
     case: "`snapshot` during writes",
     apache: "the file is fuzzy",
     menagerie: "the file contains the state at exactly one zxid",
-    why: "a backup has no log that would complete it",
+    why: "a backup has no log that could make a fuzzy snapshot consistent",
     check: adminCommand("snapshot"),
   },
   {
@@ -152,7 +152,7 @@ export const OPERATOR_ROWS: readonly Difference[] = [
     case: "`restore` of an ensemble's snapshot on a standalone server",
     apache: "keeps the members in `/zookeeper/config`",
     menagerie: "empties that znode",
-    why: "clients that follow it would move to the other ensemble",
+    why: "clients that watch that znode would move to the other ensemble",
     check: "callers",
   },
   {
@@ -166,7 +166,7 @@ export const OPERATOR_ROWS: readonly Difference[] = [
     case: "rate limit of `snapshot` and `restore`",
     apache: "counts failures; for `snapshot`, reads the interval as microseconds",
     menagerie: "counts successes, in milliseconds",
-    why: "a wrong file should not prolong an outage",
+    why: "uploading the wrong file should not prolong an outage",
     check: "callers",
   },
   {

@@ -63,14 +63,14 @@ export const SECURITY_ROWS: readonly Difference[] = [
     check: onlineRevocation,
   },
   {
-    case: "a certificate with names only, for a peer known by its address",
-    apache: "a reverse look-up, if it is allowed",
+    case: "a peer is known only by its address, and its certificate contains only names",
+    apache: "uses a reverse DNS lookup, if that is enabled",
     menagerie: "resolves the certificate's names",
-    why: "the owner of an address controls its reverse look-up",
+    why: "the owner of an address controls its reverse DNS record",
     check: nameOnlyCertificate,
   },
   {
-    case: "a certificate with addresses only, for a server contacted by name",
+    case: "a server is contacted by name, and its certificate contains only addresses",
     apache: "accepted unless `fips-mode` is on",
     menagerie: "accepted with `allowReverseDnsLookup=true`",
     why: "otherwise DNS decides who is trusted",
@@ -117,7 +117,7 @@ export const SECURITY_ROWS: readonly Difference[] = [
     apache: "`world:anyone` on `/` is enough",
     menagerie:
       "a super user, or a caller named in that ACL; `admin.admitAllCallers=true` removes this restriction",
-    why: "a made-up password must not download or replace all data",
+    why: "arbitrary credentials must not be enough to download or replace all data",
     check: adminCallers,
   },
   {

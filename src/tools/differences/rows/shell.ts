@@ -32,7 +32,7 @@ export const SHELL_ROWS: readonly Difference[] = [
   {
     case: "an unknown option before the command",
     apache: "is ignored",
-    menagerie: "reads run, writes fail with exit code 1; `--server` is understood",
+    menagerie: "reads succeed, but writes fail with exit code 1; `--server` is a valid option",
     why: "the option may have named another server",
     check: "shell",
   },
@@ -59,7 +59,7 @@ export const SHELL_ROWS: readonly Difference[] = [
     case: "a malformed JAAS file, or a keytab that the KDC rejects",
     apache: "continues without SASL",
     menagerie: "an error",
-    why: "only a missing login is skipped",
+    why: "SASL is skipped only if no login is available",
     check: "shell",
   },
   {
