@@ -16,7 +16,7 @@ import { readDocs, tableRows } from "./generated-section.ts";
 const { headerBytesMax, bodyBytesMax, connectionsMax, headerTimeoutMs, requestTimeoutMs } =
   ADMIN_LIMITS_DEFAULT;
 
-/** The page marks the row of each limit with `<!-- NAME -->`, and gives timeouts in seconds. */
+/** The pages mark the row of each limit with `<!-- NAME -->`, and give timeouts in seconds. */
 const LIMITS = {
   FRAME_BYTES_MAX,
   OUTPUT_BYTES_MAX,
@@ -37,9 +37,9 @@ const LIMITS = {
   requestTimeoutMs: requestTimeoutMs / 1000,
 };
 
-const rows = tableRows(readDocs("reference/limits.md"));
+const rows = ["reference/limits.md", "internals/zab.md"].flatMap((page) => tableRows(readDocs(page)));
 
-it.each(Object.entries(LIMITS))("docs/reference/limits.md states the value of %s", (name, limit) => {
+it.each(Object.entries(LIMITS))("the manual states the value of %s", (name, limit) => {
   const row = rows.find(([what]) => what!.includes(`<!-- ${name} -->`));
   expect(Number(/\d[\d,]*/.exec(row?.[1] ?? "")?.[0].replaceAll(",", ""))).toBe(limit);
 });
