@@ -31,7 +31,7 @@ function detailBlocks(details) {
         markUp(first),
         fenced(
           "text",
-          rest.map((line) => line.trim()),
+          rest.map((line) => line.replace(/^ {2}/, "")),
         ),
       ];
 }
