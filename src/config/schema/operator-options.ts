@@ -153,7 +153,7 @@ export const adminOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
-  /** Lets `world:anyone` run `snapshot` and `restore`, and admits HTTP callers that the client ports would reject. */
+  /** Lets `world:anyone` run every admin command, and admits HTTP callers that the client ports would reject. */
   admitsAllCallers: passThrough({
     key: "admin.admitAllCallers",
     type: bool(),
@@ -161,7 +161,7 @@ export const adminOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
-  /** Lets local programs back up and restore while `/` has the open ACL. Web pages and proxies are excluded. */
+  /** Lets local programs run every admin command while `/` has the open ACL. Web pages and proxies are excluded. */
   trustsLocalCallers: passThrough({
     key: "admin.trustLocalCallers",
     type: bool(),
