@@ -1,5 +1,4 @@
 import { batches } from "../../base/batches.ts";
-import { readAhead } from "../../base/concurrency.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import { childOf } from "../../protocol/path.ts";
 import type { CallOptions } from "../call-options.ts";
@@ -83,7 +82,7 @@ export class SubtreeDeletion {
       yield lists.flat();
       return;
     }
-    for (const parent of parents) yield* readAhead(this.#pagesOf(parent));
+    for (const parent of parents) yield* this.#pagesOf(parent);
   }
 
   async #allChildren(parent: string): Promise<string[]> {
