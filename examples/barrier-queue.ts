@@ -29,7 +29,7 @@ export default async function barrierQueue({ servers, print }: Stage): Promise<v
   const started: string[] = [];
   const games: Promise<void>[] = [];
   for (const [i, player] of players.entries()) {
-    print(`${player} comes, as number ${i + 1} of ${players.length}; ${started.length} play`);
+    print(`${player} joins (${i + 1} of ${players.length}); ${started.length} have started`);
     const zk = await connect(servers);
     await new Promise<void>((joined) => {
       games.push(
@@ -42,5 +42,5 @@ export default async function barrierQueue({ servers, print }: Stage): Promise<v
     });
   }
   await Promise.all(games);
-  print(`the table is full: ${started.sort().join(", ")} play`);
+  print(`the group is complete: ${started.sort().join(", ")} have started`);
 }

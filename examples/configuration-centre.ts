@@ -71,18 +71,18 @@ export default async function configurationCentre({ servers, print }: Stage): Pr
   print("both applications have read their configuration");
   show();
 
-  print("the database moves");
+  print("the database address changes");
   const { stat } = await operator.get("/config/database");
   await operator.set("/config/database", "db2.example:5432", { version: stat.version });
   await Promise.all([shop, billing].map((each) => each.until("database", "db2.example:5432")));
   show();
 
-  print("a second operator has not seen that, and is refused");
+  print("a write with an outdated version is rejected");
   await operator
     .set("/config/database", "db3.example:5432", { version: stat.version })
     .catch((error: KeeperError) => print(`  ${error.code} ${error.path}`));
 
-  print("a setting comes, another one goes");
+  print("one setting is added, and another is deleted");
   await operator.create("/config/currency", { data: "EUR" });
   await operator.delete("/config/log-level");
   await Promise.all([shop, billing].map((each) => each.until("log-level", undefined)));

@@ -46,8 +46,8 @@ class ControlRoom {
     yield "control room: watching";
     for await (const event of watch) {
       const name = event.path.slice("/plant/machines/".length);
-      if (event.type === "created") yield `${name}: on`;
-      if (event.type === "deleted") yield `${name}: no heartbeat any more`;
+      if (event.type === "created") yield `${name}: online`;
+      if (event.type === "deleted") yield `${name}: offline`;
       if (event.type === "dataChanged") {
         // Progress can change faster than we read it. That is fine, because only the latest value matters.
         const state = await this.#zk.get(event.path).catch(unless("NONODE"));
@@ -84,17 +84,17 @@ export default async function distributedNotification({ servers, print }: Stage)
   await printUntil("control room: watching");
 
   const press = await machine(servers, "press");
-  await printUntil("press: on");
+  await printUntil("press: online");
   await using _lathe = await machine(servers, "lathe");
-  await printUntil("lathe: on");
+  await printUntil("lathe: online");
 
   print("the control room orders 200 lids from the press");
   await room.order("press", "200 lids");
   const reports = await room.reportsUntil("press: idle");
   print(`progress arrives; the last report is: ${reports.at(-1)}`);
 
-  print("somebody pulls the plug of the press");
+  print("the press shuts down");
   await press.close();
-  await printUntil("press: no heartbeat any more");
+  await printUntil("press: offline");
   await room.close();
 }

@@ -52,12 +52,12 @@ export default async function masterElection({ servers, print }: Stage): Promise
     const candidacy = await Candidacy.stand(zk, name);
     const before = await candidacy.predecessor();
     const other = before && text((await zk.get(`/election/${before}`)).data);
-    print(other === undefined ? `${name} stands, alone` : `${name} stands, behind ${other}`);
+    print(other === undefined ? `${name} is the first candidate` : `${name} waits behind ${other}`);
     programs.push({ name, zk, reign: candidacy.won().then(() => print(`${name} is the master`)) });
   }
   for (const { name, zk, reign } of programs) {
     await reign;
-    print(`${name} breaks down`);
+    print(`${name} fails`);
     // However the session ends, its znode is deleted and the next candidate becomes the master.
     await zk.close();
   }

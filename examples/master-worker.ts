@@ -13,25 +13,25 @@ export default async function masterWorker({ servers, print }: Stage): Promise<v
 
   print("a client submits two tasks; there is no worker yet");
   const early = [await submit(client, "wash"), await submit(client, "rinse")];
-  print("worker w1 comes");
+  print("worker w1 starts");
   const w1 = await startWorker(servers, "w1", shout);
   for (const task of early) print(`  ${task.name}: ${await task.status}`);
 
-  print("w1 goes; w2 comes, takes a task and breaks down over it");
+  print("w1 stops; w2 starts, takes a task and fails before finishing it");
   await w1.close();
   const begun = new Promise<() => void>((resolve) => {
     void startWorker(servers, "w2", () => new Promise(() => {})).then((w2) => resolve(() => void w2.close()));
   });
-  const breakDown = await begun;
+  const crash = await begun;
   const orphan = await submit(client, "dry");
   await assigned(client, "w2", orphan.name);
   print(`  ${orphan.name} is assigned to w2`);
-  breakDown();
-  print("worker w3 comes");
+  crash();
+  print("worker w3 starts");
   await using _w3 = await startWorker(servers, "w3", shout);
   print(`  ${orphan.name}: ${await orphan.status}`);
 
-  print("the master goes; a task waits for the next one");
+  print("the master stops; a task waits for the next master");
   await master.stop();
   const waiting = await submit(client, "fold");
   const next = await Master.start(servers);
