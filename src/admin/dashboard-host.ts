@@ -72,15 +72,17 @@ export interface LocalAccess {
    */
   changes(session: string, after?: number, withValues?: boolean): ChangePage | undefined;
   /**
-   * Moves the leadership, with the same permission and audit line as the admin command.
+   * Moves the leadership, which needs all permissions on `/`, and writes the same audit line as the admin command.
    *
    * @param session as for {@link changes}
+   * @param isLocal as for {@link endSession}
    * @returns undefined if the session lacks the permission
    */
   transferLeadership(
     caller: HttpCaller,
     session: string,
     successor: number,
+    isLocal: boolean,
   ): Promise<TransferResult | undefined>;
   /**
    * Ends the session `target`, which needs all permissions on `/`, and writes an audit line.

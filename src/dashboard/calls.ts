@@ -152,7 +152,10 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
       );
     const result = await caller.transferLeadership(await client(), serverId);
     if (result === undefined)
-      throw new CallRejectedError("NOAUTH", "Sign in as a user who has all permissions on /.");
+      throw new CallRejectedError(
+        "NOAUTH",
+        "Sign in as a user who has all permissions on /. From another machine, world:anyone is not enough.",
+      );
     if (result.outcome === "rejected" || result.outcome === "failed")
       throw new CallRejectedError("NOTTRANSFERRED", `The transfer did not succeed: ${result.message}.`);
     return { leader: result.leader ?? null, message: result.message };

@@ -42,7 +42,7 @@ function siteOf(host: DashboardHost): Site {
         hasCertificate: caller.encryption?.certificate !== undefined,
         rejection: host.rejection(caller),
         transferLeadership: (client, successor) =>
-          host.transferLeadership(caller, String(client.session?.id), successor),
+          host.transferLeadership(caller, String(client.session?.id), successor, isLocalBrowser(request)),
         endSession: (client, target) =>
           host.endSession(caller, String(client.session?.id), target, isLocalBrowser(request)),
         connect: (options) =>

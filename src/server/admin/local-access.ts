@@ -1,4 +1,5 @@
 import type { LocalAccess } from "../../admin/dashboard-host.ts";
+import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import { Perms } from "../../core/auth/perms.ts";
 import { Int64 } from "../../protocol/int64.ts";
 import type { AdminContext } from "./admin-context.ts";
@@ -11,6 +12,10 @@ import { localSessions } from "./local-sessions.ts";
 export function localAccess(context: AdminContext, feed: RecentChanges): LocalAccess {
   const { config, machine, view } = context;
   const { idsOf, ...sessions } = localSessions(context);
+  // Any password satisfies the default ACL of `/`, so `world:anyone` counts only for a browser on this machine.
+  const isAdministrator = (ids: readonly AuthId[] | undefined, isLocal: boolean): boolean =>
+    ids !== undefined &&
+    hasPermissions(ids, Perms.ALL, "/", machine(), (entry) => isLocal || entry.id.scheme !== "world");
   return {
     ...sessions,
     isReadOnly: config.admin.dashboardMode === "readOnly",
@@ -19,20 +24,16 @@ export function localAccess(context: AdminContext, feed: RecentChanges): LocalAc
       const ids = idsOf(session);
       return ids && feed.read(ids, after, withValues);
     },
-    async transferLeadership(caller, session, successor) {
+    async transferLeadership(caller, session, successor, isLocal) {
       const ids = idsOf(session);
-      const isAllowed = ids !== undefined && hasPermissions(ids, Perms.ALL, "/", machine());
-      const result = isAllowed ? await view.transferLeadership(successor) : undefined;
+      const result = isAdministrator(ids, isLocal) ? await view.transferLeadership(successor) : undefined;
       const isSuccess = result !== undefined && result.outcome !== "rejected" && result.outcome !== "failed";
       view.auditAs("transferLeadership", caller, ids ?? [], isSuccess);
       return result;
     },
     async endSession(caller, session, target, isLocal) {
       const [ids, id] = [idsOf(session), Int64.fromHex(target)];
-      // This deletes ephemerals regardless of their ACLs, so the default ACL of `/` must not grant it to every user.
-      const isAllowed =
-        ids !== undefined &&
-        hasPermissions(ids, Perms.ALL, "/", machine(), (entry) => isLocal || entry.id.scheme !== "world");
+      const isAllowed = isAdministrator(ids, isLocal);
       const outcome = isAllowed ? await endSession(context, id) : "denied";
       view.auditAs("endSession", caller, ids ?? [], outcome === "ended", String(id));
       if (isAllowed)

@@ -144,3 +144,16 @@ test("the open ACL of the root lets only a local browser end a session", async (
   await secret.setAcl("/", [...CREATOR_ACL, ...READ_ACL]);
   await expect(remote.call("endSession", { id: ids[1] })).resolves.toBeNull();
 });
+
+test("the open ACL of the root lets only a local browser move the leader", async () => {
+  const { server, api, secret } = await start();
+  const remote = new DashboardCaller(server.adminPort!, { "x-forwarded-for": "192.0.2.1" });
+  const transfer = (caller: DashboardCaller) => caller.call("transferLeadership", { serverId: 2 });
+  await remote.signIn({ ...ANN, path: "/brokers/ids/2" });
+  await expect(transfer(remote)).rejects.toThrow("NOAUTH");
+  // A standalone server rejects the transfer itself, after the permission check.
+  await api.signIn({ scheme: "none" });
+  await expect(transfer(api)).rejects.toThrow("NOTTRANSFERRED");
+  await secret.setAcl("/", [...CREATOR_ACL, ...READ_ACL]);
+  await expect(transfer(remote)).rejects.toThrow("NOTTRANSFERRED");
+});
