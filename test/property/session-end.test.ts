@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { SubtreeRequest } from "../../src/protocol/operations/bulk/reads.ts";
 import { DeleteRequest, SetDataRequest } from "../../src/protocol/records/proto.ts";
+import type { TxnBody } from "../../src/protocol/txn.ts";
 import { bulkMulti, createOp } from "../support/core/bulk-requests.ts";
 import { bytes, zk } from "../support/core/core-client.ts";
 import { CoreHarness } from "../support/core/core-harness.ts";
@@ -31,6 +32,14 @@ const step = fc.record({
 });
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 
+/** The order in which one txn deletes siblings depends on which creates are outstanding. */
+function normalized(body: TxnBody): unknown {
+  if (body.type === OpCode.closeSession) return body.paths2Delete?.toSorted();
+  if (body.type !== OpCode.multi || body.txns.some(({ type }) => type !== OpCode.delete)) return body;
+  const paths = body.txns.map((part) => ("path" in part ? part.path : null));
+  return [...paths.slice(0, -1).sort(), paths.at(-1)];
+}
+
 /** Returns the txns, with the digest that each predicts, and the tree's final digest. */
 function run(
   owners: readonly number[],
@@ -53,11 +62,7 @@ function run(
   }
   harness.persist();
   expect(harness.digestMismatches).toEqual([]);
-  const txns = harness.txns().map(({ body, digest }) => ({
-    // The order of the list depends on which creates are outstanding.
-    body: body.type === OpCode.closeSession ? body.paths2Delete?.toSorted() : body,
-    digest,
-  }));
+  const txns = harness.txns().map(({ body, digest }) => ({ body: normalized(body), digest }));
   return { txns, digest: harness.machine.database.tree.treeDigest() };
 }
 
