@@ -54,7 +54,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "accepted-epoch-from-data",
     source: "S10, quorum-protocol 3.6",
     detectedBy: ["epoch-files"],
-    seed: 6,
+    seed: 1,
     wrapDisk: (disk) => lyingDisk(disk, { find: (path) => path.endsWith("/acceptedEpoch") }),
   },
   {
@@ -83,7 +83,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "session-missing-in-snapshot",
     source: "ZOOKEEPER-3144",
     detectedBy: ["same-trees"],
-    seed: 11,
+    seed: 14,
     mutate: sessionMissingInSnapshot,
   },
   {

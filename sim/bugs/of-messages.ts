@@ -42,7 +42,7 @@ export const BUGS_OF_MESSAGES: readonly KnownBug[] = [
     name: "epoch-before-log",
     source: "ZOOKEEPER-4643, -4785",
     detectedBy: ["newleader-ack"],
-    seed: 1,
+    seed: 2,
     mutate: epochBeforeLog,
   },
   {

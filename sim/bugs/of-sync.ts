@@ -18,7 +18,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "commit-lost-in-diff",
     source: "ZOOKEEPER-4394",
     detectedBy: ["link-order"],
-    seed: 1,
+    seed: 2,
     mutate: commitLostInDiff,
   },
   {
@@ -89,7 +89,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "trunc-keeps-later-epoch",
     source: "F65",
     detectedBy: UNCUT,
-    seed: 121,
+    seed: 81,
     mutate: truncKeepsLaterEpoch,
   },
   {
