@@ -23,7 +23,7 @@ const prebuilt = (step) => ({ ...step, command: step.command.toSpliced(2, 0, "--
 const HALF_THE_CORES = `--maxWorkers=${Math.ceil(availableParallelism() / 2)}`;
 
 export const STEPS = {
-  peers: { command: ["node", "scripts/interop.mjs", "--install-only"] },
+  peers: { command: ["node", "scripts/interop.mjs", "--install-only"], needs: ["install"] },
   install: { command: ["npm", "ci"] },
   typecheck: check("typecheck", []),
   lint: check("lint", []),
