@@ -1,5 +1,5 @@
 import { OPERATIONS, type OperationName } from "../../protocol/operations/index.ts";
-import type { ConnectionOperation, ReadOperation, WriteOperation } from "./operation.ts";
+import type { ConnectionOperation, ReadOperation, ReadSteps, WriteOperation } from "./operation.ts";
 
 type Kind = (typeof OPERATIONS)[OperationName]["kind"];
 type NameOf<K extends Kind> = {
@@ -8,11 +8,23 @@ type NameOf<K extends Kind> = {
 
 /**
  * Combines the server's handler for an operation with its description in `protocol/operations`. The `kind` declared
- * there determines which of the three functions in this file accepts the operation's name.
+ * there determines which of the functions in this file accepts the operation's name.
  */
 export function readOperation(name: NameOf<"read">, read: ReadOperation["read"]): ReadOperation {
   const { kind, opcode, counter } = OPERATIONS[name];
-  return { kind, type: opcode, counter: counter.name, read };
+  return { kind, type: opcode, counter: counter.name, read, steps: undefined };
+}
+
+/** Like {@link readOperation}, for a read of many paths that can be interrupted after each. */
+export function steppedReadOperation(name: NameOf<"read">, steps: ReadSteps): ReadOperation {
+  const read: ReadOperation["read"] = (context, reader) => {
+    const running = steps(context, reader);
+    for (;;) {
+      const step = running.next();
+      if (step.done) return step.value;
+    }
+  };
+  return { ...readOperation(name, read), steps };
 }
 
 export function writeOperation(

@@ -5,7 +5,7 @@ import { OpCode } from "../../protocol/opcode.ts";
 import { BULK_REPLY_BYTES_MAX } from "./bulk/dialect.ts";
 import { readable, writeDescendants, writeList } from "./bulk/lists.ts";
 import { ReplyLimit } from "./bulk/reply-limit.ts";
-import { readOperation } from "./define.ts";
+import { steppedReadOperation } from "./define.ts";
 import type { ReadContext } from "./operation.ts";
 
 /**
@@ -18,7 +18,7 @@ export const MULTI_READ_BYTES_MAX: number = BULK_REPLY_BYTES_MAX;
  * getChildren, and sets no watch (client-protocol 3.3). Keeper's form has more reads, sets their watches, and reports a
  * failure differently.
  */
-export const multiRead = readOperation("multiRead", (context, reader) => {
+export const multiRead = steppedReadOperation("multiRead", function* (context, reader) {
   const { body } = context;
   const isKeeper = context.dialect.kind === "keeper";
   const { kind, ops } = isKeeper ? readBulkMulti(reader) : readMultiRequest(reader);
@@ -42,6 +42,7 @@ export const multiRead = readOperation("multiRead", (context, reader) => {
     limit.require();
     const isWatchable = err === ErrorCode.OK || (err === ErrorCode.NONODE && op.type === OpCode.exists);
     if (isKeeper && isWatchable && "watch" in op && op.watch) watching.push(op);
+    yield op.path;
   }
   writeMultiEnd(body);
   // The watches are set last, so that a request whose reply is too large has no effect.
@@ -49,6 +50,7 @@ export const multiRead = readOperation("multiRead", (context, reader) => {
     if (type === OpCode.exists || type === OpCode.getData)
       context.watches.addDataWatch(context.connection, path!);
     else context.watches.addChildWatch(context.connection, path!);
+    yield path;
   }
   return ErrorCode.OK;
 });

@@ -36,7 +36,12 @@ export interface ReadOperation extends OperationBase {
   readonly kind: "read";
   /** @throws JuteError when the record cannot be decoded: answered with MARSHALLINGERROR */
   read(context: ReadContext, reader: JuteReader): ErrorCode;
+  /** The same read, for an operation that can be spread over several turns. */
+  readonly steps: ReadSteps | undefined;
 }
+
+/** A read that yields each path after it has read it. Its result may depend only on the subtrees at those paths. */
+export type ReadSteps = (context: ReadContext, reader: JuteReader) => Generator<string | null, ErrorCode>;
 
 /** An operation that becomes a txn, even if it fails. */
 export interface WriteOperation extends OperationBase {

@@ -9,6 +9,7 @@ export const oversize: ReadOperation = {
   kind: "read",
   type: OVERSIZE_OPCODE,
   counter: undefined,
+  steps: undefined,
   read({ body }, reader) {
     if (reader.readInt() === OpCode.multi) {
       // The C client's synchronous multi ignores the error in the header, and aborts if the results are missing.

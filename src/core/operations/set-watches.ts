@@ -4,7 +4,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import { Perms } from "../auth/perms.ts";
 import { NO_NODE } from "../tree/tree-types.ts";
 import { restoreWatches } from "../watch/set-watches.ts";
-import { readOperation } from "./define.ts";
+import { steppedReadOperation } from "./define.ts";
 import type { PendingWatchEvent, ReadOperation } from "./operation.ts";
 
 /** The smallest encoded string, which is just its length prefix. */
@@ -26,7 +26,7 @@ function readPaths(reader: JuteReader): readonly string[] {
 const NO_PATHS: readonly string[] = Object.freeze([]);
 
 function setWatchesOperation(name: "setWatches" | "setWatches2", hasPersistent: boolean): ReadOperation {
-  return readOperation(name, (context, reader) => {
+  return steppedReadOperation(name, function* (context, reader) {
     const relativeZxid = reader.readLong() as Zxid;
     const paths = {
       data: readPaths(reader),
@@ -36,11 +36,18 @@ function setWatchesOperation(name: "setWatches" | "setWatches2", hasPersistent: 
       persistentRecursive: hasPersistent ? readPaths(reader) : NO_PATHS,
     };
     const events: PendingWatchEvent[] = [];
-    restoreWatches(context.tree, context.watches, context.connection, relativeZxid, paths, (type, path) => {
-      // As with a live event, the watch is used up even if the client may not read the znode.
-      const node = context.tree.lookup(path);
-      if (node === NO_NODE || context.allows(node, Perms.READ)) events.push({ type, path });
-    });
+    yield* restoreWatches(
+      context.tree,
+      context.watches,
+      context.connection,
+      relativeZxid,
+      paths,
+      (type, path) => {
+        // As with a live event, the watch is used up even if the client may not read the znode.
+        const node = context.tree.lookup(path);
+        if (node === NO_NODE || context.allows(node, Perms.READ)) events.push({ type, path });
+      },
+    );
     context.notifyFirst(events);
     return ErrorCode.OK;
   });

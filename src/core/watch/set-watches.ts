@@ -17,31 +17,41 @@ export interface WatchPaths {
  * Restores the watches that a client had before it reconnected (client-protocol 5.8). If a znode changed after
  * `relativeZxid`, the last zxid the client saw, its watch fires immediately through `emit` instead. These events come
  * in the order data, exist, child. They carry zxid -1, and `emit` must check READ. Persistent watches never fire here.
+ * It yields each path after handling it.
  */
-export function restoreWatches(
+export function* restoreWatches(
   tree: DataTree,
   watches: WatchManager,
   connection: ConnectionId,
   relativeZxid: Zxid,
   paths: WatchPaths,
   emit: (type: WatchEventCode, path: string) => void,
-): void {
+): Generator<string, void> {
   for (const path of paths.data) {
     const node = tree.lookup(path);
     if (node < 0) emit(WatchEventCode.NodeDeleted, path);
     else if (tree.mzxid(node) > relativeZxid) emit(WatchEventCode.NodeDataChanged, path);
     else watches.addDataWatch(connection, path);
+    yield path;
   }
   for (const path of paths.exist) {
     if (tree.lookup(path) >= 0) emit(WatchEventCode.NodeCreated, path);
     else watches.addDataWatch(connection, path);
+    yield path;
   }
   for (const path of paths.child) {
     const node = tree.lookup(path);
     if (node < 0) emit(WatchEventCode.NodeDeleted, path);
     else if (tree.pzxid(node) > relativeZxid) emit(WatchEventCode.NodeChildrenChanged, path);
     else watches.addChildWatch(connection, path);
+    yield path;
   }
-  for (const path of paths.persistent) watches.addPersistent(connection, path);
-  for (const path of paths.persistentRecursive) watches.addRecursive(connection, path);
+  for (const path of paths.persistent) {
+    watches.addPersistent(connection, path);
+    yield path;
+  }
+  for (const path of paths.persistentRecursive) {
+    watches.addRecursive(connection, path);
+    yield path;
+  }
 }

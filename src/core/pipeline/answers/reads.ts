@@ -1,6 +1,7 @@
+import { invariant } from "../../../base/invariant.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
-import type { JuteWriter } from "../../../protocol/jute-writer.ts";
+import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { OpCode, Xid } from "../../../protocol/opcode.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
 import type { AccessControl } from "../../auth/acl.ts";
@@ -31,6 +32,8 @@ export class Reads implements ReadContext {
   #connection!: Connection;
   #body!: JuteWriter;
   #xid = 0;
+  /** Set while a reply is collected: the events that must precede it. */
+  #missed: PendingWatchEvent[] | undefined;
 
   constructor(context: Context) {
     this.tree = context.database.tree;
@@ -79,6 +82,10 @@ export class Reads implements ReadContext {
   }
 
   notifyFirst(events: Iterable<PendingWatchEvent>): void {
+    if (this.#missed !== undefined) {
+      for (const event of events) this.#missed.push(event);
+      return;
+    }
     const { database, replies, watchEvents } = this.#context;
     replies.withdraw(this.#connection);
     for (const event of events) watchEvents.sendMissed(this.#connection, event.type, event.path);
@@ -92,6 +99,13 @@ export class Reads implements ReadContext {
     this.#connection = connection;
     this.#xid = operation.type === OpCode.ping ? Xid.ping : request.xid;
     this.#body = replies.begin(connection, this.#xid, database.lastProcessedZxid);
+    const { collected } = request;
+    if (collected !== null) {
+      this.notifyFirst(collected.events);
+      this.#body.writeRaw(collected.body);
+      replies.end(connection, collected.err);
+      return;
+    }
     let err: ErrorCode;
     try {
       this.#reader.reset(request.frame);
@@ -103,5 +117,25 @@ export class Reads implements ReadContext {
       err = ErrorCode.MARSHALLINGERROR;
     }
     replies.end(connection, err);
+  }
+
+  /** Runs the steps of `request`, and leaves the result in it for {@link run}. It needs an instance of its own. */
+  *collect(request: Request, connection: Connection): Generator<string | null, void> {
+    const { operation, frame } = request;
+    invariant(operation.kind === "read" && operation.steps !== undefined, "the operation has no steps");
+    const events: PendingWatchEvent[] = [];
+    this.#request = request;
+    this.#connection = connection;
+    this.#missed = events;
+    this.#body = new JuteWriter();
+    this.#reader.reset(frame);
+    this.#reader.position = REQUEST_HEADER_BYTES;
+    try {
+      const err = yield* operation.steps(this, this.#reader);
+      request.collected = { events, body: this.#body.bytes(), err };
+    } catch (error) {
+      if (!(error instanceof JuteError)) throw error;
+      request.collected = { events, body: new Uint8Array(0), err: ErrorCode.MARSHALLINGERROR };
+    }
   }
 }

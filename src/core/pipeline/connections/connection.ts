@@ -11,7 +11,7 @@ import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { type AuthId, type AuthPeer, NO_IDS } from "../../auth/auth-scheme.ts";
 import type { ConnectionId } from "../../connection-id.ts";
 import { APACHE_DIALECT, type Dialect } from "../../operations/bulk/dialect.ts";
-import type { QueuedOperation } from "../../operations/operation.ts";
+import type { PendingWatchEvent, QueuedOperation } from "../../operations/operation.ts";
 import type { ConnectionOpened, LogEntry } from "../../ready.ts";
 import type { SaslSlot } from "../../sasl/sasl-manager.ts";
 import type { Expiring } from "../../session/expiry-buckets.ts";
@@ -98,6 +98,13 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
 /** Bytes of xid and type before a request's record. */
 export const REQUEST_HEADER_BYTES = 8;
 
+/** The result of a read that ran in slices, before it is written to the connection. */
+export interface CollectedReply {
+  readonly events: readonly PendingWatchEvent[];
+  readonly body: Uint8Array;
+  readonly err: ErrorCode;
+}
+
 /** A request in the pipeline. Admission reuses one instance for all requests that can be answered immediately. */
 export class Request {
   operation: QueuedOperation;
@@ -127,6 +134,8 @@ export class Request {
   changeCount = 0;
   /** The result of applying the txn to the tree. */
   result: TxnResult | null = null;
+  /** Set when the last slice of a sliced read has run. */
+  collected: CollectedReply | null = null;
   /** Whether it is safe to retain: the instance is not reused, and it owns its frame's memory. */
   readonly isKept: boolean;
   /** If this is not OK, the request is answered with this code and not processed (THROTTLEDOP, NOTREADONLY). */

@@ -1,3 +1,4 @@
+import { ErrorCode } from "../../../protocol/error-code.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import type { ServerStats } from "../accounting/server-stats.ts";
@@ -25,6 +26,9 @@ const CONTENTION_MS = 100;
 /** While it is contended, one connection adds this many writes in a turn. They take about one default slice. */
 export const WRITES_PER_TURN = 32;
 
+/** A smaller request has too few paths to be worth slicing. */
+export const SLICED_BYTES_MIN: number = 16 * 1024;
+
 /** The dependencies of {@link FairShare}. */
 export interface FairShareDeps {
   /** `fairness.sliceMicros`; 0 = off. */
@@ -37,12 +41,12 @@ export interface FairShareDeps {
 }
 
 /**
- * Shares the server's time among connections by deficit round robin (docs/guides/overload.md). Each may use one slice of cost
- * in each turn of the host. One that has used more waits until later turns have paid that off, or until nobody else has
- * work. Between turns the host reads all sockets, so pings and quorum packets wait for at most one turn.
+ * Shares the server's time among connections by deficit round robin (docs/internals/fairness.md). Each may use one slice
+ * of cost in each turn of the host. One that has used more waits until later turns have paid that off, or until nobody
+ * else has work. Between turns the host reads all sockets, so pings and quorum packets wait for at most one turn.
  *
- * A request is never split, so its result is atomic. A connection waits exactly as if its output were full: its reads
- * stay in its queue, its socket is not read, and the host reports `outputTaken` after the turn.
+ * Only `sliced-reads.ts` splits a request. A connection waits exactly as if its output were full: its reads stay in its
+ * queue, its socket is not read, and the host reports `outputTaken` after the turn.
  */
 export class FairShare {
   readonly #deps: FairShareDeps;
@@ -70,8 +74,14 @@ export class FairShare {
     if (share.debt < slice && this.#turnCost < slice * LONG_READS_PER_TURN) return true;
     if (request.operation.type === OpCode.ping || connection.phase !== "open") return true;
     if (share.debt < slice && this.#hasRoomFor(request, share)) return true;
-    this.#wait(connection);
+    this.wait(connection);
     return false;
+  }
+
+  /** Whether a read is spread over several turns. */
+  isSliced({ frame, operation, rejection }: Request): boolean {
+    if (frame.length < SLICED_BYTES_MIN || this.#deps.slice === 0 || rejection !== ErrorCode.OK) return false;
+    return operation.kind === "read" && operation.steps !== undefined;
   }
 
   #hasRoomFor(request: Request, share: Share): boolean {
@@ -123,10 +133,11 @@ export class FairShare {
       connection.phase === "open" &&
       !connection.isOutputFull
     )
-      this.#wait(connection);
+      this.wait(connection);
   }
 
-  #wait(connection: Connection): void {
+  /** Makes the connection wait for the next turn. */
+  wait(connection: Connection): void {
     const { pressure, stats } = this.#deps;
     stats.counters.fair_share_waits++;
     this.#outbox.postpone(connection, connection.share.servedTurn === this.#turn);

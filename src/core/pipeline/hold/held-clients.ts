@@ -211,7 +211,7 @@ function pipelineOf(options: MachineOptions, state: KeptClients): Pipeline {
   context.offersBulkWrites = state.offersBulkWrites;
   importClients(context, state);
   for (const { queue } of state.connections) for (const request of queue) context.pressure.accepted(request);
-  const turns = new AwaitTurn(context, new Apply(context, new Respond(context)));
+  const turns = new AwaitTurn(context, new Apply(context, new Respond(context)), false);
   return { context, commits: new LeaderCommits(context, turns) };
 }
 

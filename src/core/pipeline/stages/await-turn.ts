@@ -5,6 +5,7 @@ import { Fifo } from "../../../base/fifo.ts";
 import { invariant } from "../../../base/invariant.ts";
 import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
+import { SlicedReads } from "../fairness/sliced-reads.ts";
 import type { Stage } from "../stage.ts";
 
 /**
@@ -19,10 +20,15 @@ export class AwaitTurn implements Stage {
   readonly #proposed = new Fifo<Request>();
   /** Sync requests that the leader has not answered yet, oldest first. */
   readonly #syncs = new Fifo<Request>();
+  readonly slicedReads: SlicedReads | undefined;
 
-  constructor(context: Context, next: Stage) {
+  /** @param slicesReads false if no further turns follow in which a read could continue */
+  constructor(context: Context, next: Stage, slicesReads = true) {
     this.#context = context;
     this.#next = next;
+    this.slicedReads = slicesReads
+      ? new SlicedReads(context, (request) => this.#runHead(request))
+      : undefined;
   }
 
   /** The number of txns that this server has proposed but not yet applied. */
@@ -59,6 +65,7 @@ export class AwaitTurn implements Stage {
   committed(request: Request): void {
     const { queue } = request;
     if (queue !== null) this.#runEarlier(queue);
+    this.slicedReads?.beforeTxn(request.txn!);
     this.#next.take(request);
     if (queue !== null) {
       const head = queue.shift();
@@ -108,7 +115,16 @@ export class AwaitTurn implements Stage {
 
   #admitsRead(request: Request, connection: Connection): boolean {
     const { fairShare, pressure } = this.#context;
-    return pressure.admitsRead(connection) && fairShare.admitsRead(request, connection);
+    if (!pressure.admitsRead(connection) || !fairShare.admitsRead(request, connection)) return false;
+    if (!fairShare.isSliced(request) || (this.slicedReads?.advance(request, connection) ?? true)) return true;
+    fairShare.wait(connection);
+    return false;
+  }
+
+  /** The connection is waiting for its next turn, in which the rest of its queue runs. */
+  #runHead(request: Request): void {
+    invariant(request.queue?.shift() === request, "a sliced read is not at the head of its queue");
+    this.#run(request);
   }
 
   /** Runs the reads queued ahead of a write. They must not see its effect, so they run even if the output is full. */
@@ -134,7 +150,8 @@ export class AwaitTurn implements Stage {
   }
 
   #run(request: Request): void {
-    const { pressure, stats, turn } = this.#context;
+    const { fairShare, pressure, stats, turn } = this.#context;
+    if (fairShare.isSliced(request)) this.slicedReads?.complete(request);
     stats.summaries.read_commitproc_time_ms.add(turn.elapsedMs - request.receivedAtMs);
     this.#next.take(request);
     pressure.finished(request);

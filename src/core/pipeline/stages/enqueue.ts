@@ -44,11 +44,12 @@ export class Enqueue implements Stage {
 
   #mayRunNow(request: Request, connection: Connection): boolean {
     const { fairShare, pressure } = this.#context;
-    return (
-      connection.queue.length === 0 &&
-      pressure.admitsRead(connection) &&
-      fairShare.admitsRead(request, connection)
-    );
+    if (connection.queue.length > 0 || !pressure.admitsRead(connection)) return false;
+    if (!fairShare.isSliced(request) || connection.phase !== "open")
+      return fairShare.admitsRead(request, connection);
+    // Slices run from the queue, starting with the next turn.
+    fairShare.wait(connection);
+    return false;
   }
 
   /** Whether the request has to wait for its txn to commit or for the leader to answer a sync. */

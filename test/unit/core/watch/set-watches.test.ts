@@ -21,8 +21,10 @@ describe("setWatches (client-protocol 5.8)", () => {
 
   function reconnect(relativeZxid: number, paths: Partial<WatchPaths>): string[] {
     const reported: string[] = [];
-    restoreWatches(tree, watches, 7, relativeZxid as Zxid, { ...NONE, ...paths }, (type, path) =>
-      reported.push(`${NAME.get(type)} ${path}`),
+    Array.from(
+      restoreWatches(tree, watches, 7, relativeZxid as Zxid, { ...NONE, ...paths }, (type, path) =>
+        reported.push(`${NAME.get(type)} ${path}`),
+      ),
     );
     return reported;
   }

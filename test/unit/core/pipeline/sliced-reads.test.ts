@@ -1,0 +1,202 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import {
+  PATHS_PER_TURN,
+  SLICED_READS_MAX,
+  SLICING_MAX_MS,
+} from "../../../../src/core/pipeline/fairness/sliced-reads.ts";
+import { ErrorCode } from "../../../../src/protocol/error-code.ts";
+import { OpCode, Xid } from "../../../../src/protocol/opcode.ts";
+import { GetDataRequest, SetDataRequest, SetWatches2 } from "../../../../src/protocol/records/proto.ts";
+import { bulkMulti } from "../../../support/core/bulk-requests.ts";
+import { zk } from "../../../support/core/core-client.ts";
+import { type Client, CoreHarness } from "../../../support/core/core-harness.ts";
+import { servingCluster, untilServing } from "../../../support/peers/scenes.ts";
+
+const SLICES = 4;
+const EPHEMERAL = 1;
+/** One znode in each slice of the requests. All other paths do not exist. */
+const USED = Array.from({ length: SLICES }, (_, at) => `/used-${at}`);
+const PATHS = USED.flatMap((used) => [
+  used,
+  ...Array.from({ length: PATHS_PER_TURN - 1 }, (_, at) => `/no-such-znode${used}-${at}`),
+]);
+
+const multiRead = (paths = PATHS) =>
+  bulkMulti(paths.map((path) => ({ type: OpCode.getData, path, watch: false })));
+const setWatches = (list: "dataWatches" | "existWatches" | "childWatches" | "persistentRecursiveWatches") =>
+  SetWatches2.encode({
+    relativeZxid: 5,
+    dataWatches: [],
+    existWatches: [],
+    childWatches: [],
+    persistentWatches: [],
+    persistentRecursiveWatches: [],
+    [list]: PATHS,
+  });
+
+function start(sliceMicros = 500) {
+  const harness = new CoreHarness({ server: { limits: { sliceMicros } } });
+  const [reader, writer, owner] = [harness.connect(), harness.connect(), harness.connect()];
+  zk.create(writer, USED[0]!);
+  zk.create(owner, USED[1]!, { flags: EPHEMERAL });
+  zk.create(writer, USED[3]!);
+  harness.autoTake = false;
+  const turns = (count: number): void => {
+    for (let turn = 0; turn < count; turn++) for (const id of [...harness.full]) harness.take(id);
+  };
+  return { harness, reader, writer, owner, turns };
+}
+
+const zxidOf = (frame: Buffer): number => Number(frame.readBigInt64BE(4));
+
+test.each([
+  ["multiRead", OpCode.multiRead, multiRead()],
+  ["setWatches", OpCode.setWatches2, setWatches("childWatches")],
+])("other clients read and write during a large %s, and its session stays in order", (_, type, body) => {
+  const { reader, writer, turns } = start();
+  const xids = [reader.request(type, body), reader.request(OpCode.ping, undefined, Xid.ping)];
+  for (let turn = 0; turn < SLICES; turn++) {
+    turns(1);
+    expect([zk.getData(writer, "/"), zk.create(writer, `/other-${turn}`)]).toEqual([0, 0]);
+    expect(reader.frames).toEqual([]);
+  }
+  turns(3);
+  const answered = reader.frames.map((frame) => frame.readInt32BE(0));
+  expect(answered.filter((xid) => xid !== Xid.notification)).toEqual(xids);
+});
+
+const write = fc.record({
+  turns: fc.nat(2),
+  kind: fc.constantFrom("set", "create", "delete", "child", "acl", "multi", "close"),
+  path: fc.constantFrom(...USED, "/other"),
+});
+
+function perform(writer: Client, owner: Client, kind: string, path: string): void {
+  if (kind === "set") zk.setData(writer, path, Buffer.from("new"));
+  else if (kind === "create") zk.create(writer, path);
+  else if (kind === "delete") zk.delete(writer, path);
+  else if (kind === "child") zk.create(writer, `${path}/child`);
+  else if (kind === "acl") zk.setAcl(writer, path, [{ perms: 30, id: { scheme: "world", id: "anyone" } }]);
+  else if (kind === "multi")
+    writer.call(OpCode.multi, bulkMulti([{ type: OpCode.setData, path, data: null, version: -1 }]));
+  else if (!owner.isClosed) owner.request(OpCode.closeSession);
+}
+
+test("a sliced read yields the replies and events of an uninterrupted read at the zxid of its reply", () => {
+  const requests = [
+    [OpCode.multiRead, multiRead()],
+    [OpCode.setWatches2, setWatches("dataWatches")],
+    [OpCode.setWatches2, setWatches("existWatches")],
+    [OpCode.setWatches2, setWatches("childWatches")],
+    [OpCode.setWatches2, setWatches("persistentRecursiveWatches")],
+  ] as const;
+  let overtaken = 0;
+  fc.assert(
+    fc.property(
+      fc.constantFrom(...requests),
+      fc.array(write, { minLength: 1, maxLength: 6 }),
+      ([type, body], writes) => {
+        const sliced = start();
+        const before = sliced.harness.lastZxid;
+        const xid = sliced.reader.request(type, body);
+        for (const { turns, kind, path } of writes) {
+          sliced.turns(turns);
+          perform(sliced.writer, sliced.owner, kind, path);
+        }
+        sliced.turns(SLICES + 2);
+        const zxid = zxidOf(sliced.reader.frames.find((frame) => frame.readInt32BE(0) === xid)!);
+        if (zxid > before) overtaken++;
+
+        const whole = start(0);
+        let isSent = false;
+        for (const next of [...writes, undefined]) {
+          if (!isSent && whole.harness.lastZxid === zxid) isSent = whole.reader.request(type, body) > 0;
+          if (next !== undefined) perform(whole.writer, whole.owner, next.kind, next.path);
+        }
+        expect(Buffer.concat(sliced.reader.frames).equals(Buffer.concat(whole.reader.frames))).toBe(true);
+      },
+    ),
+    { numRuns: 150 },
+  );
+  expect(overtaken).toBeGreaterThan(0);
+});
+
+test("is answered before a write changes the usage of a quota that it has read", () => {
+  const { reader, writer, turns } = start();
+  reader.request(OpCode.multiRead, multiRead(["/zookeeper/quota/other/zookeeper_stats", ...PATHS]));
+  turns(1);
+  expect(reader.frames).toEqual([]);
+  zk.create(writer, "/other");
+  expect(reader.frames).toHaveLength(1);
+});
+
+test("does not see a later write of its own session", () => {
+  const { harness, reader, turns } = start();
+  const before = harness.lastZxid;
+  const first = reader.request(OpCode.multiRead, multiRead());
+  turns(1);
+  const second = reader.request(
+    OpCode.setData,
+    SetDataRequest.encode({ path: USED[3]!, data: null, version: -1 }),
+  );
+  expect([reader.reply(), reader.reply()]).toMatchObject([
+    { xid: first, zxid: before },
+    { xid: second, zxid: before + 1 },
+  ]);
+});
+
+test("leaves no watch behind if its connection closes", () => {
+  const { harness, reader, writer, turns } = start();
+  reader.request(OpCode.setWatches2, setWatches("existWatches"));
+  turns(2);
+  expect(harness.machine.watches.watchCount).toBeGreaterThan(0);
+  harness.drop(reader.id);
+  zk.setData(writer, USED[0]!, null);
+  turns(SLICES);
+  expect([harness.machine.watches.watchCount, harness.machine.outstandingRequests]).toEqual([0, 0]);
+});
+
+test("has no effect if it is malformed", () => {
+  const { harness, reader, turns } = start();
+  reader.request(OpCode.setWatches2, setWatches("existWatches").subarray(0, -1));
+  turns(1);
+  expect([reader.reply().err, harness.machine.watches.watchCount]).toEqual([ErrorCode.MARSHALLINGERROR, 0]);
+  turns(SLICES);
+  expect(reader.call(OpCode.getData, GetDataRequest.encode({ path: "/", watch: false })).err).toBe(0);
+});
+
+test("runs to its end once it has taken too long", () => {
+  const { harness, reader, turns } = start();
+  reader.request(OpCode.multiRead, multiRead());
+  turns(1);
+  harness.drift(SLICING_MAX_MS);
+  turns(1);
+  expect(reader.frames).toHaveLength(1);
+});
+
+test("only a few run in slices at a time", () => {
+  const { harness, turns } = start();
+  const readers = Array.from({ length: SLICED_READS_MAX + 1 }, () => harness.connect());
+  for (const reader of readers) reader.request(OpCode.multiRead, multiRead());
+  turns(1);
+  expect(readers.map(({ frames }) => frames.length)).toEqual([...Array(SLICED_READS_MAX).fill(0), 1]);
+});
+
+test.each([0, 2])("survives an election after %i slices, and its watches fire once", (slices) => {
+  const cluster = servingCluster(3);
+  const [reader, writer] = [cluster.connect(1), cluster.connect(2)];
+  const turns = (count: number): void => {
+    for (let turn = 0; turn < count; turn++) cluster.step(1, { kind: "outputTaken", connection: reader.id });
+  };
+  const xid = reader.request(OpCode.setWatches2, setWatches("existWatches"));
+  turns(slices);
+  // Only the next leader commits this write.
+  cluster.hold(2, 3);
+  writer.request(OpCode.create, zk.createBody(USED[0]!));
+  cluster.kill(3);
+  cluster.release();
+  untilServing(cluster, 1, 2);
+  turns(SLICES + 2);
+  expect(reader.frames.map((frame) => frame.readInt32BE(0)).sort()).toEqual([Xid.notification, xid]);
+});
