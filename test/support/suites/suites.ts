@@ -24,9 +24,11 @@ export const SUITES = {
   integration: { folders: ["scenario", "fault", "docs"], script: "test" },
   processes: {
     folders: [
+      "scenario/admin",
       "scenario/cli",
       "scenario/data",
       "scenario/ensemble",
+      "scenario/recipes",
       "scenario/security",
       "scenario/server",
       "docs/commands",
