@@ -74,6 +74,17 @@ const KINDS: readonly SendKind[] = [
         { type: OpCode.setData, path, data, version: -1 },
       ]),
     ),
+  (client, rng, path) => {
+    // Reading this path switches the connection to Keeper's form of multiRead.
+    client.request(OpCode.getData, GetDataRequest, { path: "/keeper/api_version", watch: false });
+    client.requestWith(OpCode.multiRead, (writer) =>
+      writeBulkMulti(writer, [
+        { type: OpCode.exists, path, watch: true },
+        { type: OpCode.getData, path: "/a", watch: true },
+        { type: OpCode.filteredList, path, watch: true, filter: rng.below(3) },
+      ]),
+    );
+  },
 ];
 
 function sendCreate(client: VirtualClient, _rng: Rng, path: string, data: Uint8Array): void {

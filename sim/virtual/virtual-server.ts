@@ -56,7 +56,9 @@ export class VirtualServer {
   /** Recovers from the disk. Rejects with StartRejectedError, or DiskError when the power fails meanwhile. */
   static async boot(options: VirtualServerOptions): Promise<VirtualServer> {
     const { disk, clock, rng } = options;
-    const server = serverOptionsOf(virtualConfig({ dataDir: "/data", tickTime: "2000" }));
+    const server = serverOptionsOf(
+      virtualConfig({ dataDir: "/data", tickTime: "2000", "keeperDiscovery.enabled": "true" }),
+    );
     const directory = await openDataDirectory({ disk, dataDir: "/data" });
     const recovered = await recover({
       disk,
