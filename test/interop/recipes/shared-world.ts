@@ -123,5 +123,10 @@ export function text(data: Uint8Array | null | undefined): string {
 
 /** Resolves when the znode exists. */
 export async function appears(zk: Client, path: string): Promise<void> {
-  while ((await zk.exists(path)) === null) await new Promise((resolve) => setImmediate(resolve));
+  await new Promise<void>((resolve, reject) => {
+    zk.exists(path, { watch: ({ type }) => type === "created" && resolve() }).then(
+      (stat) => stat !== null && resolve(),
+      reject,
+    );
+  });
 }

@@ -2,8 +2,10 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createConnection } from "node:net";
 import { Checkout } from "../repository/checkout.ts";
+import { until } from "../until.ts";
 
 const MAIN_CLASS = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
+const START_TIMEOUT_MS = 60_000;
 
 let checkout: Promise<Checkout> | undefined;
 
@@ -69,9 +71,8 @@ export class ServerProcess {
     void this.exited.then(() => {
       hasEnded = true;
     });
-    while (!(await accepts(port))) {
-      if (hasEnded) throw new Error(`the server has ended:\n${this.output}`);
-    }
+    await until(`port ${port} accepts connections`, async () => hasEnded || accepts(port), START_TIMEOUT_MS);
+    if (hasEnded) throw new Error(`the server has ended:\n${this.output}`);
   }
 
   async kill(signal: NodeJS.Signals): Promise<number | string> {
@@ -85,8 +86,7 @@ function accepts(port: number): Promise<boolean> {
     const socket = createConnection({ port, host: "127.0.0.1" });
     const done = (isAccepted: boolean): void => {
       socket.destroy();
-      // One event-loop turn between attempts is enough, because each attempt is itself a round trip to the kernel.
-      setImmediate(() => resolve(isAccepted));
+      resolve(isAccepted);
     };
     socket.once("connect", () => done(true));
     socket.once("error", () => done(false));
