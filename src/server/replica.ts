@@ -60,6 +60,9 @@ export class Replica<In = Input, Out extends Ready = Ready> {
   readonly #outputs: OutputPacer;
   readonly #turn = (): void => this.#endTurn();
   #now: Instant | undefined;
+  /** The connection of the latest input, if it had one. */
+  #connection: number | undefined;
+  #beganMs = 0;
   #inputCount = 0;
   #isTurnDue = false;
   #isStopped = false;
@@ -88,8 +91,12 @@ export class Replica<In = Input, Out extends Ready = Ready> {
   /** Passes an input to the machine. Its output is performed at the end of the turn. */
   step(input: In | Tick): void {
     if (this.#isStopped) return;
-    // The clock is read once per turn. That is exact enough, and a reading costs as much as decoding a small request.
-    this.#now ??= this.#clock.now();
+    // A reading costs as much as decoding a small request, so consecutive inputs of one connection share it. Another
+    // connection's request may have been sent after that reading, and its txn must not get an earlier time.
+    const { connection } = input as { readonly connection?: number };
+    if (this.#now === undefined || connection !== this.#connection) this.#now = this.#clock.now();
+    this.#connection = connection;
+    if (this.#inputCount === 0) this.#beganMs = this.#now.elapsedMs;
     this.#inputCount++;
     try {
       this.#machine.step(input, this.#now);
@@ -113,7 +120,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
     this.#isTurnDue = false;
     if (this.#isStopped) return;
     const inputCount = this.#inputCount;
-    const beganMs = this.#now!.elapsedMs;
+    const beganMs = this.#beganMs;
     const steppedMs = this.#clock.now().elapsedMs;
     this.#inputCount = 0;
     this.#now = undefined;

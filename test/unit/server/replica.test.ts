@@ -88,6 +88,14 @@ describe("Replica", () => {
     expect(machine.taken).toBe(1);
   });
 
+  it("reads the clock again for each connection in a turn, so that no txn is older than its request", () => {
+    const { machine, time, replica } = create();
+    let readings = 0;
+    time.now = () => ({ elapsedMs: ++readings, wallMs: readings });
+    for (const input of [{ kind: "tick" } as const, closed(1), closed(1), closed(2)]) replica.step(input);
+    expect(machine.inputs.map(({ now }) => now.wallMs)).toEqual([1, 2, 2, 3]);
+  });
+
   it("passes records to the log before anything is sent, and resumes connections last", () => {
     const { machine, time, done, replica } = create();
     replica.step(closed(1));
@@ -122,15 +130,15 @@ describe("Replica", () => {
     expect(machine.inputs.at(-1)?.input).toEqual(closed(9));
   });
 
-  it("reads the clock once per turn", () => {
+  it("reads the clock once per turn for the inputs of one connection", () => {
     const { machine, time, replica } = create();
     let reads = 0;
     const now = time.now.bind(time);
     time.now = () => ({ ...now(), elapsedMs: ++reads });
     replica.step(closed(1));
-    replica.step(closed(2));
+    replica.step(closed(1));
     time.runNext();
-    replica.step(closed(3));
+    replica.step(closed(1));
     const [first, second, third] = machine.inputs.map((input) => input.now.elapsedMs);
     expect(second).toBe(first);
     expect(third).toBeGreaterThan(first!);
