@@ -57,7 +57,7 @@ const remove = defineCommand<MemberFlags>({
 
 const replace = defineCommand<MemberFlags>({
   name: "replace",
-  summary: "swap a member for an observer, or give a lost member's id a new address",
+  summary: "swap a member for an existing observer, or move a lost member's id to another machine",
   args: [
     { syntax: "<id>", description: "the member to replace" },
     { syntax: "<successor>", description: "the id of an observer that has caught up, or the new address" },
