@@ -8,7 +8,7 @@ import type { DerValue } from "./stores/der.ts";
 /*
  * Validates a chain by Java's rules, which differ from OpenSSL's: a trust anchor is a name and a key without dates, and
  * every anchor with the issuer's name is tried. OpenSSL reports only its last error, which may hide others, so no error
- * of its is ever waived: every check is repeated here, and a chain that needs a check not implemented here is rejected.
+ * of its is ever waived: every check is repeated here, and a chain that needs any other check is rejected.
  */
 
 /** What a chain is validated against. */
