@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { runEnsemble } from "../../sim/run/ensemble-run.ts";
-import { expectQuiet } from "../support/core/expect-quiet.ts";
+import { expectNoViolation } from "../support/core/expect-no-violation.ts";
 
 describe("an ensemble in its rarer modes", { timeout: 120_000 }, () => {
   it.each([
@@ -11,7 +11,7 @@ describe("an ensemble in its rarer modes", { timeout: 120_000 }, () => {
   ] as const)("mode %s", async (mode, what) => {
     let times = 0;
     for (const seed of [1, 2]) {
-      const { acknowledged, modeCounts } = await expectQuiet({ seed, mode, faultsMs: 10_000 });
+      const { acknowledged, modeCounts } = await expectNoViolation({ seed, mode, faultsMs: 10_000 });
       expect(acknowledged).toBeGreaterThan(50);
       times += modeCounts.get(what) ?? 0;
     }
@@ -21,7 +21,7 @@ describe("an ensemble in its rarer modes", { timeout: 120_000 }, () => {
   });
 
   it("mode overload makes clients wait for their turn and for limits, and rejects requests", async () => {
-    const { acknowledged, modeCounts } = await expectQuiet({ seed: 2, mode: "overload", faultsMs: 10_000 });
+    const { acknowledged, modeCounts } = await expectNoViolation({ seed: 2, mode: "overload", faultsMs: 10_000 });
     expect(acknowledged).toBeGreaterThan(50);
     for (const what of ["waits for a turn", "requests delayed by a limit", "requests rejected by a limit"])
       expect(modeCounts.get(what), what).toBeGreaterThan(0);
@@ -34,7 +34,7 @@ describe("an ensemble in its rarer modes", { timeout: 120_000 }, () => {
     ["oracle", "leaders without their partner"],
   ] as const)("mode %s has %s", async (mode, what) => {
     for (let seed = 1; seed <= 30; seed++) {
-      const { modeCounts } = await expectQuiet({ seed, mode, faultsMs: 8000 });
+      const { modeCounts } = await expectNoViolation({ seed, mode, faultsMs: 8000 });
       if (modeCounts.has(what)) return;
     }
     expect.fail("it did not happen in 30 seeds");

@@ -1,17 +1,17 @@
 import { describe, expect, it } from "vitest";
 import { SHAPE_NAMES } from "../../sim/shapes/shape.ts";
-import { expectQuiet } from "../support/core/expect-quiet.ts";
+import { expectNoViolation } from "../support/core/expect-no-violation.ts";
 
 describe("an ensemble of production servers with and without faults", { timeout: 120_000 }, () => {
   it.each([1, 2, 3, 4, 5])("three servers, seed %i", async (seed) => {
-    const { acknowledged, faults, epochs } = await expectQuiet({ seed });
+    const { acknowledged, faults, epochs } = await expectNoViolation({ seed });
     expect(acknowledged).toBeGreaterThan(50);
     expect([...faults.values()].reduce((all, times) => all + times, 0)).toBeGreaterThan(10);
     expect(epochs).toBeGreaterThan(1);
   });
 
   it.each([1, 2])("five servers, seed %i", async (seed) => {
-    const { acknowledged } = await expectQuiet({ seed, servers: 5 });
+    const { acknowledged } = await expectNoViolation({ seed, servers: 5 });
     expect(acknowledged).toBeGreaterThan(50);
   });
 
@@ -21,7 +21,7 @@ describe("an ensemble of production servers with and without faults", { timeout:
     // The seeds that damage a record change whenever the traces change.
     let repaired = 0;
     for (let seed = 1; seed <= 12 && repaired === 0; seed++) {
-      const { modeCounts } = await expectQuiet({ seed, mode: "damage", hasLogDirectory: true, write });
+      const { modeCounts } = await expectNoViolation({ seed, mode: "damage", hasLogDirectory: true, write });
       repaired = modeCounts.get("holes repaired") ?? 0;
     }
     expect(lines.some((line) => line.includes("/logs/version-2/log."))).toBe(true);
@@ -32,7 +32,7 @@ describe("an ensemble of production servers with and without faults", { timeout:
     const snapshotsWith = async (hasSnapshotInterval: boolean): Promise<number> => {
       let count = 0;
       const write = (line: string): void => void (count += Number(line.includes("snapshot written")));
-      await expectQuiet({ seed: 6, mode: "plain", hasSnapshotInterval, write });
+      await expectNoViolation({ seed: 6, mode: "plain", hasSnapshotInterval, write });
       return count;
     };
     const [eager, resting] = [await snapshotsWith(false), await snapshotsWith(true)];
@@ -41,13 +41,13 @@ describe("an ensemble of production servers with and without faults", { timeout:
   });
 
   it("a deferred snapshot is not written if it becomes due on a read-only server", async () => {
-    await expectQuiet({ seed: 43, mode: "read-only", faultsMs: 10_000, hasSnapshotInterval: true });
+    await expectNoViolation({ seed: 43, mode: "read-only", faultsMs: 10_000, hasSnapshotInterval: true });
   });
 
   it("leaders that treat all learners as Apache servers", async () => {
     let snapshots = 0;
     for (const seed of [4, 7]) {
-      const { acknowledged, syncs } = await expectQuiet({ seed, servers: 5, isForeign: true });
+      const { acknowledged, syncs } = await expectNoViolation({ seed, servers: 5, isForeign: true });
       expect(acknowledged).toBeGreaterThan(50);
       snapshots += syncs.get("SNAP") ?? 0;
     }
@@ -57,7 +57,7 @@ describe("an ensemble of production servers with and without faults", { timeout:
   it.each(SHAPE_NAMES.flatMap((shape) => [1, 2].map((seed) => ({ shape, seed }))))(
     "shape $shape, seed $seed",
     async ({ shape, seed }) => {
-      const { acknowledged, changes } = await expectQuiet({ seed, shape, faultsMs: 8000 });
+      const { acknowledged, changes } = await expectNoViolation({ seed, shape, faultsMs: 8000 });
       expect(acknowledged).toBeGreaterThan(50);
       expect(changes.size > 0).toBe(shape === "joining");
     },

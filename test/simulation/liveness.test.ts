@@ -11,7 +11,7 @@ import { PacketType } from "../../src/core/zab/packets.ts";
 import type { Peer } from "../../src/core/zab/peer.ts";
 import type { PeerInput } from "../../src/core/zab/peer-io.ts";
 import { epochOf, makeZxid } from "../../src/protocol/zxid.ts";
-import { expectQuiet } from "../support/core/expect-quiet.ts";
+import { expectNoViolation } from "../support/core/expect-no-violation.ts";
 
 describe("the liveness checker", { timeout: 120_000 }, () => {
   /** So many idle actions that a client practically never chooses a write. */
@@ -25,7 +25,7 @@ describe("the liveness checker", { timeout: 120_000 }, () => {
   } as const;
 
   it("does not fail if a server's probe happens to choose no writes", async () => {
-    await expectQuiet(unlucky);
+    await expectNoViolation(unlucky);
   });
 
   it.each([false, true])(
@@ -49,7 +49,7 @@ describe("the liveness checker", { timeout: 120_000 }, () => {
       return [{ ...input, packet: { ...input.packet, zxid: makeZxid(epochOf(input.packet.zxid) + 1, 0) } }];
     };
     const run = { seed: 1, shape: "plain", faultsMs: 0, isForeign: true } as const;
-    await expectQuiet({ ...run, bug: { mutate: () => ({ step }) }, write: (line) => lines.push(line) });
+    await expectNoViolation({ ...run, bug: { mutate: () => ({ step }) }, write: (line) => lines.push(line) });
     expect(lines.filter((line) => /OPERATOR the leader .* is restarted/.test(line))).toHaveLength(1);
   });
 

@@ -17,8 +17,8 @@ import {
   reconfigTxn,
   voteFor,
 } from "../../../test/support/peers/foreign-messages.ts";
-import type { Impostor } from "../../../test/support/peers/impostor.ts";
-import { followImpostor } from "../../../test/support/peers/led-by-impostor.ts";
+import type { FakePeer } from "../../../test/support/peers/fake-peer.ts";
+import { followFakeLeader } from "../../../test/support/peers/fake-leader.ts";
 import { PeerCluster } from "../../../test/support/peers/peer-cluster.ts";
 import { joinRecords, splitRecords, type Target } from "../target.ts";
 import { votesWith } from "./recorded.ts";
@@ -41,7 +41,7 @@ function packetsIn(input: Buffer): QuorumPacket[] {
   return packets;
 }
 
-function sendBytes(peer: Impostor, input: Buffer): void {
+function sendBytes(peer: FakePeer, input: Buffer): void {
   for (const { type, zxid, data } of packetsIn(input)) if (!peer.isClosed) peer.send(type, zxid, data);
 }
 
@@ -59,7 +59,7 @@ export function leaderPackets(): Target {
       joinRecords([...start, ...synced, ...write(EPOCH + 1), packet("PING", EPOCH + 1)]),
       joinRecords([...start, ...write(1), ...synced, ...reconfig]),
     ],
-    read: (input) => sendBytes(followImpostor({ server: { allowsReconfig: true } }).leaders[0]!, input),
+    read: (input) => sendBytes(followFakeLeader({ server: { allowsReconfig: true } }).leaders[0]!, input),
   };
 }
 
@@ -85,7 +85,7 @@ export function learnerPackets(): Target {
       cluster.start(2);
       voteFor(cluster, 2, 2, 1);
       cluster.until(() => cluster.peer(2).state === "leading");
-      sendBytes(cluster.connectImpostor(2), input);
+      sendBytes(cluster.connectFakePeer(2), input);
     },
   };
 }

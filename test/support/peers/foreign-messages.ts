@@ -6,7 +6,7 @@ import { OpCode } from "../../../src/protocol/opcode.ts";
 import { encodeTxn } from "../../../src/protocol/txn.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { OPEN_ACL } from "../core/core-harness.ts";
-import type { Impostor } from "./impostor.ts";
+import type { FakePeer } from "./fake-peer.ts";
 import type { PeerCluster } from "./peer-cluster.ts";
 
 /** Messages for the peers that a test impersonates. */
@@ -31,12 +31,12 @@ export function learnerInfo(sid: number, version = APACHE, configVersion = 0): U
 
 /** A joining Apache server whose last txn is `last`. It is synced up to NEWLEADER, which it has not acknowledged. */
 export function joinAs(
-  impostor: Impostor,
+  fakePeer: FakePeer,
   sid: number,
   last: number,
   type: number = PacketType.FOLLOWERINFO,
-): Impostor {
-  return impostor.send(type, 0, learnerInfo(sid)).send(PacketType.ACKEPOCH, last, int(0));
+): FakePeer {
+  return fakePeer.send(type, 0, learnerInfo(sid)).send(PacketType.ACKEPOCH, last, int(0));
 }
 
 /** The vote of a looking server. */

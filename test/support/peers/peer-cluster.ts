@@ -12,7 +12,7 @@ import { epochOf, type Zxid } from "../../../src/protocol/zxid.ts";
 import { Client, type CoreHarness } from "../core/core-harness.ts";
 import { changed, type DeepPartial, serverOptions } from "../core/server-options.ts";
 import { ENSEMBLE_OPTIONS, TICK_MS, WALL_MS } from "./ensemble-defaults.ts";
-import type { Impostor } from "./impostor.ts";
+import type { FakePeer } from "./fake-peer.ts";
 import { PeerDisks } from "./peer-disks.ts";
 import { PeerNetwork } from "./peer-network.ts";
 import {
@@ -213,14 +213,14 @@ export class PeerCluster {
   // Peers that a test impersonates
 
   /** A scripted learner, which sends the leader `sid` whatever the test wants. */
-  connectImpostor(sid: number): Impostor {
-    const impostor = this.network.connectImpostor(this.nodes.get(sid)!);
+  connectFakePeer(sid: number): FakePeer {
+    const fakePeer = this.network.connectFakePeer(this.nodes.get(sid)!);
     this.settle();
-    return impostor;
+    return fakePeer;
   }
 
   /** Impersonates the server `sid`. From now on, the test answers whoever dials its quorum port. */
-  impersonate(sid: number): readonly Impostor[] {
+  impersonate(sid: number): readonly FakePeer[] {
     return this.network.impersonate(sid);
   }
 

@@ -6,7 +6,7 @@ import type { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { loadStream, streamOf } from "../data/snapshot-stream.ts";
 import { QUORUM_PORT } from "./ensemble-defaults.ts";
-import { Impostor, STREAM } from "./impostor.ts";
+import { FakePeer, STREAM } from "./fake-peer.ts";
 import { otherEnd, PeerLinks, queueOf } from "./peer-links.ts";
 import { follows, type PeerNode, type PeerWorld, packetOf } from "./peer-node.ts";
 
@@ -28,15 +28,15 @@ interface NetworkWorld extends PeerWorld {
   arrived(packet: QuorumPacket, from: number, to: number): void;
 }
 
-/** Performs the servers' network requests (dials, packets, streams, notifications), to each other and to impostors. */
+/** Performs the servers' network requests (dials, packets, streams, notifications), to each other and to fake peers. */
 export class PeerNetwork {
   readonly links: PeerLinks;
   /** Servers whose snapshots for learners complete only through {@link finishSnapshots}. */
   readonly slowSnapshots = new Set<number>();
   readonly #world: NetworkWorld;
-  readonly #impostors = new Map<string, Impostor>();
+  readonly #fakePeers = new Map<string, FakePeer>();
   /** The connections to the quorum port of an impersonated server. */
-  readonly #fakes = new Map<number, Impostor[]>();
+  readonly #fakes = new Map<number, FakePeer[]>();
   readonly #streams = new Map<string, Stream>();
   /** The zxid announced by the last SNAP on each link. */
   readonly #snapshotZxids = new Map<string, Zxid>();
@@ -47,17 +47,17 @@ export class PeerNetwork {
     this.links = new PeerLinks(world);
   }
 
-  /** An impostor connects to the server. */
-  connectImpostor(node: PeerNode): Impostor {
+  /** A fake peer connects to the server. */
+  connectFakePeer(node: PeerNode): FakePeer {
     const id = ++this.#accepted;
-    const impostor = this.#impostorOn(node, id);
-    this.#world.input(node, { kind: "linkAccepted", link: id, remote: "impostor:1" });
-    return impostor;
+    const fakePeer = this.#fakePeerOn(node, id);
+    this.#world.input(node, { kind: "linkAccepted", link: id, remote: "fakePeer:1" });
+    return fakePeer;
   }
 
-  /** From now on, dials to this server reach an impostor. */
-  impersonate(sid: number): readonly Impostor[] {
-    const accepted: Impostor[] = [];
+  /** From now on, dials to this server reach a fake peer. */
+  impersonate(sid: number): readonly FakePeer[] {
+    const accepted: FakePeer[] = [];
     this.#fakes.set(sid, accepted);
     return accepted;
   }
@@ -88,7 +88,7 @@ export class PeerNetwork {
       if (node.peer !== peer) return;
       const fakes = this.#fakes.get(to);
       if (fakes !== undefined) {
-        fakes.push(this.#impostorOn(node, id));
+        fakes.push(this.#fakePeerOn(node, id));
         this.#world.input(node, { kind: "linkUp", link: id });
         return;
       }
@@ -109,8 +109,8 @@ export class PeerNetwork {
   /** The server closes its end. The other end is notified after the data in flight. */
   close({ sid }: PeerNode, id: LinkId): void {
     this.#world.schedule.discard(`dial ${sid}/${id}`);
-    const impostor = this.#impostors.get(`${sid}/${id}`);
-    if (impostor !== undefined) impostor.isClosed = true;
+    const fakePeer = this.#fakePeers.get(`${sid}/${id}`);
+    if (fakePeer !== undefined) fakePeer.isClosed = true;
     const link = this.links.find(sid, id);
     if (link !== undefined)
       this.links.underWay(sid, link, () => this.links.break(link, "closed by the other side", sid));
@@ -144,7 +144,7 @@ export class PeerNetwork {
     }
     const packet = packetOf(bytes);
     if (packet.type === PacketType.SNAP) this.#snapshotZxids.set(key, packet.zxid);
-    this.#impostors.get(key)?.received.push(packet);
+    this.#fakePeers.get(key)?.received.push(packet);
     const link = this.links.find(node.sid, id);
     const other = otherEnd(link, node.sid);
     if (link === undefined || other === undefined) return;
@@ -161,11 +161,11 @@ export class PeerNetwork {
       if (key.startsWith(`${node.sid}/`)) this.#finishSnapshot(node, stream);
   }
 
-  #impostorOn(node: PeerNode, link: LinkId): Impostor {
+  #fakePeerOn(node: PeerNode, link: LinkId): FakePeer {
     const send = (packet: QuorumPacket): void => this.#world.input(node, { kind: "packet", link, packet });
-    const impostor = new Impostor(send, this.#world);
-    this.#impostors.set(`${node.sid}/${link}`, impostor);
-    return impostor;
+    const fakePeer = new FakePeer(send, this.#world);
+    this.#fakePeers.set(`${node.sid}/${link}`, fakePeer);
+    return fakePeer;
   }
 
   #sendLog(node: PeerNode, { link, after, through }: Extract<LinkSend, { kind: "log" }>): void {
@@ -202,9 +202,9 @@ export class PeerNetwork {
 
   #sendSnapshot(node: PeerNode, { link: id, zxid, held }: Stream, data: Uint8Array): void {
     this.#streams.delete(`${node.sid}/${id}`);
-    const impostor = this.#impostors.get(`${node.sid}/${id}`);
-    if (impostor !== undefined) {
-      impostor.received.push({ type: STREAM, zxid, data, authinfo: null });
+    const fakePeer = this.#fakePeers.get(`${node.sid}/${id}`);
+    if (fakePeer !== undefined) {
+      fakePeer.received.push({ type: STREAM, zxid, data, authinfo: null });
       for (const bytes of held) this.sendBytes(node, id, bytes);
       this.#world.inputLater(node, { kind: "snapshotSent", link: id });
       return;

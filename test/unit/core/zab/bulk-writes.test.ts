@@ -14,8 +14,8 @@ import { bulkMulti, createOp, removeOp } from "../../../support/core/bulk-reques
 import { zk } from "../../../support/core/core-client.ts";
 import type { Client } from "../../../support/core/core-harness.ts";
 import { APACHE, int, OURS } from "../../../support/peers/foreign-messages.ts";
-import { elect, endSync, followImpostor, lead } from "../../../support/peers/led-by-impostor.ts";
-import { servingCluster } from "../../../support/peers/scenes.ts";
+import { elect, endSync, followFakeLeader, lead } from "../../../support/peers/fake-leader.ts";
+import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
 
 const offerOf = (client: Client): number[] => [
   ...decodeOffer(zk.data(client, `${OFFER_PATH_PREFIX}4096`).data),
@@ -46,7 +46,7 @@ describe("bulk writes in an ensemble", () => {
     ["Apache", APACHE],
     ["an earlier release", OURS],
   ])("are neither offered nor forwarded under %s", (_, version) => {
-    const { cluster, leaders } = followImpostor({
+    const { cluster, leaders } = followFakeLeader({
       server: { hasLocalSessions: true, hasKeeperDiscovery: true },
     });
     const leader = leaders[0]!
@@ -69,7 +69,7 @@ describe("bulk writes in an ensemble", () => {
 });
 
 test("ClickHouse keeps its connection through an election that takes no bulk operation away", () => {
-  const { cluster, leaders } = followImpostor({
+  const { cluster, leaders } = followFakeLeader({
     server: { hasLocalSessions: true, hasKeeperDiscovery: true },
   });
   endSync(lead(leaders[0]!, 9).send(PacketType.DIFF, 0), 9);

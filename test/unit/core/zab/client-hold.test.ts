@@ -17,7 +17,7 @@ import { zk } from "../../../support/core/core-client.ts";
 import type { Client } from "../../../support/core/core-harness.ts";
 import { expectAgreement, hasNode } from "../../../support/peers/findings.ts";
 import type { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { servingCluster, untilServing } from "../../../support/peers/scenes.ts";
+import { servingCluster, untilServing } from "../../../support/peers/cluster-fixtures.ts";
 
 // In every cluster the last voter leads, and the one before it wins the next election unless it lags.
 

@@ -9,9 +9,9 @@ import { zk } from "../../../support/core/core-client.ts";
 import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
 import { endings, hasNode, logOf } from "../../../support/peers/findings.ts";
 import { APACHE, createTxn, int, joinAs, OURS } from "../../../support/peers/foreign-messages.ts";
-import { elect, endSync, lead } from "../../../support/peers/led-by-impostor.ts";
+import { elect, endSync, lead } from "../../../support/peers/fake-leader.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { servingCluster } from "../../../support/peers/scenes.ts";
+import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
 
 const { ACK, COMMIT, DIFF, LEADERINFO, NEWLEADER, PROPOSAL, SNAP, TRUNC, UPTODATE } = PacketType;
 const EPOCH = 7;
@@ -109,7 +109,7 @@ it("a Menagerie leader discards the ACKs of a follower that reconnects", () => {
   const proposed = logOf(cluster, 3).at(-1)!;
   expect(logOf(cluster, 1)).toContain(proposed);
   cluster.kill(1);
-  expect(joinAs(cluster.connectImpostor(3), 1, proposed).types).toContain(TRUNC);
+  expect(joinAs(cluster.connectFakePeer(3), 1, proposed).types).toContain(TRUNC);
   cluster.persist(3);
   expect(hasNode(cluster, 3, "/a")).toBe(false);
   cluster.persist(2);

@@ -12,10 +12,10 @@ import { bytes } from "../../../support/core/core-client.ts";
 import { type DeepPartial, serverOptions } from "../../../support/core/server-options.ts";
 import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/peers/ensemble-defaults.ts";
 import { errorTxn, int, OURS, reconfigTxn } from "../../../support/peers/foreign-messages.ts";
-import type { Impostor } from "../../../support/peers/impostor.ts";
+import type { FakePeer } from "../../../support/peers/fake-peer.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { RECONFIG_OPEN } from "../../../support/peers/reconfiguring.ts";
-import { startServing, untilServing } from "../../../support/peers/scenes.ts";
+import { startServing, untilServing } from "../../../support/peers/cluster-fixtures.ts";
 
 const { COMMIT, DIFF, LEADERINFO, NEWLEADER, PROPOSAL, SNAP, TRUNC } = PacketType;
 
@@ -33,7 +33,7 @@ function reconfigAt(zxid: Zxid) {
  * with server 1. Returns the cluster.
  */
 function followsUntil(
-  act: (leader: Impostor, cluster: PeerCluster) => void,
+  act: (leader: FakePeer, cluster: PeerCluster) => void,
   log: readonly Uint8Array[] = [],
   server: DeepPartial<ServerOptions> = RECONFIG_OPEN,
 ): PeerCluster {

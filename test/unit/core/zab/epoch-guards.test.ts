@@ -14,9 +14,9 @@ import {
   OURS,
   voteFor,
 } from "../../../support/peers/foreign-messages.ts";
-import { endSync, followImpostor, lead } from "../../../support/peers/led-by-impostor.ts";
+import { endSync, followFakeLeader, lead } from "../../../support/peers/fake-leader.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { servingCluster } from "../../../support/peers/scenes.ts";
+import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
 
 test("a vote from an earlier round is not adopted, however good it is", () => {
   const view = { committed: membershipOf(3), lastSeen: null };
@@ -55,7 +55,7 @@ test("a leader without an epoch yields to a looking voter only after leader.maxT
 test("a follower forwards no txns to an observer that has not acknowledged the epoch", () => {
   const cluster = servingCluster(3, 1, { ensemble: { observerMasterPort: 2191 } });
   const observer = cluster
-    .connectImpostor(1)
+    .connectFakePeer(1)
     .send(PacketType.OBSERVERINFO, 0, learnerInfo(4))
     .send(PacketType.ACK, 0);
   expect([observer.isClosed, observer.types]).toEqual([true, [PacketType.LEADERINFO]]);
@@ -94,7 +94,7 @@ test.each([
   (_, epoch, zxid) => {
     const cluster = electedLeader();
     const follower = cluster
-      .connectImpostor(3)
+      .connectFakePeer(3)
       .send(PacketType.FOLLOWERINFO, makeZxid(epoch, 0), learnerInfo(1));
     follower.send(PacketType.ACKEPOCH, zxid, int(epoch));
     expect([follower.isClosed, follower.types]).toEqual([true, [PacketType.LEADERINFO]]);
@@ -105,7 +105,7 @@ test.each([
 
 test("an ACK of an earlier NEWLEADER does not establish a leader", () => {
   const cluster = electedLeader();
-  const follower = joinAs(cluster.connectImpostor(3), 1, 0).send(PacketType.ACK, makeZxid(0, 0));
+  const follower = joinAs(cluster.connectFakePeer(3), 1, 0).send(PacketType.ACK, makeZxid(0, 0));
   expect(cluster.peer(3).isServing).toBe(false);
   follower.send(PacketType.ACK, makeZxid(1, 0));
   expect(cluster.peer(3).isServing).toBe(true);
@@ -113,7 +113,7 @@ test("an ACK of an earlier NEWLEADER does not establish a leader", () => {
 
 test("a leader counts itself once its currentEpoch is stored, and its acceptedEpoch is not enough", () => {
   const cluster = electedLeader();
-  const follower = cluster.connectImpostor(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(1));
+  const follower = cluster.connectFakePeer(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(1));
   cluster.slowEpochs.add(3);
   follower.send(PacketType.ACKEPOCH, 0, int(0)).send(PacketType.ACK, makeZxid(1, 0));
   expect(cluster.peer(3).isServing).toBe(false);
@@ -123,7 +123,7 @@ test("a leader counts itself once its currentEpoch is stored, and its acceptedEp
 
 /** Server 1 serves in epoch 9 under a leader that the test impersonates. It accepts any observer. */
 function servingFollower() {
-  const { cluster, leaders } = followImpostor({
+  const { cluster, leaders } = followFakeLeader({
     ensemble: { observerMasterPort: 2191 },
     server: { allowsReconfig: true },
   });
@@ -156,13 +156,13 @@ test("a follower logs a txn of the next epoch only when its disk has confirmed t
 test("a follower admits no observer to an epoch that it is leaving", () => {
   const { cluster, leader } = servingFollower();
   lead(leader, 10);
-  const observer = cluster.connectImpostor(1).send(PacketType.OBSERVERINFO, 0, learnerInfo(4));
+  const observer = cluster.connectFakePeer(1).send(PacketType.OBSERVERINFO, 0, learnerInfo(4));
   expect([observer.isClosed, observer.types]).toEqual([true, []]);
   expect(notices(cluster, 1)).toContain("the epoch is changing");
 });
 
 test("a follower lets an observer serve only after it has acknowledged this epoch's NEWLEADER", () => {
-  const observer = joinAs(servingFollower().cluster.connectImpostor(1), 4, 0, PacketType.OBSERVERINFO);
+  const observer = joinAs(servingFollower().cluster.connectFakePeer(1), 4, 0, PacketType.OBSERVERINFO);
   expect(observer.send(PacketType.ACK, makeZxid(8, 0)).types).not.toContain(PacketType.UPTODATE);
   expect(observer.send(PacketType.ACK, makeZxid(9, 0)).types).toContain(PacketType.UPTODATE);
 });
@@ -170,6 +170,6 @@ test("a follower lets an observer serve only after it has acknowledged this epoc
 test("a voter that has accepted a later epoch is not offered the leader's old one", () => {
   const cluster = servingCluster(3);
   cluster.kill(1);
-  const voter = cluster.connectImpostor(3).send(PacketType.FOLLOWERINFO, makeZxid(7, 0), learnerInfo(1));
+  const voter = cluster.connectFakePeer(3).send(PacketType.FOLLOWERINFO, makeZxid(7, 0), learnerInfo(1));
   expect([voter.isClosed, voter.types, cluster.peer(3).currentEpoch]).toEqual([true, [], 8]);
 });

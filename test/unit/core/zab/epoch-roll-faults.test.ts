@@ -6,16 +6,16 @@ import { counterOf, makeZxid } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
 import { int, learnerInfo, OURS } from "../../../support/peers/foreign-messages.ts";
-import type { Impostor } from "../../../support/peers/impostor.ts";
+import type { FakePeer } from "../../../support/peers/fake-peer.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { startServing } from "../../../support/peers/scenes.ts";
+import { startServing } from "../../../support/peers/cluster-fixtures.ts";
 
 const COUNTER_MAX = 10;
 
 /** A Menagerie follower that the test impersonates, in sync with leader 3. */
-function follower(cluster: PeerCluster, sid: number): Impostor {
+function follower(cluster: PeerCluster, sid: number): FakePeer {
   return cluster
-    .connectImpostor(3)
+    .connectFakePeer(3)
     .send(PacketType.FOLLOWERINFO, 0, learnerInfo(sid, OURS))
     .send(PacketType.ACKEPOCH, cluster.peer(3).lastZxid, int(-1));
 }

@@ -4,7 +4,7 @@ import { counterOf, epochOf } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { servingCluster, startServing } from "../../../support/peers/scenes.ts";
+import { servingCluster, startServing } from "../../../support/peers/cluster-fixtures.ts";
 
 const COUNTER_MAX = 10;
 

@@ -8,7 +8,7 @@ import { TICK_MS } from "../../../support/peers/ensemble-defaults.ts";
 import { expectAgreement, hasNode } from "../../../support/peers/findings.ts";
 import type { ClusterOptions, PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { RECONFIG_OPEN, reconfig } from "../../../support/peers/reconfiguring.ts";
-import { servingCluster, untilServing, write } from "../../../support/peers/scenes.ts";
+import { servingCluster, untilServing, write } from "../../../support/peers/cluster-fixtures.ts";
 
 const HOLDING: ClusterOptions = { ensemble: { holdTimeMs: 2000 } };
 

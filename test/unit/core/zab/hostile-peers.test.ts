@@ -10,14 +10,14 @@ import { OPEN_ACL } from "../../../support/core/core-harness.ts";
 import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
 import { endings, notices } from "../../../support/peers/findings.ts";
 import { APACHE, errorTxn, int, learnerInfo, OURS } from "../../../support/peers/foreign-messages.ts";
-import type { Impostor } from "../../../support/peers/impostor.ts";
-import { elect, endSync, followImpostor, lead } from "../../../support/peers/led-by-impostor.ts";
+import type { FakePeer } from "../../../support/peers/fake-peer.ts";
+import { elect, endSync, followFakeLeader, lead } from "../../../support/peers/fake-leader.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { startServing, untilServing } from "../../../support/peers/scenes.ts";
+import { startServing, untilServing } from "../../../support/peers/cluster-fixtures.ts";
 
 const EPOCH = 0x1_0000_0000;
 
-/** Servers 1, 2 and 3 of four. The impostor acts as the fourth. */
+/** Servers 1, 2 and 3 of four. A fake peer acts as the fourth. */
 function started(): PeerCluster {
   const cluster = new PeerCluster(membershipOf(4));
   startServing(cluster, 1, 2, 3);
@@ -25,7 +25,7 @@ function started(): PeerCluster {
 }
 
 describe("a misbehaving learner: its link is closed with one log line that gives the reason, and nothing else happens", () => {
-  const cases: [string, (impostor: Impostor) => void, RegExp][] = [
+  const cases: [string, (fakePeer: FakePeer) => void, RegExp][] = [
     ["another first packet", (it) => it.send(PacketType.ACK, 0), /first packet has type 3/],
     [
       "a LearnerInfo of a wrong length",
@@ -102,9 +102,9 @@ describe("a misbehaving learner: its link is closed with one log line that gives
   for (const [name, act, why] of cases) {
     test(name, () => {
       const cluster = started();
-      const impostor = cluster.connectImpostor(3);
-      act(impostor);
-      expect(impostor.isClosed).toBe(true);
+      const fakePeer = cluster.connectFakePeer(3);
+      act(fakePeer);
+      expect(fakePeer.isClosed).toBe(true);
       expect(notices(cluster, 3)).toMatch(why);
       expect(cluster.leader()).toBe(3);
       expect(zk.create(cluster.connect(3), "/fine")).toBe(0);
@@ -116,13 +116,13 @@ describe("a misbehaving learner: its link is closed with one log line that gives
 test("a second server with the same id replaces the first only after the first has been silent for a tick", () => {
   const cluster = started();
   for (let tries = 0; tries < 5; tries++) {
-    expect(cluster.connectImpostor(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(2)).isClosed).toBe(true);
+    expect(cluster.connectFakePeer(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(2)).isClosed).toBe(true);
     cluster.advance(500);
     expect(cluster.peer(2).isServing).toBe(true);
   }
   const isTaken: boolean[] = [];
   cluster.stall(2, 3500, () => {
-    const { isClosed } = cluster.connectImpostor(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(2));
+    const { isClosed } = cluster.connectFakePeer(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(2));
     isTaken.push(!isClosed);
   });
   // One tick after its last reply.
@@ -136,11 +136,11 @@ test.each([false, true])(
     const cluster = new PeerCluster(membershipOf(4), { server: { allowsReconfig } });
     startServing(cluster, 1, 2, 3);
     const nonMembers = Array.from({ length: 65 }, (_, at) =>
-      cluster.connectImpostor(3).send(PacketType.OBSERVERINFO, 0, learnerInfo(100 + at)),
+      cluster.connectFakePeer(3).send(PacketType.OBSERVERINFO, 0, learnerInfo(100 + at)),
     );
     expect(nonMembers.map(({ isClosed }) => isClosed).lastIndexOf(false)).toBe(63);
     expect(notices(cluster, 3)).toMatch(/server 164 is not in the configuration, and neither are 64 others/);
-    expect(cluster.connectImpostor(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(4)).isClosed).toBe(false);
+    expect(cluster.connectFakePeer(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(4)).isClosed).toBe(false);
   },
 );
 
@@ -148,9 +148,9 @@ test("a non-member cannot make the leader consume epochs, whether or not it is e
   const cluster = new PeerCluster(membershipOf(3), { server: { allowsReconfig: true } });
   cluster.start(2, 3);
   cluster.until(() => cluster.peer(3).state === "leading");
-  cluster.connectImpostor(3).send(PacketType.FOLLOWERINFO, makeZxid(500, 0), learnerInfo(9));
+  cluster.connectFakePeer(3).send(PacketType.FOLLOWERINFO, makeZxid(500, 0), learnerInfo(9));
   untilServing(cluster, 2);
-  cluster.connectImpostor(3).send(PacketType.FOLLOWERINFO, makeZxid(900, 0), learnerInfo(8));
+  cluster.connectFakePeer(3).send(PacketType.FOLLOWERINFO, makeZxid(900, 0), learnerInfo(8));
   cluster.advance(1000);
   expect([cluster.store(3).accepted, cluster.store(2).accepted]).toEqual([1, 1]);
   expect(cluster.peer(2).isServing).toBe(true);
@@ -163,8 +163,8 @@ test("a malformed notification closes the peer's election link", () => {
   expect(cluster.peer(1).isServing).toBe(true);
 });
 
-function join(impostor: Impostor): Impostor {
-  return impostor.send(PacketType.FOLLOWERINFO, EPOCH, learnerInfo(4)).send(PacketType.ACKEPOCH, 0, int(-1));
+function join(fakePeer: FakePeer): FakePeer {
+  return fakePeer.send(PacketType.FOLLOWERINFO, EPOCH, learnerInfo(4)).send(PacketType.ACKEPOCH, 0, int(-1));
 }
 
 test("a COMMIT of a proposal from before NEWLEADER waits for UPTODATE, because Apache's followers fail on it (ZOOKEEPER-4394) (C7)", () => {
@@ -175,7 +175,7 @@ test("a COMMIT of a proposal from before NEWLEADER waits for UPTODATE, because A
   cluster.slowDisks.add(1);
   const body = CreateRequest.encode({ path: "/a", data: null, acl: OPEN_ACL, flags: 0 });
   client.request(OpCode.create, body);
-  const follower = join(cluster.connectImpostor(3));
+  const follower = join(cluster.connectFakePeer(3));
   const before = follower.types.length;
   expect(follower.types.slice(-2)).toEqual([PROPOSAL, NEWLEADER]);
   cluster.slowDisks.delete(1);
@@ -197,21 +197,21 @@ function request(type: number): Uint8Array {
 }
 
 describe("a misbehaving leader: none of its state is adopted", () => {
-  /** Server 1 of two, which follows an impostor of server 2. */
-  function following(): { cluster: PeerCluster; leader: Impostor; accepted: readonly Impostor[] } {
-    const { cluster, leaders } = followImpostor();
+  /** Server 1 of two, which follows a fake server 2. */
+  function following(): { cluster: PeerCluster; leader: FakePeer; accepted: readonly FakePeer[] } {
+    const { cluster, leaders } = followFakeLeader();
     const leader = leaders[0]!;
     expect(leader.types).toEqual([PacketType.FOLLOWERINFO]);
     return { cluster, leader, accepted: leaders };
   }
 
-  const info = (it: Impostor, epoch = 9) => lead(it, epoch);
+  const info = (it: FakePeer, epoch = 9) => lead(it, epoch);
   /** A leader that serves in its epoch, with no earlier history. */
-  const serve = (it: Impostor) => endSync(info(it).send(PacketType.DIFF, 0), 9);
-  const propose = (it: Impostor, zxid: number, inside = zxid) =>
+  const serve = (it: FakePeer) => endSync(info(it).send(PacketType.DIFF, 0), 9);
+  const propose = (it: FakePeer, zxid: number, inside = zxid) =>
     it.send(PacketType.PROPOSAL, zxid, errorTxn(inside));
 
-  const cases: [string, (it: Impostor) => void, RegExp][] = [
+  const cases: [string, (it: FakePeer) => void, RegExp][] = [
     ["another first packet", (it) => it.send(PacketType.DIFF, 0), /first packet has type 13/],
     ["a PING where the sync must begin", (it) => info(it).send(PacketType.PING, 0), /DIFF, TRUNC or SNAP/],
     ["a gap at the start", (it) => propose(info(it).send(PacketType.DIFF, 7), 7), /something is missing/],

@@ -10,8 +10,8 @@ import { connectPayload } from "../../../support/core/core-harness.ts";
 import { range } from "../../../support/data/storage.ts";
 import { endings, hasNode, logOf } from "../../../support/peers/findings.ts";
 import { createTxn, int, joinAs, learnerInfo } from "../../../support/peers/foreign-messages.ts";
-import { elect, endSync, followImpostor, lead } from "../../../support/peers/led-by-impostor.ts";
-import { servingCluster } from "../../../support/peers/scenes.ts";
+import { elect, endSync, followFakeLeader, lead } from "../../../support/peers/fake-leader.ts";
+import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
 
 const {
   ACK,
@@ -43,7 +43,7 @@ describe("among Java servers", () => {
   });
 
   test("C5: a follower acknowledges UPTODATE like NEWLEADER, echoes pings with its sessions, and each txn once, in order", () => {
-    const { cluster, leaders } = followImpostor();
+    const { cluster, leaders } = followFakeLeader();
     const leader = lead(leaders[0]!, 9).send(DIFF, 0).send(NEWLEADER, makeZxid(9, 0));
     const acks = () => leader.received.filter(({ type }) => type === ACK).map(({ zxid }) => zxid);
     expect(acks()).toEqual([makeZxid(9, 0)]);
@@ -71,7 +71,7 @@ describe("among Java servers", () => {
   });
 
   test("C5: no ACK of a txn before the disk has it", () => {
-    const { cluster, leaders } = followImpostor();
+    const { cluster, leaders } = followFakeLeader();
     const leader = endSync(lead(leaders[0]!, 9).send(DIFF, 0), 9);
     const before = leader.received.length;
     cluster.slowDisks.add(1);
@@ -86,7 +86,7 @@ describe("among Java servers", () => {
     const cluster = servingCluster(4);
     cluster.kill(1);
     const info = learnerInfo(1).subarray(0, 12);
-    const follower = cluster.connectImpostor(4).send(FOLLOWERINFO, 0, info).send(ACKEPOCH, 0, int(0));
+    const follower = cluster.connectFakePeer(4).send(FOLLOWERINFO, 0, info).send(ACKEPOCH, 0, int(0));
     expect(follower.types.slice(0, 3)).toEqual([LEADERINFO, DIFF, NEWLEADER]);
     follower.send(ACK, makeZxid(1, 0)).send(ACK, makeZxid(1, 0));
     expect(zk.create(cluster.connect(4), "/a")).toBe(0);
@@ -105,7 +105,7 @@ describe("among Java servers", () => {
     const cluster = servingCluster(4);
     cluster.kill(1);
     const client = cluster.connect(4);
-    const follower = joinAs(cluster.connectImpostor(4), 1, 0);
+    const follower = joinAs(cluster.connectFakePeer(4), 1, 0);
     cluster.slowDisks.add(2).add(3);
     for (const path of ["/a", "/b"]) client.request(OpCode.create, zk.createBody(path));
     follower.send(ACK, makeZxid(1, 0));
@@ -153,7 +153,7 @@ describe("among Java servers", () => {
   });
 
   test("C13: a follower logs the bytes of a PROPOSAL unchanged, and sends the same bytes on", () => {
-    const { cluster, leaders } = followImpostor();
+    const { cluster, leaders } = followFakeLeader();
     const leader = endSync(lead(leaders[0]!, 9).send(DIFF, 0), 9);
     const zxid = makeZxid(9, 1);
     // With unknown trailing bytes after the body, which are not a digest that we know.
@@ -177,7 +177,7 @@ function sessionTxn(zxid: Zxid, session: Int64): Uint8Array {
 
 describe("invalid packets from a leader, sent to a Menagerie follower instead of a Java one (quorum-protocol 9.1)", () => {
   test("9.1: LEADERINFO, DIFF, NEWLEADER, UPTODATE, a txn, a session, and an unknown type", () => {
-    const { cluster, leaders } = followImpostor();
+    const { cluster, leaders } = followFakeLeader();
     const [leader] = leaders;
     lead(leader!, 7);
     expect(leader!.received.at(-1)).toMatchObject({ type: ACKEPOCH, zxid: 0 });
@@ -215,7 +215,7 @@ describe("invalid packets from a leader, sent to a Menagerie follower instead of
       ],
     ];
     for (const [what, act] of cases) {
-      const { cluster, leaders } = followImpostor();
+      const { cluster, leaders } = followFakeLeader();
       const leader = lead(leaders[0]!, 7);
       act(leader);
       expect(leader.isClosed, what).toBe(true);
@@ -227,7 +227,7 @@ describe("invalid packets from a leader, sent to a Menagerie follower instead of
   });
 
   test("9.1: a TRUNC to a zxid reached by SNAP removes the record after it (a Java follower keeps it)", () => {
-    const { cluster, leaders } = followImpostor();
+    const { cluster, leaders } = followFakeLeader();
     const at = makeZxid(6, 9);
     const first = lead(leaders[0]!, 7).send(SNAP, at);
     cluster.step(1, { kind: "snapshotReceived", link: -1, database: cluster.databaseAt(at) });

@@ -2,7 +2,7 @@ import { expect, test, vi } from "vitest";
 import type { Leader } from "../../../../src/core/zab/leader/leader.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/peers/ensemble-defaults.ts";
-import { servingCluster } from "../../../support/peers/scenes.ts";
+import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
 
 const INIT_LIMIT_MS = ENSEMBLE_OPTIONS.initLimitTicks * TICK_MS;
 

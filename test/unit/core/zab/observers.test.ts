@@ -11,7 +11,7 @@ import { hasNode, notices } from "../../../support/peers/findings.ts";
 import { joinAs, learnerInfo } from "../../../support/peers/foreign-messages.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { RECONFIG_OPEN, reconfig } from "../../../support/peers/reconfiguring.ts";
-import { servingCluster, startServing, untilServing } from "../../../support/peers/scenes.ts";
+import { servingCluster, startServing, untilServing } from "../../../support/peers/cluster-fixtures.ts";
 
 function syncBody(path: string): Uint8Array {
   const text = bytes(path);
@@ -49,8 +49,8 @@ describe("observers with observer masters", () => {
         server: { allowsReconfig },
         ensemble: { observerMasterPort: 2191 },
       });
-      const known = cluster.connectImpostor(1).send(PacketType.OBSERVERINFO, 0, learnerInfo(4));
-      const outsider = cluster.connectImpostor(1).send(PacketType.OBSERVERINFO, 0, learnerInfo(9));
+      const known = cluster.connectFakePeer(1).send(PacketType.OBSERVERINFO, 0, learnerInfo(4));
+      const outsider = cluster.connectFakePeer(1).send(PacketType.OBSERVERINFO, 0, learnerInfo(9));
       expect([known.isClosed, outsider.isClosed]).toEqual([false, !allowsReconfig]);
       expect(/server 9 is not in the configuration/.test(notices(cluster, 1))).toBe(!allowsReconfig);
     },
@@ -71,7 +71,7 @@ describe("observers that are synchronised concurrently", () => {
     startServing(cluster, 1, 2, 3);
     expect(zk.create(cluster.connect(host), "/a")).toBe(0);
     const join = (sid: number, last: number) =>
-      joinAs(cluster.connectImpostor(host), sid, last, OBSERVERINFO);
+      joinAs(cluster.connectFakePeer(host), sid, last, OBSERVERINFO);
     const { lastZxid } = cluster.peer(host);
 
     const old = join(4, OLD);
@@ -149,7 +149,7 @@ describe("a follower that acts as an observer master", () => {
 
   test("forwards a reconfig with its designated leader, and any other txn without", () => {
     const cluster = servingCluster(3, 1, { ensemble, server: RECONFIG_OPEN });
-    const observer = joinAs(cluster.connectImpostor(1), 9, 0, PacketType.OBSERVERINFO).send(
+    const observer = joinAs(cluster.connectFakePeer(1), 9, 0, PacketType.OBSERVERINFO).send(
       PacketType.ACK,
       makeZxid(1, 0),
     );
@@ -161,9 +161,9 @@ describe("a follower that acts as an observer master", () => {
     const cluster = new PeerCluster(membershipOf(3, 3), { ensemble });
     startServing(cluster, 1, 2, 3);
     const observers = [
-      cluster.connectImpostor(1).send(PacketType.OBSERVERINFO, 0, learnerInfo(4)),
-      joinAs(cluster.connectImpostor(1), 5, 0, PacketType.OBSERVERINFO),
-      joinAs(cluster.connectImpostor(1), 6, 0, PacketType.OBSERVERINFO).send(PacketType.ACK, makeZxid(1, 0)),
+      cluster.connectFakePeer(1).send(PacketType.OBSERVERINFO, 0, learnerInfo(4)),
+      joinAs(cluster.connectFakePeer(1), 5, 0, PacketType.OBSERVERINFO),
+      joinAs(cluster.connectFakePeer(1), 6, 0, PacketType.OBSERVERINFO).send(PacketType.ACK, makeZxid(1, 0)),
     ];
     cluster.advance((ENSEMBLE_OPTIONS.initLimitTicks - 1) * TICK_MS);
     expect(observers.map(({ isClosed }) => isClosed)).toEqual([false, false, true]);

@@ -8,7 +8,7 @@ import { ENSEMBLE_OPTIONS, membershipOf, TICK_MS } from "../../../support/peers/
 import { expectAgreement, hasNode, notices } from "../../../support/peers/findings.ts";
 import { type ClusterOptions, PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { memberLine, RECONFIG_OPEN, reconfig } from "../../../support/peers/reconfiguring.ts";
-import { serving, servingCluster, startServing, untilServing, write } from "../../../support/peers/scenes.ts";
+import { serving, servingCluster, startServing, untilServing, write } from "../../../support/peers/cluster-fixtures.ts";
 
 const rules = { ...ENSEMBLE_OPTIONS.rules, hasOracle: true };
 const LONG_MS = 30 * TICK_MS;

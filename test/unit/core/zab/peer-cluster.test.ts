@@ -5,7 +5,7 @@ import { bytes, zk } from "../../../support/core/core-client.ts";
 import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/peers/ensemble-defaults.ts";
 import { expectAgreement } from "../../../support/peers/findings.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { serving, servingCluster, untilServing } from "../../../support/peers/scenes.ts";
+import { serving, servingCluster, untilServing } from "../../../support/peers/cluster-fixtures.ts";
 
 const EPHEMERAL = 1;
 

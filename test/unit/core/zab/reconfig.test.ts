@@ -10,10 +10,10 @@ import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
 import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
 import { joinAs, reconfigTxn } from "../../../support/peers/foreign-messages.ts";
-import { endSync, followImpostor, lead } from "../../../support/peers/led-by-impostor.ts";
+import { endSync, followFakeLeader, lead } from "../../../support/peers/fake-leader.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { memberLine, RECONFIG_OPEN, reconfig } from "../../../support/peers/reconfiguring.ts";
-import { servingCluster, startServing, untilServing } from "../../../support/peers/scenes.ts";
+import { servingCluster, startServing, untilServing } from "../../../support/peers/cluster-fixtures.ts";
 
 const started = (voters: number): PeerCluster => servingCluster(voters, 0, { server: RECONFIG_OPEN });
 
@@ -144,7 +144,7 @@ test("a leader whose quorum port moves hands over to another voter", () => {
 test("a leader that leaves proposes nothing later, and names a voter that has all proposals", () => {
   const cluster = new PeerCluster(membershipOf(3), { server: RECONFIG_OPEN });
   startServing(cluster, 2, 3);
-  const ahead = joinAs(cluster.connectImpostor(3), 1, 0).send(PacketType.ACK, makeZxid(1, 0));
+  const ahead = joinAs(cluster.connectFakePeer(3), 1, 0).send(PacketType.ACK, makeZxid(1, 0));
   const [operator, writer] = [cluster.connect(3), cluster.connect(3)];
   reconfig(operator, { leavingServers: "3" });
   cluster.hold(2, 3);
@@ -165,7 +165,7 @@ test("an observer counts towards a quorum only if a pending reconfig promotes it
 });
 
 test("the configuration in Apache's NEWLEADER is not treated as committed while its txn is only proposed", () => {
-  const { cluster, leaders } = followImpostor({ server: RECONFIG_OPEN });
+  const { cluster, leaders } = followFakeLeader({ server: RECONFIG_OPEN });
   const version = makeZxid(9, 1);
   const text = formatMembership({ ...membershipOf(3), version });
   const leader = lead(leaders[0]!, 9).send(PacketType.DIFF, 0);
@@ -175,7 +175,7 @@ test("the configuration in Apache's NEWLEADER is not treated as committed while 
 });
 
 test("a follower records the configuration in NEWLEADER as proposed, and commits it at UPTODATE", () => {
-  const { cluster, leaders } = followImpostor({ server: RECONFIG_OPEN });
+  const { cluster, leaders } = followFakeLeader({ server: RECONFIG_OPEN });
   const version = makeZxid(9, 0);
   const leader = lead(leaders[0]!, 9).send(PacketType.DIFF, 0);
   leader.send(PacketType.NEWLEADER, version, bytes(formatMembership({ ...membershipOf(3), version })));

@@ -11,7 +11,7 @@ import { zk } from "../../../support/core/core-client.ts";
 import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/peers/ensemble-defaults.ts";
 import { int, learnerInfo } from "../../../support/peers/foreign-messages.ts";
 import type { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { servingCluster, startServing, untilServing, write } from "../../../support/peers/scenes.ts";
+import { servingCluster, startServing, untilServing, write } from "../../../support/peers/cluster-fixtures.ts";
 
 const WITH_RECONFIG = { server: { allowsReconfig: true } };
 const source = servingCluster(5, 0, WITH_RECONFIG);
@@ -136,7 +136,7 @@ describe("a restore is rejected", () => {
     const cluster = withOldData();
     cluster.kill(1);
     cluster
-      .connectImpostor(3)
+      .connectFakePeer(3)
       .send(PacketType.FOLLOWERINFO, 0, learnerInfo(1))
       .send(PacketType.ACKEPOCH, cluster.peer(3).lastZxid, int(-1));
     expect(blocker(cluster, 3)).toContain("Server 1 runs Apache ZooKeeper");

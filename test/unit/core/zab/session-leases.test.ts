@@ -9,7 +9,7 @@ import { type Client, connectPayload } from "../../../support/core/core-harness.
 import { hasNode, notices } from "../../../support/peers/findings.ts";
 import { joinAs } from "../../../support/peers/foreign-messages.ts";
 import type { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { servingCluster } from "../../../support/peers/scenes.ts";
+import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
 
 /** With a tick of 2 s: far below the leader's ping interval, the default minimum, syncLimit, and the default maximum. */
 const TIMEOUTS_MS = [300, 4000, 10_000, 40_000];
@@ -190,7 +190,7 @@ test.each([1, 5])(
 test("a probe that an older observer master forwards gets its reply in order, and a follower's own probe immediately", () => {
   const cluster = servingCluster(3);
   cluster.kill(1);
-  const follower = joinAs(cluster.connectImpostor(3), 1, 0).send(PacketType.ACK, makeZxid(1, 0));
+  const follower = joinAs(cluster.connectFakePeer(3), 1, 0).send(PacketType.ACK, makeZxid(1, 0));
   const writer = cluster.connect(3);
   cluster.slowDisks.add(2);
   writer.request(OpCode.create, zk.createBody("/slow"));

@@ -7,8 +7,8 @@ import { zk } from "../../../support/core/core-client.ts";
 import { connectPayload } from "../../../support/core/core-harness.ts";
 import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/peers/ensemble-defaults.ts";
 import { joinAs } from "../../../support/peers/foreign-messages.ts";
-import { followImpostor, lead } from "../../../support/peers/led-by-impostor.ts";
-import { servingCluster } from "../../../support/peers/scenes.ts";
+import { followFakeLeader, lead } from "../../../support/peers/fake-leader.ts";
+import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
 
 const ALMOST_INIT_LIMIT_MS = (ENSEMBLE_OPTIONS.initLimitTicks - 1) * TICK_MS;
 
@@ -26,7 +26,7 @@ test("a sync that waits for a commit gets its reply although another follower is
 });
 
 test("a learner waits beyond initLimit for a snapshot as long as bytes of it arrive", () => {
-  const { cluster, leaders } = followImpostor();
+  const { cluster, leaders } = followFakeLeader();
   const leader = lead(leaders[0]!, 9).send(PacketType.SNAP, 7);
   for (let slice = 0; slice < 3; slice++) {
     cluster.step(1, { kind: "linkProgress", link: -1 });
@@ -40,7 +40,7 @@ test("a learner waits beyond initLimit for a snapshot as long as bytes of it arr
 test("a leader waits beyond initLimit for a learner as long as the learner keeps reading", () => {
   const cluster = servingCluster(3);
   cluster.kill(1);
-  const learner = joinAs(cluster.connectImpostor(3), 1, 0);
+  const learner = joinAs(cluster.connectFakePeer(3), 1, 0);
   const { link } = [...(cluster.peer(3).role as Leader).learners.values()].find(({ sid }) => sid === 1)!;
   for (let slice = 0; slice < 3; slice++) {
     cluster.step(3, { kind: "linkProgress", link });

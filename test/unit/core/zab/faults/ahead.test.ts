@@ -15,9 +15,9 @@ import {
   OURS,
   sendVote,
 } from "../../../../support/peers/foreign-messages.ts";
-import type { Impostor } from "../../../../support/peers/impostor.ts";
+import type { FakePeer } from "../../../../support/peers/fake-peer.ts";
 import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
-import { servingCluster, startServing, write } from "../../../../support/peers/scenes.ts";
+import { servingCluster, startServing, write } from "../../../../support/peers/cluster-fixtures.ts";
 
 const { ACK, ACKEPOCH, DIFF, FOLLOWERINFO, LEADERINFO, NEWLEADER, OBSERVERINFO, SNAP, UPTODATE } = PacketType;
 
@@ -46,15 +46,15 @@ describe("F69: an Apache server that is ahead connects before a quorum has the l
   }
 
   /** An Apache server with txns that no other server has. */
-  function joinAhead(cluster: PeerCluster, sid: number, type: number = FOLLOWERINFO): Impostor {
-    const learner = cluster.connectImpostor(5).send(type, makeZxid(1, 0), learnerInfo(sid, APACHE));
+  function joinAhead(cluster: PeerCluster, sid: number, type: number = FOLLOWERINFO): FakePeer {
+    const learner = cluster.connectFakePeer(5).send(type, makeZxid(1, 0), learnerInfo(sid, APACHE));
     return learner.send(ACKEPOCH, AHEAD, int(1));
   }
 
   /** Menagerie servers that lack the leader's last txn. The epoch is chosen once 1 and 2 have connected. */
-  function followers(cluster: PeerCluster): Impostor[] {
+  function followers(cluster: PeerCluster): FakePeer[] {
     const both = [1, 2].map((sid) =>
-      cluster.connectImpostor(5).send(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(sid, OURS)),
+      cluster.connectFakePeer(5).send(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(sid, OURS)),
     );
     for (const follower of both) follower.send(ACKEPOCH, LAST - 1, int(1));
     expect(both.map(({ types }) => types.slice(0, 2))).toEqual([
@@ -64,7 +64,7 @@ describe("F69: an Apache server that is ahead connects before a quorum has the l
     return both;
   }
 
-  const acknowledge = (learner: Impostor) => learner.send(ACK, makeZxid(2, 0));
+  const acknowledge = (learner: FakePeer) => learner.send(ACK, makeZxid(2, 0));
 
   it("F69: it waits until a quorum has that history, counting itself", () => {
     const cluster = leading();

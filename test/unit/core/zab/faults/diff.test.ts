@@ -5,10 +5,10 @@ import { makeZxid } from "../../../../../src/protocol/zxid.ts";
 import { zk } from "../../../../support/core/core-client.ts";
 import { expectAgreement, hasNode, logOf } from "../../../../support/peers/findings.ts";
 import { errorTxn, int, learnerInfo, OURS } from "../../../../support/peers/foreign-messages.ts";
-import { LED_EPOCH, ledByImpostor } from "../../../../support/peers/led-by-impostor.ts";
+import { LED_EPOCH, withFakeLeader } from "../../../../support/peers/fake-leader.ts";
 import type { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 import type { ServerStep } from "../../../../support/peers/peer-node.ts";
-import { servingCluster, startServing, untilServing, write } from "../../../../support/peers/scenes.ts";
+import { servingCluster, startServing, untilServing, write } from "../../../../support/peers/cluster-fixtures.ts";
 
 const { ACK, ACKEPOCH, COMMIT, DIFF, FOLLOWERINFO, NEWLEADER, PROPOSAL, UPTODATE } = PacketType;
 const PATHS = ["/1", "/2", "/3", "/4"];
@@ -133,7 +133,7 @@ describe("F19: a PROPOSAL before NEWLEADER (ZOOKEEPER-4394)", () => {
     ["between NEWLEADER and UPTODATE", [newLeader, commit, upToDate]],
     ["after UPTODATE", [newLeader, upToDate, commit]],
   ])("F19: whose COMMIT arrives %s is logged, acknowledged and applied once", (name, rest) => {
-    const { cluster, leader, informed } = ledByImpostor();
+    const { cluster, leader, informed } = withFakeLeader();
     informed().send(DIFF, 0);
     leader().send(PROPOSAL, first, errorTxn(first)).send(COMMIT, first);
     leader().send(PROPOSAL, second, errorTxn(second));
@@ -163,7 +163,7 @@ describe("F20: ACKs other than the ACK of NEWLEADER (ZOOKEEPER-4685)", () => {
     cluster.until(() => isDown(cluster, 3));
     expect(cluster.peer(2).state).toBe("leading");
     const learner = cluster
-      .connectImpostor(2)
+      .connectFakePeer(2)
       .send(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(3, OURS))
       .send(ACKEPOCH, makeZxid(2, 1), int(1));
     expect(learner.types.at(-1)).toBe(NEWLEADER);

@@ -14,7 +14,7 @@ import {
   startServing,
   untilServing,
   write,
-} from "../../../../support/peers/scenes.ts";
+} from "../../../../support/peers/cluster-fixtures.ts";
 
 const { FOLLOWERINFO, LEADERINFO, ACKEPOCH, DIFF, NEWLEADER } = PacketType;
 const INIT_LIMIT_MS = 20_000;
@@ -33,7 +33,7 @@ describe("F12: a leader that only a minority connects to", () => {
 
   it("F12: steps down when initLimit has passed, and has accepted no epoch", () => {
     const cluster = elected();
-    const follower = cluster.connectImpostor(5).send(FOLLOWERINFO, makeZxid(7, 0), learnerInfo(1, OURS));
+    const follower = cluster.connectFakePeer(5).send(FOLLOWERINFO, makeZxid(7, 0), learnerInfo(1, OURS));
     cluster.advance(INIT_LIMIT_MS - 1000);
     expect(cluster.peer(5).state).toBe("leading");
     cluster.advance(1001);
@@ -46,7 +46,7 @@ describe("F12: a leader that only a minority connects to", () => {
   it("F12: has accepted the epoch if a quorum connected, and steps down without their ACKEPOCHs", () => {
     const cluster = elected();
     const followers = [1, 2].map((sid) =>
-      cluster.connectImpostor(5).send(FOLLOWERINFO, makeZxid(7, 0), learnerInfo(sid, OURS)),
+      cluster.connectFakePeer(5).send(FOLLOWERINFO, makeZxid(7, 0), learnerInfo(sid, OURS)),
     );
     expect(followers.map(({ types }) => types)).toEqual([[LEADERINFO], [LEADERINFO]]);
     cluster.advance(INIT_LIMIT_MS + 1);
@@ -130,7 +130,7 @@ it("F14: its -1 does not count towards the quorum that has to accept the epoch",
   voteFor(cluster, 3, 3, 1, 2);
   cluster.until(() => cluster.peer(3).state === "leading");
   const [first, second] = [1, 2].map((sid) =>
-    cluster.connectImpostor(3).send(FOLLOWERINFO, makeZxid(0, 0), learnerInfo(sid, OURS)),
+    cluster.connectFakePeer(3).send(FOLLOWERINFO, makeZxid(0, 0), learnerInfo(sid, OURS)),
   );
   first!.send(ACKEPOCH, 0, int(-1));
   expect(first!.types).toEqual([LEADERINFO]);

@@ -10,9 +10,9 @@ import { range } from "../../../../support/data/storage.ts";
 import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
 import { endings, expectAgreement, hasNode, logOf, notices } from "../../../../support/peers/findings.ts";
 import { createTxn, joinAs } from "../../../../support/peers/foreign-messages.ts";
-import { endSync, followImpostor, lead } from "../../../../support/peers/led-by-impostor.ts";
+import { endSync, followFakeLeader, lead } from "../../../../support/peers/fake-leader.ts";
 import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
-import { servingCluster, startServing, untilServing } from "../../../../support/peers/scenes.ts";
+import { servingCluster, startServing, untilServing } from "../../../../support/peers/cluster-fixtures.ts";
 
 const { ACK, COMMIT, DIFF, PROPOSAL, UPTODATE } = PacketType;
 
@@ -20,7 +20,7 @@ describe("fault scenarios (quorum-protocol 8.3): zxid counter exhaustion", () =>
   test("F40: with an Apache follower the leader steps down, and the next epoch continues in the same log", () => {
     const cluster = servingCluster(3, 0, { ensemble: { counterMax: 5 } });
     cluster.kill(1);
-    const apache = joinAs(cluster.connectImpostor(3), 1, 0).send(ACK, makeZxid(1, 0));
+    const apache = joinAs(cluster.connectFakePeer(3), 1, 0).send(ACK, makeZxid(1, 0));
     expect(apache.types.at(-1)).toBe(UPTODATE);
     const client = cluster.connect(2);
     while (counterOf(cluster.peer(3).lastZxid) < 5) zk.create(client, `/n${cluster.peer(3).lastZxid}`);
@@ -44,7 +44,7 @@ describe("fault scenarios (quorum-protocol 8.3): a server that cannot follow", (
     // With an Apache observer in the ensemble, the epoch cannot change without an election.
     const cluster = servingCluster(3, 1);
     cluster.kill(1, 4);
-    const apache = joinAs(cluster.connectImpostor(3), 4, 0, PacketType.OBSERVERINFO).send(
+    const apache = joinAs(cluster.connectFakePeer(3), 4, 0, PacketType.OBSERVERINFO).send(
       ACK,
       makeZxid(1, 0),
     );
@@ -119,7 +119,7 @@ describe("fault scenarios (quorum-protocol 8.3): digests", () => {
   });
 
   test("F56: a digest mismatch is counted, and the server continues", () => {
-    const { cluster, leaders } = followImpostor({ survivesMismatches: true });
+    const { cluster, leaders } = followFakeLeader({ survivesMismatches: true });
     const leader = endSync(lead(leaders[0]!, 9).send(DIFF, 0), 9);
     const first = makeZxid(9, 1);
     const wrong = encodeTxn({

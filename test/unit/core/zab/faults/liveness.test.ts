@@ -10,7 +10,7 @@ import {
   startServing,
   untilServing,
   write,
-} from "../../../../support/peers/scenes.ts";
+} from "../../../../support/peers/cluster-fixtures.ts";
 
 const TICK_MS = 2000;
 const SYNC_LIMIT_MS = 5 * TICK_MS;

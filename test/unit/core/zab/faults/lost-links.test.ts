@@ -12,7 +12,7 @@ import {
   servingCluster,
   startServing,
   write,
-} from "../../../../support/peers/scenes.ts";
+} from "../../../../support/peers/cluster-fixtures.ts";
 
 /**
  * F35 of quorum-protocol 8.3: the connection between a leader and a learner breaks after each packet, in either

@@ -8,10 +8,10 @@ import { zk } from "../../../../support/core/core-client.ts";
 import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
 import { expectAgreement, hasNode, logOf, notices } from "../../../../support/peers/findings.ts";
 import { createTxn, joinAs } from "../../../../support/peers/foreign-messages.ts";
-import { lead } from "../../../../support/peers/led-by-impostor.ts";
+import { lead } from "../../../../support/peers/fake-leader.ts";
 import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 import { memberLine, RECONFIG_OPEN, reconfig } from "../../../../support/peers/reconfiguring.ts";
-import { servingCluster, startServing, untilServing } from "../../../../support/peers/scenes.ts";
+import { servingCluster, startServing, untilServing } from "../../../../support/peers/cluster-fixtures.ts";
 
 const { ACK, COMMIT, DIFF, INFORM, LEADERINFO, OBSERVERINFO, PROPOSAL } = PacketType;
 
@@ -75,7 +75,7 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
     cluster.slowDisks.add(1).add(2);
     for (const path of ["/b", "/c"]) client.request(OpCode.create, zk.createBody(path));
     cluster.slowSnapshots.add(3);
-    const observer = joinAs(cluster.connectImpostor(3), 4, 0, OBSERVERINFO);
+    const observer = joinAs(cluster.connectFakePeer(3), 4, 0, OBSERVERINFO);
     // It receives no uncommitted proposal.
     expect(observer.types.filter((type) => type === PROPOSAL)).toHaveLength(mode === "DIFF" ? 2 : 0);
     cluster.slowDisks.clear();
@@ -133,14 +133,14 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
       const { cluster, master } = fed();
       expect(zk.create(cluster.connect(4), "/before")).toBe(0);
       const { lastZxid } = cluster.peer(master);
-      const refused = joinAs(cluster.connectImpostor(master), 4, lastZxid + 1, OBSERVERINFO);
+      const refused = joinAs(cluster.connectFakePeer(master), 4, lastZxid + 1, OBSERVERINFO);
       expect(refused.types).toEqual([LEADERINFO]);
       expect(refused.isClosed).toBe(true);
       expect(zk.create(cluster.connect(master), "/a")).toBe(0);
-      const taken = joinAs(cluster.connectImpostor(master), 4, lastZxid + 1, OBSERVERINFO);
+      const taken = joinAs(cluster.connectFakePeer(master), 4, lastZxid + 1, OBSERVERINFO);
       expect(taken.types.slice(0, 2)).toEqual([LEADERINFO, DIFF]);
       // This master has the complete history of a finished epoch.
-      const old = joinAs(cluster.connectImpostor(master), 4, makeZxid(0, 9), OBSERVERINFO);
+      const old = joinAs(cluster.connectFakePeer(master), 4, makeZxid(0, 9), OBSERVERINFO);
       expect(old.isClosed).toBe(false);
     });
 

@@ -7,10 +7,10 @@ import { zk } from "../../../../support/core/core-client.ts";
 import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
 import { expectAgreement, notices } from "../../../../support/peers/findings.ts";
 import { reconfigTxn } from "../../../../support/peers/foreign-messages.ts";
-import { elect, endSync, followImpostor, lead } from "../../../../support/peers/led-by-impostor.ts";
+import { elect, endSync, followFakeLeader, lead } from "../../../../support/peers/fake-leader.ts";
 import type { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 import { memberLine, RECONFIG_OPEN, reconfig } from "../../../../support/peers/reconfiguring.ts";
-import { servingCluster, startServing, untilServing } from "../../../../support/peers/scenes.ts";
+import { servingCluster, startServing, untilServing } from "../../../../support/peers/cluster-fixtures.ts";
 
 const { COMMIT, DIFF, PROPOSAL } = PacketType;
 
@@ -87,7 +87,7 @@ describe("fault scenarios (quorum-protocol 8.3): faults of a reconfig", () => {
   });
 
   test("F47: if COMMITANDACTIVATE is lost with the link, NEWLEADER and UPTODATE on the next link deliver the configuration", () => {
-    const { cluster, leaders } = followImpostor({ server: RECONFIG_OPEN });
+    const { cluster, leaders } = followFakeLeader({ server: RECONFIG_OPEN });
     const old = cluster.peer(1).view.committed.version;
     const leader = endSync(lead(leaders[0]!, 9).send(DIFF, 0), 9);
     const zxid = makeZxid(9, 1);

@@ -10,9 +10,9 @@ import { makeZxid, type Zxid } from "../../../../../src/protocol/zxid.ts";
 import { zk } from "../../../../support/core/core-client.ts";
 import { type Client, connectPayload, OPEN_ACL } from "../../../../support/core/core-harness.ts";
 import { expectAgreement, hasNode } from "../../../../support/peers/findings.ts";
-import { endSync, followImpostor, lead } from "../../../../support/peers/led-by-impostor.ts";
+import { endSync, followFakeLeader, lead } from "../../../../support/peers/fake-leader.ts";
 import type { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
-import { servingCluster, startServing, untilServing } from "../../../../support/peers/scenes.ts";
+import { servingCluster, startServing, untilServing } from "../../../../support/peers/cluster-fixtures.ts";
 
 const TIMEOUT_MS = 6_000;
 const EPHEMERAL = 1;
@@ -169,7 +169,7 @@ describe("fault scenarios (quorum-protocol 8.3): sessions while servers fail and
   );
 
   test("F42: nor at a follower of an Apache leader, which replies immediately", () => {
-    const { cluster, leaders } = followImpostor();
+    const { cluster, leaders } = followFakeLeader();
     const leader = endSync(lead(leaders[0]!, 9).send(PacketType.DIFF, 0), 9);
     const sessionId = Int64.fromBigInt(77n);
     const propose = (zxid: Zxid, cxid: number, body: TxnBody): void => {

@@ -4,9 +4,9 @@ import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
 import { expectAgreement, hasNode, logOf } from "../../../../support/peers/findings.ts";
 import { errorTxn } from "../../../../support/peers/foreign-messages.ts";
-import { LED_EPOCH, ledByImpostor } from "../../../../support/peers/led-by-impostor.ts";
+import { LED_EPOCH, withFakeLeader } from "../../../../support/peers/fake-leader.ts";
 import type { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
-import { servingCluster, startServing, untilServing, write } from "../../../../support/peers/scenes.ts";
+import { servingCluster, startServing, untilServing, write } from "../../../../support/peers/cluster-fixtures.ts";
 
 const { ACK, ACKEPOCH, COMMIT, DIFF, NEWLEADER, PROPOSAL, SNAP, UPTODATE } = PacketType;
 
@@ -57,7 +57,7 @@ function diskOf(cluster: PeerCluster) {
 }
 
 it("F22: a complete snapshot does not count before its NEWLEADER: the next sync starts at the disk's zxid (ZOOKEEPER-3642)", () => {
-  const { cluster, leader, informed, lost } = ledByImpostor(3);
+  const { cluster, leader, informed, lost } = withFakeLeader(3);
   const onDisk = makeZxid(1, 3);
   informed().send(SNAP, makeZxid(8, 7));
   cluster.step(1, { kind: "snapshotReceived", link: -1, database: cluster.databaseAt(makeZxid(8, 7)) });

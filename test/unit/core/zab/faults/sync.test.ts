@@ -7,10 +7,10 @@ import { range } from "../../../../support/data/storage.ts";
 import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
 import { endings, expectAgreement, hasNode, logOf, notices } from "../../../../support/peers/findings.ts";
 import { createTxn, joinAs } from "../../../../support/peers/foreign-messages.ts";
-import { STREAM } from "../../../../support/peers/impostor.ts";
-import { elect, endSync, followImpostor, lead } from "../../../../support/peers/led-by-impostor.ts";
+import { STREAM } from "../../../../support/peers/fake-peer.ts";
+import { elect, endSync, followFakeLeader, lead } from "../../../../support/peers/fake-leader.ts";
 import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
-import { servingCluster, startServing, untilServing } from "../../../../support/peers/scenes.ts";
+import { servingCluster, startServing, untilServing } from "../../../../support/peers/cluster-fixtures.ts";
 
 const { ACK, COMMIT, DIFF, LEADERINFO, NEWLEADER, PING, PROPOSAL, SNAP, TRUNC, UPTODATE } = PacketType;
 
@@ -44,7 +44,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
   });
 
   test("F39: a gap in the leader's txns is rejected, and nothing after it is logged", () => {
-    const { cluster, leaders } = followImpostor();
+    const { cluster, leaders } = followFakeLeader();
     const leader = lead(leaders[0]!, 9).send(DIFF, makeZxid(8, 3));
     for (const counter of [1, 3]) {
       const zxid = makeZxid(8, counter);
@@ -61,7 +61,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
     cluster.kill(1);
     const before = cluster.peer(4).lastZxid;
     for (const path of ["/a", "/b", "/c"]) expect(zk.create(client, path)).toBe(0);
-    const follower = joinAs(cluster.connectImpostor(4), 1, before);
+    const follower = joinAs(cluster.connectFakePeer(4), 1, before);
     const synced = range(before + 1, before + 3);
     expect(follower.types.slice(-8)).toEqual([DIFF, ...synced.flatMap(() => [PROPOSAL, COMMIT]), NEWLEADER]);
     // As observed with 3.8.0 (quorum-protocol 3.5): ACK 1:0, UPTODATE, ACK 1:0, and then one ACK per txn.
@@ -86,7 +86,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
 
   test("F61: the immediate ACKs of a non-voting follower commit nothing (C6)", () => {
     const cluster = servingCluster(3, 0, { server: { allowsReconfig: true } });
-    const outsider = joinAs(cluster.connectImpostor(3), 9, 0).send(ACK, makeZxid(1, 0));
+    const outsider = joinAs(cluster.connectFakePeer(3), 9, 0).send(ACK, makeZxid(1, 0));
     expect(outsider.types.at(-1)).toBe(UPTODATE);
     cluster.slowDisks.add(1).add(2);
     const client = cluster.open(3);
@@ -103,7 +103,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
   });
 
   test("F64: a txn that was logged after a SNAP and then truncated is neither in the log nor in memory", () => {
-    const { cluster, leaders } = followImpostor();
+    const { cluster, leaders } = followFakeLeader();
     const at = makeZxid(8, 7);
     const first = lead(leaders[0]!, 9).send(SNAP, at);
     cluster.step(1, { kind: "snapshotReceived", link: -1, database: cluster.databaseAt(at) });
@@ -169,7 +169,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
 
 describe("fault scenario F68 (quorum-protocol 8.3): unexpected packets", () => {
   test("F68: an unknown packet type is ignored after the sync, and the link stays open (C14)", () => {
-    const { cluster, leaders } = followImpostor();
+    const { cluster, leaders } = followFakeLeader();
     const leader = endSync(lead(leaders[0]!, 9).send(DIFF, 0), 9);
     const before = leader.received.length;
     leader.send(42, 0).send(77, makeZxid(9, 1), new Uint8Array(100));
@@ -186,7 +186,7 @@ describe("fault scenario F68 (quorum-protocol 8.3): unexpected packets", () => {
     cluster.kill(1);
     const client = cluster.connect(3);
     cluster.slowSnapshots.add(3);
-    const learner = joinAs(cluster.connectImpostor(3), 1, 0);
+    const learner = joinAs(cluster.connectFakePeer(3), 1, 0);
     expect(zk.create(client, "/meanwhile")).toBe(0);
     cluster.advance(9_000);
     // The stream is incomplete, so any packet sent now would be read as part of it.

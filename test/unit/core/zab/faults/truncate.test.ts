@@ -5,9 +5,9 @@ import { makeZxid } from "../../../../../src/protocol/zxid.ts";
 import { zk } from "../../../../support/core/core-client.ts";
 import { expectAgreement, hasNode, logOf } from "../../../../support/peers/findings.ts";
 import { errorTxn, int, learnerInfo } from "../../../../support/peers/foreign-messages.ts";
-import { LED_EPOCH, ledByImpostor } from "../../../../support/peers/led-by-impostor.ts";
+import { LED_EPOCH, withFakeLeader } from "../../../../support/peers/fake-leader.ts";
 import type { ServerStep } from "../../../../support/peers/peer-node.ts";
-import { dividedCluster, servingCluster, startServing, write } from "../../../../support/peers/scenes.ts";
+import { dividedCluster, servingCluster, startServing, write } from "../../../../support/peers/cluster-fixtures.ts";
 
 const { ACKEPOCH, COMMIT, DIFF, FOLLOWERINFO, NEWLEADER, PROPOSAL, SNAP, TRUNC } = PacketType;
 
@@ -42,7 +42,7 @@ describe("F25: a crash during log truncation", () => {
 });
 
 it("F26: txns after a TRUNC that were not acknowledged with NEWLEADER are not in memory at the next sync (ZOOKEEPER-5094)", () => {
-  const { cluster, leader, informed, lost } = ledByImpostor(5);
+  const { cluster, leader, informed, lost } = withFakeLeader(5);
   const cut = makeZxid(1, 3);
   const next = makeZxid(2, 1);
   informed().send(TRUNC, cut).send(PROPOSAL, next, errorTxn(next)).send(COMMIT, next);
@@ -85,7 +85,7 @@ describe("F28: an old leader with txns of epoch 1 that no other server has, whil
     cluster.kill(1);
     write(cluster, 3, "/of-epoch-3");
     const learner = cluster
-      .connectImpostor(3)
+      .connectFakePeer(3)
       .send(FOLLOWERINFO, makeZxid(2, 0), learnerInfo(1, protocolVersion))
       .send(ACKEPOCH, makeZxid(2, 1), int(2));
     const to = packet === TRUNC ? last : cluster.peer(3).lastZxid;
@@ -107,7 +107,7 @@ it.each([
     const cluster = dividedCluster("/kept");
     const lost = logOf(cluster, 3).at(-1)!;
     const learner = cluster
-      .connectImpostor(2)
+      .connectFakePeer(2)
       .send(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(3, version))
       .send(ACKEPOCH, lost, int(1));
     const zxid = epoch === 0 ? lost - 1 : makeZxid(epoch, 0);
@@ -127,7 +127,7 @@ it("an Apache follower that reconnects with its leader's uncommitted proposal is
   client.request(OpCode.create, zk.createBody("/a"));
   const proposed = logOf(cluster, 3).at(-1)!;
   const learner = cluster
-    .connectImpostor(3)
+    .connectFakePeer(3)
     .send(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(1, 0x10000))
     .send(ACKEPOCH, proposed, int(-1));
   expect(learner.received[1]).toMatchObject({ type: TRUNC, zxid: proposed - 1 });

@@ -1,11 +1,11 @@
 import type { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 
-/** A placeholder in {@link Impostor.received} for the bytes of a snapshot, which are not a packet. */
+/** A placeholder in {@link FakePeer.received} for the bytes of a snapshot, which are not a packet. */
 export const STREAM = 0;
 
-/** A peer that a test impersonates. */
-export class Impostor {
+/** A peer whose packets a test sends and inspects. */
+export class FakePeer {
   readonly received: QuorumPacket[] = [];
   isClosed = false;
   readonly #deliver: (packet: QuorumPacket) => void;

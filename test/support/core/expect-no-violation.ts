@@ -2,7 +2,7 @@ import { expect } from "vitest";
 import { type EnsembleRun, type EnsembleRunOptions, runEnsemble } from "../../../sim/run/ensemble-run.ts";
 
 /** Asserts that no checker failed. Otherwise the message names the violation and how to reproduce it. */
-export async function expectQuiet(options: EnsembleRunOptions): Promise<EnsembleRun> {
+export async function expectNoViolation(options: EnsembleRunOptions): Promise<EnsembleRun> {
   const run = await runEnsemble(options);
   const { violation } = run;
   const shape = options.shape === undefined ? "" : ` --shape ${options.shape}`;

@@ -2,16 +2,16 @@ import { PacketType } from "../../../src/core/zab/packets.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { membershipOf } from "./ensemble-defaults.ts";
 import { APACHE, errorTxn, int, OURS, sendVote } from "./foreign-messages.ts";
-import type { Impostor } from "./impostor.ts";
+import type { FakePeer } from "./fake-peer.ts";
 import { type ClusterOptions, PeerCluster } from "./peer-cluster.ts";
 
 /**
  * Server 1 of two, which follows a leader that the test impersonates. `leaders` are its links; the first already
  * exists.
  */
-export function followImpostor(options: ClusterOptions = {}): {
+export function followFakeLeader(options: ClusterOptions = {}): {
   cluster: PeerCluster;
-  leaders: readonly Impostor[];
+  leaders: readonly FakePeer[];
 } {
   const cluster = new PeerCluster(membershipOf(2), options);
   const leaders = cluster.impersonate(2);
@@ -20,8 +20,8 @@ export function followImpostor(options: ClusterOptions = {}): {
   return { cluster, leaders };
 }
 
-/** Server 1 starts an election, and finds the impostor again. */
-export function elect(cluster: PeerCluster, leaders: readonly Impostor[], round = 1): Impostor {
+/** Server 1 starts an election, and finds the fake leader again. */
+export function elect(cluster: PeerCluster, leaders: readonly FakePeer[], round = 1): FakePeer {
   const before = leaders.length;
   sendVote(cluster, 2, 1, { leader: 2, zxid: makeZxid(99, 0), electionEpoch: round, peerEpoch: 99 });
   cluster.until(() => leaders.length > before);
@@ -29,35 +29,35 @@ export function elect(cluster: PeerCluster, leaders: readonly Impostor[], round 
 }
 
 /** The LEADERINFO of an Apache server. */
-export function lead(leader: Impostor, epoch: number): Impostor {
+export function lead(leader: FakePeer, epoch: number): FakePeer {
   return leader.send(PacketType.LEADERINFO, makeZxid(epoch, 0), int(APACHE));
 }
 
 /** Sends NEWLEADER and UPTODATE, after which the server is serving. */
-export function endSync(leader: Impostor, epoch: number, config: string | null = null): Impostor {
+export function endSync(leader: FakePeer, epoch: number, config: string | null = null): FakePeer {
   const data = config === null ? null : new TextEncoder().encode(config);
   return leader.send(PacketType.NEWLEADER, makeZxid(epoch, 0), data).send(PacketType.UPTODATE, -1);
 }
 
-export interface LedByImpostor {
+export interface FakeLeaderFixture {
   readonly cluster: PeerCluster;
   /** The server's current link. */
-  leader(): Impostor;
+  leader(): FakePeer;
   /** Sends the epoch's LEADERINFO to a server that has just introduced itself. */
-  informed(): Impostor;
+  informed(): FakePeer;
   /** The server's connection breaks, and it reconnects. */
   lost(): void;
 }
 
-/** The number by which {@link LedByImpostor}'s server knows its nth link. */
+/** The number by which {@link FakeLeaderFixture}'s server knows its nth link. */
 const linkNumber = (dials: number): number => -dials;
 
 export const LED_EPOCH = 9;
 
 /**
- * Like {@link followImpostor}, in epoch 9 and with a Menagerie leader. Server 1 has these txns of epoch 1 in its log.
+ * Like {@link followFakeLeader}, in epoch 9 and with a Menagerie leader. Server 1 has these txns of epoch 1 in its log.
  */
-export function ledByImpostor(txns = 0): LedByImpostor {
+export function withFakeLeader(txns = 0): FakeLeaderFixture {
   const cluster = new PeerCluster(membershipOf(2));
   const store = cluster.store(1);
   for (let at = 1; at <= txns; at++) {
