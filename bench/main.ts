@@ -7,7 +7,7 @@ import { REPOSITORY } from "./paths.ts";
 import { metricReports, notesOf, renderTable, type WorkloadReport } from "./report.ts";
 import { writeResults } from "./results.ts";
 import { describeCompetitor } from "./servers/sides.ts";
-import { Stage } from "./stage.ts";
+import { BenchContext } from "./bench-context.ts";
 import { confirmedLosses, resultsToCheck } from "./stored/check.ts";
 import { writePage } from "./stored/page.ts";
 import { isCompared, readStored, store } from "./stored/stored-results.ts";
@@ -18,15 +18,15 @@ function fail(message: string): void {
   process.exitCode = 1;
 }
 
-async function measure(stage: Stage, name: string, needsNewServers = false): Promise<WorkloadReport> {
-  const workload = SUITES[stage.options.suite].find((each) => each.name === name)!;
+async function measure(context: BenchContext, name: string, needsNewServers = false): Promise<WorkloadReport> {
+  const workload = SUITES[context.options.suite].find((each) => each.name === name)!;
   const startedAt = performance.now();
   console.error(`${name}: ${workload.title}`);
   // A profile covers a whole process, so each workload needs new servers for it.
-  if (needsNewServers || stage.options.cpuProfile !== undefined) await stage.enter(undefined);
-  await stage.enter(workload.scene);
+  if (needsNewServers || context.options.cpuProfile !== undefined) await context.enter(undefined);
+  await context.enter(workload.fixture);
   using noise = new Noise();
-  const { metrics, figures, pooled, ...rest } = await workload.run(stage);
+  const { metrics, figures, pooled, ...rest } = await workload.run(context);
   const report = { name, title: workload.title, ...rest, ...noise.caveats() };
   console.error(
     `  took ${Math.round((performance.now() - startedAt) / 1000)} s  ${notesOf(report)}`.trimEnd(),
@@ -37,10 +37,10 @@ async function measure(stage: Stage, name: string, needsNewServers = false): Pro
 async function compare(options: BenchOptions): Promise<void> {
   const machine = { ...describeMachine(), ...describeCompetitor(options) };
   const workloads: WorkloadReport[] = [];
-  await using stage = new Stage(options);
+  await using context = new BenchContext(options);
   for (const name of options.workloads) {
     try {
-      const report = await measure(stage, name);
+      const report = await measure(context, name);
       workloads.push(report);
       if (!options.store) continue;
       store(REPOSITORY, { suite: options.suite, sizes: options.givenSizes, machine, ...report });
@@ -48,7 +48,7 @@ async function compare(options: BenchOptions): Promise<void> {
     } catch (error) {
       // A run is long, so one failure does not abort the remaining workloads. They get new servers.
       fail(`${name} failed: ${(error as Error).message}`);
-      await stage.enter(undefined);
+      await context.enter(undefined);
     }
   }
   const report = { at: new Date().toISOString(), machine, options: { ...options }, workloads };
@@ -60,9 +60,9 @@ async function check(options: BenchOptions): Promise<void> {
   const results = resultsToCheck(readStored(REPOSITORY), options);
   const { givenSizes, directory } = options;
   const losses: string[] = [];
-  await using stage = new Stage(options);
+  await using context = new BenchContext(options);
   for (const stored of results) {
-    stage.options = {
+    context.options = {
       ...parseOptions([stored.suite, "--subject", isCompared(stored) ? "both" : "menagerie"]),
       ...stored.sizes,
       ...givenSizes,
@@ -70,10 +70,10 @@ async function check(options: BenchOptions): Promise<void> {
       ceiling: false,
     };
     try {
-      losses.push(...(await confirmedLosses(stored, (isRepeat) => measure(stage, stored.name, isRepeat))));
+      losses.push(...(await confirmedLosses(stored, (isRepeat) => measure(context, stored.name, isRepeat))));
     } catch (error) {
       losses.push(`${stored.suite} ${stored.name} failed: ${(error as Error).message}`);
-      await stage.enter(undefined);
+      await context.enter(undefined);
     }
   }
   for (const loss of losses) fail(loss);

@@ -2,7 +2,7 @@ import type { LoadResult } from "./load/jobs.ts";
 import { LatencyHistogram } from "./load/latency-histogram.ts";
 import type { Metric } from "./metric.ts";
 import type { Caveats, Figures, Pooled } from "./report.ts";
-import type { Stage } from "./stage.ts";
+import type { BenchContext } from "./bench-context.ts";
 
 /** What a workload has measured: for each side and round, one figure per metric. */
 export interface Measured extends Caveats {
@@ -19,9 +19,9 @@ export interface Workload {
   /** A second name, which selects several workloads. */
   readonly group?: string;
   readonly title: string;
-  /** Consecutive workloads with the same scene run on the same servers, which saves warming up new ones. */
-  readonly scene?: string;
-  run(stage: Stage): Promise<Measured>;
+  /** Consecutive workloads that name the same fixture run on the same servers, which saves warming up new ones. */
+  readonly fixture?: string;
+  run(context: BenchContext): Promise<Measured>;
 }
 
 /** A metric derived from one measured interval. */

@@ -6,7 +6,7 @@ import type { Load, LoadResult } from "../load/jobs.ts";
 import { bundled } from "../paths.ts";
 import { awaitHandshake } from "../servers/ready-probe.ts";
 import { ServerProcess } from "../servers/server-process.ts";
-import type { Stage } from "../stage.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { P50, RATE } from "../workloads.ts";
 import type { BareServerArgs } from "./bare-server.ts";
 
@@ -35,26 +35,26 @@ async function startServer(directory: string, place: BareServerArgs): Promise<Ba
 
 /** One or three running bare servers, which show the best that Node.js can do under a load. */
 export class Ceiling implements AsyncDisposable {
-  readonly #stage: Stage;
+  readonly #context: BenchContext;
   /** The leader is the last one, as in a `Cluster`. */
   readonly #servers: readonly BareServer[];
   #way = 0;
 
-  private constructor(stage: Stage, servers: readonly BareServer[]) {
-    this.#stage = stage;
+  private constructor(context: BenchContext, servers: readonly BareServer[]) {
+    this.#context = context;
     this.#servers = servers;
   }
 
-  static async start(stage: Stage, count: number): Promise<Ceiling> {
+  static async start(context: BenchContext, count: number): Promise<Ceiling> {
     const quorumPorts = await freePair();
     const servers: BareServer[] = [];
     for (let id = count - 1; id >= 0; id--) {
       const place = { clientPorts: await freePair(), member: count > 1 ? { id, quorumPorts } : undefined };
-      servers.unshift(await startServer(join(stage.scratch, `bare-${place.clientPorts[0]}`), place));
+      servers.unshift(await startServer(join(context.scratch, `bare-${place.clientPorts[0]}`), place));
     }
     for (const port of servers.flatMap(({ clientPorts }) => clientPorts))
       await awaitHandshake(port, () => servers.every(({ process }) => process.isRunning));
-    return new Ceiling(stage, servers);
+    return new Ceiling(context, servers);
   }
 
   /** Warms up the servers and picks the faster log write mode for this load. */
@@ -63,7 +63,7 @@ export class Ceiling implements AsyncDisposable {
     const scores = [0, 0];
     for (const way of TRIALS) {
       this.#way = way;
-      const result = await this.measure(load, this.#stage.options.warmup * 200);
+      const result = await this.measure(load, this.#context.options.warmup * 200);
       scores[way] = isPaced ? -P50.of(result) : RATE.of(result);
     }
     this.#way = scores.indexOf(Math.max(...scores));
@@ -72,7 +72,7 @@ export class Ceiling implements AsyncDisposable {
   measure(load: Load, ms: number): Promise<LoadResult> {
     const ports = this.#servers.map(({ clientPorts }) => clientPorts[this.#way]!);
     const pids = this.#servers.map(({ process }) => process.pid);
-    return this.#stage.load.measure(
+    return this.#context.load.measure(
       { ports, pids },
       load.kind === "throughput" ? { ...load, hasNoTree: true } : load,
       ms,

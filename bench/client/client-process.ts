@@ -6,7 +6,7 @@ import { createInterface } from "node:readline";
 import { connect } from "../../src/client/index.ts";
 import { bundled, REPOSITORY } from "../paths.ts";
 import { apacheOf } from "../servers/apache.ts";
-import type { Stage } from "../stage.ts";
+import type { BenchContext } from "../bench-context.ts";
 
 /** Apache's Java client, ours, and the npm packages `zookeeper` and `node-zookeeper-client`. */
 export const LIBRARIES = ["apache", "menagerie", "native", "javascript"] as const;
@@ -18,7 +18,7 @@ const CHILDREN = 20;
 export const LOCKS = 20;
 let processes = 0;
 
-function commandOf({ scratch, options: { cpuProfile } }: Stage, library: LibraryName): string[] {
+function commandOf({ scratch, options: { cpuProfile } }: BenchContext, library: LibraryName): string[] {
   if (library !== "apache") {
     const isProfiled = library === "menagerie" && cpuProfile !== undefined;
     const profile = isProfiled ? ["--cpu-prof", `--cpu-prof-dir=${resolve(cpuProfile, "client")}`] : [];
@@ -42,8 +42,8 @@ export class ClientProcess implements AsyncDisposable {
   readonly #preparedAddresses = new Set<string>();
   #errors = "";
 
-  constructor(stage: Stage, library: LibraryName) {
-    const [program, ...args] = commandOf(stage, library);
+  constructor(context: BenchContext, library: LibraryName) {
+    const [program, ...args] = commandOf(context, library);
     this.#child = spawn(program!, [...args, this.#base]);
     this.#ended = once(this.#child, "close");
     this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();

@@ -1,6 +1,6 @@
 import { processMemory } from "../proc.ts";
 import { inTurns, warmUp } from "../rounds.ts";
-import type { Stage } from "../stage.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { CPU_COST, type Measured, RATE, RESIDENT, type Workload } from "../workloads.ts";
 import { ClientProcess, LIBRARIES, type LibraryName, LOCKS } from "./client-process.ts";
 
@@ -15,37 +15,37 @@ const NO_LIMIT_MS = 600_000;
 const MEMORY_ROUNDS_MAX = 3;
 
 /** Prefer our server, because it completes a fixed number of calls sooner. */
-async function fastestPort(stage: Stage): Promise<number> {
-  return (await stage.cluster(stage.options.subjects.at(-1)!, SERVER)).port;
+async function fastestPort(context: BenchContext): Promise<number> {
+  return (await context.cluster(context.options.subjects.at(-1)!, SERVER)).port;
 }
 
 /** One client process is used for both servers, so it is equally warm for both. */
-function clientOf(stage: Stage, library: LibraryName): Promise<ClientProcess> {
-  return stage.keep(`client ${library}`, async () => {
-    const client = new ClientProcess(stage, library);
+function clientOf(context: BenchContext, library: LibraryName): Promise<ClientProcess> {
+  return context.keep(`client ${library}`, async () => {
+    const client = new ClientProcess(context, library);
     // A second connection can make a compiler discard code, so both are opened before the warm-up.
-    for (const server of stage.options.subjects)
-      await client.measure((await stage.cluster(server, SERVER)).port, "get", 1, NO_LIMIT_MS, 1);
+    for (const server of context.options.subjects)
+      await client.measure((await context.cluster(server, SERVER)).port, "get", 1, NO_LIMIT_MS, 1);
     // Pipelined calls share socket reads and writes, so only sequential calls warm up that code.
-    await client.measure(await fastestPort(stage), "get", 1, NO_LIMIT_MS, WARM_CALLS);
+    await client.measure(await fastestPort(context), "get", 1, NO_LIMIT_MS, WARM_CALLS);
     return client;
   });
 }
 
 /** Warms up one library for a workload. Returns false if a JVM is still compiling. */
 async function warm(
-  stage: Stage,
+  context: BenchContext,
   library: LibraryName,
   operation: string,
   inFlight: number,
 ): Promise<boolean> {
-  const { subjects, warmup } = stage.options;
-  const client = await clientOf(stage, library);
+  const { subjects, warmup } = context.options;
+  const client = await clientOf(context, library);
   // The Java client goes first, and warms up both servers for the others.
   const isJava = library === "apache";
   let isWarm = true;
   for (const server of subjects.toReversed()) {
-    const { port, pids } = await stage.cluster(server, SERVER);
+    const { port, pids } = await context.cluster(server, SERVER);
     // This many sequential writes would take too long.
     if (inFlight === 1 && (isJava || server === subjects.at(-1)))
       await client.measure(port, operation, LOCKS, NO_LIMIT_MS, WARM_CALLS);
@@ -56,16 +56,16 @@ async function warm(
   return isWarm;
 }
 
-async function measureCalls(stage: Stage, operation: string, inFlight: number): Promise<Measured> {
-  const { subjects, rounds, seconds, ceiling } = stage.options;
+async function measureCalls(context: BenchContext, operation: string, inFlight: number): Promise<Measured> {
+  const { subjects, rounds, seconds, ceiling } = context.options;
   const libraries: readonly LibraryName[] = ceiling ? [...LIBRARIES, "ceiling"] : LIBRARIES;
   let isCold = false;
-  for (const library of libraries) if (!(await warm(stage, library, operation, inFlight))) isCold = true;
+  for (const library of libraries) if (!(await warm(context, library, operation, inFlight))) isCold = true;
   const figures = await inTurns(libraries, rounds, async (library) => {
-    const client = await clientOf(stage, library);
+    const client = await clientOf(context, library);
     const round: number[] = [];
     for (const server of subjects) {
-      const { port } = await stage.cluster(server, SERVER);
+      const { port } = await context.cluster(server, SERVER);
       round.push(...(await client.measure(port, operation, inFlight, seconds * 1000)));
     }
     return round;
@@ -77,13 +77,13 @@ async function measureCalls(stage: Stage, operation: string, inFlight: number): 
 }
 
 /** Every library makes the same number of calls. Otherwise a faster one would be measured after more work. */
-async function measureMemory(stage: Stage): Promise<Measured> {
-  const port = await fastestPort(stage);
+async function measureMemory(context: BenchContext): Promise<Measured> {
+  const port = await fastestPort(context);
   const figures = await inTurns(
     LIBRARIES,
-    Math.min(stage.options.rounds, MEMORY_ROUNDS_MAX),
+    Math.min(context.options.rounds, MEMORY_ROUNDS_MAX),
     async (library) => {
-      await using client = new ClientProcess(stage, library);
+      await using client = new ClientProcess(context, library);
       for (const operation of ["get", "list"])
         await client.measure(port, operation, PIPELINE, NO_LIMIT_MS, FIXED_CALLS);
       return [processMemory(client.pid).rssBytes / 1024 ** 2];
@@ -96,8 +96,8 @@ function calls(title: string, operation: string, inFlight: number): Workload {
   return {
     name: title.replace(" ", "-"),
     title,
-    scene: "clients",
-    run: (stage) => measureCalls(stage, operation, inFlight),
+    fixture: "clients",
+    run: (context) => measureCalls(context, operation, inFlight),
   };
 }
 
@@ -108,7 +108,7 @@ const bothWays = (operation: string): Workload[] => [
 
 /** The workloads of `npm run bench -- client`. Creates come last, because they leave a large tree behind. */
 export const CLIENT_WORKLOADS: readonly Workload[] = [
-  { name: "memory", title: "after 40,000 reads", scene: "clients", run: measureMemory },
+  { name: "memory", title: "after 40,000 reads", fixture: "clients", run: measureMemory },
   ...["get", "list", "set"].flatMap(bothWays),
   { ...calls("lock", "lock", 1), title: "lock taken and released" },
   ...bothWays("create"),

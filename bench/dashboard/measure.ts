@@ -2,8 +2,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Browser } from "playwright-core";
 import type { Client } from "../../src/client/index.ts";
 import { launchChromium, Tab } from "../../test/support/dashboard/browser.ts";
-import { plantMany } from "../../test/support/dashboard/sample-tree.ts";
-import { DashboardFixture } from "../../test/support/dashboard/stage.ts";
+import { createMany } from "../../test/support/dashboard/sample-tree.ts";
+import { DashboardFixture } from "../../test/support/dashboard/dashboard-fixture.ts";
 
 const ROUNDS = 5;
 
@@ -11,11 +11,11 @@ const ROUNDS = 5;
 export async function run(znodes = "200000"): Promise<void> {
   if (!(Number(znodes) >= 100_000))
     throw new Error(`ZNODES must be a number of at least 100000, not "${znodes}"`);
-  await using stage = await DashboardFixture.start("menagerie");
-  const client = await stage.client();
-  await plantMany(client, Number(znodes));
+  await using fixture = await DashboardFixture.start("menagerie");
+  const client = await fixture.client();
+  await createMany(client, Number(znodes));
   await using browser = await launchChromium();
-  const url = stage.urlOf(1);
+  const url = fixture.urlOf(1);
   // Let snapshots and browser startup finish before measuring.
   await sleep(5000);
   console.log(

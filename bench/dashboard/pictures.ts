@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { launchChromium, Tab } from "../../test/support/dashboard/browser.ts";
-import { ALICE, plantMany, plantSampleTree } from "../../test/support/dashboard/sample-tree.ts";
-import { DashboardFixture } from "../../test/support/dashboard/stage.ts";
+import { ALICE, createMany, createSampleTree } from "../../test/support/dashboard/sample-tree.ts";
+import { DashboardFixture } from "../../test/support/dashboard/dashboard-fixture.ts";
 import { startTraffic } from "./traffic.ts";
 
 /** The shortest period of the charts, and two samples more. */
@@ -10,15 +10,15 @@ const CHART_MS = 130_000;
 
 /** Generates the screenshots for the README and the manual. */
 export async function run(): Promise<void> {
-  await using stage = await DashboardFixture.start("menagerie");
-  const { alice, workers } = await plantSampleTree(stage);
-  await plantMany(alice, 200_000);
+  await using fixture = await DashboardFixture.start("menagerie");
+  const { alice, workers } = await createSampleTree(fixture);
+  await createMany(alice, 200_000);
   await alice.deleteAll("/odd");
   using _traffic = startTraffic(workers);
   await sleep(CHART_MS);
-  const leader = await stage.ensemble.leader();
+  const leader = await fixture.ensemble.leader();
   await using browser = await launchChromium();
-  await using tab = await Tab.open(browser, stage.urlOf((leader.sid % 3) + 1), { colorScheme: "dark" });
+  await using tab = await Tab.open(browser, fixture.urlOf((leader.sid % 3) + 1), { colorScheme: "dark" });
   await tab.go("metrics", "Fsync");
   await tab.press("2 min");
   await save(tab, "metrics");
@@ -33,9 +33,9 @@ export async function run(): Promise<void> {
 
   await tab.go("overview", "Leads");
   await leader.kill();
-  await stage.ensemble.leaderOtherThan(leader.sid);
+  await fixture.ensemble.leaderOtherThan(leader.sid);
   await sleep(10_000);
-  await stage.ensemble.startAll();
+  await fixture.ensemble.startAll();
   await tab.see("Healthy");
   await sleep(12_000);
   await tab.page.setViewportSize({ width: 1280, height: 936 });

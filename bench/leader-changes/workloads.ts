@@ -5,7 +5,7 @@ import type { SubjectName } from "../options.ts";
 import type { Figures } from "../report.ts";
 import { shown } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import type { Stage } from "../stage.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { median } from "../statistics.ts";
 import { cost, type Measured, type Workload } from "../workloads.ts";
 import { COUNTS, Witnesses, type WitnessReport } from "./witnesses.ts";
@@ -22,11 +22,11 @@ const totals = (sessions: readonly WitnessReport[]): number[] =>
 const longestPause = (sessions: readonly WitnessReport[]): number =>
   Math.max(...sessions.map(({ pauseMs }) => pauseMs));
 
-async function prepare(stage: Stage, name: SubjectName): Promise<[Cluster, Witnesses]> {
+async function prepare(context: BenchContext, name: SubjectName): Promise<[Cluster, Witnesses]> {
   const shape = { servers: 3, settings: name === "menagerie" ? WITH_ADMIN_SERVER : {} };
   return [
-    await stage.keep(name, () => stage.start(name, shape)),
-    await stage.keep("witnesses", async () => new Witnesses(stage.scratch)),
+    await context.keep(name, () => context.start(name, shape)),
+    await context.keep("witnesses", async () => new Witnesses(context.scratch)),
   ];
 }
 
@@ -39,8 +39,8 @@ function explain(cluster: Cluster, sessions: readonly WitnessReport[]): void {
   for (const server of cluster.processes) console.error(server.describe());
 }
 
-async function changeLeader(stage: Stage, name: SubjectName, change: Change): Promise<WitnessReport[]> {
-  const [cluster, witnesses] = await prepare(stage, name);
+async function changeLeader(context: BenchContext, name: SubjectName, change: Change): Promise<WitnessReport[]> {
+  const [cluster, witnesses] = await prepare(context, name);
   const { port } = await cluster.leader();
   const survivors = cluster.ports.filter((each) => change === "transfer" || each !== port);
   for (let i = 0; i < SESSIONS_PER_LIBRARY; i++) await witnesses.open(survivors);
@@ -59,25 +59,25 @@ async function changeLeader(stage: Stage, name: SubjectName, change: Change): Pr
   return sessions;
 }
 
-async function measureChanges(stage: Stage, change: Change, title: string): Promise<Measured> {
-  const { subjects, changes, apacheChanges } = stage.options;
+async function measureChanges(context: BenchContext, change: Change, title: string): Promise<Measured> {
+  const { subjects, changes, apacheChanges } = context.options;
   const figures: Figures = {};
   for (const name of subjects) {
     const rounds: WitnessReport[][] = [];
     const how = name === "apache" && change === "transfer" ? "stop" : change;
     while (rounds.length < (name === "apache" ? apacheChanges : changes))
-      rounds.push(await changeLeader(stage, name, how));
+      rounds.push(await changeLeader(context, name, how));
     const pauses = rounds.map(longestPause);
     figures[name] = [[Math.max(...pauses), median(pauses), ...totals(rounds.flat())]];
-    await (await prepare(stage, name))[0].settle();
+    await (await prepare(context, name))[0].settle();
   }
   const metrics = [cost("longest pause", "ms"), cost("median pause", "ms"), ...COUNTS.map(count)];
   return { title: `${title}, ${changes} times (Apache: ${apacheChanges})`, metrics, figures };
 }
 
 /** Restarts each server once, the leader first. Each has one session of each library that uses no other server. */
-async function restartAll(stage: Stage, name: SubjectName): Promise<number[]> {
-  const [cluster, witnesses] = await prepare(stage, name);
+async function restartAll(context: BenchContext, name: SubjectName): Promise<number[]> {
+  const [cluster, witnesses] = await prepare(context, name);
   const { port: leader } = await cluster.leader();
   for (const port of cluster.ports) await witnesses.open([port]);
   const [own, others]: [WitnessReport[], WitnessReport[]] = [[], []];
@@ -101,11 +101,11 @@ async function restartAll(stage: Stage, name: SubjectName): Promise<number[]> {
 const ROLLING_RESTART: Workload = {
   name: "rolling-restart",
   group: "leader",
-  scene: "leader changes",
+  fixture: "leader changes",
   title: "rolling restart, 12 sessions: effects of the other servers' stops",
-  async run(stage) {
+  async run(context) {
     const figures: Figures = {};
-    for (const name of stage.options.subjects) figures[name] = [await restartAll(stage, name)];
+    for (const name of context.options.subjects) figures[name] = [await restartAll(context, name)];
     return { metrics: [...COUNTS.map(count), count("disconnects by the own server's stop")], figures };
   },
 };
@@ -113,9 +113,9 @@ const ROLLING_RESTART: Workload = {
 const workload = (change: Change, title: string): Workload => ({
   name: `leader-${change}`,
   group: "leader",
-  scene: "leader changes",
+  fixture: "leader changes",
   title,
-  run: (stage) => measureChanges(stage, change, title),
+  run: (context) => measureChanges(context, change, title),
 });
 
 /** The workloads that count what four client libraries observe during a leader change. */

@@ -5,7 +5,7 @@ import type { SubjectName } from "../options.ts";
 import { REPOSITORY } from "../paths.ts";
 import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import type { Stage } from "../stage.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { cost, type Measured, type Workload } from "../workloads.ts";
 import { longWork, requireCount, timeAndStall } from "./long-work.ts";
 
@@ -16,7 +16,7 @@ const CACHED_ZNODES = 100_000;
 const CLIENT_OPTIONS = { sessionTimeoutMs: 60_000, replyBytesMax: 256 * 1024 * 1024 };
 
 /** The built client. With `--baseline`, that checkout's client runs against its server. */
-async function libraryOf({ options }: Stage, name: SubjectName): Promise<Library> {
+async function libraryOf({ options }: BenchContext, name: SubjectName): Promise<Library> {
   const checkout = resolve((name === "apache" && options.baseline) || REPOSITORY);
   const load = (file: string) => import(pathToFileURL(join(checkout, "dist", file)).href);
   return { ...(await load("client.js")), ...(await load("recipes.js")) };
@@ -37,11 +37,11 @@ function timed(cluster: Cluster, work: () => Promise<number>, expected: number):
   return timeAndStall(cluster, async () => requireCount(await work(), expected));
 }
 
-async function wideParent(stage: Stage): Promise<Measured> {
-  const { subjects, rounds, znodes } = stage.options;
+async function wideParent(context: BenchContext): Promise<Measured> {
+  const { subjects, rounds, znodes } = context.options;
   const figures = await inTurns(subjects, rounds, async (name) => {
-    const library = await libraryOf(stage, name);
-    await using cluster = await stage.start(name, { servers: 1, hasStallProbe: true });
+    const library = await libraryOf(context, name);
+    await using cluster = await context.start(name, { servers: 1, hasStallProbe: true });
     await using zk = await library.connect(`127.0.0.1:${cluster.port}`, CLIENT_OPTIONS);
     await fill(library, zk, "/wide", znodes);
     const list = async (): Promise<number> => {
@@ -63,11 +63,11 @@ async function wideParent(stage: Stage): Promise<Measured> {
   return { metrics, figures };
 }
 
-async function treeCache(stage: Stage): Promise<Measured> {
-  const { subjects, rounds } = stage.options;
+async function treeCache(context: BenchContext): Promise<Measured> {
+  const { subjects, rounds } = context.options;
   const figures = await inTurns(subjects, rounds, async (name) => {
-    const library = await libraryOf(stage, name);
-    const cluster = await stage.keep(name, () => stage.start(name, { servers: 1 }));
+    const library = await libraryOf(context, name);
+    const cluster = await context.keep(name, () => context.start(name, { servers: 1 }));
     await using zk = await library.connect(`127.0.0.1:${cluster.port}`, CLIENT_OPTIONS);
     if ((await zk.exists("/flat")) === null) {
       await fill(library, zk, "/flat", CACHED_ZNODES - 1);

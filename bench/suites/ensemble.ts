@@ -1,7 +1,7 @@
 import { LEADER_CHANGE_WORKLOADS } from "../leader-changes/workloads.ts";
 import type { SubjectName } from "../options.ts";
 import { inTurns } from "../rounds.ts";
-import type { Stage } from "../stage.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { CPU_COST, cost, P50, P99, P999, type Workload } from "../workloads.ts";
 import { type SteadyLoad, steadyLoads } from "./loads.ts";
 import { steadyWorkload } from "./steady.ts";
@@ -19,13 +19,13 @@ const PACED: SteadyLoad = {
   metrics: [P50, P99, P999, CPU_COST],
 };
 
-async function killLeader(stage: Stage, name: SubjectName): Promise<number[]> {
-  const cluster = await stage.cluster(name, {
+async function killLeader(context: BenchContext, name: SubjectName): Promise<number[]> {
+  const cluster = await context.cluster(name, {
     servers: SERVERS,
-    settings: { tickTime: stage.options.failoverTick },
+    settings: { tickTime: context.options.failoverTick },
   });
   const leader = await cluster.leader();
-  const result = await stage.load.failover({
+  const result = await context.load.failover({
     kind: "failover",
     ports: cluster.ports,
     leader,
@@ -39,11 +39,11 @@ async function killLeader(stage: Stage, name: SubjectName): Promise<number[]> {
 const FAILOVER: Workload = {
   name: "failover",
   title: "kill -9 of the leader under load",
-  async run(stage) {
-    const { subjects, kills } = stage.options;
+  async run(context) {
+    const { subjects, kills } = context.options;
     // The first kill of each side is its warm-up.
-    for (const name of subjects) await killLeader(stage, name);
-    const figures = await inTurns(subjects, kills, (name) => killLeader(stage, name));
+    for (const name of subjects) await killLeader(context, name);
+    const figures = await inTurns(subjects, kills, (name) => killLeader(context, name));
     return { metrics: [cost("first write", "ms"), cost("all served", "ms")], figures };
   },
 };

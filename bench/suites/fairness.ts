@@ -6,7 +6,7 @@ import { canPin } from "../machine.ts";
 import { counted } from "../report.ts";
 import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import type { Stage } from "../stage.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { cost, type Measured, P50, P99, RATE, type Workload } from "../workloads.ts";
 
 /** The other client. Its latency counts from the time at which a read was due. The flood changes its versions. */
@@ -31,27 +31,27 @@ const METRICS = [
   { ...RATE, name: "greedy rate alone" },
 ];
 
-async function beside(stage: Stage, greed: Load): Promise<Measured> {
-  const { subjects, rounds, seconds, warmup } = stage.options;
+async function beside(context: BenchContext, greed: Load): Promise<Measured> {
+  const { subjects, rounds, seconds, warmup } = context.options;
   const ms = seconds * 1000;
   // Both clients share a processor. At equal priority, the small reads would wait for the greedy client's time slice.
   using greedy = new LoadProcess(canPin(), true);
   const together = async (cluster: Cluster, load: Load & { kind: "throughput" }, measureMs: number) => {
     const [greedyResult, small] = await Promise.all([
       greedy.measure(cluster, greed, measureMs + MARGIN_MS, MARGIN_MS),
-      wait(MARGIN_MS).then(() => stage.load.measure(cluster, load, measureMs)),
+      wait(MARGIN_MS).then(() => context.load.measure(cluster, load, measureMs)),
     ]);
     return { greedyResult, small };
   };
   for (const name of subjects) {
-    const cluster = await stage.cluster(name, SHAPE);
+    const cluster = await context.cluster(name, SHAPE);
     // The first run creates the greedy client's znodes.
     await greedy.measure(cluster, greed, 1);
     await together(cluster, { ...BYSTANDER, rate: 10_000 }, warmup * 1000);
   }
   const figures = await inTurns(subjects, rounds, async (name) => {
-    const cluster = await stage.cluster(name, SHAPE);
-    const quiet: LoadResult = await stage.load.measure(cluster, BYSTANDER, ms / 2);
+    const cluster = await context.cluster(name, SHAPE);
+    const quiet: LoadResult = await context.load.measure(cluster, BYSTANDER, ms / 2);
     const alone = await greedy.measure(cluster, greed, ms / 2);
     const { greedyResult, small } = await together(cluster, BYSTANDER, ms);
     return [P99.of(small), P50.of(small), P99.of(quiet), RATE.of(greedyResult), RATE.of(alone)];
@@ -62,9 +62,9 @@ async function beside(stage: Stage, greed: Load): Promise<Measured> {
 const workload = (name: string, what: string, greed: Load): Workload => ({
   name: `fair-${name}`,
   group: "fair",
-  scene: "fair",
+  fixture: "fair",
   title: `500 small reads a second beside a client that ${what}`,
-  run: (stage) => beside(stage, greed),
+  run: (context) => beside(context, greed),
 });
 
 /** The workloads that measure how much one greedy client delays another. */

@@ -5,7 +5,7 @@ import { openFilesMax } from "../proc.ts";
 import type { Figures } from "../report.ts";
 import { shown, warmUp } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import type { Stage } from "../stage.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { type Measured, P99, PEAK, RATE, type Workload } from "../workloads.ts";
 import { DEEP } from "./loads.ts";
 import { HERD_SETTINGS } from "./tails.ts";
@@ -30,7 +30,7 @@ interface Axis {
   readonly title: string;
   points(): readonly number[];
   /** Yields the points in order. It reuses the previous point's warm servers where possible. */
-  walk(stage: Stage, name: SubjectName, points: readonly number[]): AsyncGenerator<Point>;
+  walk(context: BenchContext, name: SubjectName, points: readonly number[]): AsyncGenerator<Point>;
 }
 
 const AXES: readonly Axis[] = [
@@ -38,9 +38,9 @@ const AXES: readonly Axis[] = [
     name: "znodes",
     title: "Znodes of 100 B: 90 % get across the tree, 10 % set, 8 × 32",
     points: () => [10_000, 100_000, 1_000_000, 5_000_000],
-    async *walk(stage, name, points) {
+    async *walk(context, name, points) {
       for (const znodes of points) {
-        await using cluster = await stage.startPrepared(name, { servers: 1, znodes });
+        await using cluster = await context.startPrepared(name, { servers: 1, znodes });
         await cluster.settle();
         yield { cluster, load: { ...MIX, data: { treeZnodes: znodes } } };
       }
@@ -52,8 +52,8 @@ const AXES: readonly Axis[] = [
     points: () => [
       ...new Set([100, 1000, 10_000, 20_000].map((count) => Math.min(count, openFilesMax() - SPARE_FILES))),
     ],
-    async *walk(stage, name, points) {
-      await using cluster = await stage.startPrepared(name, { servers: 1, settings: HERD_SETTINGS });
+    async *walk(context, name, points) {
+      await using cluster = await context.startPrepared(name, { servers: 1, settings: HERD_SETTINGS });
       using herd = new LoadProcess(false);
       for (const sessions of points) {
         await herd.run({ kind: "growCrowd", ports: cluster.ports, sessions });
@@ -66,8 +66,8 @@ const AXES: readonly Axis[] = [
     name: "watches",
     title: "Watches: one write at a time, which fires up to 100 of them",
     points: () => [1, 100, 10_000, 100_000, 1_000_000],
-    async *walk(stage, name, points) {
-      await using cluster = await stage.startPrepared(name, { servers: 1 });
+    async *walk(context, name, points) {
+      await using cluster = await context.startPrepared(name, { servers: 1 });
       for (const watches of points) {
         const warmupLoad = { kind: "watchers", watchers: Math.min(watches, WATCHERS) } as const;
         yield {
@@ -82,9 +82,9 @@ const AXES: readonly Axis[] = [
     name: "servers",
     title: "Servers on one machine: set 1 KiB, 8 × 32",
     points: () => [1, 3, 5, 7],
-    async *walk(stage, name, points) {
+    async *walk(context, name, points) {
       for (const servers of points) {
-        await using cluster = await stage.startPrepared(name, { servers });
+        await using cluster = await context.startPrepared(name, { servers });
         yield { cluster, load: { ...MIX, plan: "set" } };
       }
     },
@@ -93,11 +93,11 @@ const AXES: readonly Axis[] = [
     name: "data",
     title: "KiB of data in a znode: 90 % get, 10 % set, 8 × 4",
     points: () => [0.1, 1, 100, 1000],
-    async *walk(stage, name, points) {
-      await using cluster = await stage.startPrepared(name, { servers: 1 });
+    async *walk(context, name, points) {
+      await using cluster = await context.startPrepared(name, { servers: 1 });
       for (const kib of points) {
         const data = { nodes: SIZED_ZNODES, bytes: Math.round(kib * 1024) };
-        await stage.load.run({ kind: "prepare", port: cluster.port, data });
+        await context.load.run({ kind: "prepare", port: cluster.port, data });
         yield { cluster, load: { ...MIX, depth: 4, data } };
       }
     },
@@ -106,19 +106,19 @@ const AXES: readonly Axis[] = [
 
 const pointMs = ({ seconds, rounds }: BenchOptions): number => seconds * rounds * 1000;
 
-async function measure(stage: Stage, axis: Axis): Promise<Measured> {
-  const { options } = stage;
+async function measure(context: BenchContext, axis: Axis): Promise<Measured> {
+  const { options } = context;
   const points = axis.points().slice(0, options.points);
   const figures: Figures = {};
   let isCold = false;
   for (const name of options.subjects) {
     const curve: number[][] = [];
-    for await (const { cluster, load, warmupLoad = load } of axis.walk(stage, name, points)) {
+    for await (const { cluster, load, warmupLoad = load } of axis.walk(context, name, points)) {
       if (
-        !(await warmUp(cluster.pids, options.warmup, (ms) => stage.load.measure(cluster, warmupLoad, ms, 0)))
+        !(await warmUp(cluster.pids, options.warmup, (ms) => context.load.measure(cluster, warmupLoad, ms, 0)))
       )
         isCold = true;
-      const result = await stage.load.measure(cluster, load, pointMs(options));
+      const result = await context.load.measure(cluster, load, pointMs(options));
       curve.push(
         shown(`${name} at ${points[curve.length]}`, [RATE.of(result), P99.of(result), cluster.peakMib]),
       );
@@ -136,5 +136,5 @@ async function measure(stage: Stage, axis: Axis): Promise<Measured> {
 export const GROWTH_WORKLOADS: readonly Workload[] = AXES.map((axis) => ({
   name: axis.name,
   title: axis.title,
-  run: (stage) => measure(stage, axis),
+  run: (context) => measure(context, axis),
 }));

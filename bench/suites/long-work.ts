@@ -8,7 +8,7 @@ import { createTemplate, encodeFrame, existsFrame, OPEN_ACL } from "../load/temp
 import { WireConnection } from "../load/wire-connection.ts";
 import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import type { Stage } from "../stage.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { cost, type Measured } from "../workloads.ts";
 
 /** The default `jute.maxbuffer`, less the fixed parts of a request. */
@@ -18,7 +18,7 @@ const SESSIONS_OPENING = 50;
 const NO_DATA = Buffer.alloc(0);
 
 /** Prepares one kind of long work, and passes the work itself to `timed`. */
-type LongWork = (context: {
+type LongWork = (args: {
   readonly port: number;
   readonly client: SetupClient;
   readonly znodes: number;
@@ -147,12 +147,12 @@ const LONG_WORK: Readonly<Record<string, LongWork>> = {
 };
 
 /** Runs each kind of long work twice on a new server: first with cold caches and uncompiled code, and then again. */
-export async function longWork(stage: Stage): Promise<Measured> {
-  const { subjects, rounds, znodes, sessions } = stage.options;
+export async function longWork(context: BenchContext): Promise<Measured> {
+  const { subjects, rounds, znodes, sessions } = context.options;
   // A snapshot would be a second disturbance, which the group `tail` measures.
   const shape = { servers: 1, znodes, hasStallProbe: true, settings: { snapCount: 100_000_000 } };
   const figures = await inTurns(subjects, rounds, async (name) => {
-    await using cluster = await stage.start(name, shape);
+    await using cluster = await context.start(name, shape);
     const { port } = cluster;
     const client = await SetupClient.connect(port);
     const measured: number[] = [];
@@ -161,10 +161,10 @@ export async function longWork(stage: Stage): Promise<Measured> {
       measured.push(...(await timeAndStall(cluster, async () => (result = await work()))));
       return result;
     };
-    const context = { port, client, znodes, sessions, timed };
+    const args = { port, client, znodes, sessions, timed };
     for (const run of Object.values(LONG_WORK)) {
-      await run(context);
-      await run(context);
+      await run(args);
+      await run(args);
     }
     await client.close();
     return measured;

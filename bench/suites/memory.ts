@@ -5,7 +5,7 @@ import type { SubjectName } from "../options.ts";
 import { counted } from "../report.ts";
 import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import type { Stage } from "../stage.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { cost, type Measured, PEAK, RESIDENT, type Workload } from "../workloads.ts";
 import { HERD_SETTINGS } from "./tails.ts";
 
@@ -14,10 +14,10 @@ const PASSES_BEFORE_RESTART = 10;
 const SLOW_ROUNDS_MAX = 3;
 const PINGS = 3;
 
-async function startEmpty(stage: Stage): Promise<Measured> {
-  const { subjects, rounds } = stage.options;
+async function startEmpty(context: BenchContext): Promise<Measured> {
+  const { subjects, rounds } = context.options;
   const start = async (name: SubjectName): Promise<number[]> => {
-    await using cluster = await stage.start(name, { servers: 1 });
+    await using cluster = await context.start(name, { servers: 1 });
     await cluster.settle();
     return [cluster.startMs, cluster.residentMib];
   };
@@ -27,7 +27,7 @@ async function startEmpty(stage: Stage): Promise<Measured> {
 }
 
 async function restartSeconds(
-  { load, options }: Stage,
+  { load, options }: BenchContext,
   cluster: Cluster,
   how: "stop" | "kill",
 ): Promise<number> {
@@ -40,24 +40,24 @@ async function restartSeconds(
   return cluster.startMs / 1000;
 }
 
-async function restart(stage: Stage): Promise<Measured> {
-  const { subjects, rounds, znodes } = stage.options;
+async function restart(context: BenchContext): Promise<Measured> {
+  const { subjects, rounds, znodes } = context.options;
   const figures = await inTurns(subjects, Math.min(rounds, SLOW_ROUNDS_MAX), async (name) => {
-    const cluster = await stage.cluster(name, { servers: 1, znodes });
+    const cluster = await context.cluster(name, { servers: 1, znodes });
     await cluster.settle();
-    const afterKill = await restartSeconds(stage, cluster, "kill");
-    return [await restartSeconds(stage, cluster, "stop"), afterKill, cluster.residentMib, cluster.peakMib];
+    const afterKill = await restartSeconds(context, cluster, "kill");
+    return [await restartSeconds(context, cluster, "stop"), afterKill, cluster.residentMib, cluster.peakMib];
   });
   const metrics = [cost("after a stop", "s"), cost("after a kill", "s"), RESIDENT, PEAK];
   return { title: `restart with ${counted(znodes)} znodes of 100 B`, metrics, figures };
 }
 
-async function fill(stage: Stage): Promise<Measured> {
-  const { subjects, znodes } = stage.options;
+async function fill(context: BenchContext): Promise<Measured> {
+  const { subjects, znodes } = context.options;
   const figures = await inTurns(subjects, 1, async (name) => {
-    await using cluster = await stage.start(name, { servers: 1 });
-    await stage.load.run({ kind: "populate", port: cluster.port, znodes });
-    await stage.load.run({ kind: "verifyTree", port: cluster.port, znodes });
+    await using cluster = await context.start(name, { servers: 1 });
+    await context.load.run({ kind: "populate", port: cluster.port, znodes });
+    await context.load.run({ kind: "verifyTree", port: cluster.port, znodes });
     await cluster.settle();
     const memory = [cluster.residentMib, cluster.peakMib];
     // A deferred snapshot counts towards the directory size too.
@@ -71,10 +71,10 @@ async function fill(stage: Stage): Promise<Measured> {
   return { title: `clients create ${counted(znodes)} znodes of 100 B`, metrics, figures };
 }
 
-async function idleSessions(stage: Stage): Promise<Measured> {
-  const { subjects, rounds, sessions } = stage.options;
+async function idleSessions(context: BenchContext): Promise<Measured> {
+  const { subjects, rounds, sessions } = context.options;
   const figures = await inTurns(subjects, Math.min(rounds, SLOW_ROUNDS_MAX), async (name) => {
-    await using cluster = await stage.start(name, { servers: 1, settings: HERD_SETTINGS });
+    await using cluster = await context.start(name, { servers: 1, settings: HERD_SETTINGS });
     using herd = new LoadProcess(false);
     await herd.run({ kind: "growCrowd", ports: cluster.ports, sessions });
     for (let i = 0; i < PINGS; i++) await herd.run({ kind: "pingCrowd" });

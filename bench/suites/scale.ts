@@ -13,7 +13,7 @@ import { inTurns, shown } from "../rounds.ts";
 import { awaitHandshake } from "../servers/ready-probe.ts";
 import { ServerProcess } from "../servers/server-process.ts";
 import { sideOf } from "../servers/sides.ts";
-import type { Stage } from "../stage.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { cost, type Measured, type Workload } from "../workloads.ts";
 
 /** The large tree has this many times the znodes of `--znodes`. */
@@ -35,7 +35,7 @@ class ScaleServer implements AsyncDisposable {
     this.process = new ServerProcess([...command, join(directory, "zoo.cfg")], directory);
   }
 
-  static async create({ options, scratch }: Stage, name: SubjectName, sid: number): Promise<ScaleServer> {
+  static async create({ options, scratch }: BenchContext, name: SubjectName, sid: number): Promise<ScaleServer> {
     const directory = join(scratch, `scale-${sid}`);
     mkdirSync(join(directory, "data"), { recursive: true });
     writeFileSync(join(directory, "data/myid"), `${sid}\n`);
@@ -95,9 +95,9 @@ async function causeSnapshot(port: number): Promise<void> {
 }
 
 /** Returns, for each znode: the µs of each step, the µs of CPU time of the fill and the restart, and the peak bytes. */
-async function lifeOf(stage: Stage, name: SubjectName, znodes: number): Promise<number[]> {
-  await using first = await ScaleServer.create(stage, name, 1);
-  await using second = await ScaleServer.create(stage, name, 2);
+async function lifeOf(context: BenchContext, name: SubjectName, znodes: number): Promise<number[]> {
+  await using first = await ScaleServer.create(context, name, 1);
+  await using second = await ScaleServer.create(context, name, 2);
   first.start();
   await first.serving();
   const ms = [await timed(() => fillInMultis(first.port, znodes))];
@@ -133,11 +133,11 @@ async function lifeOf(stage: Stage, name: SubjectName, znodes: number): Promise<
   );
 }
 
-async function scale(stage: Stage): Promise<Measured> {
-  const { subjects, znodes } = stage.options;
+async function scale(context: BenchContext): Promise<Measured> {
+  const { subjects, znodes } = context.options;
   const figures = await inTurns(subjects, 1, async (name) => {
-    const small = await lifeOf(stage, name, znodes);
-    const large = await lifeOf(stage, name, znodes * FACTOR);
+    const small = await lifeOf(context, name, znodes);
+    const large = await lifeOf(context, name, znodes * FACTOR);
     return [...large, ...large.map((each, at) => each / small[at]!)];
   });
   const costs = [...STEPS, "fill CPU", "restart CPU"].map((step) => cost(step, "µs/znode"));

@@ -5,13 +5,13 @@ import { planTemplates } from "../load/plans.ts";
 import type { SubjectName } from "../options.ts";
 import type { Figures, Pooled } from "../report.ts";
 import { inTurns, warmUp } from "../rounds.ts";
-import type { Stage } from "../stage.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { type Measured, RATE, type Workload } from "../workloads.ts";
 import type { SteadyLoad } from "./loads.ts";
 
 /** For a load of writes, measures the disk alone with batches of the size that our server has just written. */
 async function measureDisk(
-  { options, scratch }: Stage,
+  { options, scratch }: BenchContext,
   { load, metrics }: SteadyLoad,
   batchTxns: number,
 ): Promise<Figures> {
@@ -22,27 +22,27 @@ async function measureDisk(
   return inTurns(["disk"], options.rounds, async () => [diskRate(scratch, batchTxns, requestBytes)]);
 }
 
-async function measure(stage: Stage, steady: SteadyLoad, servers: number): Promise<Measured> {
-  const { subjects, rounds, seconds, warmup } = stage.options;
+async function measure(context: BenchContext, steady: SteadyLoad, servers: number): Promise<Measured> {
+  const { subjects, rounds, seconds, warmup } = context.options;
   const { load, metrics } = steady;
-  const clusterOf = (name: SubjectName) => stage.cluster(name, { servers });
+  const clusterOf = (name: SubjectName) => context.cluster(name, { servers });
   let isCold = false;
   let warmupsMax = 0;
   for (const name of subjects) {
     const cluster = await clusterOf(name);
-    await stage.load.run({ kind: "prepare", port: cluster.port });
+    await context.load.run({ kind: "prepare", port: cluster.port });
     let warmups = 0;
     const run = (ms: number) => {
       warmupsMax = Math.max(warmupsMax, ++warmups);
-      return stage.load.measure(cluster, steady.warmupLoad ?? load, ms, 0);
+      return context.load.measure(cluster, steady.warmupLoad ?? load, ms, 0);
     };
     if (!(await warmUp(cluster.pids, warmup, run))) isCold = true;
     // V8 compiles too, but it cannot be watched. So our side, which comes second, gets as long as the JVM needed.
     while (warmups < warmupsMax) await run(warmup * 1000);
     await cluster.settle();
   }
-  const hasCeiling = stage.options.ceiling && subjects.includes("menagerie");
-  const ceiling = hasCeiling ? await stage.keep("ceiling", () => Ceiling.start(stage, servers)) : undefined;
+  const hasCeiling = context.options.ceiling && subjects.includes("menagerie");
+  const ceiling = hasCeiling ? await context.keep("ceiling", () => Ceiling.start(context, servers)) : undefined;
   await ceiling?.tune(load);
   const meanBatch =
     ceiling && servers === 1 ? await batchCounter((await clusterOf("menagerie")).port) : undefined;
@@ -53,13 +53,13 @@ async function measure(stage: Stage, steady: SteadyLoad, servers: number): Promi
     async (side) => {
       if (side === "ceiling") return [metrics[0]!.of(await ceiling!.measure(load, seconds * 500))];
       const cluster = await clusterOf(side);
-      const result = await stage.load.measure(cluster, load, seconds * 1000);
+      const result = await context.load.measure(cluster, load, seconds * 1000);
       await cluster.settle();
       results[side].push(result);
       return metrics.map((metric) => metric.of(result));
     },
   );
-  const disk = meanBatch && (await measureDisk(stage, steady, await meanBatch()));
+  const disk = meanBatch && (await measureDisk(context, steady, await meanBatch()));
   const pooled: Pooled = {};
   for (const name of subjects)
     pooled[name] = metrics.map((metric) => metric.ofAll?.(results[name]) ?? Number.NaN);
@@ -71,5 +71,5 @@ async function measure(stage: Stage, steady: SteadyLoad, servers: number): Promi
 
 /** Returns the workload that puts a steady load on each side in turn, while the other side is idle. */
 export function steadyWorkload(steady: SteadyLoad, servers: number): Workload {
-  return { ...steady, scene: `steady load on ${servers}`, run: (stage) => measure(stage, steady, servers) };
+  return { ...steady, fixture: `steady load on ${servers}`, run: (context) => measure(context, steady, servers) };
 }

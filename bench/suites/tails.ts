@@ -6,7 +6,7 @@ import { counted, type Figures, type Pooled } from "../report.ts";
 import { inTurns, warmUp } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
 import type { ClusterShape } from "../servers/cluster-shape.ts";
-import type { Stage } from "../stage.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { cost, type Measured, P99, P999, type Workload } from "../workloads.ts";
 
 const TRICKLE = { kind: "throughput", plan: "set", connections: 6, depth: 1000, rate: 200 } as const;
@@ -18,9 +18,9 @@ const METRICS = [P99, P999, cost("longest stall", "ms")];
 /** With Java's default backlog of 50, a connection storm would wait for TCP retransmissions rather than for Apache. */
 export const HERD_SETTINGS = { clientPortListenBacklog: 4096 };
 
-async function warm(stage: Stage, cluster: Cluster): Promise<boolean> {
-  const isWarm = await warmUp(cluster.pids, stage.options.warmup, (ms) =>
-    stage.load.measure(cluster, WARMUP_LOAD, ms, 0),
+async function warm(context: BenchContext, cluster: Cluster): Promise<boolean> {
+  const isWarm = await warmUp(cluster.pids, context.options.warmup, (ms) =>
+    context.load.measure(cluster, WARMUP_LOAD, ms, 0),
   );
   await cluster.settle();
   return isWarm;
@@ -30,11 +30,11 @@ async function warm(stage: Stage, cluster: Cluster): Promise<boolean> {
 class Trickles {
   /** For each side, the percentiles of all its requests and its longest stall. */
   readonly pooled: Pooled = {};
-  readonly #stage: Stage;
+  readonly #context: BenchContext;
   readonly #rounds: Record<SubjectName, (LoadResult & { stallMs: number })[]> = { apache: [], menagerie: [] };
 
-  constructor(stage: Stage) {
-    this.#stage = stage;
+  constructor(context: BenchContext) {
+    this.#context = context;
   }
 
   /** Measures the trickle of sets, and the stalls of the event loop, for as long as `disturbance` takes. */
@@ -42,7 +42,7 @@ class Trickles {
     const takeStall = async () =>
       Math.max(...(await Promise.all(cluster.processes.map((each) => each.takeStallMs()))));
     let stallMs = Number.NaN;
-    const result = await this.#stage.load.measureDuring(cluster, TRICKLE, async () => {
+    const result = await this.#context.load.measureDuring(cluster, TRICKLE, async () => {
       await takeStall();
       await disturbance();
       stallMs = await takeStall();
@@ -56,16 +56,16 @@ class Trickles {
 
 /** Measures rounds of a fixed length. If `newFile` is given, the servers must write such a file in every round. */
 async function timedRounds(
-  stage: Stage,
+  context: BenchContext,
   shape: ClusterShape,
   newFile?: "log" | "snapshot",
 ): Promise<Measured> {
-  const { subjects, rounds, seconds } = stage.options;
+  const { subjects, rounds, seconds } = context.options;
   let isCold = false;
-  for (const name of subjects) if (!(await warm(stage, await stage.cluster(name, shape)))) isCold = true;
-  const trickles = new Trickles(stage);
+  for (const name of subjects) if (!(await warm(context, await context.cluster(name, shape)))) isCold = true;
+  const trickles = new Trickles(context);
   const figures = await inTurns(subjects, rounds, async (name) => {
-    const cluster = await stage.cluster(name, shape);
+    const cluster = await context.cluster(name, shape);
     const filesBefore = newFile && cluster.countFiles(newFile);
     const round = await trickles.during(name, cluster, () => wait(seconds * ROUND_FACTOR * 1000));
     await cluster.settle();
@@ -77,10 +77,10 @@ async function timedRounds(
 }
 
 /** Sets `snapCount` so that each server rolls its log and starts a snapshot at least `perRound` times in a round. */
-function whileRolling(stage: Stage, servers: number, znodes: number, perRound: number): Promise<Measured> {
-  const settings = { snapCount: Math.ceil((stage.options.seconds * ROUND_FACTOR * TRICKLE.rate) / perRound) };
+function whileRolling(context: BenchContext, servers: number, znodes: number, perRound: number): Promise<Measured> {
+  const settings = { snapCount: Math.ceil((context.options.seconds * ROUND_FACTOR * TRICKLE.rate) / perRound) };
   return timedRounds(
-    stage,
+    context,
     { servers, znodes, settings, hasStallProbe: true },
     znodes > 0 ? "snapshot" : "log",
   );
@@ -94,15 +94,15 @@ const steadyShape = (servers: number): ClusterShape => ({
 });
 
 /** One side runs all its rounds before the other starts, because the pings of its idle herd would disturb the other. */
-async function whileReconnecting(stage: Stage, servers: number): Promise<Measured> {
-  const { subjects, rounds, sessions } = stage.options;
+async function whileReconnecting(context: BenchContext, servers: number): Promise<Measured> {
+  const { subjects, rounds, sessions } = context.options;
   const figures: Figures = {};
-  const trickles = new Trickles(stage);
+  const trickles = new Trickles(context);
   let isCold = false;
   for (const name of subjects) {
-    const cluster = await stage.cluster(name, steadyShape(servers));
+    const cluster = await context.cluster(name, steadyShape(servers));
     using herd = new LoadProcess(false);
-    if (!(await warm(stage, cluster))) isCold = true;
+    if (!(await warm(context, cluster))) isCold = true;
     await herd.run({ kind: "growCrowd", ports: cluster.ports, sessions });
     let seconds = 0;
     const reconnect = async (): Promise<void> => {
@@ -119,7 +119,7 @@ async function whileReconnecting(stage: Stage, servers: number): Promise<Measure
       ]),
     );
     // The herd's sessions would expire during the other side's rounds.
-    await stage.drop(name);
+    await context.drop(name);
   }
   const title = `200 sets a second while ${counted(sessions)} clients reconnect`;
   return {
@@ -133,9 +133,9 @@ async function whileReconnecting(stage: Stage, servers: number): Promise<Measure
 
 /** Returns the workloads that measure the tail latency of a light write load while the servers have other work. */
 export function tailWorkloads(servers: number): Workload[] {
-  const duringSnapshots = async (stage: Stage): Promise<Measured> => ({
-    ...(await whileRolling(stage, servers, stage.options.znodes, servers === 1 ? 2 : 1)),
-    title: `200 sets a second during snapshots of ${counted(stage.options.znodes)} znodes`,
+  const duringSnapshots = async (context: BenchContext): Promise<Measured> => ({
+    ...(await whileRolling(context, servers, context.options.znodes, servers === 1 ? 2 : 1)),
+    title: `200 sets a second during snapshots of ${counted(context.options.znodes)} znodes`,
   });
   return [
     {
@@ -148,21 +148,21 @@ export function tailWorkloads(servers: number): Workload[] {
       name: "tail-roll",
       group: "tail",
       title: "200 sets a second while the log rolls",
-      run: (stage) => whileRolling(stage, servers, 0, 3),
+      run: (context) => whileRolling(context, servers, 0, 3),
     },
     {
       name: "tail-floor",
-      scene: `no faults ${servers}`,
+      fixture: `no faults ${servers}`,
       group: "tail",
       title: "200 sets a second and nothing else (the floor)",
-      run: (stage) => timedRounds(stage, steadyShape(servers)),
+      run: (context) => timedRounds(context, steadyShape(servers)),
     },
     {
       name: "tail-reconnect",
-      scene: `no faults ${servers}`,
+      fixture: `no faults ${servers}`,
       group: "tail",
       title: "200 sets a second while many clients reconnect",
-      run: (stage) => whileReconnecting(stage, servers),
+      run: (context) => whileReconnecting(context, servers),
     },
   ];
 }

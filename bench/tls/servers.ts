@@ -4,7 +4,7 @@ import { freePort } from "../../test/support/free-port.ts";
 import { TestCa } from "../../test/support/security/test-ca.ts";
 import type { SubjectName } from "../options.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import type { Stage } from "../stage.ts";
+import type { BenchContext } from "../bench-context.ts";
 
 /** The settings for both servers. */
 const PROTOCOL = "TLSv1.3";
@@ -19,8 +19,8 @@ export interface SecureSubject extends AsyncDisposable {
 }
 
 /** Starts a server on an empty directory and prepares the load generator for it. */
-export async function startSecure(name: SubjectName, stage: Stage): Promise<SecureSubject> {
-  const directory = mkdtempSync(join(stage.scratch, "tls-"));
+export async function startSecure(name: SubjectName, context: BenchContext): Promise<SecureSubject> {
+  const directory = mkdtempSync(join(context.scratch, "tls-"));
   const ca = new TestCa();
   const stores = { keyStore: ca.issue("client"), trustStore: ca.pem };
   writeFileSync(join(directory, "key.pem"), ca.issue("server"));
@@ -36,8 +36,8 @@ export async function startSecure(name: SubjectName, stage: Stage): Promise<Secu
     "ssl.enabledProtocols": PROTOCOL,
     "ssl.ciphersuites": CIPHER_SUITE,
   };
-  const subject = await stage.startPrepared(name, { servers: 1, settings });
-  await stage.load.run({ kind: "secure", port: securePort, ...stores });
+  const subject = await context.startPrepared(name, { servers: 1, settings });
+  await context.load.run({ kind: "secure", port: securePort, ...stores });
   await subject.settle();
   return { subject, securePort, stores, [Symbol.asyncDispose]: () => subject[Symbol.asyncDispose]() };
 }

@@ -6,7 +6,7 @@ import type { LoadProcess } from "../load-process.ts";
 import type { Metric } from "../metric.ts";
 import type { SubjectName } from "../options.ts";
 import { inTurns, warmUp } from "../rounds.ts";
-import type { Stage } from "../stage.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { steadyLoads } from "../suites/loads.ts";
 import { CPU_COST, type Measured, RATE, type Workload } from "../workloads.ts";
 import { type SecureSubject, startSecure } from "./servers.ts";
@@ -94,10 +94,10 @@ const ALL: readonly TlsWorkload[] = [
   },
 ];
 
-async function run(stage: Stage, { metrics, measure }: TlsWorkload): Promise<Measured> {
-  const { options, load } = stage;
+async function run(context: BenchContext, { metrics, measure }: TlsWorkload): Promise<Measured> {
+  const { options, load } = context;
   const shares = [0];
-  const serverOf = (name: SubjectName) => stage.keep(name, () => startSecure(name, stage));
+  const serverOf = (name: SubjectName) => context.keep(name, () => startSecure(name, context));
   const round = async (name: SubjectName, seconds: number, clients: number): Promise<number[]> => {
     const server = await serverOf(name);
     const figures = await measure({
@@ -124,6 +124,6 @@ async function run(stage: Stage, { metrics, measure }: TlsWorkload): Promise<Mea
 /** The workloads of `npm run bench -- tls`. */
 export const TLS_WORKLOADS: readonly Workload[] = ALL.map((workload) => ({
   ...workload,
-  scene: "tls",
-  run: (stage) => run(stage, workload),
+  fixture: "tls",
+  run: (context) => run(context, workload),
 }));

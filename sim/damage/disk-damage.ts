@@ -13,16 +13,16 @@ const TIMEOUT_MS = 8_000;
 /** Damages the logs and snapshots of any number of servers, each while its power is off. */
 export class DiskDamage implements Feature {
   readonly weight = 8;
-  readonly #stage: FeatureContext;
+  readonly #context: FeatureContext;
   /** For each server, the earlier contents of its damaged files by path. They serve as the operator's backup. */
   readonly #originals = new Map<number, Map<string, Uint8Array>>();
 
-  constructor(stage: FeatureContext) {
-    this.#stage = stage;
+  constructor(context: FeatureContext) {
+    this.#context = context;
   }
 
   inject(): void {
-    const { members, rng, world, logEvent, count, restartLater } = this.#stage;
+    const { members, rng, world, logEvent, count, restartLater } = this.#context;
     const member = pick(members, rng)!;
     if (!member.isOn) return;
     member.powerFailed("torn");
@@ -35,7 +35,7 @@ export class DiskDamage implements Feature {
   }
 
   async finish(): Promise<void> {
-    const { members, world, advanceUntil } = this.#stage;
+    const { members, world, advanceUntil } = this.#context;
     const damaged = () => members.filter(({ sid }) => world.durable(sid).isDamaged);
     await advanceUntil(TIMEOUT_MS, () => damaged().every(({ isWanted }) => !isWanted));
     if (!this.#isQuorumLeft()) for (const member of damaged()) this.#putBack(member);
@@ -45,20 +45,20 @@ export class DiskDamage implements Feature {
    * Whether the undamaged servers are certain to elect a leader. During a reconfig, this rule may not be sufficient.
    */
   #isQuorumLeft(without?: number): boolean {
-    const { world, shape } = this.#stage;
+    const { world, shape } = this.#context;
     const sound = world.rule.voters.filter((sid) => sid !== without && !world.durable(sid).isDamaged);
     return shape.operator === "none" && world.rule.isQuorum(sound);
   }
 
   /** Returns what was done, or undefined if the server has no such file. */
   #damage(member: VirtualMember): string | undefined {
-    const { rng, world } = this.#stage;
+    const { rng, world } = this.#context;
     const names = dataFileNames(member.disk.paths());
     const snapshots = snapshotNames(names);
     // Older log files are not read at startup, so damage in them would have no effect.
     const log = pick(filesFrom(logNames(names), nextZxid(snapshots[0]!.zxid)), rng);
     const kind = rng.below(8);
-    const logDirectory = this.#stage.shape.hasLogDirectory ? LOG_DIRECTORY : DATA_DIRECTORY;
+    const logDirectory = this.#context.shape.hasLogDirectory ? LOG_DIRECTORY : DATA_DIRECTORY;
     if (kind > 1) {
       if (log === undefined) return undefined;
       const later = logNames(names).filter(({ zxid }) => zxid > log.zxid);
@@ -80,7 +80,7 @@ export class DiskDamage implements Feature {
   }
 
   #damageLog(member: VirtualMember, path: string, kind: number, isLast: boolean): string | undefined {
-    const { rng, world } = this.#stage;
+    const { rng, world } = this.#context;
     const bytes = Buffer.from(member.disk.get(path)!);
     const records = recordsOf(bytes);
     if (records.length === 0) return undefined;
@@ -113,7 +113,7 @@ export class DiskDamage implements Feature {
   }
 
   #putBack(member: VirtualMember): void {
-    const { world, logEvent, count } = this.#stage;
+    const { world, logEvent, count } = this.#context;
     logEvent("OPERATOR", `the damaged files of ${member.host} are put back from a backup`);
     if (member.isWanted) count("repairs by an operator");
     member.powerFailed("lost");

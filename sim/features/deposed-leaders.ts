@@ -20,17 +20,17 @@ export const PARTITION_ACTIONS: PartitionActions = {
  */
 export class DeposedLeaders implements Feature {
   readonly weight = 3;
-  readonly #stage: FeatureContext;
+  readonly #context: FeatureContext;
   readonly #clients = new Set<WorkloadClient>();
   #strikes = 0;
   #isOver = false;
 
-  constructor(stage: FeatureContext) {
-    this.#stage = stage;
+  constructor(context: FeatureContext) {
+    this.#context = context;
   }
 
   inject(): void {
-    const { members, network, rng, logEvent, count, createClient, partitionActions } = this.#stage;
+    const { members, network, rng, logEvent, count, createClient, partitionActions } = this.#context;
     const leader = members.find(({ peer }) => peer?.state === "leading" && peer.isServing);
     const others = members.filter((member) => member !== leader);
     const follower = pick(
@@ -69,7 +69,7 @@ export class DeposedLeaders implements Feature {
   async finish(): Promise<void> {}
 
   #afterCut(ms: number, act: () => void): void {
-    this.#stage.clock.after(CONNECT_MS + ms, () => {
+    this.#context.clock.after(CONNECT_MS + ms, () => {
       if (!this.#isOver) act();
     });
   }

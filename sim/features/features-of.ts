@@ -8,20 +8,20 @@ import { Restores } from "./restores.ts";
 import { WrongPasswords } from "./sasl.ts";
 
 /** Creates the features of a run: those of its mode, and the changes of leader that every mode has. */
-export function featuresOf(mode: ModeName, stage: FeatureContext): Feature[] {
-  return [...featuresOfMode(mode, stage), new DeposedLeaders(stage), new PlannedChanges(stage)];
+export function featuresOf(mode: ModeName, context: FeatureContext): Feature[] {
+  return [...featuresOfMode(mode, context), new DeposedLeaders(context), new PlannedChanges(context)];
 }
 
-function featuresOfMode(mode: ModeName, stage: FeatureContext): Feature[] {
+function featuresOfMode(mode: ModeName, context: FeatureContext): Feature[] {
   switch (mode) {
     case "damage":
-      return [new DiskDamage(stage)];
+      return [new DiskDamage(context)];
     case "sasl":
-      return [new WrongPasswords(stage), new DiskDamage(stage)];
+      return [new WrongPasswords(context), new DiskDamage(context)];
     case "restore":
-      return [new Restores(stage)];
+      return [new Restores(context)];
     case "oracle":
-      return [new OracleOperator(stage)];
+      return [new OracleOperator(context)];
     default:
       return [];
   }

@@ -12,17 +12,17 @@ export const ORACLE_FILE = "/conf/oracle";
  */
 export class OracleOperator implements Feature {
   readonly weight = 14;
-  readonly #stage: FeatureContext;
+  readonly #context: FeatureContext;
   readonly #ruleOfBoth: QuorumRule;
   /** The server that was authorized last, as long as the other one may lack writes. */
   #preferred: VirtualMember | undefined;
   #isAllowed = false;
   #grants = 0;
 
-  constructor(stage: FeatureContext) {
-    this.#stage = stage;
-    this.#ruleOfBoth = stage.world.rule;
-    for (const member of stage.members) member.disk.put(ORACLE_FILE, Buffer.from("0"));
+  constructor(context: FeatureContext) {
+    this.#context = context;
+    this.#ruleOfBoth = context.world.rule;
+    for (const member of context.members) member.disk.put(ORACLE_FILE, Buffer.from("0"));
   }
 
   inject(): void {
@@ -35,7 +35,7 @@ export class OracleOperator implements Feature {
   }
 
   #allow(): void {
-    const { members, shape, rng, world, count } = this.#stage;
+    const { members, shape, rng, world, count } = this.#context;
     const voters = members.filter(({ sid }) => shape.voters.includes(sid));
     const { sid } = (this.#preferred ??= pick(voters, rng)!);
     world.rule = { ...this.#ruleOfBoth, isQuorum: (servers) => [...servers].includes(sid) };
@@ -45,7 +45,7 @@ export class OracleOperator implements Feature {
   }
 
   async #withdraw(): Promise<void> {
-    const { operator, world } = this.#stage;
+    const { operator, world } = this.#context;
     const grants = this.#grants;
     this.#write(false);
     const isWritten = await operator.setShared().then(
@@ -60,7 +60,7 @@ export class OracleOperator implements Feature {
   #write(isAllowed: boolean): void {
     const { host, disk } = this.#preferred!;
     this.#isAllowed = isAllowed;
-    this.#stage.logEvent("OPERATOR", `the oracle ${isAllowed ? "allows" : "no longer allows"} ${host}`);
+    this.#context.logEvent("OPERATOR", `the oracle ${isAllowed ? "allows" : "no longer allows"} ${host}`);
     disk.put(ORACLE_FILE, Buffer.from(isAllowed ? "1" : "0"));
   }
 }

@@ -3,14 +3,14 @@ import { type Feature, type FeatureContext, pick } from "./feature.ts";
 /** An operator who transfers the leadership and stops servers gracefully, without regard to the faults. */
 export class PlannedChanges implements Feature {
   readonly weight = 8;
-  readonly #stage: FeatureContext;
+  readonly #context: FeatureContext;
 
-  constructor(stage: FeatureContext) {
-    this.#stage = stage;
+  constructor(context: FeatureContext) {
+    this.#context = context;
   }
 
   inject(): void {
-    const { members, rng, logEvent, count } = this.#stage;
+    const { members, rng, logEvent, count } = this.#context;
     const serving = members.filter(({ peer, isPaused }) => peer?.isServing && !isPaused);
     const leader = serving.find(({ peer }) => peer?.state === "leading");
     const member = (rng.below(2) === 0 && leader) || pick(serving, rng);

@@ -16,17 +16,17 @@ interface Backup {
 /** An operator who takes backups, and restores any of them through whichever server believes that it leads. */
 export class Restores implements Feature {
   readonly weight = 10;
-  readonly #stage: FeatureContext;
+  readonly #context: FeatureContext;
   readonly #backups: Backup[] = [];
   /** The backup to restore through the next serving leader. */
   #due: Backup | undefined;
 
-  constructor(stage: FeatureContext) {
-    this.#stage = stage;
+  constructor(context: FeatureContext) {
+    this.#context = context;
   }
 
   inject(): void {
-    const { world, rng } = this.#stage;
+    const { world, rng } = this.#context;
     // The clients cannot work on a tree from before they had created their parent znodes.
     if (world.expected.tree.lookup("/shared") < 0) return;
     this.#backups.push(backUp(world.expected));
@@ -38,7 +38,7 @@ export class Restores implements Feature {
   }
 
   mutate(sid: number): PeerMutation {
-    const { world, logEvent, count } = this.#stage;
+    const { world, logEvent, count } = this.#context;
     let offered: { readonly backup: Backup; readonly database: Database } | undefined;
     return {
       step: (input, peer) => {

@@ -22,16 +22,16 @@ export const CLIENT_WITH_WRONG_PASSWORD = "w1";
 /** Gives every server its JAAS file, and occasionally restarts one with a wrong password for a while. */
 export class WrongPasswords implements Feature {
   readonly weight = 3;
-  readonly #stage: FeatureContext;
+  readonly #context: FeatureContext;
   #lockedOut: VirtualMember | undefined;
 
-  constructor(stage: FeatureContext) {
-    this.#stage = stage;
-    for (const member of stage.members) writeJaas(member, PEER_PASSWORD);
+  constructor(context: FeatureContext) {
+    this.#context = context;
+    for (const member of context.members) writeJaas(member, PEER_PASSWORD);
   }
 
   inject(): void {
-    const { members, rng, clock, count } = this.#stage;
+    const { members, rng, clock, count } = this.#context;
     const member = pick(members, rng)!;
     if (this.#lockedOut !== undefined || !member.isOn) return;
     count("servers with a wrong password");
@@ -44,7 +44,7 @@ export class WrongPasswords implements Feature {
   }
 
   #restart(member: VirtualMember, isRight: boolean): void {
-    const { logEvent, world } = this.#stage;
+    const { logEvent, world } = this.#context;
     logEvent("OPERATOR", `${member.host} is restarted with ${isRight ? "the right" : "a wrong"} password`);
     this.#lockedOut = isRight ? undefined : member;
     member.kill();

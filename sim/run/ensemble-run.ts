@@ -184,7 +184,7 @@ class Run {
       this.#memberOperator = new MemberOperator({ members: this.#members, shape, logEvent });
     }
     this.#shape = shape;
-    this.#features = featuresOf(mode.name, this.#stage());
+    this.#features = featuresOf(mode.name, this.#context());
     this.#nemesis = new Nemesis({
       features: this.#features,
       rng: createPrng(seed * 3 + 2),
@@ -213,7 +213,7 @@ class Run {
     });
   }
 
-  #stage(): FeatureContext {
+  #context(): FeatureContext {
     return {
       rng: createPrng(this.#options.seed * 13 + 8),
       clock: this.#clock,
@@ -319,7 +319,7 @@ class Run {
     for (const feature of this.#features) feature.stop?.();
     this.#nemesis.stop();
     await new RecoveryPhase({
-      ...this.#stage(),
+      ...this.#context(),
       mode: this.#mode,
       modeCounts: this.#modeCounts,
       features: this.#features,

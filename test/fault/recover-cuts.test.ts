@@ -11,7 +11,7 @@ import { MemberFiles } from "../../src/tools/recover/member-files.ts";
 import { makeSeed } from "../../src/tools/recover/seed.ts";
 import { newDisk, openDirectory } from "../support/data/storage.ts";
 import { DataSite } from "../unit/doctor/data-site.ts";
-import { directories } from "../unit/doctor/stage.ts";
+import { directories } from "../unit/doctor/helpers.ts";
 
 /** The power fails at every write of `menagerie recover`. A server must never start and vote with partial data. */
 

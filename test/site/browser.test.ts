@@ -43,7 +43,7 @@ it("navigates from the sidebar to a page, and from the search to the API referen
   await page.locator("#localsearch-list a[href$='Client.html#childrenpages']").click();
   await page.locator("h3#childrenpages").waitFor();
 
-  expect(tab.complaints).toEqual([]);
+  expect(tab.problems).toEqual([]);
 });
 
 it("keeps pages with wide tables within the width of a phone", async () => {

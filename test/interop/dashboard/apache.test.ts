@@ -1,45 +1,45 @@
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
-import { ALICE, type Cast, plantSampleTree } from "../../support/dashboard/sample-tree.ts";
-import { DashboardFixture } from "../../support/dashboard/stage.ts";
+import { ALICE, type SampleClients, createSampleTree } from "../../support/dashboard/sample-tree.ts";
+import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
 
 /** `menagerie dashboard` in Chromium, in front of three of Apache's servers. */
-let stage: DashboardFixture;
+let fixture: DashboardFixture;
 let browser: Browser;
-let cast: Cast;
+let sample: SampleClients;
 
 beforeAll(async () => {
-  stage = await DashboardFixture.start("apache-3.9", {
+  fixture = await DashboardFixture.start("apache-3.9", {
     config: { "ssl.keyStore.password": "not-for-visitors" },
     systemProperties: { "zookeeper.snapCount": "54321" },
   });
-  cast = await plantSampleTree(stage);
+  sample = await createSampleTree(fixture);
   browser = await launchChromium();
 }, 240_000);
 
 afterAll(async () => {
   await browser?.close();
-  await stage?.[Symbol.asyncDispose]();
+  await fixture?.[Symbol.asyncDispose]();
 });
 
 test.each(["AdminServers", "four-letter words"])("each page works through %s", async (way) => {
   const hasAdmin = way === "AdminServers";
-  const url = await stage.standalone(hasAdmin ? undefined : "none");
+  const url = await fixture.standalone(hasAdmin ? undefined : "none");
   expect(url).toMatch(/^http:\/\/127\.0\.0\.1:/);
   await using tab = await Tab.open(browser, url);
   await tab.go("overview", "Healthy");
   await tab.see("Apache 3.9");
   await tab.see("Leads, with 2 followers in sync");
-  await tab.see(hasAdmin ? `Follows ${(await stage.ensemble.leader()).address}` : "Follows a leader");
+  await tab.see(hasAdmin ? `Follows ${(await fixture.ensemble.leader()).address}` : "Follows a leader");
   await tab.go("tree/locks/billing", "1 holding, 2 waiting");
   await tab.see("127.0.0.1", "Lock");
   await tab.go("sessions", "Blocking 2");
-  await tab.go(`sessions/${cast.workers[1]!.session!.id}`);
+  await tab.go(`sessions/${sample.workers[1]!.session!.id}`);
   await tab.see("/locks/billing", "Waiting for");
   await tab.see("lock-0000000000", "Watches");
   await tab.go("live", "Waiting for changes");
-  await cast.alice.create(`/seen through ${way}`);
+  await sample.alice.create(`/seen through ${way}`);
   await tab.see(`/seen through ${way}`, "Changes");
   await tab.go("configuration", "one faulty client can use up all connections");
   if (hasAdmin) {
@@ -50,11 +50,11 @@ test.each(["AdminServers", "four-letter words"])("each page works through %s", a
   }
   await tab.go("metrics");
   await tab.see(/\d MiB/, "Heap");
-  expect([...(await tab.violations()), ...tab.complaints]).toEqual([]);
+  expect([...(await tab.violations()), ...tab.problems]).toEqual([]);
 });
 
 test("an operator edits, sets a quota, and sees the loss of the leader and then of the quorum", async () => {
-  await using tab = await Tab.open(browser, await stage.standalone());
+  await using tab = await Tab.open(browser, await fixture.standalone());
   await tab.go("tree/vault", "Permission denied");
   await tab.signIn(ALICE);
   await tab.see("Signed in");
@@ -67,12 +67,12 @@ test("an operator edits, sets a quota, and sees the loss of the leader and then 
   await tab.see("16 B of 100 B", "Quota");
 
   await tab.go("overview", "Healthy");
-  const leader = await stage.ensemble.leader();
+  const leader = await fixture.ensemble.leader();
   await leader.kill();
   await tab.see(`${leader.address} is unreachable`, "Health");
   await tab.see("Elected leader of epoch", "Timeline");
   await tab.see("Only 2 of 3 voting servers are in sync", "Health");
-  await (await stage.ensemble.leader()).kill();
+  await (await fixture.ensemble.leader()).kill();
   await tab.see("No quorum", "Health");
-  expect(tab.complaints).toEqual([]);
+  expect(tab.problems).toEqual([]);
 });

@@ -3,27 +3,27 @@ import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { type Client, formatAcl, op } from "../../../src/client/index.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
 import { HTML } from "../../support/dashboard/sample-tree.ts";
-import { DashboardFixture } from "../../support/dashboard/stage.ts";
+import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
 
 /** Editing, browsing and restoring in Chromium. All tests share one tab, which the first one signs in. */
-let stage: DashboardFixture;
+let fixture: DashboardFixture;
 let browser: Browser;
 let zk: Client;
 let tab: Tab;
 
 beforeAll(async () => {
-  stage = await DashboardFixture.start("menagerie");
-  zk = await stage.client();
+  fixture = await DashboardFixture.start("menagerie");
+  zk = await fixture.client();
   browser = await launchChromium();
-  tab = await Tab.open(browser, stage.urlOf(1));
+  tab = await Tab.open(browser, fixture.urlOf(1));
 }, 240_000);
 
 // A content security policy violation counts as an error too.
-afterEach(() => expect(tab.complaints.splice(0)).toEqual([]));
+afterEach(() => expect(tab.problems.splice(0)).toEqual([]));
 
 afterAll(async () => {
   await browser?.close();
-  await stage?.[Symbol.asyncDispose]();
+  await fixture?.[Symbol.asyncDispose]();
 });
 
 const stored = async (path: string): Promise<string> => Buffer.from((await zk.get(path)).data!).toString();
@@ -52,7 +52,7 @@ test("a newcomer edits JSON with the keyboard and without a password", async () 
   const scripts: string[] = [];
   tab.page.on("request", (request) => request.url().endsWith(".js") && scripts.push(request.url()));
   await tab.go("tree/app", "9007199254740993");
-  expect(scripts).toEqual([`${stage.urlOf(1)}dashboard.js`]);
+  expect(scripts).toEqual([`${fixture.urlOf(1)}dashboard.js`]);
   await tab.press("Edit");
   await tab.see("Edit without a password");
   await tabTo("button", "Edit without a password");

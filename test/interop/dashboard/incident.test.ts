@@ -1,26 +1,26 @@
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
-import { ALICE, type Cast, plantSampleTree } from "../../support/dashboard/sample-tree.ts";
-import { DashboardFixture } from "../../support/dashboard/stage.ts";
+import { ALICE, type SampleClients, createSampleTree } from "../../support/dashboard/sample-tree.ts";
+import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
 
 /** What an operator does in an incident, in one tab on a follower's dashboard. The tests build on each other. */
-let stage: DashboardFixture;
+let fixture: DashboardFixture;
 let browser: Browser;
-let cast: Cast;
+let sample: SampleClients;
 let tab: Tab;
 const WAIT = { timeout: 45_000 };
 
 beforeAll(async () => {
-  stage = await DashboardFixture.start("menagerie");
-  cast = await plantSampleTree(stage);
+  fixture = await DashboardFixture.start("menagerie");
+  sample = await createSampleTree(fixture);
   browser = await launchChromium();
-  tab = await Tab.open(browser, stage.urlOf(((await stage.ensemble.leader()).sid % 3) + 1));
+  tab = await Tab.open(browser, fixture.urlOf(((await fixture.ensemble.leader()).sid % 3) + 1));
 }, 240_000);
 
 afterAll(async () => {
   await browser?.close();
-  await stage?.[Symbol.asyncDispose]();
+  await fixture?.[Symbol.asyncDispose]();
 });
 
 async function activate(role: "link" | "button", name: string | RegExp): Promise<void> {
@@ -51,11 +51,11 @@ test("sessions have names and can be sorted with the keyboard", async () => {
 
 test("Live shows values and mutes a path", async () => {
   await tab.go("live", "Pause");
-  await cast.alice.create("/beat", { data: "first beat" });
+  await sample.alice.create("/beat", { data: "first beat" });
   await tab.see("first beat", "Changes");
   await activate("button", "Mute /beat");
-  await cast.alice.set("/beat", "second beat");
-  await cast.alice.create("/quiet", { data: "rare change" });
+  await sample.alice.set("/beat", "second beat");
+  await sample.alice.create("/quiet", { data: "rare change" });
   await tab.see("rare change", "Changes");
   expect(await tab.card("Changes").innerText()).not.toContain("beat");
   expect(await tab.violations()).toEqual([]);
@@ -66,31 +66,31 @@ test("Live shows values and mutes a path", async () => {
 test("an administrator ends the lock holder's session on each server, after a confirmation", async () => {
   await tab.go("tree/vault");
   await tab.signIn(ALICE);
-  for (const [at, worker] of cast.workers.entries()) {
+  for (const [at, worker] of sample.workers.entries()) {
     const expired = worker.when(["expired"], { deadlineMs: WAIT.timeout });
     await tab.go(`sessions/${worker.session!.id}`, "End session");
     await activate("button", "End session");
     await tab.see("releases its locks");
-    expect((await cast.alice.exists("/locks/billing"))!.numChildren).toBe(3 - at);
+    expect((await sample.alice.exists("/locks/billing"))!.numChildren).toBe(3 - at);
     await tab.page.getByRole("dialog").getByRole("button", { name: "End session" }).press("Enter");
     await expired;
     await tab.see("Session not found");
     // A client would otherwise open a new session and queue again.
     await worker.close();
-    await cast.alice.sync();
+    await sample.alice.sync();
   }
-  expect((await cast.alice.exists("/locks/billing"))?.numChildren ?? 0).toBe(0);
-  for (const { sid } of stage.ensemble.members)
+  expect((await sample.alice.exists("/locks/billing"))?.numChildren ?? 0).toBe(0);
+  for (const { sid } of fixture.ensemble.members)
     await expect
-      .poll(async () => await (await fetch(`${stage.urlOf(sid)}commands/monitor`)).json(), WAIT)
+      .poll(async () => await (await fetch(`${fixture.urlOf(sid)}commands/monitor`)).json(), WAIT)
       .toMatchObject({ outstanding_requests: 0 });
 });
 
 test("a failover shows on every page, in the title, in the charts and in the role bars", async () => {
   await tab.go("metrics", "Data size");
-  const leader = await stage.ensemble.leader();
+  const leader = await fixture.ensemble.leader();
   await leader.kill();
-  const next = await stage.ensemble.leaderOtherThan(leader.sid);
+  const next = await fixture.ensemble.leaderOtherThan(leader.sid);
   await tab.see("See the Overview");
   await tab.see(`Server ${next.sid} elected leader`);
   await expect.poll(() => tab.page.title(), WAIT).toBe("⚠ Degraded · Metrics · Menagerie");
@@ -102,5 +102,5 @@ test("a failover shows on every page, in the title, in the charts and in the rol
   await tab.page
     .getByRole("img", { name: new RegExp(`^Server ${next.sid}: .*Follower from .*Leader from`) })
     .waitFor();
-  expect([...(await tab.violations()), ...tab.complaints]).toEqual([]);
+  expect([...(await tab.violations()), ...tab.problems]).toEqual([]);
 });

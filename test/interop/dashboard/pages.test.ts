@@ -4,47 +4,47 @@ import type { Browser, BrowserContextOptions } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { formatAcl } from "../../../src/client/index.ts";
 import { launchChromium, NARROW, Tab } from "../../support/dashboard/browser.ts";
-import { ALICE, type Cast, HTML, plantMany, plantSampleTree } from "../../support/dashboard/sample-tree.ts";
-import { DashboardFixture } from "../../support/dashboard/stage.ts";
+import { ALICE, type SampleClients, HTML, createMany, createSampleTree } from "../../support/dashboard/sample-tree.ts";
+import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
 
 /** The dashboard of our AdminServer in Chromium, on three servers with 200,000 znodes. */
-let stage: DashboardFixture;
+let fixture: DashboardFixture;
 let browser: Browser;
-let cast: Cast;
+let sample: SampleClients;
 const tabs: Tab[] = [];
 
 beforeAll(async () => {
-  stage = await DashboardFixture.start("menagerie", { links: "proxied" });
-  cast = await plantSampleTree(stage);
-  await plantMany(cast.alice, 200_000);
+  fixture = await DashboardFixture.start("menagerie", { links: "proxied" });
+  sample = await createSampleTree(fixture);
+  await createMany(sample.alice, 200_000);
   browser = await launchChromium();
 }, 240_000);
 
 afterEach(async () => {
-  const complaints = tabs.flatMap((tab) => tab.complaints);
+  const problems = tabs.flatMap((tab) => tab.problems);
   await Promise.all(tabs.splice(0).map(({ page }) => page.close()));
-  expect(complaints).toEqual([]);
+  expect(problems).toEqual([]);
 });
 
 afterAll(async () => {
   await browser?.close();
-  await stage?.[Symbol.asyncDispose]();
+  await fixture?.[Symbol.asyncDispose]();
 });
 
 async function open(route: string, options: BrowserContextOptions = {}, sid = 1): Promise<Tab> {
-  const tab = await Tab.open(browser, stage.urlOf(sid), options);
+  const tab = await Tab.open(browser, fixture.urlOf(sid), options);
   tabs.push(tab);
   await tab.go(route);
   return tab;
 }
 
 async function stored(path: string): Promise<string> {
-  await cast.alice.sync();
-  return Buffer.from((await cast.alice.get(path)).data!).toString();
+  await sample.alice.sync();
+  return Buffer.from((await sample.alice.get(path)).data!).toString();
 }
 
 async function shell(...args: string[]): Promise<string> {
-  const program = ["dist/bin/zk-cli.cjs", "-server", stage.ensemble.member(1).address];
+  const program = ["dist/bin/zk-cli.cjs", "-server", fixture.ensemble.member(1).address];
   return (await promisify(execFile)(process.execPath, [...program, ...args])).stdout;
 }
 
@@ -62,7 +62,7 @@ describe("reading", () => {
       "tree/config/checkout": "9007199254740993",
       "tree/locks/billing": "1 holding, 2 waiting",
       sessions: "Blocking 2",
-      [`sessions/${cast.workers[0]!.session!.id}`]: "Not waiting for any lock",
+      [`sessions/${sample.workers[0]!.session!.id}`]: "Not waiting for any lock",
       live: "Pause",
       metrics: /^[\d.]+ MiB$/,
       configuration: /^zoo\.cfg:\d+$/,
@@ -136,7 +136,7 @@ describe("reading", () => {
 
   test("links lead from a lock to its holder, to a client that it blocks, and back", async () => {
     const tab = await open("tree/locks/billing");
-    const [holder, waiter] = cast.workers.map(({ session }) => String(session!.id));
+    const [holder, waiter] = sample.workers.map(({ session }) => String(session!.id));
     await tab.page.getByRole("row", { name: "Holder" }).getByRole("link").first().click();
     await tab.see(`${holder} from 127.0.0.1`);
     await tab.card("Blocking").getByTitle(`Session ${waiter}`).first().click();
@@ -149,23 +149,23 @@ describe("reading", () => {
   });
 
   test("changes appear in the tree without reloading, with their author", async () => {
-    await cast.alice.create("/news", { data: "old news" });
+    await sample.alice.create("/news", { data: "old news" });
     const tab = await open("overview");
     await Promise.all([tab.page.waitForResponse("**/api/changes"), tab.go("tree/news", "old news")]);
-    await cast.workers[1]!.set("/news", "fresh news");
-    await cast.alice.create("/news/extra");
+    await sample.workers[1]!.set("/news", "fresh news");
+    await sample.alice.create("/news/extra");
     await tab.see("fresh news");
-    await tab.card("Stat").getByTitle(`Session ${cast.workers[1]!.session!.id}`).waitFor();
+    await tab.card("Stat").getByTitle(`Session ${sample.workers[1]!.session!.id}`).waitFor();
     await tab.page.getByRole("treeitem", { name: "extra" }).waitFor();
-    await cast.alice.deleteAll("/news");
+    await sample.alice.deleteAll("/news");
     await tab.see("Znode not found");
   });
 
   test("Live pauses, filters by path, kind and client, and copies", async () => {
     const tab = await open("live", { permissions: ["clipboard-read", "clipboard-write"] });
-    const worker = cast.workers[0]!;
+    const worker = sample.workers[0]!;
     await tab.see("Pause");
-    await cast.alice.create("/ticker-a");
+    await sample.alice.create("/ticker-a");
     await tab.see("ticker-a");
     await tab.press("Pause");
     await worker.create("/ticker-b");
@@ -194,18 +194,18 @@ describe("reading", () => {
       expect(await tab.page.evaluate("document.documentElement.scrollWidth"), route).toBe(NARROW.width);
     };
     await tab.see("Pause");
-    await cast.alice.createAll(`/odd/lock/${HTML}\u202e-lock-`, {
+    await sample.alice.createAll(`/odd/lock/${HTML}\u202e-lock-`, {
       mode: "ephemeral-sequential",
       data: `\x1b[2J${HTML}`,
     });
     await check("live", HTML);
-    await check(`sessions/${cast.alice.session!.id}`, HTML);
+    await check(`sessions/${sample.alice.session!.id}`, HTML);
     await check("tree/odd/lock", `␛[2J${HTML}`);
     await check("tree/odd/invoice\u202egpj.exe", "␛[31mred␛[0m ‹U+202E›esrever");
     await check("tree/odd/שלום עולם", "مرحبا بالعالم");
     await check("tree/odd/100% #?&", "percent");
     await check(`tree/odd/${"long".repeat(500)}`, "a long name");
-    await cast.alice.createAll(`/odd/wide/${"n".repeat(1_000_000)}`, { data: "a megabyte of name" });
+    await sample.alice.createAll(`/odd/wide/${"n".repeat(1_000_000)}`, { data: "a megabyte of name" });
     await check("tree/odd/wide", "nnnn");
     await tab.page.getByRole("treeitem", { name: "nnnn" }).click();
     await tab.see("a megabyte of name");
@@ -248,12 +248,12 @@ describe("changing", () => {
   });
 
   test("an edit that conflicts with a newer version fails, shows that version, and keeps its text", async () => {
-    await cast.alice.create("/contested", { data: "a=1\r\nb=1\r\n" });
+    await sample.alice.create("/contested", { data: "a=1\r\nb=1\r\n" });
     const tab = await open("tree/contested");
     await tab.signIn(ALICE);
     await tab.press("Edit");
     await tab.answer("Review", { Data: "a=mine\nb=1\n" });
-    await cast.alice.set("/contested", "a=1\r\nb=theirs\r\n");
+    await sample.alice.set("/contested", "a=1\r\nb=theirs\r\n");
     await tab.see("b=theirs", "Content");
     await tab.answer("Save");
     await tab.see("someone else wrote version 1");
@@ -293,47 +293,47 @@ describe("changing", () => {
     await tab.answer("Preview", { "Path for the root of the export": "/copies/one" });
     await tab.see("Nothing has been written yet");
     expect(await tab.violations()).toEqual([]);
-    expect(await cast.alice.exists("/copies")).toBeNull();
+    expect(await sample.alice.exists("/copies")).toBeNull();
     await tab.answer("Import");
     await tab.answer("Close");
     for (const root of ["/config", "/copies/one"])
       expect(await shell("import", "-n", file, root)).toContain("0 created, 0 updated, 8 unchanged, 0 kept");
-    expect(formatAcl((await cast.alice.getAcl("/copies/one/made")).acl)).toContain("digest:alice:");
+    expect(formatAcl((await sample.alice.getAcl("/copies/one/made")).acl)).toContain("digest:alice:");
 
     await tab.go("tree/copies", "none (null)");
     await tab.press("Delete");
     await tab.see("and 8 znodes below it");
     await tab.answer("Delete", { 'Type "delete" to confirm': "delete" });
     await tab.see("(root)");
-    expect(await cast.alice.exists("/copies")).toBeNull();
+    expect(await sample.alice.exists("/copies")).toBeNull();
   });
 });
 
 describe("faults", () => {
   test("a partition is visible, even from the isolated server", async () => {
-    const leader = await stage.ensemble.leader();
+    const leader = await fixture.ensemble.leader();
     const lonely = (leader.sid % 3) + 1;
     const tab = await open("overview", {}, lonely);
     await tab.see(`Follows Server ${leader.sid}`, `Server ${lonely}`);
-    for (const link of stage.ensemble.linksAround(lonely)) link.cut();
+    for (const link of fixture.ensemble.linksAround(lonely)) link.cut();
     await tab.see(`Server ${lonely} is cut off from the leader`, "Health");
     await tab.see("No leader", `Server ${lonely}`);
     await tab.see("Leads, with 1 follower in sync", `Server ${leader.sid}`);
-    await stage.ensemble.heal();
+    await fixture.ensemble.heal();
     await tab.see("Leads, with 2 followers in sync");
   });
 
   test("an open page shows that the leader was killed", async () => {
-    const leader = await stage.ensemble.leader();
+    const leader = await fixture.ensemble.leader();
     const tab = await open("tree/vault", {}, (leader.sid % 3) + 1);
     await tab.signIn(ALICE);
     await tab.go("overview", "Leads");
     // The browser logs the failed requests of this tab, so its console is not checked.
-    await using orphan = await Tab.open(browser, stage.urlOf(leader.sid));
+    await using orphan = await Tab.open(browser, fixture.urlOf(leader.sid));
     await orphan.go("overview", "Leads");
     const epochBefore = Number((await leader.zxid()) >> 32n);
     await leader.kill();
-    const next = await stage.ensemble.leaderOtherThan(leader.sid);
+    const next = await fixture.ensemble.leaderOtherThan(leader.sid);
     await tab.see(`Server ${leader.sid} is unreachable`, "Health");
     await tab.see("Leads, with 1 follower in sync", `Server ${next.sid}`);
     const epochShown = async () =>
@@ -346,7 +346,7 @@ describe("faults", () => {
     expect(await tab.violations()).toEqual([]);
     await tab.go("tree/vault", "for Alice only");
     await orphan.see("The current state is unknown");
-    await stage.ensemble.startAll();
+    await fixture.ensemble.startAll();
     await orphan.see(`Follows Server ${next.sid}`, `Server ${leader.sid}`);
   });
 });

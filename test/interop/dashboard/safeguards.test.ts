@@ -4,28 +4,28 @@ import { type Client, parseAcl } from "../../../src/client/index.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
 import { ALICE } from "../../support/dashboard/sample-tree.ts";
-import { DashboardFixture } from "../../support/dashboard/stage.ts";
+import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
 
 /** The dashboard must not silently alter, omit or misplace data, and must reject input that would stall a server. */
-let stage: DashboardFixture;
+let fixture: DashboardFixture;
 let browser: Browser;
 let client: Client;
 let api: DashboardCaller;
 
 beforeAll(async () => {
-  stage = await DashboardFixture.start("menagerie", { config: { "jute.maxbuffer": 2_000_000 } });
-  client = await stage.client();
-  api = new DashboardCaller(stage.adminPorts[0]!);
+  fixture = await DashboardFixture.start("menagerie", { config: { "jute.maxbuffer": 2_000_000 } });
+  client = await fixture.client();
+  api = new DashboardCaller(fixture.adminPorts[0]!);
   browser = await launchChromium();
 }, 240_000);
 
 afterAll(async () => {
   await browser?.close();
-  await stage?.[Symbol.asyncDispose]();
+  await fixture?.[Symbol.asyncDispose]();
 });
 
 async function signedInAt(path: string): Promise<Tab> {
-  const tab = await Tab.open(browser, stage.urlOf(1));
+  const tab = await Tab.open(browser, fixture.urlOf(1));
   await tab.go(`tree${path}`);
   await tab.signIn(ALICE);
   return tab;
@@ -86,7 +86,7 @@ test("a search text and a session filter may have 250 characters", async () => {
 });
 
 test("an operator can write as much as the server's jute.maxbuffer allows", async () => {
-  const operator = new DashboardCaller(stage.adminPorts[0]!);
+  const operator = new DashboardCaller(fixture.adminPorts[0]!);
   await operator.signIn(ALICE);
   const create = (bytes: number) =>
     operator.call("create", {
@@ -102,7 +102,7 @@ test("an operator can write as much as the server's jute.maxbuffer allows", asyn
 
 // This test breaks the quorum, so it comes last.
 test("without a quorum the Sessions page explains why it is empty", async () => {
-  for (const sid of [2, 3]) await stage.ensemble.kill(sid);
-  await using tab = await Tab.open(browser, stage.urlOf(1));
+  for (const sid of [2, 3]) await fixture.ensemble.kill(sid);
+  await using tab = await Tab.open(browser, fixture.urlOf(1));
   await tab.go("sessions", "No server is serving clients");
 });

@@ -1,20 +1,20 @@
 import { expect, onTestFinished, test } from "vitest";
 import { connect, parseAcl } from "../../../src/client/index.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
-import { ALICE, plantSampleTree } from "../../support/dashboard/sample-tree.ts";
-import { DashboardFixture } from "../../support/dashboard/stage.ts";
+import { ALICE, createSampleTree } from "../../support/dashboard/sample-tree.ts";
+import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
 
 test("an operator makes a follower the leader, after a confirmation", { timeout: 180_000 }, async () => {
-  await using stage = await DashboardFixture.start("menagerie");
-  await plantSampleTree(stage);
+  await using fixture = await DashboardFixture.start("menagerie");
+  await createSampleTree(fixture);
   const browser = await launchChromium();
   onTestFinished(() => browser.close());
-  const leader = await stage.ensemble.leader();
+  const leader = await fixture.ensemble.leader();
   const successor = (leader.sid % 3) + 1;
   // The write goes through the dashboard's server, so that server has applied it by the time it replies.
-  await using admin = await connect(stage.ensemble.member(successor).address);
+  await using admin = await connect(fixture.ensemble.member(successor).address);
   const setRootAcl = (acl: string) => admin.setAcl("/", parseAcl(acl));
-  await using tab = await Tab.open(browser, stage.urlOf(successor));
+  await using tab = await Tab.open(browser, fixture.urlOf(successor));
   const button = tab.card(`Server ${successor}`).getByRole("button", { name: "Make leader" });
   await tab.go("overview", "Leads, with 2 followers in sync");
   expect(await button.count()).toBe(0);
@@ -35,5 +35,5 @@ test("an operator makes a follower the leader, after a confirmation", { timeout:
   await tab.see(`server ${leader.sid} handed leadership over to server ${successor}`);
   await tab.answer("Close");
   await tab.see("Leads, with 2 followers in sync", `Server ${successor}`);
-  expect(tab.complaints).toEqual([]);
+  expect(tab.problems).toEqual([]);
 });

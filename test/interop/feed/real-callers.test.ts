@@ -4,21 +4,21 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { connect, op } from "../../../src/client/index.ts";
 import { launchChromium } from "../../support/dashboard/browser.ts";
-import { DashboardFixture } from "../../support/dashboard/stage.ts";
+import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
 import { startSubject } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 
 const CURL = ["--silent", "--noproxy", "*"];
-let stage: DashboardFixture;
+let fixture: DashboardFixture;
 
 beforeAll(async () => {
-  stage = await DashboardFixture.start("menagerie", { config: { maxSessionTimeout: 60_000 } });
+  fixture = await DashboardFixture.start("menagerie", { config: { maxSessionTimeout: 60_000 } });
 }, 120_000);
 
-afterAll(() => stage?.[Symbol.asyncDispose]());
+afterAll(() => fixture?.[Symbol.asyncDispose]());
 
 async function curl(sid: number, path: string, ...args: string[]) {
-  const { stdout } = await promisify(execFile)("curl", [...CURL, `${stage.urlOf(sid)}v1/${path}`, ...args]);
+  const { stdout } = await promisify(execFile)("curl", [...CURL, `${fixture.urlOf(sid)}v1/${path}`, ...args]);
   return JSON.parse(stdout);
 }
 
@@ -38,7 +38,7 @@ test("curl uses a lease on servers that did not grant it, and sees it expire", a
     "-N",
     "-u",
     "bob:secret",
-    `${stage.urlOf(3)}v1/watch?path=/leased&from=0`,
+    `${fixture.urlOf(3)}v1/watch?path=/leased&from=0`,
   ]);
   onTestFinished(() => void reader.kill());
   const kinds: string[] = [];
@@ -51,8 +51,8 @@ test("curl uses a lease on servers that did not grant it, and sees it expire", a
 test("a browser's EventSource misses nothing while its server is killed, and another site gets nothing", async () => {
   await using browser = await launchChromium();
   const page = await browser.newPage();
-  await page.goto(`${stage.urlOf(1)}commands`);
-  const zk = await stage.client();
+  await page.goto(`${fixture.urlOf(1)}commands`);
+  const zk = await fixture.client();
   await page.evaluate(`new Promise((opened) => {
     window.seen = [];
     const source = new EventSource("/v1/watch?path=/app&recursive");
@@ -60,14 +60,14 @@ test("a browser's EventSource misses nothing while its server is killed, and ano
     source.onopen = () => opened();
   })`);
   await page.evaluate(
-    `fetch("${stage.urlOf(2)}v1/znodes/forged", { method: "POST", mode: "no-cors" }).catch(() => {})`,
+    `fetch("${fixture.urlOf(2)}v1/znodes/forged", { method: "POST", mode: "no-cors" }).catch(() => {})`,
   );
   // The reader has had no event yet, so only the id without data gives it a position to resume from.
-  await stage.ensemble.kill(1);
-  await stage.ensemble.leaderOtherThan(1);
+  await fixture.ensemble.kill(1);
+  await fixture.ensemble.leaderOtherThan(1);
   await until("a connection", () => zk.exists("/"), 60_000);
   await zk.multi([op.create("/app"), op.create("/app/missed")]);
-  await stage.ensemble.startMembers(1);
+  await fixture.ensemble.startMembers(1);
   await until("the missed events", () => page.evaluate("seen.length >= 2"), 60_000);
   await page.evaluate(`fetch("/v1/znodes/app/own", { method: "PUT", body: '{"data": ""}' })`);
   await until("the page's own write", () => page.evaluate("seen.includes('/app/own')"), 60_000);

@@ -8,7 +8,7 @@ import { HistoryReader } from "../../../src/history/history-reader.ts";
 import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { eventStream } from "../../support/clients/event-stream.ts";
-import { DashboardFixture } from "../../support/dashboard/stage.ts";
+import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
 import { until } from "../../support/until.ts";
 
 const READERS = Number(process.env.FEED_READERS ?? 1000);
@@ -18,16 +18,16 @@ const LAST = "/app/last";
 const TIMEOUT_MS = 120_000 + MULTIS * 1000;
 
 /** Returns a function that resolves with a member's URL once it serves. Readers that wait together share one poll. */
-function servingUrls(stage: DashboardFixture): (sid: number) => Promise<string> {
+function servingUrls(fixture: DashboardFixture): (sid: number) => Promise<string> {
   const polls = new Map<number, Promise<unknown>>();
-  const isServing = async (sid: number) => (await fetch(`${stage.urlOf(sid)}health/ready`)).ok;
+  const isServing = async (sid: number) => (await fetch(`${fixture.urlOf(sid)}health/ready`)).ok;
   return async (sid) => {
     const poll =
       polls.get(sid) ??
       until(`server ${sid} serves`, () => isServing(sid), TIMEOUT_MS).finally(() => polls.delete(sid));
     polls.set(sid, poll);
     await poll;
-    return stage.urlOf(sid);
+    return fixture.urlOf(sid);
   };
 }
 
@@ -85,13 +85,13 @@ test(
   `the streams of ${READERS} readers equal the log while readers and leaders are killed`,
   async () => {
     // A server that is synchronised by a snapshot has a gap in its log, and would rightly reset its readers.
-    await using stage = await DashboardFixture.start("menagerie", { config: { commitLogCount: 1_000_000 } });
-    const [zk, writer, stop] = [await stage.client(), await stage.client(), new AbortController()];
+    await using fixture = await DashboardFixture.start("menagerie", { config: { commitLogCount: 1_000_000 } });
+    const [zk, writer, stop] = [await fixture.client(), await fixture.client(), new AbortController()];
     setMaxListeners(0, stop.signal);
     onTestFinished(() => stop.abort());
     const hashes = Array.from({ length: READERS }, () => createHash("sha256"));
     const [overHttp, overClientPort, begun] = [[] as ChangeEvent[], [] as ChangeEvent[], new Set<number>()];
-    const urlOf = servingUrls(stage);
+    const urlOf = servingUrls(fixture);
     const following = Promise.all([
       ...hashes.map((hash, number) =>
         follow(urlOf, number, stop.signal, (json) => {
@@ -111,15 +111,15 @@ test(
     await until("all readers", () => begun.size === READERS, TIMEOUT_MS);
     for (let round = 0; round < 2; round++) {
       await write(writer);
-      const { sid } = await stage.ensemble.leader();
-      await Promise.all([write(writer), stage.ensemble.kill(sid)]);
-      await stage.ensemble.startMembers(sid);
+      const { sid } = await fixture.ensemble.leader();
+      await Promise.all([write(writer), fixture.ensemble.kill(sid)]);
+      await fixture.ensemble.startMembers(sid);
     }
     await write(writer);
     await writer.close();
     const { zxid } = await zk.create(LAST);
     await following;
-    const log = await until("the log", () => logOf(stage.ensemble.member(1).dataDir, zxid), TIMEOUT_MS);
+    const log = await until("the log", () => logOf(fixture.ensemble.member(1).dataDir, zxid), TIMEOUT_MS);
     for (const events of [overHttp, overClientPort]) {
       expect(events.length).toBeGreaterThan(MULTIS * 12);
       expect(events.filter(({ kind }) => kind === "reset")).toEqual([]);

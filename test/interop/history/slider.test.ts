@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { op } from "../../../src/client/index.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
-import { DashboardFixture } from "../../support/dashboard/stage.ts";
+import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
 
 test("the slider moves a deleted subtree through time", async () => {
-  await using stage = await DashboardFixture.start("menagerie", { config: { "audit.enable": true } });
-  const zk = await stage.client();
+  await using fixture = await DashboardFixture.start("menagerie", { config: { "audit.enable": true } });
+  const zk = await fixture.client();
   await zk.multi([
     op.create("/shop"),
     op.create("/shop/db", { data: "host=db1\npool=10\n" }),
@@ -14,7 +14,7 @@ test("the slider moves a deleted subtree through time", async () => {
   await zk.set("/shop/db", "host=db2\npool=10\n");
   await zk.multi(["/shop/db", "/shop/motd", "/shop"].map((path) => op.delete(path)));
   await using browser = await launchChromium();
-  await using tab = await Tab.open(browser, stage.urlOf(1));
+  await using tab = await Tab.open(browser, fixture.urlOf(1));
   await tab.go("tree/shop", "Znode not found");
   await tab.press("History");
   await tab.see("did not exist", "Subtree");

@@ -53,10 +53,10 @@ async function start(entries: Record<string, string> = {}) {
   await api.signIn({ user: "ann", password: "s3cr3t" });
   return { zk, api, address };
 }
-type Stage = Awaited<ReturnType<typeof start>>;
+type Fixture = Awaited<ReturnType<typeof start>>;
 
 /** Runs one command as ann, and rejects with its error output if it fails. */
-async function shell({ address }: Stage, command: string): Promise<string> {
+async function shell({ address }: Fixture, command: string): Promise<string> {
   let err = "";
   const output = { out: () => undefined, err: (text: string) => void (err += text) };
   const input = Readable.from([`addauth digest ann:s3cr3t\n${command}\n`]);
@@ -66,18 +66,18 @@ async function shell({ address }: Stage, command: string): Promise<string> {
 }
 
 interface Tool {
-  export(stage: Stage, root: string): Promise<string>;
+  export(fixture: Fixture, root: string): Promise<string>;
   /** Resolves with the warnings. */
-  import(stage: Stage, text: string, root: string, existing?: "keep" | "overwrite"): Promise<string>;
+  import(fixture: Fixture, text: string, root: string, existing?: "keep" | "overwrite"): Promise<string>;
 }
 
 const FILE = join(directory, "export.json");
 const TOOLS: Record<"shell" | "dashboard", Tool> = {
   shell: {
-    export: (stage, root) => shell(stage, `export ${root} ${FILE}`).then(() => readFileSync(FILE, "utf8")),
-    import(stage, text, root, existing) {
+    export: (fixture, root) => shell(fixture, `export ${root} ${FILE}`).then(() => readFileSync(FILE, "utf8")),
+    import(fixture, text, root, existing) {
       writeFileSync(FILE, text);
-      return shell(stage, `import ${FILE} ${root}${existing === "overwrite" ? " -f" : ""}`);
+      return shell(fixture, `import ${FILE} ${root}${existing === "overwrite" ? " -f" : ""}`);
     },
   },
   dashboard: {
@@ -126,15 +126,15 @@ const chain = (depth: number) =>
   Array.from({ length: depth }, (_, index) => ({ path: "/z".repeat(index + 1) }));
 
 describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
-  async function expectRejected(stage: Stage, text: string, message: RegExp, root = "/new/place") {
-    const before = await dump(stage.zk, "");
-    await expect(tool.import(stage, text, root, "overwrite")).rejects.toThrow(message);
-    expect(await dump(stage.zk, "")).toEqual(before);
+  async function expectRejected(fixture: Fixture, text: string, message: RegExp, root = "/new/place") {
+    const before = await dump(fixture.zk, "");
+    await expect(tool.import(fixture, text, root, "overwrite")).rejects.toThrow(message);
+    expect(await dump(fixture.zk, "")).toEqual(before);
   }
 
   test("reproduces data and ACLs", async () => {
-    const stage = await start();
-    const { zk } = stage;
+    const fixture = await start();
+    const { zk } = fixture;
     await plant(zk, {
       "/m": [ANN, BOB],
       "/m/x509": [READ, "x509:CN=ann,O=Acme:cdrwa", "x509:CN=urn:a:r,O=b:w"],
@@ -145,7 +145,7 @@ describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
     for (const [name, value] of Object.entries(data)) await zk.create(`/m/${name}`, { data: value });
     for (const { path } of [...MANY, ...chain(40)]) await zk.create(`/m${path}`);
     await zk.create("/m/container", { mode: "container" });
-    expect(await tool.import(stage, await tool.export(stage, "/m"), "/new/place")).toBe("");
+    expect(await tool.import(fixture, await tool.export(fixture, "/m"), "/new/place")).toBe("");
     expect(await dump(zk, "/new/place")).toEqual(await dump(zk, "/m"));
   });
 
@@ -153,18 +153,18 @@ describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
     ["with ADMIN", OPEN, 5_000_000],
     ["without ADMIN", "world:anyone:cdrw", 1205],
   ])("continues a queue above its imported items, %s", async (_, acl, last) => {
-    const stage = await start();
+    const fixture = await start();
     const item = (sequence: number) => `/n-${String(sequence).padStart(10, "0")}`;
     const items = [5, last].map((sequence) => ({ path: `/q${item(sequence)}` }));
     const text = fileOf([{ path: "/q", acl: [acl] }, ...items]);
     // As if an earlier import had been interrupted before its counters.
-    await plant(stage.zk, { "/resumed": [OPEN], "/resumed/q": [acl] });
-    for (const { path } of items) await stage.zk.create(`/resumed${path}`);
+    await plant(fixture.zk, { "/resumed": [OPEN], "/resumed/q": [acl] });
+    for (const { path } of items) await fixture.zk.create(`/resumed${path}`);
     for (const root of ["/new", "/resumed"]) {
-      expect(await tool.import(stage, text, root)).toBe("");
-      const { path } = await stage.zk.create(`${root}/q/n-`, { mode: "persistent-sequential" });
+      expect(await tool.import(fixture, text, root)).toBe("");
+      const { path } = await fixture.zk.create(`${root}/q/n-`, { mode: "persistent-sequential" });
       expect(path).toBe(`${root}/q${item(last + 1)}`);
-      expect(await stage.zk.countDescendants(`${root}/q`)).toBe(3);
+      expect(await fixture.zk.countDescendants(`${root}/q`)).toBe(3);
     }
   });
 
@@ -173,19 +173,19 @@ describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
     ["world:anyone:cdrw", "0005000000", "counter of /m/q could not be raised"],
     [OPEN, "1700000000", "children of /m/q may sort before them"],
   ])("warns if the counter stays low under %s with the item %s", async (acl, digits, warning) => {
-    const stage = await start();
+    const fixture = await start();
     const text = fileOf([{ path: "/q", acl: [acl] }, { path: `/q/n-${digits}` }]);
-    expect(await tool.import(stage, text, "/m")).toContain(warning);
-    expect((await stage.zk.children("/m/q")).children).toEqual([`n-${digits}`]);
+    expect(await tool.import(fixture, text, "/m")).toContain(warning);
+    expect((await fixture.zk.children("/m/q")).children).toEqual([`n-${digits}`]);
   });
 
   test("rejects an export with hidden hashes", async () => {
-    const stage = await start();
-    await plant(stage.zk, { "/m": [OPEN], "/m/bob": [READ, BOB] });
-    const text = await tool.export(stage, "/m");
-    await expectRejected(stage, text, /"digest:bob:x:cdrwa" .* lacks its password hash/);
-    await stage.zk.set("/m", "changed");
-    expect(await tool.import(stage, text, "/m", "overwrite")).toBe("");
+    const fixture = await start();
+    await plant(fixture.zk, { "/m": [OPEN], "/m/bob": [READ, BOB] });
+    const text = await tool.export(fixture, "/m");
+    await expectRejected(fixture, text, /"digest:bob:x:cdrwa" .* lacks its password hash/);
+    await fixture.zk.set("/m", "changed");
+    expect(await tool.import(fixture, text, "/m", "overwrite")).toBe("");
   });
 
   test.each<[string, readonly object[], RegExp]>([
@@ -226,14 +226,14 @@ describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
     ["may not be written", [`digest:${digestOf("ann")}:r`], /you may not write \/m\/z/],
     ["would expose the data", [OPEN], /lets more users read it/],
   ])("writes nothing if an existing znode %s", async (_, acl, message) => {
-    const stage = await start();
-    await plant(stage.zk, { "/m": [OPEN], "/m/z": acl });
-    await expectRejected(stage, fileOf([...MANY, { path: "/z", acl: [ANN] }]), message, "/m");
+    const fixture = await start();
+    await plant(fixture.zk, { "/m": [OPEN], "/m/z": acl });
+    await expectRejected(fixture, fileOf([...MANY, { path: "/z", acl: [ANN] }]), message, "/m");
   });
 
   test("creates children only below a znode that is as protected as in the file, or below the root", async () => {
-    const stage = await start();
-    await plant(stage.zk, { "/open": [OPEN], "/same": [ANN, BOB], "/stricter": [ANN] });
+    const fixture = await start();
+    await plant(fixture.zk, { "/open": [OPEN], "/same": [ANN, BOB], "/stricter": [ANN] });
     const protectedBy = (...acl: string[]) =>
       JSON.stringify({
         format: EXPORT_FORMAT,
@@ -243,15 +243,15 @@ describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
           { path: "/c", data: "" },
         ],
       });
-    const before = await dump(stage.zk, "");
+    const before = await dump(fixture.zk, "");
     for (const text of [protectedBy(ANN, BOB), protectedBy("auth::cdrwa")])
-      await expect(tool.import(stage, text, "/open")).rejects.toThrow(
+      await expect(tool.import(fixture, text, "/open")).rejects.toThrow(
         "/open exists with an ACL that lets more",
       );
-    expect(await dump(stage.zk, "")).toEqual(before);
+    expect(await dump(fixture.zk, "")).toEqual(before);
     for (const root of ["/same", "/stricter", ""]) {
-      await tool.import(stage, protectedBy(ANN, BOB), root || "/");
-      expect(await stage.zk.exists(`${root}/c`)).not.toBeNull();
+      await tool.import(fixture, protectedBy(ANN, BOB), root || "/");
+      expect(await fixture.zk.exists(`${root}/c`)).not.toBeNull();
     }
   });
 
@@ -259,34 +259,34 @@ describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
     ["countHardLimit", 253, "from 2 to 253 znodes"],
     ["byteHardLimit", 759, "from 6 to 759 bytes"],
   ])("writes nothing unless the whole import fits the %s", async (key, needed, message) => {
-    const stage = await start({ enforceQuota: "true" });
-    await plant(stage.zk, { "/q": [OPEN], "/q/m": [OPEN] });
+    const fixture = await start({ enforceQuota: "true" });
+    await plant(fixture.zk, { "/q": [OPEN], "/q/m": [OPEN] });
     const [quota, limit] = ["/zookeeper/quota/q", (value: number) => `count=-1,bytes=-1=;${key}=${value}`];
-    await stage.zk.create(quota);
-    await stage.zk.create(`${quota}/zookeeper_limits`, { data: limit(needed - 1) });
-    await stage.zk.create(`${quota}/zookeeper_stats`, { data: "count=0,bytes=0" });
+    await fixture.zk.create(quota);
+    await fixture.zk.create(`${quota}/zookeeper_limits`, { data: limit(needed - 1) });
+    await fixture.zk.create(`${quota}/zookeeper_stats`, { data: "count=0,bytes=0" });
     const text = fileOf([...MANY, { path: "/z", dataBase64: "/wD/" }]);
-    await expectRejected(stage, text, new RegExp(`/q would grow ${message}`), "/q/m");
-    await stage.zk.set(`${quota}/zookeeper_limits`, limit(needed));
-    await tool.import(stage, text, "/q/m", "overwrite");
-    expect(await stage.zk.countDescendants("/q/m")).toBe(251);
+    await expectRejected(fixture, text, new RegExp(`/q would grow ${message}`), "/q/m");
+    await fixture.zk.set(`${quota}/zookeeper_limits`, limit(needed));
+    await tool.import(fixture, text, "/q/m", "overwrite");
+    expect(await fixture.zk.countDescendants("/q/m")).toBe(251);
   });
 
   test("writes nothing below an ephemeral znode", async () => {
-    const stage = await start();
-    await stage.zk.create("/m", { mode: "ephemeral" });
-    await expectRejected(stage, fileOf([{ path: "/z" }]), /is ephemeral/, "/m");
+    const fixture = await start();
+    await fixture.zk.create("/m", { mode: "ephemeral" });
+    await expectRejected(fixture, fileOf([{ path: "/z" }]), /is ephemeral/, "/m");
   });
 
   test("warns of an existing znode with another ACL, and expands auth", async () => {
-    const stage = await start();
-    await plant(stage.zk, { "/m": [OPEN], "/m/a": [ANN] });
+    const fixture = await start();
+    await plant(fixture.zk, { "/m": [OPEN], "/m/a": [ANN] });
     const text = fileOf([
       { path: "/a", acl: [OPEN] },
       { path: "/b", acl: ["auth::cdrwa"] },
     ]);
-    expect(await tool.import(stage, text, "/m", "overwrite")).toMatch(/differs from the file for \/m\/a\s*$/);
-    expect((await dump(stage.zk, "/m")).map(({ data, acl }) => [data, acl])).toEqual([
+    expect(await tool.import(fixture, text, "/m", "overwrite")).toMatch(/differs from the file for \/m\/a\s*$/);
+    expect((await dump(fixture.zk, "/m")).map(({ data, acl }) => [data, acl])).toEqual([
       ["new", [OPEN]],
       ["new", [ANN]],
       ["new", [ANN]],
@@ -294,28 +294,28 @@ describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
   });
 
   test("imports the largest znode that a request can hold", async () => {
-    const stage = await start();
+    const fixture = await start();
     // 47 bytes of a create with the open ACL are neither path nor data.
     const data = "x".repeat(0xfffff - 47 - "/m/z".length);
-    await tool.import(stage, fileOf([{ path: "/z", data }]), "/m");
-    expect((await stage.zk.exists("/m/z"))?.dataLength).toBe(data.length);
+    await tool.import(fixture, fileOf([{ path: "/z", data }]), "/m");
+    expect((await fixture.zk.exists("/m/z"))?.dataLength).toBe(data.length);
   });
 });
 
 test("the shell warns of hidden hashes when it exports", async () => {
-  const stage = await start();
-  await plant(stage.zk, { "/m": [READ, BOB] });
-  expect(await shell(stage, `export /m ${FILE}`)).toContain("hides the password hashes in 1 of the ACLs");
+  const fixture = await start();
+  await plant(fixture.zk, { "/m": [READ, BOB] });
+  expect(await shell(fixture, `export /m ${FILE}`)).toContain("hides the password hashes in 1 of the ACLs");
 });
 
 test("an unreadable znode fails the shell's export, and makes the dashboard's unfit for import", async () => {
-  const stage = await start();
-  await plant(stage.zk, { "/m": [OPEN], "/m/bob": [BOB] });
-  await expect(TOOLS.shell.export(stage, "/m")).rejects.toThrow("Insufficient permission");
-  const text = await TOOLS.dashboard.export(stage, "/m");
+  const fixture = await start();
+  await plant(fixture.zk, { "/m": [OPEN], "/m/bob": [BOB] });
+  await expect(TOOLS.shell.export(fixture, "/m")).rejects.toThrow("Insufficient permission");
+  const text = await TOOLS.dashboard.export(fixture, "/m");
   for (const tool of Object.values(TOOLS))
-    await expect(tool.import(stage, text, "/n")).rejects.toThrow("could not read (1)");
-  expect(await stage.zk.exists("/n")).toBeNull();
+    await expect(tool.import(fixture, text, "/n")).rejects.toThrow("could not read (1)");
+  expect(await fixture.zk.exists("/n")).toBeNull();
 });
 
 test("an overwrite fails if the znode has changed since the check", async () => {
@@ -335,7 +335,7 @@ test("an overwrite fails if the znode has changed since the check", async () => 
 });
 
 test("the trial multis shrink to fit a server with a small request limit", async () => {
-  const stage = await start({ "jute.maxbuffer": "4096" });
-  await TOOLS.shell.import(stage, fileOf(MANY), "/m");
-  expect(await stage.zk.countDescendants("/m")).toBe(MANY.length);
+  const fixture = await start({ "jute.maxbuffer": "4096" });
+  await TOOLS.shell.import(fixture, fileOf(MANY), "/m");
+  expect(await fixture.zk.countDescendants("/m")).toBe(MANY.length);
 });

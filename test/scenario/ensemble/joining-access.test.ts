@@ -28,7 +28,7 @@ const SUPER = {
 type Entries = Readonly<Record<string, string>>;
 
 /** Starts servers that are stopped after the test. */
-function stage() {
+function createFixture() {
   const root = temporaryDirectory("joining");
   const ended = new AbortController();
   const starts: Promise<RunningServer>[] = [];
@@ -66,7 +66,7 @@ const ports = () => freeBasePort([0, 1, 2, 3]);
 const line = (port: number): string => `127.0.0.1:${port + 1}:${port + 2};127.0.0.1:${port}`;
 
 it("keeps a server without a credential out until an operator adds and promotes it", async () => {
-  const { start } = stage();
+  const { start } = createFixture();
   const [first, second] = [await ports(), await ports()];
   const seed = `127.0.0.1:${first}`;
   const entries = (id: number, port: number): Entries => ({
@@ -110,7 +110,7 @@ it("keeps a server without a credential out until an operator adds and promotes 
 }, 120_000);
 
 it("keeps a member that has lost only its dataLogDir from electing one that lacks a write", async () => {
-  const { start, file } = stage();
+  const { start, file } = createFixture();
   const bases = [await ports(), await ports(), await ports()];
   const logDir = (id: number): string => dirname(file(`log${id}/empty`, ""));
   const member = (id: number) =>
@@ -153,7 +153,7 @@ it("keeps a member that has lost only its dataLogDir from electing one that lack
 }, 120_000);
 
 it("joins an ensemble that accepts only TLS and SASL", async () => {
-  const { start, file } = stage();
+  const { start, file } = createFixture();
   const ca = new TestCa();
   const secret = createHash("md5").update("member:zk-sasl-md5:s3cr3t").digest("hex");
   const bases = [await ports(), await ports()];
@@ -183,7 +183,7 @@ it("joins an ensemble that accepts only TLS and SASL", async () => {
 it.each(["member", "standalone server"])(
   "grows an ensemble from the data of a former %s",
   async (kind) => {
-    const { start, file } = stage();
+    const { start, file } = createFixture();
     const [first, second] = [await ports(), await ports()];
     const former: Entries =
       kind === "member"
@@ -258,7 +258,7 @@ function resolveFrom(addresses: ReadonlyMap<string, string>): void {
 it("finds servers whose names resolve late, and later to other addresses", async () => {
   const addresses = new Map<string, string>();
   resolveFrom(addresses);
-  const { start, file } = stage();
+  const { start, file } = createFixture();
   const bases = [await ports(), await ports(), await ports()];
   const host = (at: number): string => `zk-${at}.members.invalid`;
   const seeds = bases.map((port, at) => `${host(at)}:${port}`).join();

@@ -27,17 +27,17 @@ export function launchChromium(): Promise<Browser> {
 export class Tab implements AsyncDisposable {
   readonly page: Page;
   /** Console errors, uncaught exceptions, alert boxes and requests to other sites. */
-  readonly complaints: string[] = [];
+  readonly problems: string[] = [];
   readonly #url: string;
 
   private constructor(page: Page, url: string) {
     this.page = page;
     this.#url = url;
     page.setDefaultTimeout(TIMEOUT_MS);
-    page.on("console", (message) => message.type() === "error" && this.complaints.push(message.text()));
-    page.on("pageerror", (error) => this.complaints.push(String(error.stack)));
-    page.on("request", (request) => request.url().includes(url) || this.complaints.push(request.url()));
-    page.on("dialog", (box) => this.complaints.push(box.message()) && box.dismiss());
+    page.on("console", (message) => message.type() === "error" && this.problems.push(message.text()));
+    page.on("pageerror", (error) => this.problems.push(String(error.stack)));
+    page.on("request", (request) => request.url().includes(url) || this.problems.push(request.url()));
+    page.on("dialog", (box) => this.problems.push(box.message()) && box.dismiss());
   }
 
   static async open(browser: Browser, url: string, options: BrowserContextOptions = {}): Promise<Tab> {
@@ -61,7 +61,7 @@ export class Tab implements AsyncDisposable {
       await scope.getByText(text).filter({ visible: true }).first().waitFor();
     } catch (cause) {
       const shown = (await this.page.locator("body").innerText()).replace(/\n+/g, " | ").slice(0, 3000);
-      throw new Error(`${text} did not appear in ${shown}\n${this.complaints.join("\n")}`, { cause });
+      throw new Error(`${text} did not appear in ${shown}\n${this.problems.join("\n")}`, { cause });
     }
   }
 

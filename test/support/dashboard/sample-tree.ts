@@ -2,7 +2,7 @@ import { deflateSync, gzipSync } from "node:zlib";
 import { type Client, CREATOR_ACL, type Data, op, READ_ACL } from "../../../src/client/index.ts";
 import { LeaderLatch, Lock, ServiceDiscovery } from "../../../src/recipes/index.ts";
 import { until } from "../until.ts";
-import type { DashboardFixture } from "./stage.ts";
+import type { DashboardFixture } from "./dashboard-fixture.ts";
 
 /** Alice alone may read /vault, and alone may change /config/limits. */
 export const ALICE = { user: "alice", password: "alice-s3cr3t" };
@@ -64,15 +64,15 @@ const EPHEMERAL: Readonly<Record<string, Data>> = {
 };
 
 /** The sessions behind the sample tree. */
-export interface Cast {
+export interface SampleClients {
   readonly alice: Client;
   /** In the order of their queue at /locks/billing. The first one also leads /scheduler. */
   readonly workers: readonly Client[];
 }
 
 /** Fills an ensemble with something for each view of the dashboard. */
-export async function plantSampleTree(stage: DashboardFixture): Promise<Cast> {
-  const alice = await stage.client({ auth: [{ scheme: "digest", auth: `${ALICE.user}:${ALICE.password}` }] });
+export async function createSampleTree(fixture: DashboardFixture): Promise<SampleClients> {
+  const alice = await fixture.client({ auth: [{ scheme: "digest", auth: `${ALICE.user}:${ALICE.password}` }] });
   for (const [path, data] of Object.entries(PERSISTENT)) await alice.createAll(path, { data });
   for (const [path, data] of Object.entries(EPHEMERAL))
     await alice.createAll(path, { data, mode: "ephemeral" });
@@ -80,9 +80,9 @@ export async function plantSampleTree(stage: DashboardFixture): Promise<Cast> {
   await alice.create("/config/limits", { data: "100", acl: [...CREATOR_ACL, ...READ_ACL] });
   const workers: Client[] = [];
   for (const number of [1, 2, 3]) {
-    const [worker, id] = [await stage.client(), `worker-${number}`];
+    const [worker, id] = [await fixture.client(), `worker-${number}`];
     workers.push(worker);
-    // The wait fails when the stage closes its clients.
+    // The wait fails when the fixture closes its clients.
     const onError = () => undefined;
     new Lock(worker, "/locks/billing", { data: id }).acquire().catch(onError);
     new LeaderLatch(worker, "/scheduler", { id, onError }).start();
@@ -99,7 +99,7 @@ export async function plantSampleTree(stage: DashboardFixture): Promise<Cast> {
 }
 
 /** Creates 100,000 children of /jobs, and the rest of `total` in groups of 1,000 below /tenants. */
-export async function plantMany(client: Client, total: number): Promise<void> {
+export async function createMany(client: Client, total: number): Promise<void> {
   await client.multi([op.create("/jobs"), op.create("/tenants")]);
   for (let start = 0; start < total; start += 1000) {
     const parent = start < 100_000 ? "/jobs" : (await client.create(`/tenants/tenant-${start / 1000}`)).path;

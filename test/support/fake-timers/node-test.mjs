@@ -2,9 +2,9 @@
 import { mock, test } from "node:test";
 import { connect } from "menagerie";
 import * as testing from "menagerie/testing";
-import { scenes } from "./scenes.cjs";
+import { scenarios } from "./scenarios.cjs";
 
 const fake = () => mock.timers.enable();
 const restore = () => mock.timers.reset();
 
-for (const [name, play] of Object.entries(scenes({ testing, connect, fake, restore }))) test(name, play);
+for (const [name, run] of Object.entries(scenarios({ testing, connect, fake, restore }))) test(name, run);

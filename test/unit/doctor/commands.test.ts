@@ -8,7 +8,7 @@ import type { TopSample } from "../../../src/tools/top/sampler.ts";
 import { screenOf, type View } from "../../../src/tools/top/screen.ts";
 import { createBody } from "../../support/data/tree.ts";
 import { DataSite } from "./data-site.ts";
-import { directories, keptOutput } from "./stage.ts";
+import { directories, keptOutput } from "./helpers.ts";
 
 const newDirectory = directories();
 

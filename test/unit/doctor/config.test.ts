@@ -15,7 +15,7 @@ import {
 } from "../../support/security/certificate-builder.ts";
 import { LOADS_SHA1_CERTIFICATE } from "../../support/security/sha1-certificates.ts";
 import { TestCa, validDays } from "../../support/security/test-ca.ts";
-import { directories, expectedBy, idsOf, machineWith, untested } from "./stage.ts";
+import { directories, expectedBy, idsOf, machineWith, untested } from "./helpers.ts";
 
 type Entries = Record<string, string | number | boolean | undefined>;
 

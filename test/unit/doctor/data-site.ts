@@ -8,7 +8,7 @@ import { SnapshotEncoder } from "../../../src/storage/snapshot/snapshot-format.t
 import { examineData } from "../../../src/tools/doctor/data/examine-data.ts";
 import { logBytes, range } from "../../support/data/storage.ts";
 import { bytes, createBody, digestNow, logged, newDatabase, session } from "../../support/data/tree.ts";
-import { machineWith } from "./stage.ts";
+import { machineWith } from "./helpers.ts";
 
 /** The data directory of a healthy member: snapshots 0, 3 and 6, and logs 1, 4 and 7 with three txns each. */
 export class DataSite {

@@ -21,7 +21,7 @@ import { HOUR_MS } from "../../../src/tools/doctor/units.ts";
 import { logBytes, range } from "../../support/data/storage.ts";
 import { apply, createBody, OPEN, setAclBody, ttlBody } from "../../support/data/tree.ts";
 import { DataSite } from "./data-site.ts";
-import { directories, expectedBy, idsOf, machineWith, untested } from "./stage.ts";
+import { directories, expectedBy, idsOf, machineWith, untested } from "./helpers.ts";
 
 type Faults = Record<string, (site: DataSite) => unknown>;
 

@@ -20,7 +20,7 @@ import {
 import { LOADS_SHA1_CERTIFICATE } from "../../support/security/sha1-certificates.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { ModelEnsemble, TEMPLATES } from "./model-ensemble.ts";
-import { directories, keptOutput } from "./stage.ts";
+import { directories, keptOutput } from "./helpers.ts";
 
 /** File contents by name. `DIR` is replaced by their directory, and `cfg` is appended to a working zoo.cfg. */
 type Files = Readonly<Record<string, string>>;

@@ -17,7 +17,7 @@ import { range } from "../../support/data/storage.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { startInProcessServer, stopInProcessServers } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
-import { directories, expectedBy, idsOf, untested } from "./stage.ts";
+import { directories, expectedBy, idsOf, untested } from "./helpers.ts";
 
 type Faults = Record<string, () => Promise<Examination>>;
 type Settings = Record<string, string>;

@@ -10,7 +10,7 @@ import { commandProblems } from "../../../src/tools/migrate/plan.ts";
 import { PlanDirectory } from "../../../src/tools/migrate/plan-directory.ts";
 import { SAVED } from "../../support/repository/saved-text.ts";
 import { LINES, ModelEnsemble, TEMPLATES } from "./model-ensemble.ts";
-import { directories } from "./stage.ts";
+import { directories } from "./helpers.ts";
 
 const newDirectory = directories();
 const programsOf = (model: ModelEnsemble) =>

@@ -5,13 +5,13 @@ import * as testing from "../../../src/testing/index.ts";
 import { runNodeTest } from "../../support/repository/node-test.ts";
 
 const SUPPORT = new URL("../../support/fake-timers/", import.meta.url);
-const { scenes } = createRequire(import.meta.url)("../../support/fake-timers/scenes.cjs");
+const { scenarios } = createRequire(import.meta.url)("../../support/fake-timers/scenarios.cjs");
 
 describe("under Vitest's fake timers", () => {
   const fake = () => vi.useFakeTimers();
   const restore = () => vi.useRealTimers();
-  const all: Record<string, () => Promise<void>> = scenes({ testing, connect, fake, restore });
-  for (const [name, play] of Object.entries(all)) it(name, play);
+  const all: Record<string, () => Promise<void>> = scenarios({ testing, connect, fake, restore });
+  for (const [name, run] of Object.entries(all)) it(name, run);
 });
 
 it("under the mock timers of node:test", async () => {

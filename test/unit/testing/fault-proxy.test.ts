@@ -7,19 +7,19 @@ import {
   type TestServer,
 } from "../../../src/testing/index.ts";
 
-const scene = async (
-  play: (zk: TestServer, proxy: FaultProxy, client: Client) => Promise<void>,
+const withProxy = async (
+  run: (zk: TestServer, proxy: FaultProxy, client: Client) => Promise<void>,
 ): Promise<void> => {
   await using zk = await startTestServer();
   await using proxy = await startFaultProxy({ target: zk.connectString });
   await using client = await connect(proxy.connectString, { backoff: { initialMs: 5, maxMs: 20 } });
-  await play(zk, proxy, client);
+  await run(zk, proxy, client);
   proxy.heal();
 };
 
 describe("a fault proxy", () => {
   it("cuts connections: the session resumes on a new one", () =>
-    scene(async (_zk, proxy, client) => {
+    withProxy(async (_zk, proxy, client) => {
       const id = client.session!.id;
       const suspended = client.when("suspended");
       expect(proxy.connectionCount).toBe(1);
@@ -31,7 +31,7 @@ describe("a fault proxy", () => {
     }));
 
   it("drops replies: the request takes effect, but its outcome is unknown", () =>
-    scene(async (zk, proxy, client) => {
+    withProxy(async (zk, proxy, client) => {
       const direct = await zk.connect();
       const created = new Promise<void>((resolve) => {
         void direct.exists("/a", { watch: () => resolve() });
@@ -47,7 +47,7 @@ describe("a fault proxy", () => {
     }));
 
   it("holds requests: nothing happens before it heals", () =>
-    scene(async (zk, proxy, client) => {
+    withProxy(async (zk, proxy, client) => {
       const direct = await zk.connect();
       proxy.hold("toServer");
       const call = client.create("/a");
@@ -58,7 +58,7 @@ describe("a fault proxy", () => {
     }));
 
   it("delays data without reordering it", () =>
-    scene(async (_zk, proxy, client) => {
+    withProxy(async (_zk, proxy, client) => {
       const sequential = (): Promise<string> =>
         client.create("/n-", { mode: "persistent-sequential" }).then(({ path }) => path);
       proxy.delay("30ms", "toServer");
@@ -73,7 +73,7 @@ describe("a fault proxy", () => {
     }));
 
   it("refuses connections until it heals", () =>
-    scene(async (_zk, proxy, client) => {
+    withProxy(async (_zk, proxy, client) => {
       const suspended = client.when("suspended");
       proxy.refuse();
       proxy.cut();

@@ -21,7 +21,7 @@ import { type RecoverCommandOptions, runRecover } from "../../../src/tools/recov
 import { runTool } from "../../support/clients/tool-run.ts";
 import { createBody } from "../../support/data/tree.ts";
 import { DataSite } from "../doctor/data-site.ts";
-import { directories } from "../doctor/stage.ts";
+import { directories } from "../doctor/helpers.ts";
 
 const newDirectory = directories();
 const SERVERS = [1, 2, 3].map((id) => `server.${id}=127.0.0.1:${id}888:${id}999`).join("\n");

@@ -100,14 +100,14 @@ async function ensemblesElect({ startTestEnsemble }) {
  * @param {{ testing: Testing, connect: typeof import("../../../src/client/index.ts").connect, fake: () => void,
  *   restore: () => void }} framework
  */
-function scenes({ testing, connect, fake, restore }) {
-  /** @type {(isFakedBefore: boolean, play: (zk: TestServer) => Promise<void>) => () => Promise<void>} */
-  const scene = (isFakedBefore, play) => async () => {
+function scenarios({ testing, connect, fake, restore }) {
+  /** @type {(isFakedBefore: boolean, run: (zk: TestServer) => Promise<void>) => () => Promise<void>} */
+  const scenario = (isFakedBefore, run) => async () => {
     if (isFakedBefore) fake();
     const zk = await testing.startTestServer({ storage: "disk" });
     try {
       if (!isFakedBefore) fake();
-      await play(zk);
+      await run(zk);
     } finally {
       await zk.close();
       restore();
@@ -118,9 +118,9 @@ function scenes({ testing, connect, fake, restore }) {
     ["before the server starts", true],
     ["while it runs", false],
   ]) {
-    all[`time passes; faked ${when}`] = scene(isFakedBefore, timePasses);
-    all[`connections come back; faked ${when}`] = scene(isFakedBefore, connectionsComeBack);
-    all[`a slow network; faked ${when}`] = scene(isFakedBefore, (zk) =>
+    all[`time passes; faked ${when}`] = scenario(isFakedBefore, timePasses);
+    all[`connections come back; faked ${when}`] = scenario(isFakedBefore, connectionsComeBack);
+    all[`a slow network; faked ${when}`] = scenario(isFakedBefore, (zk) =>
       networksAreSlow(testing, connect, zk),
     );
   }
@@ -135,4 +135,4 @@ function scenes({ testing, connect, fake, restore }) {
   return all;
 }
 
-module.exports = { scenes };
+module.exports = { scenarios };

@@ -8,14 +8,14 @@ import { Cluster } from "./servers/cluster.ts";
 import type { ClusterShape } from "./servers/cluster-shape.ts";
 
 /** What the workloads of a run share: the load generator, a scratch directory, and servers that are already warm. */
-export class Stage implements AsyncDisposable {
+export class BenchContext implements AsyncDisposable {
   /** The options of the current workload. */
   options: BenchOptions;
   readonly load = new LoadProcess(canPin());
   /** A directory on the disk that is measured. It is deleted at the end. */
   readonly scratch: string;
   readonly #kept = new Map<string, AsyncDisposable>();
-  #scene: string | undefined;
+  #fixture: string | undefined;
 
   constructor(options: BenchOptions) {
     this.options = options;
@@ -24,21 +24,21 @@ export class Stage implements AsyncDisposable {
     process.once("exit", () => rmSync(this.scratch, { recursive: true, force: true, maxRetries: 3 }));
   }
 
-  /** Begins a workload. Resources kept by earlier workloads are disposed of, unless they named the same scene. */
-  async enter(scene: string | undefined): Promise<void> {
-    if (scene !== undefined && scene === this.#scene) return;
-    this.#scene = scene;
+  /** Begins a workload. Resources kept by earlier workloads are disposed of, unless they named the same fixture. */
+  async enter(fixture: string | undefined): Promise<void> {
+    if (fixture !== undefined && fixture === this.#fixture) return;
+    this.#fixture = fixture;
     for (const each of [...this.#kept.values()].reverse()) await each[Symbol.asyncDispose]();
     this.#kept.clear();
   }
 
-  /** Returns what `make` returned for this key earlier in the scene, or calls it now. */
+  /** Returns what `make` returned for this key earlier in the fixture, or calls it now. */
   async keep<T extends AsyncDisposable>(key: string, make: () => Promise<T>): Promise<T> {
     if (!this.#kept.has(key)) this.#kept.set(key, await make());
     return this.#kept.get(key) as T;
   }
 
-  /** Disposes of the resource for this key before the scene ends. */
+  /** Disposes of the resource for this key before the fixture ends. */
   async drop(key: string): Promise<void> {
     await this.#kept.get(key)?.[Symbol.asyncDispose]();
     this.#kept.delete(key);
@@ -58,7 +58,7 @@ export class Stage implements AsyncDisposable {
     return cluster;
   }
 
-  /** Returns this side's servers of the current scene, and starts them on first use. */
+  /** Returns this side's servers of the current fixture, and starts them on first use. */
   cluster(name: SubjectName, shape: ClusterShape): Promise<Cluster> {
     return this.keep(name, () => this.startPrepared(name, shape));
   }

@@ -34,14 +34,14 @@ export class DashboardFixture implements AsyncDisposable {
       ...options.config,
     };
     const members = ports.map((port) => ({ kind, config: { "admin.serverPort": port } }));
-    const stage = new DashboardFixture(await EnsembleProcesses.start({ ...options, members, config }), ports);
+    const fixture = new DashboardFixture(await EnsembleProcesses.start({ ...options, members, config }), ports);
     for (const sid of [1, 2, 3])
       await until(
         "the AdminServer",
-        async () => (await fetch(`${stage.urlOf(sid)}commands/ruok`)).ok,
+        async () => (await fetch(`${fixture.urlOf(sid)}commands/ruok`)).ok,
         60_000,
       );
-    return stage;
+    return fixture;
   }
 
   /** The root of a member's AdminServer. */
