@@ -16,7 +16,7 @@ import {
 } from "./run/run-options.ts";
 import { SeedRange } from "./run/seed-range.ts";
 import { runInThreads, serveSeeds } from "./run/seed-threads.ts";
-import { Tally } from "./run/tally.ts";
+import { RunStats } from "./run/run-stats.ts";
 
 /** scripts/sim.mjs bundles and runs this file. See docs/internals/simulation.md. */
 
@@ -72,40 +72,40 @@ const FINISH_MAX_MS = 60_000;
 
 /** Runs the seeds and reports each failure as it occurs. After SIGINT or SIGTERM it starts no more seeds. */
 async function runMany(seeds: SeedRange, jobs: number): Promise<number> {
-  const tally = new Tally();
+  const stats = new RunStats();
   for (const signal of ["SIGINT", "SIGTERM"]) {
     process.on(signal, () => {
       seeds.interrupt();
-      setTimeout(() => process.exit(summarize(tally, seeds)), FINISH_MAX_MS).unref();
+      setTimeout(() => process.exit(summarize(stats, seeds)), FINISH_MAX_MS).unref();
     });
   }
   const take = (done: EnsembleRun): void => {
     report(done);
-    tally.add(done);
-    if (tally.seeds % 500 === 0) console.log(tally.progress());
+    stats.add(done);
+    if (stats.seeds % 500 === 0) console.log(stats.progress());
   };
   await runInThreads(seeds, jobs, take, (seed, error) => {
-    tally.addCrash();
+    stats.addCrash();
     console.log(`seed ${seed}: the run threw ${error}\n  again: ${commandOf(`--seed ${seed}`)}`);
   });
-  return summarize(tally, seeds);
+  return summarize(stats, seeds);
 }
 
 /** Prints the summary, and returns the exit code. */
-function summarize(tally: Tally, { remaining: { first, count } }: SeedRange): number {
-  for (const line of tally.lines()) console.log(line);
+function summarize(stats: RunStats, { remaining: { first, count } }: SeedRange): number {
+  for (const line of stats.lines()) console.log(line);
   if (count > 0) console.log(`interrupted; to resume: ${commandOf(`--from ${first} --seeds ${count}`)}`);
-  if (tally.violations > 0) return 1;
+  if (stats.violations > 0) return 1;
   return count > 0 ? INTERRUPTED : 0;
 }
 
 async function runOne(seed: number): Promise<number> {
-  const tally = new Tally();
+  const stats = new RunStats();
   const done = await run(seed, !values.quiet);
   report(done);
-  tally.add(done);
+  stats.add(done);
   console.log(`trace ${done.hash}, ${done.events} events`);
-  for (const line of tally.lines()) console.log(line);
+  for (const line of stats.lines()) console.log(line);
   return done.violation === undefined ? 0 : 1;
 }
 

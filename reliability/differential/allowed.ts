@@ -1,4 +1,4 @@
-import type { RecordedStep } from "./play.ts";
+import type { RecordedStep } from "./run-stream.ts";
 
 /** The lines of both implementations at one position in a stream. */
 export interface Difference {

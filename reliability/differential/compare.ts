@@ -1,6 +1,6 @@
 import { ALLOWANCES, type Difference } from "./allowed.ts";
-import { play, type Recording } from "./play.ts";
-import type { Site } from "./site.ts";
+import { runStream, type Recording } from "./run-stream.ts";
+import type { Deployment } from "./deployment.ts";
 import type { Stream } from "./stream.ts";
 import { transcribe } from "./transcribe.ts";
 
@@ -13,9 +13,9 @@ export interface Comparison {
 }
 
 /** The two sides of a comparison. */
-export interface Sites {
-  readonly ours: Site;
-  readonly theirs: Site;
+export interface Deployments {
+  readonly ours: Deployment;
+  readonly theirs: Deployment;
 }
 
 /** The result of one stream, with Menagerie's recording. */
@@ -45,8 +45,8 @@ export function compare(ours: Recording, theirs: Recording): Comparison {
   return { allowed };
 }
 
-function playOn(name: string, stream: Stream, site: Site): Promise<Recording> {
-  return play(stream, site).catch((cause) => {
+function runOn(name: string, stream: Stream, deployment: Deployment): Promise<Recording> {
+  return runStream(stream, deployment).catch((cause) => {
     throw new Error(`${name} did not finish the stream.`, { cause });
   });
 }
@@ -55,16 +55,16 @@ function playOn(name: string, stream: Stream, site: Site): Promise<Recording> {
  * Runs a stream on both sides and compares the results. Apache's threads can race, so Apache is rerun after a
  * difference. Menagerie runs only once, and its recording must match one complete recording of Apache.
  */
-export async function evaluate(stream: Stream, { ours, theirs }: Sites): Promise<Verdict> {
+export async function evaluate(stream: Stream, { ours, theirs }: Deployments): Promise<Verdict> {
   const [recording, first] = await Promise.all([
-    playOn("Menagerie", stream, ours),
-    playOn("Apache", stream, theirs),
+    runOn("Menagerie", stream, ours),
+    runOn("Apache", stream, theirs),
   ]);
   const superseded: Difference[] = [];
   let comparison = compare(recording, first);
   while (comparison.difference !== undefined && superseded.length < APACHE_REPLAYS_MAX) {
     superseded.push(comparison.difference);
-    comparison = compare(recording, await playOn("Apache", stream, theirs));
+    comparison = compare(recording, await runOn("Apache", stream, theirs));
   }
   return { ...comparison, recording, superseded };
 }

@@ -2,7 +2,7 @@
 import { Command, Option } from "commander";
 import { wholeNumber } from "../reports/command.ts";
 import { PLANTED_SETTING, search } from "./search.ts";
-import { Site } from "./site.ts";
+import { Deployment } from "./deployment.ts";
 
 const options = new Command("npm run prove -- differential")
   .option("--requests <count>", "requests for each number of servers", wholeNumber(1), 1_000_000)
@@ -15,17 +15,17 @@ const options = new Command("npm run prove -- differential")
   .opts<{ requests: number; seed: number; servers?: string; plant?: true }>();
 
 for (const servers of options.servers === undefined ? [1, 3] : [Number(options.servers)]) {
-  const sites = { ours: new Site(), theirs: new Site() };
-  const dispose = (): Promise<unknown> => Promise.all([sites.ours.dispose(), sites.theirs.dispose()]);
+  const deployments = { ours: new Deployment(), theirs: new Deployment() };
+  const dispose = (): Promise<unknown> => Promise.all([deployments.ours.dispose(), deployments.theirs.dispose()]);
   const interrupt = (): Promise<never> => dispose().then(() => process.exit(1));
   for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, interrupt);
   try {
     console.log(`Comparing ${servers === 1 ? "standalone servers" : "ensembles of three servers"}.`);
-    await sites.theirs.start("apache-3.9", servers);
-    await sites.ours.start("menagerie", servers, options.plant ? PLANTED_SETTING : {});
-    const { tally, finding } = await search(sites, options, console.log);
+    await deployments.theirs.start("apache-3.9", servers);
+    await deployments.ours.start("menagerie", servers, options.plant ? PLANTED_SETTING : {});
+    const { stats, finding } = await search(deployments, options, console.log);
     if (finding === undefined)
-      console.log(`${tally}\n${tally.requests} requests, no undocumented difference.`);
+      console.log(`${stats}\n${stats.requests} requests, no undocumented difference.`);
     else process.exitCode = 1;
   } finally {
     await dispose();

@@ -139,7 +139,7 @@ export class RandomRequests {
     );
   }
 
-  /** The zxid in this request counts back from the latest one. The player replaces it with the real value. */
+  /** The zxid in this request counts back from the latest one. The runner replaces it with the real value. */
   setWatches(): Request {
     const paths = (): string[] => this.#rng.upTo(2, () => this.#readPath());
     const lasting = this.#rng.oneIn(2) ? { persistent: paths(), recursive: paths() } : {};

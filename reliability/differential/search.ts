@@ -1,9 +1,9 @@
 import type { Difference } from "./allowed.ts";
-import { evaluate, formatDifference, type Sites } from "./compare.ts";
+import { evaluate, formatDifference, type Deployments } from "./compare.ts";
 import { generateStream } from "./generate.ts";
 import { shrink } from "./shrink.ts";
 import { formatStream, type Stream } from "./stream.ts";
-import { Tally } from "./tally.ts";
+import { StreamStats } from "./stream-stats.ts";
 
 /** A setting that makes only Menagerie behave differently, to show that the check can fail. */
 export const PLANTED_SETTING = { skipACL: "yes" } as const;
@@ -16,10 +16,10 @@ export interface Finding {
 
 const PROGRESS_EVERY_STREAMS = 50;
 
-async function shrinkFinding(first: Finding, sites: Sites): Promise<Finding> {
+async function shrinkFinding(first: Finding, deployments: Deployments): Promise<Finding> {
   let shortest = first;
   const fails = async (stream: Stream): Promise<boolean> => {
-    const { difference } = await evaluate(stream, sites);
+    const { difference } = await evaluate(stream, deployments);
     if (difference !== undefined) shortest = { stream, difference };
     return difference !== undefined;
   };
@@ -30,28 +30,28 @@ async function shrinkFinding(first: Finding, sites: Sites): Promise<Finding> {
 
 /** Compares the streams of consecutive seeds until enough requests have matched or one stream differs. */
 export async function search(
-  sites: Sites,
+  deployments: Deployments,
   options: { readonly seed: number; readonly requests: number },
   log: (text: string) => void,
-): Promise<{ tally: Tally; finding?: Finding }> {
-  const tally = new Tally();
-  for (let seed = options.seed; tally.requests < options.requests; seed++) {
-    const stream = generateStream(seed, sites.ours.ports.length);
-    const verdict = await evaluate(stream, sites).catch((cause) => {
+): Promise<{ stats: StreamStats; finding?: Finding }> {
+  const stats = new StreamStats();
+  for (let seed = options.seed; stats.requests < options.requests; seed++) {
+    const stream = generateStream(seed, deployments.ours.ports.length);
+    const verdict = await evaluate(stream, deployments).catch((cause) => {
       throw new Error(`Seed ${seed} failed.`, { cause });
     });
     const { difference, superseded } = verdict;
     if (difference !== undefined) {
       log(`Seed ${seed} differs. ${formatDifference(difference)}`);
-      const finding = await shrinkFinding({ stream, difference }, sites);
+      const finding = await shrinkFinding({ stream, difference }, deployments);
       log(`The shortest stream:\n${formatStream(finding.stream)}\n${formatDifference(finding.difference)}`);
-      return { tally, finding };
+      return { stats, finding };
     }
     for (const each of superseded)
-      log(`Seed ${seed} matched only when Apache played again. ${formatDifference(each)}`);
-    tally.add(stream, verdict);
+      log(`Seed ${seed} matched only when it was rerun on Apache. ${formatDifference(each)}`);
+    stats.add(stream, verdict);
     if (seed % PROGRESS_EVERY_STREAMS === 0)
-      log(`${tally.requests} requests have matched, up to seed ${seed}.`);
+      log(`${stats.requests} requests have matched, up to seed ${seed}.`);
   }
-  return { tally };
+  return { stats };
 }

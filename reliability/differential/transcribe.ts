@@ -5,7 +5,7 @@ import {
   type Names,
 } from "../../test/interop/support/replies.ts";
 import type { Received } from "./link.ts";
-import type { RecordedStep, Recording } from "./play.ts";
+import type { RecordedStep, Recording } from "./run-stream.ts";
 
 /**
  * Symbolic names for the zxids, times and session ids of one recording. They are equal on servers that behave alike.

@@ -69,13 +69,13 @@ export class FaultRun {
 
   async #underLoad(faults: readonly Fault[]): Promise<void> {
     const { ensemble } = this.#testbed;
-    const { beatMs, seed } = this.#recording.options;
+    const { beatMs: intervalMs, seed } = this.#recording.options;
     const servers = ensemble.members.map(({ address }) => address);
     await this.#herd.join();
     const workload = await Workload.start({
       servers,
       depth: 1,
-      pauseMs: beatMs,
+      pauseMs: intervalMs,
       sessionTimeoutMs: 15_000,
       seed,
     });
@@ -101,13 +101,13 @@ export class FaultRun {
 
   #load(servers: readonly string[]): Promise<unknown> {
     const { signal } = this.#ending;
-    const { beatMs, seed } = this.#recording.options;
+    const { beatMs: intervalMs, seed } = this.#recording.options;
     const count = (): void => void this.#recording.acknowledgedAtMs.push(this.#now());
     const rng = createPrng(seed);
     this.#herd.startWriting();
     return Promise.all([
-      useObjects({ servers, history: this.#objects, rng, reads: "fenced", beatMs, signal }),
-      ...servers.map((server) => probe(server, beatMs, signal, count)),
+      useObjects({ servers, history: this.#objects, rng, reads: "fenced", intervalMs, signal }),
+      ...servers.map((server) => probe(server, intervalMs, signal, count)),
       this.#watchForStalls(),
     ]);
   }
@@ -162,14 +162,14 @@ export class FaultRun {
     if (workload.history.totals.acknowledged === 0)
       findings.recovery!.push("no write of the mixed load succeeded");
     findings.herd = await this.#herd.leave();
-    const { evidence, complaints } = await gatherEvidence(this.#testbed.ensemble, workload);
+    const { evidence, mismatches } = await gatherEvidence(this.#testbed.ensemble, workload);
     saveJson(
       this.#folder,
       "trees",
       [...evidence.trees].map(([sid, tree]) => ({ sid, znodes: [...tree.values()] })),
     );
     await workload.close();
-    Object.assign(findings, findingsByCheck(evidence), { digests: complaints });
+    Object.assign(findings, findingsByCheck(evidence), { digests: mismatches });
   }
 
   async #watchForStalls(): Promise<void> {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 /** Holds the namespaces that the run has left, so that it can verify that it is no longer in them. */
 const OUTER = "PROOF_OUTER_NAMESPACES";
 const UNSHARE = ["--net", "--mount", ...(process.getuid?.() === 0 ? [] : ["--map-root-user"])];
-const NOBODYS_MAC = "02:00:00:00:00:ff";
+const UNUSED_MAC = "02:00:00:00:00:ff";
 
 const ownNamespaces = (): string[] => ["net", "mnt"].map((kind) => readlinkSync(`/proc/self/ns/${kind}`));
 
@@ -71,7 +71,7 @@ export class Namespaces {
 
   /** Drops all packets in one direction. They go to a network card that does not exist, so the sender gets no error. */
   drop(from: number, to: number): void {
-    this.#ip(this.launcher(from), `neighbour replace ${this.host(to)} lladdr ${NOBODYS_MAC} dev eth0`);
+    this.#ip(this.launcher(from), `neighbour replace ${this.host(to)} lladdr ${UNUSED_MAC} dev eth0`);
   }
 
   /** Delivers the packets of a server again. */

@@ -4,7 +4,7 @@ import { connectLazily, ZooKeeperError } from "../../src/client/index.ts";
 /** Writes through one server at a steady rate until the signal fires. Gaps show when that server was unavailable. */
 export async function probe(
   server: string,
-  beatMs: number,
+  intervalMs: number,
   signal: AbortSignal,
   onAcknowledged: () => void,
 ): Promise<void> {
@@ -17,7 +17,7 @@ export async function probe(
     await client.set("/probe", "").then(onAcknowledged, (error) => {
       if (!(error instanceof ZooKeeperError)) throw error;
     });
-    await sleep(beatMs - (performance.now() % beatMs) + 1);
+    await sleep(intervalMs - (performance.now() % intervalMs) + 1);
   }
   await client.close();
 }

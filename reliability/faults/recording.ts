@@ -7,7 +7,7 @@ export interface RunOptions {
   readonly minutes: number;
   readonly clients: number;
   readonly seed: number;
-  /** The pause between two requests of each busy client. */
+  /** The pause between two requests of each busy client: `--interval-ms`, under its key in stored runs. */
   readonly beatMs: number;
   /** How long a fault lasts once it has taken effect, and how long the fault-free period after it lasts. */
   readonly holdMs: number;

@@ -19,9 +19,9 @@ export function windowsWithoutService(
 export function throughput(
   acknowledgedAtMs: readonly number[],
   durationMs: number,
-  beatMs: number,
+  intervalMs: number,
 ): [number, number][] {
-  const stepMs = beatMs * Math.ceil(Math.max(500, durationMs / POINTS_MAX) / beatMs);
+  const stepMs = intervalMs * Math.ceil(Math.max(500, durationMs / POINTS_MAX) / intervalMs);
   const counts = new Uint32Array(Math.floor(durationMs / stepMs));
   for (const atMs of acknowledgedAtMs)
     if (atMs < counts.length * stepMs) counts[Math.floor(atMs / stepMs)]!++;

@@ -4,7 +4,7 @@ import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
 import { build } from "esbuild";
 import type { Problem } from "./check.ts";
-import { INPUT_BYTES_MAX } from "./vary.ts";
+import { INPUT_BYTES_MAX } from "./mutate.ts";
 
 /** What to fuzz: the export `name` of the module `file`. */
 export interface Job {

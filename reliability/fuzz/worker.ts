@@ -6,7 +6,7 @@ import { check } from "./check.ts";
 import { Coverage } from "./coverage.ts";
 import type { Message, WorkerJob } from "./supervise.ts";
 import type { Target } from "./target.ts";
-import { vary } from "./vary.ts";
+import { mutate } from "./mutate.ts";
 
 const BATCH_MIN = 32;
 const BATCH_MAX = 4096;
@@ -63,7 +63,7 @@ async function keepNewCoverage(inputs: readonly Buffer[]): Promise<boolean> {
 /** An input that this run has not generated before, so that only distinct inputs are counted. */
 function newInput(): Buffer {
   for (;;) {
-    const input = vary(corpus, rng);
+    const input = mutate(corpus, rng);
     const key = crc32(input) | 0;
     if (made.size < made.add(key).size) return input;
   }

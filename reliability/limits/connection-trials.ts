@@ -4,7 +4,7 @@ import { FRAME_BYTES_MAX } from "../../src/protocol/frame.ts";
 import { frame, WireClient } from "../../test/support/clients/wire-client.ts";
 import { count, MIB } from "../reports/report.ts";
 import { startHelper } from "./helpers.ts";
-import { RESIDENTS, type Target, type Trial } from "./trial.ts";
+import { BASELINE_SESSIONS, type Target, type Trial } from "./trial.ts";
 import { LONG_MS, openSessions, reads, SHORT_MS } from "./wire-sessions.ts";
 
 const EPHEMERAL = 1;
@@ -24,7 +24,7 @@ async function staySilent(
   const slowest = (field: "slowestResetMs" | "slowestCloseMs"): number =>
     Math.max(...results.map((each) => each[field]));
   assert.equal(reset + closed, connections, "some connections did not reach the server");
-  assert(slowest("slowestResetMs") < REJECTION_MS_MAX, "a refusal was slow");
+  assert(slowest("slowestResetMs") < REJECTION_MS_MAX, "a rejection was slow");
   await logs(rejection ?? /nothing was received for more than/);
   const rejected =
     reset === 0 ? "" : `, ${count(reset)} refused within ${count(slowest("slowestResetMs"))} ms`;
@@ -53,8 +53,8 @@ async function stalledReaders({ port, client, size, reaches }: Target): Promise<
   const requests = reads("/large", false, 10_000);
   const sessions = await openSessions(port, size(200), SHORT_MS, ({ socket }) => socket.pause());
   for (const session of sessions) session.send(requests);
-  await reaches("global_sessions", RESIDENTS);
-  await reaches("num_alive_connections", RESIDENTS + 1);
+  await reaches("global_sessions", BASELINE_SESSIONS);
+  await reaches("num_alive_connections", BASELINE_SESSIONS + 1);
   for (const session of sessions) session.destroy();
   await client.delete("/large");
   return `${sessions.length} clients ask for 10 GB each and read nothing; their sessions expire`;
@@ -103,7 +103,7 @@ async function neverPings({ port, size, reaches }: Target): Promise<string> {
   });
   const ms = (await Promise.all(lifetimes)).sort((a, b) => a - b);
   assert(ms[0]! > SHORT_MS * 0.95, `a session ended after only ${count(ms[0]!)} ms`);
-  await reaches("global_sessions", RESIDENTS);
+  await reaches("global_sessions", BASELINE_SESSIONS);
   const again = await WireClient.connect(port, {
     sessionId: first!.session.sessionId,
     passwd: first!.session.passwd!,

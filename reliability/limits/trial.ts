@@ -39,7 +39,7 @@ const KEPT_MIB_MAX = 24;
 const TIMEOUT_MS = 60_000;
 const TRIAL_DEADLINE_MS = 600_000;
 /** The trial's own client and the bystander. */
-export const RESIDENTS = 2;
+export const BASELINE_SESSIONS = 2;
 /** The columns of the row that {@link runTrial} returns. */
 export const COLUMNS = [
   "trial",
@@ -104,9 +104,9 @@ async function attempt(trial: Trial, target: Target): Promise<{ scope: string; f
   const deadline = sleep(TRIAL_DEADLINE_MS).then(() => Promise.reject(new Error("the trial does not end")));
   try {
     const scope = await Promise.race([trial.run(target), deadline]);
-    await target.reaches("global_sessions", RESIDENTS);
+    await target.reaches("global_sessions", BASELINE_SESSIONS);
     // The `mntr` query itself uses a connection.
-    await target.reaches("num_alive_connections", RESIDENTS + 1);
+    await target.reaches("num_alive_connections", BASELINE_SESSIONS + 1);
     for (const metric of ["watch_count", "ephemerals_count"]) await target.reaches(metric, 0);
     return { scope, findings: [] };
   } catch (error) {

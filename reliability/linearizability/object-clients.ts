@@ -12,7 +12,7 @@ export interface ObjectLoad {
   /** The read mode of the clients that are pinned to one server. */
   readonly reads: ReadMode;
   /** All clients start an operation on the same object once per period, so they overlap even under a light load. */
-  readonly beatMs: number;
+  readonly intervalMs: number;
   readonly signal: AbortSignal;
 }
 
@@ -30,7 +30,7 @@ export async function useObjects(load: ObjectLoad): Promise<void> {
 
 async function runSession(
   servers: string,
-  { history, rng, reads, beatMs, signal }: ObjectLoad,
+  { history, rng, reads, intervalMs, signal }: ObjectLoad,
 ): Promise<void> {
   const client = connectLazily(servers, {
     serverOrder: "asListed",
@@ -41,9 +41,9 @@ async function runSession(
   });
   const session = new ObjectSession(client, history, rng, reads);
   while (!signal.aborted && !session.isOver) {
-    const beat = Math.round(performance.now() / beatMs) + 1;
-    await sleep(beat * beatMs - performance.now());
-    await session.operate(MODELS[beat % MODELS.length]!);
+    const tick = Math.round(performance.now() / intervalMs) + 1;
+    await sleep(tick * intervalMs - performance.now());
+    await session.operate(MODELS[tick % MODELS.length]!);
   }
   session.end();
   await client.close();

@@ -64,7 +64,7 @@ async function record(faults: readonly Fault[], seed: number, reads: ReadMode): 
   try {
     await testbed.heal();
     const servers = testbed.ensemble.members.map(({ address }) => address);
-    const load = useObjects({ servers, history, rng, reads, beatMs: 25, signal: ending.signal });
+    const load = useObjects({ servers, history, rng, reads, intervalMs: 25, signal: ending.signal });
     for (const fault of faults) {
       await sleep(HOLD_MS);
       const faultContext = await faultContextOf(testbed, rng);

@@ -86,7 +86,7 @@ async function tryMutants(): Promise<boolean> {
   }
   progress.firstPass ??= Object.keys(progress.noticed);
   save();
-  console.log(`${path} tells which test noticed each mutant.`);
+  console.log(`${path} lists the test that killed each mutant.`);
   return report(mutants, progress, JSON.parse(readFileSync("reliability/mutation/reasons.json", "utf8")));
 }
 

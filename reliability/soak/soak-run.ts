@@ -28,7 +28,7 @@ const SAMPLES = 360;
 const COUNTS = ["zk_znode_count", "zk_ephemerals_count", "zk_watch_count", "zk_global_sessions"];
 
 /** Runs one short-lived client per period against three server processes, and stores the measurements in the folder. */
-export async function runSoak(durationMs: number, beatMs: number, folder: string): Promise<void> {
+export async function runSoak(durationMs: number, intervalMs: number, folder: string): Promise<void> {
   const soak: Soak = {
     samples: [],
     findings: { requests: [], leftovers: [NOT_RUN], equalTrees: [NOT_RUN] },
@@ -45,7 +45,7 @@ export async function runSoak(durationMs: number, beatMs: number, folder: string
     await founder.close();
     await sleep(1_000);
     const before = await counts(ensemble.members);
-    await churn(ensemble, soak, { durationMs, beatMs, folder });
+    await churn(ensemble, soak, { durationMs, intervalMs, folder });
     const isEmpty = async (): Promise<boolean> =>
       (await sleep(1_000).then(() => counts(ensemble.members))) === before;
     soak.findings.leftovers = [];
@@ -64,7 +64,7 @@ export async function runSoak(durationMs: number, beatMs: number, folder: string
 async function churn(
   { members, connectString }: EnsembleProcesses,
   soak: Soak,
-  { durationMs, beatMs, folder }: { durationMs: number; beatMs: number; folder: string },
+  { durationMs, intervalMs, folder }: { durationMs: number; intervalMs: number; folder: string },
 ): Promise<void> {
   const resident = await connect(connectString);
   const start = performance.now();
@@ -75,7 +75,7 @@ async function churn(
       if (!(error instanceof ZooKeeperError)) throw error;
       soak.findings.requests.push(`${Math.round(atMs / 1000)} s: ${error}`);
     }
-    await sleep(beatMs - (performance.now() % beatMs) + 1);
+    await sleep(intervalMs - (performance.now() % intervalMs) + 1);
     atMs = performance.now() - start;
     if (atMs < (soak.samples.length * durationMs) / SAMPLES) continue;
     soak.samples.push({ atMs, requests, servers: await Promise.all(members.map(measure)) });

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { emptyPlace } from "../../examples/stage.ts";
 import * as recipes from "../../src/recipes/index.ts";
 import { startTestServer } from "../../src/testing/index.ts";
-import { EXAMPLES, playExample } from "../support/repository/examples.ts";
+import { EXAMPLES, runExample } from "../support/repository/examples.ts";
 import { docsPath, readDocs, withSection } from "./generated-section.ts";
 
 const source = (file: string): string =>
@@ -13,7 +13,7 @@ const fenced = (language: string, text: string): string => `\`\`\`${language}\n$
 
 async function outputOf(name: string): Promise<string> {
   await using zk = await startTestServer();
-  return await playExample(name, zk.connectString);
+  return await runExample(name, zk.connectString);
 }
 
 // `npx vitest run test/docs/examples.test.ts -u` regenerates the sections.
@@ -30,9 +30,9 @@ describe("each example's page shows its current source and output", () => {
 describe("an example can be rerun on the same server, with the same output", () => {
   it.each(Object.keys(EXAMPLES))("%s", async (name) => {
     await using zk = await startTestServer();
-    const play = async () => playExample(name, await emptyPlace(zk.connectString, name));
-    const first = await play();
-    expect(await play()).toBe(first);
+    const runOnce = async () => runExample(name, await emptyPlace(zk.connectString, name));
+    const first = await runOnce();
+    expect(await runOnce()).toBe(first);
   });
 });
 

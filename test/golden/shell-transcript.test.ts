@@ -78,7 +78,7 @@ function addressed(typed: string, address: string): string {
   return typed.replaceAll("localhost:22200", address).replaceAll("localhost:22299", "127.0.0.1:1");
 }
 
-async function play(name: string, address: string): Promise<{ ours: unknown[]; recorded: unknown[] }> {
+async function replay(name: string, address: string): Promise<{ ours: unknown[]; recorded: unknown[] }> {
   const { banner, commands, exitCode } = readTranscript(FILES(name));
   const recorder = new RecordedShell(address);
   const ours: unknown[] = [];
@@ -139,7 +139,7 @@ describe("the recorded transcript of Apache's zkCli 3.8.0", () => {
   });
 
   it.each(["T1", "T2", "T3", "T4"])("%s", async (name) => {
-    const { ours, recorded } = await play(name, first.address);
+    const { ours, recorded } = await replay(name, first.address);
     expect(ours).toEqual(recorded);
   });
 
@@ -182,7 +182,7 @@ describe("the recorded transcript of Apache's zkCli 3.8.0", () => {
   });
 
   it("T5, on a fresh server", async () => {
-    const { ours, recorded } = await play("T5", second.address);
+    const { ours, recorded } = await replay("T5", second.address);
     expect(ours).toEqual(recorded);
   });
 

@@ -41,7 +41,7 @@ function sortChildren(frame: Buffer): Buffer {
   return writer.take(0);
 }
 
-function play(client: Client, id: string, difference: Difference = {}): void {
+function replay(client: Client, id: string, difference: Difference = {}): void {
   const { frames, isClosedByServer } = exchange(id);
   for (const frame of frames) if (frame.from === "client") client.send(frame.payload);
   let expected: Buffer[] = frames
@@ -89,33 +89,33 @@ describe("conversations recorded on 3.8.0 (client-protocol 14)", () => {
   });
   const main = harness.open();
 
-  it("G1: a new session", () => play(main, "G1"));
+  it("G1: a new session", () => replay(main, "G1"));
 
   it("G2, G3: a second session without the readOnly byte, and its close", () => {
     const second = harness.open();
-    play(second, "G2");
-    play(second, "G3");
+    replay(second, "G2");
+    replay(second, "G3");
   });
 
   for (let n = 4; n <= 42; n++) {
     const id = `G${n}`;
     it(`${id}: ${exchange(id).title}`, () => {
       if (TIMES[id] !== undefined) harness.setWall(TIMES[id]);
-      play(main, id, DIFFERENCES[id]);
+      replay(main, id, DIFFERENCES[id]);
     });
   }
 
   for (const id of ["G43", "G44"]) {
-    it(`${id}: ${exchange(id).title}, on a new connection`, () => play(harness.connect(), id));
+    it(`${id}: ${exchange(id).title}, on a new connection`, () => replay(harness.connect(), id));
   }
 
   it("G45: reconnect of the same session", () => {
-    play(harness.open(), "G45");
+    replay(harness.open(), "G45");
     expect(main.isClosed, "the connection that had it is closed").toBe(true);
   });
 
   it("G46: reconnect with a wrong password; unlike in Apache, the healthy connection stays open", () => {
-    play(harness.open(), "G46");
+    replay(harness.open(), "G46");
   });
 
   it("G47: reconnect of an expired session", () => {
@@ -123,10 +123,10 @@ describe("conversations recorded on 3.8.0 (client-protocol 14)", () => {
     expect(client.sessionId.key).toBe("10000309d130004");
     harness.drop(client.id);
     harness.advance(4000);
-    play(harness.open(), "G47");
+    replay(harness.open(), "G47");
   });
 
-  it("G48: a client that has seen a later zxid than the server", () => play(harness.open(), "G48"));
+  it("G48: a client that has seen a later zxid than the server", () => replay(harness.open(), "G48"));
 
   it("every logged digest is correct", () => {
     expect(harness.digestMismatches).toEqual([]);
@@ -145,17 +145,17 @@ describe("conversations recorded on 3.10.0-SNAPSHOT (client-protocol 14.1)", () 
 
   it("G52: the header of a notification carries the zxid", () => {
     harness.setWall(0x1a1fd053c00);
-    play(client, "G52");
+    replay(client, "G52");
   });
 
   it("G53: create2 in a multi returns type 15 and a Stat", () => {
     harness.setWall(0x1a1fd053c07);
-    play(client, "G53");
+    replay(client, "G53");
   });
 
-  it("G54: check outside a multi is rejected", () => play(harness.connect(), "G54"));
+  it("G54: check outside a multi is rejected", () => replay(harness.connect(), "G54"));
 
-  it("G55: an event of setWatches keeps zxid -1", () => play(client, "G55"));
+  it("G55: an event of setWatches keeps zxid -1", () => replay(client, "G55"));
 });
 
 describe("the comparison itself", () => {
@@ -163,13 +163,13 @@ describe("the comparison itself", () => {
     const harness = new CoreHarness();
     const client = harness.open();
     client.send(connectPayload());
-    expect(() => play(client, "G4")).toThrow();
+    expect(() => replay(client, "G4")).toThrow();
   });
 
   it("every conversation is replayed or explicitly excluded", () => {
-    const played = [...Array.from({ length: 48 }, (_, i) => `G${i + 1}`), ...["G52", "G53", "G54", "G55"]];
+    const replayed = [...Array.from({ length: 48 }, (_, i) => `G${i + 1}`), ...["G52", "G53", "G54", "G55"]];
     const leftOut = ["G49", "G50", "G51"];
-    expect([...played, ...leftOut].sort()).toEqual([...exchanges.keys()].sort());
+    expect([...replayed, ...leftOut].sort()).toEqual([...exchanges.keys()].sort());
     expect(exchange("G30").frames[0]!.payload.readInt32BE(4)).toBe(OpCode.addWatch);
   });
 });

@@ -4,7 +4,7 @@ import { check } from "../../reliability/fuzz/check.ts";
 import { readCorpus } from "../../reliability/fuzz/corpus.ts";
 import { PLAN } from "../../reliability/fuzz/plan.ts";
 import type { Target } from "../../reliability/fuzz/target.ts";
-import { vary } from "../../reliability/fuzz/vary.ts";
+import { mutate } from "../../reliability/fuzz/mutate.ts";
 import { createPrng } from "../../src/base/prng.ts";
 
 // Loading most of the product must not count against the timeout of a test.
@@ -18,7 +18,7 @@ test.each(PLAN)("$name reads its corpus and some seeded variations", async ({ na
   const stored = readCorpus(name);
   const corpus = [...target.seeds.map((seed) => Buffer.from(seed)), ...stored];
   const rng = createPrng(1);
-  const variations = Array.from({ length: Math.ceil(inputs / 5000) }, () => vary(corpus, rng));
+  const variations = Array.from({ length: Math.ceil(inputs / 5000) }, () => mutate(corpus, rng));
   for (const input of [...stored, ...variations])
     expect(await check(target, input), input.toString("base64")).toBeUndefined();
 });

@@ -7,7 +7,7 @@ import { CLI_SCRIPTS } from "./zk-cli-scripts.ts";
 const KINDS: readonly SubjectKind[] = [SUBJECT, "apache-3.8"];
 const CONFIG = { ...COMMON_CONFIG, enforceQuota: true };
 
-async function playOn(kind: SubjectKind, steps: readonly CliStep[]): Promise<CliResult[]> {
+async function runOn(kind: SubjectKind, steps: readonly CliStep[]): Promise<CliResult[]> {
   const subject = await startSubject(kind, { config: CONFIG });
   const cli = await ZkCli.start(subject.address);
   try {
@@ -23,7 +23,7 @@ async function playOn(kind: SubjectKind, steps: readonly CliStep[]): Promise<Cli
 
 describe("Apache's zkCli 3.8 prints the same output on our server and on Apache 3.8", () => {
   test.each(CLI_SCRIPTS)("%s", async (_name, steps) => {
-    const [ours, theirs] = await Promise.all(KINDS.map((kind) => playOn(kind, steps)));
+    const [ours, theirs] = await Promise.all(KINDS.map((kind) => runOn(kind, steps)));
     expect(ours).toEqual(theirs);
     expect(ours!.flatMap((answer) => answer.printed).length).toBeGreaterThan(steps.length / 2);
   });

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { compare } from "../../../reliability/differential/compare.ts";
 import type { Received } from "../../../reliability/differential/link.ts";
-import { play, type Recording } from "../../../reliability/differential/play.ts";
+import { runStream, type Recording } from "../../../reliability/differential/run-stream.ts";
 import { PLANTED_SETTING, search } from "../../../reliability/differential/search.ts";
-import { Site } from "../../../reliability/differential/site.ts";
+import { Deployment } from "../../../reliability/differential/deployment.ts";
 import { formatStream, type Stream } from "../../../reliability/differential/stream.ts";
 import { addWatch, create, getData, multi, setData } from "../support/requests.ts";
 
@@ -24,18 +24,18 @@ const MUST_OCCUR = [
 ];
 
 /** Starts both sides for the enclosing suite, and adds the seeded run to it. */
-function defineSeededRun(servers: number): { ours: Site; theirs: Site } {
-  const sites = { ours: new Site(), theirs: new Site() };
-  beforeAll(() => sites.theirs.start("apache-3.9", servers));
-  beforeAll(() => sites.ours.start("menagerie", servers));
-  afterAll(() => Promise.all([sites.ours.dispose(), sites.theirs.dispose()]));
+function defineSeededRun(servers: number): { ours: Deployment; theirs: Deployment } {
+  const deployments = { ours: new Deployment(), theirs: new Deployment() };
+  beforeAll(() => deployments.theirs.start("apache-3.9", servers));
+  beforeAll(() => deployments.ours.start("menagerie", servers));
+  afterAll(() => Promise.all([deployments.ours.dispose(), deployments.theirs.dispose()]));
 
   test("10,000 random requests give the same results as on Apache", async () => {
-    const { finding, tally } = await search(sites, { seed: 1, requests: 10_000 }, console.log);
+    const { finding, stats } = await search(deployments, { seed: 1, requests: 10_000 }, console.log);
     expect(finding?.difference).toBeUndefined();
-    expect(MUST_OCCUR.filter((name) => !tally.counts.has(name))).toEqual([]);
+    expect(MUST_OCCUR.filter((name) => !stats.counts.has(name))).toEqual([]);
   });
-  return sites;
+  return deployments;
 }
 
 describe("three servers", () => {
@@ -43,13 +43,13 @@ describe("three servers", () => {
 });
 
 describe("a standalone server", () => {
-  const sites = defineSeededRun(1);
+  const deployments = defineSeededRun(1);
 
   test("an injected difference is found and shrunk", async () => {
-    const ours = new Site();
+    const ours = new Deployment();
     onTestFinished(() => ours.dispose());
     await ours.start("menagerie", 1, PLANTED_SETTING);
-    const { finding } = await search({ ...sites, ours }, { seed: 1, requests: 10_000 }, () => undefined);
+    const { finding } = await search({ ...deployments, ours }, { seed: 1, requests: 10_000 }, () => undefined);
     // Without ACL checks, a watcher gets events for a znode that it may not read.
     expect(finding?.difference.ours).toMatch(/^event /);
     expect(formatStream(finding!.stream)).toContain(" acl=");
@@ -63,7 +63,7 @@ describe("a standalone server", () => {
       getData("/t/a"),
     ];
     const stream: Stream = [{ client: 0, server: 0, action: "sends", requests }];
-    const [ours, theirs] = await Promise.all([play(stream, sites.ours), play(stream, sites.theirs)]);
+    const [ours, theirs] = await Promise.all([runStream(stream, deployments.ours), runStream(stream, deployments.theirs)]);
     expect(compare(ours, theirs)).toEqual({ allowed: [] });
     const forgeries = [...forge(ours[1]!.received)];
     expect(forgeries.length).toBeGreaterThan(300);

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { EXAMPLES, playExample } from "../../support/repository/examples.ts";
+import { EXAMPLES, runExample } from "../../support/repository/examples.ts";
 import { type Subject, startSubject } from "../../support/servers/apache.ts";
 
 /** The output that the page shows for the example, which was recorded on our server. */
@@ -22,6 +22,6 @@ describe("the examples print the same output on Apache 3.8 as on our server", ()
     const root = `127.0.0.1:${server.port}`;
     await using zk = await connect(root);
     await zk.create(`/${name}`);
-    expect(await playExample(name, `${root}/${name}`)).toBe(documentedOutput(name));
+    expect(await runExample(name, `${root}/${name}`)).toBe(documentedOutput(name));
   });
 });

@@ -57,7 +57,7 @@ async function startMember(
   return { subject, names };
 }
 
-async function playOn(
+async function runOn(
   { subject, names }: Member,
   steps: readonly CliStep[],
   options: readonly string[],
@@ -117,16 +117,16 @@ const READ_ONLY: readonly CliStep[] = [
 describe("an Apache ensemble, under Apache's shell and ours", () => {
   test("members and reconfig", async () => {
     const members = await Promise.all([0, 1].map(() => startMember(0, { reconfigEnabled: true })));
-    const theirs = await playOn(members[0]!, RECONFIG, []);
-    const ours = await playOn(members[1]!, RECONFIG, [], OURS);
+    const theirs = await runOn(members[0]!, RECONFIG, []);
+    const ours = await runOn(members[1]!, RECONFIG, [], OURS);
     expect(ours).toEqual(theirs);
     expect(ours.flatMap(({ printed }) => printed)).toContain("Committed new configuration:");
   });
 
   test("a server without a quorum, with -r", async () => {
     const members = await Promise.all([0, 1].map(() => startMember(2, { localSessionsEnabled: true })));
-    const theirs = await playOn(members[0]!, READ_ONLY, ["-r"]);
-    const ours = await playOn(members[1]!, READ_ONLY, ["-r"], OURS);
+    const theirs = await runOn(members[0]!, READ_ONLY, ["-r"]);
+    const ours = await runOn(members[1]!, READ_ONLY, ["-r"], OURS);
     expect(ours).toEqual(theirs);
     expect(ours.flatMap(({ printed }) => printed)).toContain("Not a read-only call: /x");
   });

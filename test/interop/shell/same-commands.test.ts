@@ -43,7 +43,7 @@ const REPLACED: Readonly<Record<string, string>> = {
   "set /a/b silent": "set /a silent",
 };
 
-async function playOn(
+async function runOn(
   server: Server,
   steps: readonly CliStep[],
   command?: readonly string[],
@@ -82,8 +82,8 @@ describe.each(Object.keys(SERVERS))("on %s", (kind) => {
     const servers = await Promise.all([SERVERS[kind]!(), SERVERS[kind]!()]);
     try {
       const [theirs, ours] = await Promise.all([
-        playOn(servers[0]!, steps),
-        playOn(servers[1]!, steps, OURS),
+        runOn(servers[0]!, steps),
+        runOn(servers[1]!, steps, OURS),
       ]);
       expect(ours).toEqual(theirs);
       expect(ours.flatMap(({ printed }) => printed).length).toBeGreaterThan(steps.length / 2);

@@ -14,15 +14,15 @@ const READ_DEADLINE_MS = 30_000;
  * serving. The workload's sessions stay open.
  */
 export async function verdict(ensemble: EnsembleProcesses, workload: Workload): Promise<string[]> {
-  const { evidence, complaints } = await gatherEvidence(ensemble, workload);
-  return [...checkHistory(evidence), ...complaints];
+  const { evidence, mismatches } = await gatherEvidence(ensemble, workload);
+  return [...checkHistory(evidence), ...mismatches];
 }
 
 /** Stops the load and reads every server. Returns the input of the history checks, and where the digests differ. */
 export async function gatherEvidence(
   ensemble: EnsembleProcesses,
   workload: Workload,
-): Promise<{ evidence: Evidence; complaints: string[] }> {
+): Promise<{ evidence: Evidence; mismatches: string[] }> {
   await workload.stop();
   const living = new Set(
     workload.sessions.filter((each) => !each.isLeft && !each.isExpired).map(({ id }) => id),
@@ -35,11 +35,11 @@ export async function gatherEvidence(
   // A busy machine may cause a leader change, after which everything is read again.
   const seen = await until("every server is read", () => probe(ensemble), READ_DEADLINE_MS);
   const evidence = { history: workload.history, trees: seen.trees, liveSessions: living };
-  return { evidence, complaints: seen.complaints };
+  return { evidence, mismatches: seen.mismatches };
 }
 
 async function probe(ensemble: EnsembleProcesses) {
-  return { trees: await treesOf(ensemble), complaints: await digestErrors(ensemble) };
+  return { trees: await treesOf(ensemble), mismatches: await digestErrors(ensemble) };
 }
 
 async function treesOf(ensemble: EnsembleProcesses): Promise<Map<number, ServerTree>> {
@@ -51,8 +51,8 @@ async function treesOf(ensemble: EnsembleProcesses): Promise<Map<number, ServerT
 
 /** Where the trees and digests of the running servers differ. Nothing may be written meanwhile. */
 export async function treeErrors(ensemble: EnsembleProcesses): Promise<string[]> {
-  const { trees, complaints } = await until("every server is read", () => probe(ensemble), READ_DEADLINE_MS);
-  return [...equalTrees(trees), ...complaints].slice(0, 20);
+  const { trees, mismatches } = await until("every server is read", () => probe(ensemble), READ_DEADLINE_MS);
+  return [...equalTrees(trees), ...mismatches].slice(0, 20);
 }
 
 function hasOtherOwners(tree: ServerTree, living: ReadonlySet<string>): boolean {
@@ -63,22 +63,22 @@ function hasOtherOwners(tree: ServerTree, living: ReadonlySet<string>): boolean 
 
 /** The servers' own comparison of digests, and the digests that they remember of equal zxids (`hash`). */
 async function digestErrors(ensemble: EnsembleProcesses): Promise<string[]> {
-  const complaints: string[] = [];
+  const mismatches: string[] = [];
   const digests = new Map<string, { sid: number; digest: string }>();
   for (const member of ensemble.members.filter(({ isRunning }) => isRunning)) {
     const count = await member.monitored("zk_digest_mismatches_count");
     if (count !== undefined && Number(count) !== 0)
-      complaints.push(`server ${member.sid} saw ${count} other digests`);
+      mismatches.push(`server ${member.sid} saw ${count} other digests`);
     for (const line of (await member.sendCommand("hash")).split("\n")) {
       const [, zxid, digest] = /^(0x[0-9a-f]+) (?:digest: )?(.+)$/.exec(line.trim()) ?? [];
       if (zxid === undefined || digest === undefined) continue;
       const known = digests.get(zxid);
       if (known !== undefined && known.digest !== digest)
-        complaints.push(
+        mismatches.push(
           `digest at ${zxid}: server ${known.sid} ${known.digest}, server ${member.sid} ${digest}`,
         );
       digests.set(zxid, { sid: member.sid, digest });
     }
   }
-  return complaints;
+  return mismatches;
 }

@@ -20,7 +20,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Runs an example against a server, and resolves with its output. */
-export async function playExample(name: string, servers: string): Promise<string> {
+export async function runExample(name: string, servers: string): Promise<string> {
   const example = (await import(`../../../examples/${name}.ts`)) as {
     default: (stage: Stage) => Promise<void>;
   };

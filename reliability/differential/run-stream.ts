@@ -2,7 +2,7 @@ import type { HandshakeOptions } from "../../test/interop/support/raw-connection
 import * as wire from "../../test/interop/support/requests.ts";
 import { until } from "../../test/support/until.ts";
 import { Link, type Received, type Session, TIMEOUT_MS } from "./link.ts";
-import type { Site } from "./site.ts";
+import type { Deployment } from "./deployment.ts";
 import type { Action, Request, Step, Stream } from "./stream.ts";
 
 /** What happened during one step, or during the preparation or the final inspection. */
@@ -23,9 +23,9 @@ const FAILING_WRITE = wire.remove("/missing");
 /** An upper bound on the zxids that a server can use for retries of one deletion before the wait times out. */
 const DELETION_ZXIDS = 128;
 
-/** Plays one stream on one site. */
-class Player {
-  readonly #site: Site;
+/** Runs one stream on one deployment. */
+class StreamRunner {
+  readonly #deployment: Deployment;
   readonly #recording: RecordedStep[] = [];
   readonly #links = new Map<number, Link>();
   #received: Received[] = [];
@@ -33,12 +33,12 @@ class Player {
   /** Menagerie reads its clock once per event-loop turn. A step's first turn starts after the ping before that step. */
   #lastPingMs = Date.now();
 
-  constructor(site: Site) {
-    this.#site = site;
+  constructor(deployment: Deployment) {
+    this.#deployment = deployment;
   }
 
-  async play(stream: Stream): Promise<Recording> {
-    await this.#record("prepares", () => this.#site.reset());
+  async run(stream: Stream): Promise<Recording> {
+    await this.#record("prepares", () => this.#deployment.reset());
     for (const step of stream) await this.#record(step.action, () => this.#perform(step));
     await this.#record("inspects", () => this.#inspect());
     for (const client of [...this.#links.keys()]) {
@@ -55,7 +55,7 @@ class Player {
     try {
       await perform();
       this.#lastPingMs = Date.now();
-      this.#lastZxid = await this.#site.settle();
+      this.#lastZxid = await this.#deployment.settle();
     } catch (cause) {
       throw new Error(`Step ${this.#recording.length} (${action}) did not finish.`, { cause });
     }
@@ -69,14 +69,14 @@ class Player {
   }
 
   #open({ server }: Step, options?: HandshakeOptions): Promise<Link> {
-    return Link.open(this.#site.ports[server]!, options, (received) => this.#received.push(received));
+    return Link.open(this.#deployment.ports[server]!, options, (received) => this.#received.push(received));
   }
 
   /** Opens a connection for the client's session, or for a new session if it has none. */
   async #connect(step: Step): Promise<Link> {
     const link = await this.#open(step, this.#links.get(step.client)?.session);
     this.#links.set(step.client, link);
-    this.#lastZxid = await this.#site.settle();
+    this.#lastZxid = await this.#deployment.settle();
     return link;
   }
 
@@ -134,18 +134,18 @@ class Player {
 
   /** Sends failing writes until this step has used `count` zxids. */
   async #padTo(count: number): Promise<void> {
-    const used = Number((await this.#site.settle()) - this.#lastZxid);
-    await this.#site.sendAll(Array.from({ length: count - used }, () => FAILING_WRITE));
+    const used = Number((await this.#deployment.settle()) - this.#lastZxid);
+    await this.#deployment.sendAll(Array.from({ length: count - used }, () => FAILING_WRITE));
   }
 
   async #outlive(link: Link, requests: readonly Request[]): Promise<void> {
     await link.exchange(requests);
-    await this.#site.settle();
+    await this.#deployment.settle();
     const isGone = async (): Promise<boolean> =>
-      !(await this.#site.paths()).some((path) => path.endsWith("/brief"));
+      !(await this.#deployment.paths()).some((path) => path.endsWith("/brief"));
     await until("the deletion of a container or TTL znode", isGone, TIMEOUT_MS);
     // A slow server proposes the deletion more than once. This write queues behind all of those attempts.
-    await this.#site.sendAll([FAILING_WRITE]);
+    await this.#deployment.sendAll([FAILING_WRITE]);
     await this.#padTo(DELETION_ZXIDS);
   }
 
@@ -156,9 +156,9 @@ class Player {
   async #expire({ server }: Step, session: Session): Promise<void> {
     let retryAt = 0;
     const hasExpired = async (): Promise<boolean> => {
-      if ((await this.#site.settle()) > this.#lastZxid) return true;
+      if ((await this.#deployment.settle()) > this.#lastZxid) return true;
       if (performance.now() < retryAt) return false;
-      await (await Link.open(this.#site.ports[server]!, { ...session, timeoutMs: 1 })).hangUp();
+      await (await Link.open(this.#deployment.ports[server]!, { ...session, timeoutMs: 1 })).hangUp();
       retryAt = performance.now() + EXPIRY_RETRY_MS;
       return false;
     };
@@ -167,8 +167,8 @@ class Player {
 
   /** Reads the whole tree, to find effects that no request in the stream happened to observe. */
   async #inspect(): Promise<void> {
-    const requests = (await this.#site.paths()).flatMap((path) => [wire.getData(path), wire.getAcl(path)]);
-    for (const [index, frame] of (await this.#site.sendAll(requests)).entries()) {
+    const requests = (await this.#deployment.paths()).flatMap((path) => [wire.getData(path), wire.getAcl(path)]);
+    for (const [index, frame] of (await this.#deployment.sendAll(requests)).entries()) {
       // The super user's xids depend on how often it has polled.
       frame.writeInt32BE(index);
       this.#received.push({ kind: "reply", frame, request: requests[index]! });
@@ -176,7 +176,7 @@ class Player {
   }
 }
 
-/** Plays a stream on a cleared tree, and records everything that its clients receive. */
-export function play(stream: Stream, site: Site): Promise<Recording> {
-  return new Player(site).play(stream);
+/** Runs a stream on a cleared tree, and records everything that its clients receive. */
+export function runStream(stream: Stream, deployment: Deployment): Promise<Recording> {
+  return new StreamRunner(deployment).run(stream);
 }

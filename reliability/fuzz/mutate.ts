@@ -94,7 +94,7 @@ const CHANGES: readonly Change[] = [
 ];
 
 /** Applies one to four changes to an input of `corpus`. */
-export function vary(corpus: readonly Buffer[], rng: Rng): Buffer {
+export function mutate(corpus: readonly Buffer[], rng: Rng): Buffer {
   let input = pick(corpus, rng);
   for (let left = rng.below(1 + rng.below(4)); left >= 0; left--)
     input = pick(CHANGES, rng)(input, rng.below(input.length), rng, pick(corpus, rng));

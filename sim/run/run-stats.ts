@@ -1,7 +1,7 @@
 import type { EnsembleRun } from "./ensemble-run.ts";
 
 /** Accumulates the statistics of many runs. */
-export class Tally {
+export class RunStats {
   #seeds = 0;
   #violations = 0;
   #simulatedMs = 0;
@@ -51,7 +51,7 @@ export class Tally {
     return `${this.#seeds} seeds, ${durationText(this.#simulatedMs)} simulated, ${this.#violations} with a violation`;
   }
 
-  /** Formats a summary. Speeds are measured from the creation of the tally. */
+  /** Formats a summary. Speeds are measured from the creation of this object. */
   lines(): readonly string[] {
     const elapsedMs = performance.now() - this.#beganMs;
     const faults = [...this.#faults.values()].reduce((all, times) => all + times, 0);

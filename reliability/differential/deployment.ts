@@ -31,7 +31,7 @@ const systemProperties = {
 };
 
 /** The servers of one implementation. A super user is connected to each, to prepare and observe the streams. */
-export class Site {
+export class Deployment {
   /** The client ports, starting with the leader's. */
   readonly ports: number[] = [];
   readonly #admins: Link[] = [];

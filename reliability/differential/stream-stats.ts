@@ -2,7 +2,7 @@ import type { Verdict } from "./compare.ts";
 import type { Stream } from "./stream.ts";
 
 /** Counts what the streams have exercised, so that a generator that reaches too little is noticed. */
-export class Tally {
+export class StreamStats {
   /** Generated requests that got a reply or closed the connection. A multi counts once. */
   requests = 0;
   readonly counts = new Map<string, number>();
@@ -13,7 +13,7 @@ export class Tally {
 
   add(stream: Stream, { recording, allowed, superseded }: Verdict): void {
     this.#count("streams");
-    if (superseded.length > 0) this.#count("streams that Apache played again");
+    if (superseded.length > 0) this.#count("streams that were rerun on Apache");
     for (const row of allowed) this.#count(`allowed: ${row}`);
     for (const [index, { action, requests }] of stream.entries()) {
       const step = recording[index + 1]!;
