@@ -102,7 +102,7 @@ export function parseOptions(args: readonly string[]): BenchOptions {
   const rest = args.slice(namedSuite === undefined ? 0 : 1);
   const command = commandOf(suite).parse(suite === "client" ? withClientFlags(rest) : rest, { from: "user" });
   const given = command.opts();
-  // The very large tree is compared with a smaller one, so it needs no rival.
+  // The very large tree is compared with a smaller one, so it needs no baseline.
   const isStorable = given.subject === "both" || (suite === "scale" && given.subject === "menagerie");
   if ((given.store || given.check) && (!isStorable || given.apache !== "3.9")) {
     command.error("stored results are ratios to Apache 3.9; leave out --subject and --apache");

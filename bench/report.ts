@@ -2,10 +2,10 @@ import type { Metric } from "./metric.ts";
 import { median, medianRatio, pairRatios, ratio, spread } from "./statistics.ts";
 
 /** The implementations that we compare with: Apache's server or its Java client, and the two npm clients. */
-const RIVALS = ["apache", "native", "javascript"] as const;
+const BASELINES = ["apache", "native", "javascript"] as const;
 /** The upper bounds: the bare server or client, and the disk alone. */
 const CEILINGS = ["ceiling", "disk"] as const;
-const COLUMNS = [...RIVALS, "menagerie", ...CEILINGS] as const;
+const COLUMNS = [...BASELINES, "menagerie", ...CEILINGS] as const;
 export type Column = (typeof COLUMNS)[number];
 
 /** The figures of one metric, for each side that was measured and each round. */
@@ -50,7 +50,7 @@ export type Pooled = Partial<Record<Column, readonly number[]>>;
 
 function withRatios(report: MetricReport): MetricReport {
   const { menagerie: ours, pooled, better } = report;
-  const comparisons = RIVALS.flatMap((name) => {
+  const comparisons = BASELINES.flatMap((name) => {
     if (ours === undefined || report.isCount || report[name] === undefined) return [];
     const ratios = pairRatios(ours, report[name], better);
     return { ratios, ratio: pooled ? ratio(pooled.menagerie!, pooled[name]!, better) : medianRatio(ratios) };
@@ -140,7 +140,7 @@ export function notesOf(workload: Caveats): string {
 function rowsOf(metric: MetricReport): string[][] {
   const cellOf = (column: Column): string => sideCell(metric, column);
   const rows = [[`  ${labelOf(metric)}`, cellOf("apache"), cellOf("menagerie"), ratioCell(metric)]];
-  for (const name of RIVALS.slice(1)) if (metric[name]) rows.push([`    ${name}`, cellOf(name), "", ""]);
+  for (const name of BASELINES.slice(1)) if (metric[name]) rows.push([`    ${name}`, cellOf(name), "", ""]);
   for (const name of CEILINGS) {
     if (metric[name]) rows.push([`    ${name}`, "", cellOf(name), `we reach ${ceilingShare(metric, name)}`]);
   }

@@ -1,6 +1,6 @@
 import { OpCode, Xid } from "../../src/protocol/opcode.ts";
 import { DATA_BYTES, dataPath, WATCHED_PATH } from "../load/bench-tree.ts";
-import { FrameCutter } from "../load/frame-cutter.ts";
+import { FrameSplitter } from "../load/frame-splitter.ts";
 import { HandleSocket, type TcpHandle } from "../load/handle-socket.ts";
 import { MULTI_OPS } from "../load/plans.ts";
 import { HEADER, LENGTH, MULTI_HEADER, STAT } from "../load/templates.ts";
@@ -61,7 +61,7 @@ export function fireWatches(): void {
 export class BareConnection {
   readonly #socket: HandleSocket;
   readonly #log: BareLog;
-  readonly #frames = new FrameCutter((bytes, at, end) => {
+  readonly #frames = new FrameSplitter((bytes, at, end) => {
     if (this.#hasSession && bytes.readInt32BE(at + RequestAt.type) === OpCode.getData)
       this.#get(bytes, at, end);
     else this.#write(bytes, at, end);

@@ -1,7 +1,7 @@
 // A bare server that measures the platform's upper bound, started by ceiling.ts. It listens on two ports: for the
 // first, the main thread writes the log, and for the second, the thread pool does. Which is faster depends on the disk
 // and the load.
-import { FrameCutter } from "../load/frame-cutter.ts";
+import { FrameSplitter } from "../load/frame-splitter.ts";
 import { HandleSocket, listen, type TcpHandle } from "../load/handle-socket.ts";
 import { BareConnection } from "./bare-connection.ts";
 import { BareMember, LEADER } from "./bare-member.ts";
@@ -27,7 +27,7 @@ function acceptFollowers(port: number): Promise<TcpHandle[]> {
 async function join(id: number, quorumPort: number, write: DurableWrite): Promise<BareLog> {
   const peers = id === LEADER ? await acceptFollowers(quorumPort) : [quorumPort];
   const sockets = peers.map((peer) => {
-    const packets = new FrameCutter((bytes, at, end) => member.receive(bytes, at, end));
+    const packets = new FrameSplitter((bytes, at, end) => member.receive(bytes, at, end));
     return new HandleSocket(peer, {
       received(bytes, count) {
         packets.push(bytes, count);

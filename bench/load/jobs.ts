@@ -88,7 +88,7 @@ export interface TreeJob {
 
 /** Opens idle sessions until the load process has this many. */
 export interface GrowHerdJob {
-  readonly kind: "growCrowd";
+  readonly kind: "growHerd";
   readonly ports: readonly number[];
   readonly sessions: number;
 }
@@ -140,7 +140,7 @@ export type LoadJob =
   | TreeJob
   | OpenEndedJob
   | GrowHerdJob
-  | { readonly kind: "reconnectCrowd" | "pingCrowd" }
+  | { readonly kind: "reconnectHerd" | "pingHerd" }
   | SecureJob
   | StormJob;
 

@@ -101,7 +101,7 @@ export class LoadConnection implements FrameSink {
   /** Stops sending. `drained` is called when the last reply arrives. */
   stop(): void {
     this.#isStopping = true;
-    this.#wind();
+    this.#drain();
     this.turnEnd();
   }
 
@@ -128,7 +128,7 @@ export class LoadConnection implements FrameSink {
     this.#replied++;
     this.#counters.replies++;
     this.#counters.sets += template.sets;
-    if (this.#isStopping) this.#wind();
+    if (this.#isStopping) this.#drain();
     else if (this.#pace === undefined) this.#enqueue();
     else this.#enqueueDue();
   }
@@ -150,7 +150,7 @@ export class LoadConnection implements FrameSink {
   }
 
   /** Completes the current unit of templates, so that every created znode is deleted, then reports the last reply. */
-  #wind(): void {
+  #drain(): void {
     while (this.#sent % this.#unit !== 0 && this.#sent - this.#replied < this.#depth) this.#enqueue();
     if (this.#replied === this.#sent) this.#listener.drained();
   }

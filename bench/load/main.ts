@@ -24,13 +24,13 @@ async function run(job: LoadJob): Promise<JobResult> {
       return undefined;
     case "end":
       return endThroughput!();
-    case "growCrowd":
+    case "growHerd":
       await herd.grow(job);
       return undefined;
-    case "reconnectCrowd":
+    case "reconnectHerd":
       await herd.reconnect();
       return undefined;
-    case "pingCrowd":
+    case "pingHerd":
       await herd.pingAll();
       return undefined;
     case "greedy":

@@ -1,6 +1,6 @@
 import { encodeConnectRequest, PASSWORD_BYTES } from "../../src/protocol/handshake.ts";
 import { Int64 } from "../../src/protocol/int64.ts";
-import { FrameCutter } from "./frame-cutter.ts";
+import { FrameSplitter } from "./frame-splitter.ts";
 import { type LoadSocket, openSocket } from "./load-socket.ts";
 import { CLOSE_SESSION, LENGTH } from "./templates.ts";
 
@@ -70,7 +70,7 @@ export class WireConnection {
     resume?: { readonly key: SessionKey; readonly lastZxid: bigint },
   ) {
     this.#sink = sink;
-    const frames = new FrameCutter((bytes, at, end) => {
+    const frames = new FrameSplitter((bytes, at, end) => {
       if (this.#isOpen) sink.frame(bytes, at + LENGTH, end);
       else this.#open(bytes, at + LENGTH);
     });

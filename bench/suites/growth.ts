@@ -56,9 +56,9 @@ const AXES: readonly Axis[] = [
       await using cluster = await context.startPrepared(name, { servers: 1, settings: HERD_SETTINGS });
       using herd = new LoadProcess(false);
       for (const sessions of points) {
-        await herd.run({ kind: "growCrowd", ports: cluster.ports, sessions });
+        await herd.run({ kind: "growHerd", ports: cluster.ports, sessions });
         yield { cluster, load: MIX };
-        await herd.run({ kind: "pingCrowd" });
+        await herd.run({ kind: "pingHerd" });
       }
     },
   },

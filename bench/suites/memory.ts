@@ -76,8 +76,8 @@ async function idleSessions(context: BenchContext): Promise<Measured> {
   const figures = await inTurns(subjects, Math.min(rounds, SLOW_ROUNDS_MAX), async (name) => {
     await using cluster = await context.start(name, { servers: 1, settings: HERD_SETTINGS });
     using herd = new LoadProcess(false);
-    await herd.run({ kind: "growCrowd", ports: cluster.ports, sessions });
-    for (let i = 0; i < PINGS; i++) await herd.run({ kind: "pingCrowd" });
+    await herd.run({ kind: "growHerd", ports: cluster.ports, sessions });
+    for (let i = 0; i < PINGS; i++) await herd.run({ kind: "pingHerd" });
     return [cluster.peakMib];
   });
   return { title: `${counted(sessions)} idle sessions`, metrics: [PEAK], figures };

@@ -103,11 +103,11 @@ async function whileReconnecting(context: BenchContext, servers: number): Promis
     const cluster = await context.cluster(name, steadyShape(servers));
     using herd = new LoadProcess(false);
     if (!(await warm(context, cluster))) isCold = true;
-    await herd.run({ kind: "growCrowd", ports: cluster.ports, sessions });
+    await herd.run({ kind: "growHerd", ports: cluster.ports, sessions });
     let seconds = 0;
     const reconnect = async (): Promise<void> => {
       const startedAt = performance.now();
-      await herd.run({ kind: "reconnectCrowd" });
+      await herd.run({ kind: "reconnectHerd" });
       seconds = (performance.now() - startedAt) / 1000;
     };
     await reconnect(); // a warm-up

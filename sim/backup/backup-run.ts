@@ -107,11 +107,11 @@ export class BackupSimulation {
     for (const name of [...names, ...this.#acknowledged.map((part) => part.name)])
       this.#seriesSeen.add(seriesOf(name));
     const kept = [...this.#seriesSeen].sort().slice(-KEEP_COUNT);
-    const owed = this.#acknowledged.filter(({ name }) => kept.includes(seriesOf(name)));
-    for (const { name } of owed) assert(names.includes(name), `the acknowledged backup ${name} is lost`);
+    const required = this.#acknowledged.filter(({ name }) => kept.includes(seriesOf(name)));
+    for (const { name } of required) assert(names.includes(name), `the acknowledged backup ${name} is lost`);
     if (names.length > 0) assert((await verifyBackups(archive)).every(isReadable), "a backup is damaged");
-    if (owed.length === 0) return;
-    const { from, to } = this.#oneOf(owed);
+    if (required.length === 0) return;
+    const { from, to } = this.#oneOf(required);
     const { zxid, timeMs, model } = this.#oneOf(
       this.#source.written.filter((txn) => txn.zxid >= from.zxid && txn.zxid <= to.zxid),
     );

@@ -46,8 +46,8 @@ export class DiskDamage implements Feature {
    */
   #isQuorumLeft(without?: number): boolean {
     const { world, shape } = this.#context;
-    const sound = world.rule.voters.filter((sid) => sid !== without && !world.durable(sid).isDamaged);
-    return shape.operator === "none" && world.rule.isQuorum(sound);
+    const intact = world.rule.voters.filter((sid) => sid !== without && !world.durable(sid).isDamaged);
+    return shape.operator === "none" && world.rule.isQuorum(intact);
   }
 
   /** Returns what was done, or undefined if the server has no such file. */

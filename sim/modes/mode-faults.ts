@@ -50,7 +50,7 @@ export class ModeFaults {
     const host = hosts[rng.below(hosts.length)]!;
     const others = hosts.filter((other) => other !== host);
     const ms = ASIDE_MS_MIN + rng.below(ASIDE_MS);
-    this.#struck("server aside", `${host} is cut off from the other servers for ${ms} ms`);
+    this.#recordFault("server aside", `${host} is cut off from the other servers for ${ms} ms`);
     for (const other of others) {
       network.cut(host, other);
       network.cut(other, host);
@@ -65,11 +65,11 @@ export class ModeFaults {
   #clientReset(): void {
     const { rng, hosts, clients, network } = this.#options;
     const client = clients[rng.below(clients.length)]!;
-    this.#struck("client reset", `connections of ${client} are reset`);
+    this.#recordFault("client reset", `connections of ${client} are reset`);
     for (const host of hosts) network.reset(client, host);
   }
 
-  #struck(name: string, text: string): void {
+  #recordFault(name: string, text: string): void {
     this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
     this.#options.trace.logEvent("FAULT", text);
   }

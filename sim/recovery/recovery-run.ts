@@ -72,17 +72,17 @@ class Messages implements Checker {
   readonly name = "messages";
   readonly kinds = ["logLine", "started", "failed", "refused"] as const;
   /** The servers that have logged the recovery command since their last start. */
-  readonly advisers = new Set<number>();
+  readonly serversThatLoggedFix = new Set<number>();
   /** The servers that have served, so that their files must be complete at any later start. */
   readonly recovered = new Set<number>();
   readonly faults: string[] = [];
 
   see: Checker["see"] = (seen) => {
-    if (seen.kind === "started") this.advisers.delete(seen.server);
+    if (seen.kind === "started") this.serversThatLoggedFix.delete(seen.server);
     if (seen.kind === "failed" || seen.kind === "refused")
       this.faults.push(`server ${seen.server}: ${seen.reason}`);
     if (seen.kind === "logLine" && seen.level !== "info" && seen.message.includes("menagerie recover"))
-      this.advisers.add(seen.server);
+      this.serversThatLoggedFix.add(seen.server);
     if (
       seen.kind === "logLine" &&
       this.recovered.has(seen.server) &&
@@ -136,7 +136,7 @@ class Operator {
       services,
       final: this.#services(),
       stored: this.#stored(),
-      namesFix: this.#messages.advisers.size > 0,
+      namesFix: this.#messages.serversThatLoggedFix.size > 0,
     };
   }
 

@@ -14,7 +14,7 @@ import { modeCheckers } from "../modes/mode-checkers.ts";
 import { ModeCounts } from "../modes/mode-counts.ts";
 import { ModeFaults } from "../modes/mode-faults.ts";
 import { countOverload } from "../modes/overload.ts";
-import { ModeClients } from "../modes/visitors.ts";
+import { ModeClients } from "../modes/mode-clients.ts";
 import { Nemesis } from "../nemesis.ts";
 import { hookPeers, type PeerMutation } from "../observe/peer-hooks.ts";
 import { Trace, type TraceWriter } from "../observe/trace.ts";
@@ -139,7 +139,7 @@ class Run {
   readonly #mode: Mode;
   readonly #features: readonly Feature[];
   readonly #modeFaults: ModeFaults;
-  readonly #visitors: ModeClients;
+  readonly #modeClients: ModeClients;
   readonly #modeCounts = new ModeCounts();
   readonly walks: SlowWalks;
 
@@ -195,7 +195,7 @@ class Run {
       trace: this.#trace,
       pauseMs: FAULT_PAUSE_MS,
     });
-    this.#visitors = new ModeClients({
+    this.#modeClients = new ModeClients({
       rng: createPrng(seed * 7 + 4),
       clock,
       mode,
@@ -288,7 +288,7 @@ class Run {
     });
     this.#nemesis.start();
     this.#modeFaults.start();
-    this.#visitors.start();
+    this.#modeClients.start();
     await this.#advance(this.#options.faultsMs ?? FAULTS_MS);
   }
 
@@ -315,7 +315,7 @@ class Run {
   async #afterFaults(): Promise<void> {
     this.#trace.logEvent("FAULT", "no more faults");
     this.#modeFaults.stop();
-    this.#visitors.stop();
+    this.#modeClients.stop();
     for (const feature of this.#features) feature.stop?.();
     this.#nemesis.stop();
     await new RecoveryPhase({

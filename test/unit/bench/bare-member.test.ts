@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { BareMember, LEADER } from "../../../bench/ceiling/bare-member.ts";
-import { FrameCutter } from "../../../bench/load/frame-cutter.ts";
+import { FrameSplitter } from "../../../bench/load/frame-splitter.ts";
 
 const IDS = [0, 1, LEADER];
 
@@ -9,7 +9,7 @@ const IDS = [0, 1, LEADER];
 function ensemble() {
   const disks = IDS.map(() => ({ text: "", finish() {} }));
   const socketTo = (id: number) => {
-    const packets = new FrameCutter((bytes, at, end) => members[id]!.receive(bytes, at, end));
+    const packets = new FrameSplitter((bytes, at, end) => members[id]!.receive(bytes, at, end));
     const deliver = (bytes: Buffer): void => {
       for (let at = 0; at < bytes.length; at += 3)
         packets.push(bytes.subarray(at), Math.min(3, bytes.length - at));

@@ -131,7 +131,7 @@ describe("bench --store", () => {
     expect(page).toContain("`npm run bench -- scale --rounds 1 --subject menagerie`");
   });
 
-  it("compares the client with the best of its rivals", () => {
+  it("compares the client with the best of the other libraries", () => {
     const { metrics } = multi([200, 50, 50], { native: [[400, 200, 25]] });
     expect(metrics.map(({ ratio }) => ratio)).toEqual([0.5, 2, 0.5]);
   });

@@ -7,7 +7,7 @@ const EMPTY = Buffer.alloc(0);
 export type OnFrame = (bytes: Buffer, at: number, end: number) => void;
 
 /** Splits a byte stream into frames. Unlike the product's `FrameReader`, it allocates no object per frame. */
-export class FrameCutter {
+export class FrameSplitter {
   readonly #onFrame: OnFrame;
   /** Holds the start of a frame that the last read did not complete. */
   #held = EMPTY;

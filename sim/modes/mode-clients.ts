@@ -3,11 +3,11 @@ import type { WorkloadClient } from "../run/ensemble-workload.ts";
 import type { VirtualClock } from "../virtual/virtual-clock.ts";
 import type { Mode } from "./mode.ts";
 
-export interface VisitorsOptions {
+export interface ModeClientsOptions {
   readonly rng: Rng;
   readonly clock: VirtualClock;
   readonly mode: Mode;
-  /** Returns the isolated server. Half of the visitors know only that one. */
+  /** Returns the isolated server. Half of the clients know only that one. */
   readonly aside: () => string | undefined;
   /** Creates a new client that connects to `host`, or to any server if `host` is undefined. */
   readonly create: (name: string, host: string | undefined) => WorkloadClient;
@@ -21,16 +21,16 @@ const STAY_MS = 2_500;
  * accepts only new clients if it lags behind or if sessions are global.
  */
 export class ModeClients {
-  readonly #options: VisitorsOptions;
+  readonly #options: ModeClientsOptions;
   #count = 0;
   #isOver = false;
   #present: WorkloadClient | undefined;
 
-  constructor(options: VisitorsOptions) {
+  constructor(options: ModeClientsOptions) {
     this.#options = options;
   }
 
-  /** Starts one visitor after another until {@link stop}. Does nothing without read-only mode or local sessions. */
+  /** Starts one client after another until {@link stop}. Does nothing without read-only mode or local sessions. */
   start(): void {
     const { rng, clock, mode, aside, create } = this.#options;
     if (!mode.hasReadOnly && mode.sessions === "global") return;
