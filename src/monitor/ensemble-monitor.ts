@@ -86,8 +86,8 @@ export class EnsembleMonitor {
   }
 
   #withLag(members: readonly MemberStatus[], time: number): readonly MemberStatus[] {
-    const [leader, rival] = members.filter(({ role }) => role === "leader");
-    if (leader?.zxid === undefined || rival !== undefined) return members;
+    const [leader, secondLeader] = members.filter(({ role }) => role === "leader");
+    if (leader?.zxid === undefined || secondLeader !== undefined) return members;
     const head = BigInt(leader.zxid);
     this.#leaderZxids = this.#leaderZxids.filter((sample) => sample.time > time - 2 * BEHIND_MS);
     if (this.#leaderZxids.at(-1)?.zxid !== leader.zxid) this.#leaderZxids.push({ time, zxid: leader.zxid });

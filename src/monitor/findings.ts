@@ -6,7 +6,7 @@ import {
   lacksQuorum,
   notJoined,
   reportedRoleOf,
-  rivalLeaders,
+  conflictingLeaders,
   standaloneAmong,
   votersInSyncIfFewer,
 } from "./health-rules.ts";
@@ -63,7 +63,7 @@ function* quorumFindings(members: readonly MemberStatus[]): Iterable<HealthFindi
       ),
       status: "No quorum",
     };
-  else if (rivalLeaders(members, ({ role, previousRole }) => previousRole ?? role).length > 0)
+  else if (conflictingLeaders(members, ({ role, previousRole }) => previousRole ?? role).length > 0)
     yield finding(
       "bad",
       "Multiple leaders",

@@ -104,7 +104,7 @@ export class TreeCache implements AsyncDisposable {
       void watching.then((watch) => watch.close()).catch(() => {});
       throw error;
     }
-    this.#watch.on((event) => this.#heard(event));
+    this.#watch.on((event) => this.#onEvent(event));
     this.#work = this.#work.then(() => this.#walk(this.path, 0));
     const first = this.#work;
     this.#work = first.catch(() => {});
@@ -160,7 +160,7 @@ export class TreeCache implements AsyncDisposable {
     return this.close();
   }
 
-  #heard(event: WatchEvent | GapEvent): void {
+  #onEvent(event: WatchEvent | GapEvent): void {
     if (event.type === "gap") this.#queue(() => this.#repair());
     else if (event.type !== "childrenChanged" && this.#depthOf(event.path) <= this.#depth)
       this.#queue(() => this.#refresh(event.path));

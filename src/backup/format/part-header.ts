@@ -21,7 +21,7 @@ export function formatHeader({ name, parent, from, to }: PartHeader): string {
 }
 
 /**
- * Parses a header. A correct checksum does not prove that the writer was sound, and one bad header must not make the
+ * Parses a header. A correct checksum does not prove that the writer was correct, and one bad header must not make the
  * other backups of a location unreadable.
  *
  * @throws BackupRejectedError

@@ -11,7 +11,7 @@ import { stepProgress } from "../step-progress.ts";
 import type { HistoricalContext } from "./historical-context.ts";
 import { printLine } from "./line-text.ts";
 import type { LongOptions } from "./long-options.ts";
-import { obeyRedactions } from "./obey-redactions.ts";
+import { applyRedactions } from "./apply-redactions.ts";
 
 const UNCHANGED = "Nothing was changed";
 /** A plan with more lines of one type is summarized. */
@@ -83,7 +83,7 @@ async function showPlan(
   const held: { line: HistoryLine; position: number }[] = [];
   const { client } = context;
   const lines = context.sendQuery(query);
-  for await (const line of client ? checkParents(obeyRedactions(lines, client), client) : lines) {
+  for await (const line of client ? checkParents(applyRedactions(lines, client), client) : lines) {
     addToPlan(plan, line);
     if (!("counter" in line) && (line.type !== "range" || query.zxid === undefined)) {
       const position = totals.get(line.type) ?? 0;

@@ -47,12 +47,12 @@ export function resolveEnsemble(sources: EnsembleSources, reader: OptionReader):
   const rules = { allowsSeveralAddresses: multiAddress.isEnabled, hasOracle: options.oraclePath !== null };
   const reported = reader.problems.length;
   const membership = readCurrent(sources, options.dynamicConfigFile, rules, reader);
-  const isSound = reader.problems.length === reported;
+  const isValid = reader.problems.length === reported;
   const lastSeenMembership = options.dynamicConfigFile === null ? null : readLastSeen(sources, rules, reader);
   const voters = membership?.servers.filter(({ peerType }) => peerType === "participant").length ?? 0;
   const observers = (membership?.servers.length ?? 0) - voters;
   // An ensemble that grows by itself passes through sizes that would get a warning.
-  if (isSound && sources.implied === undefined && !reader.hasRejected("standaloneEnabled"))
+  if (isValid && sources.implied === undefined && !reader.hasRejected("standaloneEnabled"))
     checkMembers(voters, observers, membership !== null, options.allowsStandalone, reader);
   const isDistributed = !options.allowsStandalone || voters > 1;
   if (isDistributed)

@@ -72,9 +72,9 @@ function checkHierarchy(
   hierarchy: Hierarchy,
   report: (reason: string) => void,
 ): void {
-  let isSound = true;
+  let isValid = true;
   const reject = (reason: string) => {
-    isSound = false;
+    isValid = false;
     report(reason);
   };
   const grouped = new Set<number>();
@@ -93,7 +93,7 @@ function checkHierarchy(
     if (!known.has(member)) reject(`Server ${member} is in a group, but there is no line server.${member}`);
   }
   const hasVoters = servers.some(({ peerType }) => peerType === "participant");
-  if (isSound && hasVoters && !isQuorumPossible({ servers, hierarchy })) {
+  if (isValid && hasVoters && !isQuorumPossible({ servers, hierarchy })) {
     reject(
       "The groups and weights make no quorum: not even all participants together are one. " +
         "Give servers of more than half of the groups a weight above 0",

@@ -175,7 +175,7 @@ export class SessionTracker {
     else this.#touched.add(session);
   }
 
-  /** Keeps global sessions from expiring before `untilMs`. Used when this server itself was unable to hear clients. */
+  /** Keeps global sessions from expiring before `untilMs`. Used when this server itself was unable to receive from clients. */
   postponeExpiry(untilMs: number, nowMs: number): void {
     this.global.postpone(untilMs, nowMs);
   }

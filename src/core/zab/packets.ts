@@ -209,7 +209,7 @@ export function encodeWithData(type: number, zxid: Zxid, data: Uint8Array): Pack
 }
 
 /** The contents of FOLLOWERINFO or OBSERVERINFO. Older servers send fewer fields (quorum-protocol 3.1). */
-export interface LearnerIntroduction {
+export interface DecodedLearnerInfo {
   /** The learner's server id, or undefined if it sent none. */
   readonly sid: number | undefined;
   /** The learner's protocol version, which is 1 for servers older than Zab 1.0. */
@@ -219,7 +219,7 @@ export interface LearnerIntroduction {
 }
 
 /** Decodes the data of FOLLOWERINFO or OBSERVERINFO. @throws JuteError unless it has 8, 12, or at least 20 bytes */
-export function decodeLearnerInfo(data: Uint8Array | null): LearnerIntroduction {
+export function decodeLearnerInfo(data: Uint8Array | null): DecodedLearnerInfo {
   if (data === null) return { sid: undefined, protocolVersion: 1, configVersion: ZXID_ZERO };
   if (data.length !== 8 && data.length !== 12 && data.length < 20) {
     throw new JuteError(`a LearnerInfo has 8, 12 or 20 bytes, this has ${data.length}`);

@@ -96,7 +96,7 @@ export function summaryOf(head: Buffer): SegmentSummary | undefined {
   }
 }
 
-/** A correct checksum does not prove that the writer was sound, and readers use these numbers as file offsets. */
+/** A correct checksum does not prove that the writer was correct, and readers use these numbers as file offsets. */
 function isPlausible({ start, end, first, last, lastOffset, rareKeys }: SegmentSummary): boolean {
   const areWhole = [start, end, first, last, lastOffset, ...rareKeys].every(Number.isInteger);
   return areWhole && start >= 0 && start <= lastOffset && lastOffset < end;

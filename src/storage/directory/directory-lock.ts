@@ -175,7 +175,7 @@ class Contenders {
     if (holder !== undefined && holder.scope !== "" && holder.scope === self.scope) {
       return (await this.#system.startTicksOf(holder.pid)) === holder.startTicks;
     }
-    return await this.#isBeating(lockFile);
+    return await this.#hasHeartbeat(lockFile);
   }
 
   /**
@@ -189,7 +189,7 @@ class Contenders {
   }
 
   /** Watches for a lock file's heartbeat. This is the fallback for locks from another host, boot or version. */
-  async #isBeating(lockFile: LockFile): Promise<boolean> {
+  async #hasHeartbeat(lockFile: LockFile): Promise<boolean> {
     const path = this.#path(lockFile.name);
     const before = await this.#system.modifiedAt(path);
     if (before === undefined) return false;

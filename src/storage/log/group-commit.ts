@@ -68,7 +68,7 @@ export class GroupCommit {
   }
 
   /** Ends the current wait, if there is one. */
-  hurry(): void {
+  endWait(): void {
     this.#expected = 0;
     this.#wake?.();
   }

@@ -139,7 +139,7 @@ export class TxnLog {
   /** Commits what is left and closes the file. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#options.groupCommit?.hurry();
+    this.#options.groupCommit?.endWait();
     try {
       await this.commit();
     } finally {

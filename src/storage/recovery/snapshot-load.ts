@@ -14,7 +14,7 @@ export interface SkippedSnapshot {
   readonly reason: string;
   /** Whether the file appears to have been written completely, which means that it holds data we cannot read. */
   readonly wasComplete: boolean;
-  /** Set if the operating system failed to read the file. Its contents may be sound in that case. */
+  /** Set if the operating system failed to read the file. Its contents may be intact in that case. */
   readonly diskError?: DiskError;
 }
 

@@ -6,7 +6,7 @@ import { COMMANDS, commandNamed, WRITE_COMMANDS } from "../command-table.ts";
 import { parseOptions } from "../parsing/option-parser.ts";
 
 /** The context needed to suggest a correction. */
-export interface Circumstances {
+export interface AdviceContext {
   readonly exists: (path: string) => Promise<boolean>;
   /** True if the line came from the prompt or a script, and false if it came from the program's arguments. */
   readonly isSession: boolean;
@@ -16,7 +16,7 @@ export interface Circumstances {
 export async function adviceFor(
   error: CommandError,
   line: readonly string[],
-  { exists, isSession }: Circumstances,
+  { exists, isSession }: AdviceContext,
 ): Promise<string | undefined> {
   const [name = "", ...args] = line;
   const row = commandNamed(name);

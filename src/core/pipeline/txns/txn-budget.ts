@@ -66,9 +66,9 @@ export class TxnBudget {
 
   /** Charges a search through `count` outstanding changes, which each operation of a multi could repeat. */
   hasRoomForScan(count: number): boolean {
-    const isAffordable = this.#scanned < SCANNED_MAX;
+    const isWithinBudget = this.#scanned < SCANNED_MAX;
     this.#scanned += count;
-    return isAffordable;
+    return isWithinBudget;
   }
 
   /** Charges `fixed`, the expanded form of the request's `acl`, to the budget. Returns whether it fits. */

@@ -8,7 +8,7 @@ import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
 import type { EpochRoll } from "./epoch-roll.ts";
-import { rejectionOf } from "./introduction.ts";
+import { rejectionOf } from "./check-learner-info.ts";
 import type { Leadership } from "./leadership.ts";
 
 /** The parts of the leader that have to do with the choice of an epoch. */
@@ -74,10 +74,10 @@ export class EpochChoice {
       learners.close(learner, `its first packet has type ${type}, not FOLLOWERINFO or OBSERVERINFO`);
       return;
     }
-    const introduction = decodeLearnerInfo(data);
-    const { sid, protocolVersion } = introduction;
+    const info = decodeLearnerInfo(data);
+    const { sid, protocolVersion } = info;
     const acceptedEpoch = epochOf(zxid);
-    const rejection = rejectionOf(introduction, acceptedEpoch, this.#context, learners);
+    const rejection = rejectionOf(info, acceptedEpoch, this.#context, learners);
     if (rejection !== undefined || sid === undefined) {
       learners.close(learner, rejection ?? "it has no server id");
       return;

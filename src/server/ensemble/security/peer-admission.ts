@@ -145,8 +145,8 @@ export class PeerAdmission {
 function learnerSid(bytes: Buffer): number | undefined {
   if (bytes.length < SID_AT) return undefined;
   const type = bytes.readInt32BE(0);
-  const isIntroduction = type === PacketType.FOLLOWERINFO || type === PacketType.OBSERVERINFO;
-  if (!isIntroduction || bytes.readInt32BE(DATA_LENGTH_AT) < SID_BYTES)
+  const isLearnerInfo = type === PacketType.FOLLOWERINFO || type === PacketType.OBSERVERINFO;
+  if (!isLearnerInfo || bytes.readInt32BE(DATA_LENGTH_AT) < SID_BYTES)
     throw new Error(foreignHello(type) ?? "its first packet has no server id");
   return bytes.length < SID_AT + SID_BYTES ? undefined : Number(bytes.readBigInt64BE(SID_AT));
 }

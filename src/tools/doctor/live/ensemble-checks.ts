@@ -4,7 +4,7 @@ import {
   isServing,
   lacksQuorum,
   notJoined,
-  rivalLeaders,
+  conflictingLeaders,
   standaloneAmong,
   votersInSyncIfFewer,
 } from "../../../monitor/health-rules.ts";
@@ -74,7 +74,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     fix:
       "Compare their server lines. Stop the clients and save both trees before you merge the servers " +
       "with menagerie recover.",
-    find: (servers) => rivalLeaders(servers, ({ before }) => before.role).map(roleText),
+    find: (servers) => conflictingLeaders(servers, ({ before }) => before.role).map(roleText),
   },
   {
     id: "standalone-among-members",

@@ -24,11 +24,11 @@ export function readPem(text: string, password: string): StoreEntries {
 
 /** @param label a regular expression */
 export function pemBlocks(text: string, label: string): string[] {
-  return (text.match(new RegExp(`-----BEGIN (${label})-----[^]*?-----END \\1-----`, "g")) ?? []).map(tidied);
+  return (text.match(new RegExp(`-----BEGIN (${label})-----[^]*?-----END \\1-----`, "g")) ?? []).map(normalizeBlock);
 }
 
 /** OpenSSL rejects blank lines, except for the one that must follow the headers of an encrypted key. */
-function tidied(block: string): string {
+function normalizeBlock(block: string): string {
   // A shell variable or a YAML value may have turned the line ends into spaces.
   const lines: string[] = block.match(/-----[A-Z][A-Z\d ]*-----|[\w-]+: +\S+|[^\s-]+/g) ?? [];
   const lastHeader = lines.findLastIndex((line) => line.includes(": "));

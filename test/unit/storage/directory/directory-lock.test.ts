@@ -21,7 +21,7 @@ class World {
   readonly log = new RecordedLog();
   nowMs = 0;
   #suffix = 0;
-  readonly #beats = new Map<string, string>();
+  readonly #heartbeats = new Map<string, string>();
   /** The listening sockets, and from where each can be reached. */
   readonly #sockets = new Map<string, { owner: string; reach: string }>();
 
@@ -60,13 +60,13 @@ class World {
         return found?.split(" ").at(-1);
       },
       heartbeat: (path) => {
-        this.#beats.set(path, key(self.pid, self.startTicks));
-        return () => this.#beats.delete(path);
+        this.#heartbeats.set(path, key(self.pid, self.startTicks));
+        return () => this.#heartbeats.delete(path);
       },
       modifiedAt: async (path) => this.files.get(path)?.modifiedAt,
       sleep: async (ms) => {
         this.nowMs += ms;
-        for (const [path, owner] of this.#beats) {
+        for (const [path, owner] of this.#heartbeats) {
           const file = this.files.get(path);
           if (file !== undefined && this.alive.has(owner))
             file.modifiedAt = Math.floor(this.nowMs / 2000) * 2000;

@@ -7,7 +7,7 @@ import type { ShellClient } from "../shell/session/shell-client.ts";
  * Turns each step of an undo that would write a redacted value into a conflict. A plan that was made from files knows
  * no redactions, so the server that applies it is queried.
  */
-export async function* obeyRedactions(
+export async function* applyRedactions(
   lines: AsyncIterable<HistoryLine>,
   client: ShellClient,
 ): AsyncIterable<HistoryLine> {

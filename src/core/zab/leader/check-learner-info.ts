@@ -1,6 +1,6 @@
 import { EPOCH_MAX, zxidToHex } from "../../../protocol/zxid.ts";
 import { isKnown } from "../../quorum/quorum-view.ts";
-import { type LearnerIntroduction, PROTOCOL_VERSION } from "../packets.ts";
+import { type DecodedLearnerInfo, PROTOCOL_VERSION } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
 
@@ -8,14 +8,14 @@ import type { ServedLearners } from "../serving-learners/served-learners.ts";
  * How far a learner's accepted epoch may be above the leader's. The leader has to move beyond it, and epochs are
  * finite. Failed leaders use them up one at a time, but a damaged file or a forged packet could use up all at once.
  */
-const EPOCH_LEAP_MAX = 65_536;
+const EPOCH_GAP_MAX = 65_536;
 
 /** How many learners outside of the configuration may be connected. New members join this way, without a vote. */
 const NON_MEMBERS_MAX = 64;
 
-/** Returns why the leader rejects a learner with this introduction, or undefined if it accepts it. */
+/** Returns why the leader rejects a learner with this LearnerInfo, or undefined if it accepts it. */
 export function rejectionOf(
-  { sid, protocolVersion, configVersion }: LearnerIntroduction,
+  { sid, protocolVersion, configVersion }: DecodedLearnerInfo,
   acceptedEpoch: number,
   { view, sid: own, acceptedEpoch: ownEpoch }: PeerContext,
   learners: ServedLearners,
@@ -27,9 +27,9 @@ export function rejectionOf(
     return `it identifies itself as server ${sid}, which is this one: two servers have the same myid`;
   if (acceptedEpoch < 0 || acceptedEpoch >= EPOCH_MAX)
     return `acceptedEpoch ${acceptedEpoch} is out of range`;
-  if (acceptedEpoch - ownEpoch > EPOCH_LEAP_MAX) {
+  if (acceptedEpoch - ownEpoch > EPOCH_GAP_MAX) {
     return (
-      `it has accepted epoch ${acceptedEpoch}, more than ${EPOCH_LEAP_MAX} above ${ownEpoch}, the one here: its data is of another ` +
+      `it has accepted epoch ${acceptedEpoch}, more than ${EPOCH_GAP_MAX} above ${ownEpoch}, the one here: its data is of another ` +
       "ensemble, or its acceptedEpoch is damaged. Run `menagerie recover` to compare the members"
     );
   }
