@@ -10,7 +10,7 @@ import { inspectMember } from "../../src/tools/recover/inspect-member.ts";
 import { MemberFiles } from "../../src/tools/recover/member-files.ts";
 import { makeSeed } from "../../src/tools/recover/seed.ts";
 import { newDisk, openDirectory } from "../support/data/storage.ts";
-import { DataSite } from "../unit/doctor/data-site.ts";
+import { DataFixture } from "../unit/doctor/data-fixture.ts";
 import { directories } from "../unit/doctor/helpers.ts";
 
 /** The power fails at every write of `menagerie recover`. A server must never start and vote with partial data. */
@@ -52,13 +52,13 @@ describe.each([
   { name: "discard", run: discard, meanwhile: [14, "refused", "no vote"], finally: "no vote" },
 ])("$name", (choice) => {
   it.each<CrashKind>(["lost", "kept", "torn", "reordered"])("unsynced writes %s", async (kind) => {
-    const site = new DataSite(newDirectory()).logEpoch(1).epochs(1).write("safety.stop", "x");
+    const fixture = new DataFixture(newDirectory()).logEpoch(1).epochs(1).write("safety.stop", "x");
     let cut = 0;
     for (let isDone = false; !isDone; cut++) {
       const rng = createPrng(cut + 1);
       const disk = newDisk();
       for (const name of [...NAMES, "acceptedEpoch", "currentEpoch", "safety.stop"])
-        disk.put(`${DIR}/${name}`, site.read(name));
+        disk.put(`${DIR}/${name}`, fixture.read(name));
       disk.cutPowerAt(disk.changes + cut);
       isDone = await choice.run(disk, "replaced.1.").then(
         () => true,
@@ -72,7 +72,7 @@ describe.each([
       expect(await start(after)).toBe(choice.finally);
       for (const name of [...NAMES, "safety.stop"]) {
         const kept = after.get(`${DIR}/replaced.1.${name}`) ?? after.get(`${DIR}/replaced.2.${name}`);
-        expect(Buffer.from(kept!)).toEqual(site.read(name));
+        expect(Buffer.from(kept!)).toEqual(fixture.read(name));
       }
     }
     expect(cut).toBeGreaterThan(15);

@@ -161,8 +161,8 @@ describe("damaged snapshots", () => {
     expect(zxidText(recovered.lastZxid)).toBe("0x2b");
     expect(recovered.skippedSnapshots).toHaveLength(1);
     expect(recovered.skippedSnapshots[0]!.reason).toContain(reason);
-    const sound = await open(vectorDisk("standalone-restart"));
-    expect(treeOf(database)).toEqual(treeOf(sound.database));
+    const intact = await open(vectorDisk("standalone-restart"));
+    expect(treeOf(database)).toEqual(treeOf(intact.database));
   });
 
   it.each(["gz", "snappy"])("snapshot.2b.%s is read like the plain one", async (extension) => {

@@ -72,9 +72,9 @@ async function run(seed: number): Promise<{ readonly unknown: number; readonly a
   await clock.advance(60_000);
   await clock.runUntil(Promise.allSettled(attempts.all.map(({ result }) => result)));
   const made = await clock.runUntil(Promise.all(protectedCreates));
-  const witness = server.client(options);
-  const { children } = await clock.runUntil(witness.children("/w"));
-  const { children: guarded } = await clock.runUntil(witness.children("/p"));
+  const otherClient = server.client(options);
+  const { children } = await clock.runUntil(otherClient.children("/w"));
+  const { children: guarded } = await clock.runUntil(otherClient.children("/p"));
   const there = new Set(children);
   for (const { name, outcome } of attempts.all) {
     if (outcome === "applied") expect(there, `${name} was acknowledged`).toContain(name);
@@ -84,7 +84,7 @@ async function run(seed: number): Promise<{ readonly unknown: number; readonly a
   expect(guarded).toHaveLength(made.length);
   expect([...watched].sort()).toEqual([...there].sort());
   const count = (wanted: string): number => attempts.all.filter(({ outcome }) => outcome === wanted).length;
-  await clock.runUntil(Promise.all([zk.close(), witness.close()]));
+  await clock.runUntil(Promise.all([zk.close(), otherClient.close()]));
   return { unknown: count("unknown"), applied: count("applied") };
 }
 

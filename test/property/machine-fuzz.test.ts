@@ -37,7 +37,7 @@ const someOpcode = fc
 const withPath = fc
   .tuple(fc.constantFrom(...OPCODES), fc.string({ maxLength: 12 }), fc.uint8Array({ maxLength: 60 }))
   .map(([type, path, rest]) => joined(header(1, type), encode(ustring, `/${path}`), rest));
-const spoiled = fc
+const corrupted = fc
   .tuple(fc.constantFrom(...RECORDED), fc.nat(), fc.integer({ min: 0, max: 255 }), fc.nat())
   .map(([frame, at, value, cut]) => {
     const bytes = Buffer.from(frame);
@@ -81,7 +81,7 @@ const bulk = fc.oneof(
     ),
 );
 
-const frame: fc.Arbitrary<Uint8Array> = fc.oneof(rawFrame, knownOpcode, someOpcode, withPath, spoiled, bulk);
+const frame: fc.Arbitrary<Uint8Array> = fc.oneof(rawFrame, knownOpcode, someOpcode, withPath, corrupted, bulk);
 
 type Step =
   | { readonly kind: "frame"; readonly from: number; readonly bytes: Uint8Array }

@@ -73,7 +73,7 @@ describe("the log", () => {
     const whole = logBytes(range(1, 30), (zxid) =>
       payloadOf(zxid, createPrng(zxid).bytes((zxid * 37) % 700)),
     );
-    const sound = scanLog(whole).records.map(({ bytes }) => bytes.toString("hex"));
+    const intact = scanLog(whole).records.map(({ bytes }) => bytes.toString("hex"));
     const edit = fc.record({
       at: fc.integer({ min: 0, max: whole.length + 2000 }),
       bytes: fc.uint8Array({ minLength: 1, maxLength: 40 }),
@@ -89,7 +89,7 @@ describe("the log", () => {
           const { records } = scanLog(bytes, 4000);
           const seen = records.map((record) => record.bytes.toString("hex"));
           // A random edit may happen to change no byte.
-          expect(sound.slice(0, seen.length)).toEqual(seen);
+          expect(intact.slice(0, seen.length)).toEqual(seen);
         },
       ),
       { numRuns: 400 },
@@ -147,15 +147,15 @@ describe("a snapshot", () => {
   it("of arbitrary or edited bytes is rejected cleanly", () => {
     const database = new ZxidDatabase();
     for (const zxid of range(1, 20)) database.replay(payloadOf(zxid));
-    const sound = encode(database, 500);
+    const intact = encode(database, 500);
     fc.assert(
       fc.property(
         fc.oneof(
           fc.uint8Array({ maxLength: 400 }),
           fc
-            .tuple(fc.nat(sound.length - 1), fc.uint8Array({ minLength: 1, maxLength: 8 }))
+            .tuple(fc.nat(intact.length - 1), fc.uint8Array({ minLength: 1, maxLength: 8 }))
             .map(([at, patch]) => {
-              const edited = Buffer.from(sound);
+              const edited = Buffer.from(intact);
               edited.set(patch.subarray(0, edited.length - at), at);
               return edited;
             }),
@@ -164,7 +164,7 @@ describe("a snapshot", () => {
         (bytes, chunk) => {
           try {
             expect(decode(bytes, chunk).txns).toEqual(database.txns);
-            expect(Buffer.from(bytes).equals(sound)).toBe(true);
+            expect(Buffer.from(bytes).equals(intact)).toBe(true);
           } catch (error) {
             if (!(error instanceof NewerSnapshotError)) expect(error).toBeInstanceOf(JuteError);
           }

@@ -16,7 +16,7 @@ import { expectNoViolation } from "../support/core/expect-no-violation.ts";
 describe("the liveness checker", { timeout: 120_000 }, () => {
   /** So many idle actions that a client practically never chooses a write. */
   const idleActions = Array.from({ length: 100_000 }, () => async () => {});
-  const unlucky = {
+  const withoutWrites = {
     seed: 1,
     shape: "plain",
     mode: "plain",
@@ -25,7 +25,7 @@ describe("the liveness checker", { timeout: 120_000 }, () => {
   } as const;
 
   it("does not fail if a server's probe happens to choose no writes", async () => {
-    await expectNoViolation(unlucky);
+    await expectNoViolation(withoutWrites);
   });
 
   it.each([false, true])(
@@ -33,7 +33,7 @@ describe("the liveness checker", { timeout: 120_000 }, () => {
     async (isForeign) => {
       const set = vi.spyOn(WorkloadClient.prototype, "set").mockReturnValue(new Promise(() => {}));
       onTestFinished(() => set.mockRestore());
-      const { violation } = await runEnsemble({ ...unlucky, isForeign });
+      const { violation } = await runEnsemble({ ...withoutWrites, isForeign });
       expect(violation?.message).toMatch(/^no service at s1,s2,s3/);
     },
   );

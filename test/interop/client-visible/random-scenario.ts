@@ -178,7 +178,7 @@ function batch(rng: SeededRandom): WireRequest[] {
 }
 
 /** The other kinds of step: connection and session events. */
-async function upheaval(t: Stage, rng: SeededRandom, actors: Actor[], index: number): Promise<void> {
+async function connectionEvent(t: Stage, rng: SeededRandom, actors: Actor[], index: number): Promise<void> {
   const actor = actors[index]!;
   switch (rng.below(4)) {
     case 0:
@@ -217,7 +217,7 @@ export function randomScenario(seed: number, steps: number): Scenario {
       else if (roll < 50) await actors[index]!.call(rng.write());
       else if (roll < 80) await actors[index]!.call(rng.read());
       else if (roll < 94) await actors[index]!.call(rng.watch(t.transcript.zxidAt(BigInt(rng.below(steps)))));
-      else await upheaval(t, rng, actors, index);
+      else await connectionEvent(t, rng, actors, index);
     }
     for (const actor of actors) await actor.settle();
     await actors[0]!.call(getChildren2("/t"));

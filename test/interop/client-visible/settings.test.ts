@@ -169,8 +169,8 @@ defineDifferentialSuite("scheme key", { config: KEY_PROVIDER }, [
   }),
 ]);
 
-const IMPATIENT = { "zookeeper.nio.sessionlessCnxnTimeout": "500" };
-defineDifferentialSuite("connections without a session", { systemProperties: IMPATIENT }, [
+const SHORT_TIMEOUT = { "zookeeper.nio.sessionlessCnxnTimeout": "500" };
+defineDifferentialSuite("connections without a session", { systemProperties: SHORT_TIMEOUT }, [
   scenario("one that never says anything is closed", async (t) => {
     const silent = await t.open("silent");
     await silent.untilClosed("says nothing");
@@ -192,12 +192,12 @@ defineDifferentialSuite("limits of large requests", { config: LARGE }, [
   }),
 ]);
 
-const CROWDED = {
+const LOW_LIMITS = {
   globalOutstandingLimit: 2,
   request_throttle_max_requests: 2,
   request_throttle_stall_time: 10,
 };
-defineDifferentialSuite("back pressure", { config: CROWDED }, [
+defineDifferentialSuite("back pressure", { config: LOW_LIMITS }, [
   scenario("a hundred pipelined requests are all answered, in order", async (t) => {
     const a = await t.connect("a");
     const creates = Array.from({ length: 50 }, (_, i) => create(`/t/n${i}`, { data: "" }));

@@ -89,7 +89,7 @@ async function outcome(kind: SubjectKind, dataDir: string): Promise<string> {
 
 interface Damage {
   readonly name: string;
-  readonly inflict: (files: Files) => void;
+  readonly inject: (files: Files) => void;
   readonly ours: string;
   readonly apache38: string;
   readonly apache39: string;
@@ -99,56 +99,56 @@ interface Damage {
 const DAMAGES: readonly Damage[] = [
   {
     name: "wrong end byte in the middle of the newest log",
-    inflict: (files) => files.patch(3, "end", [0x58]),
+    inject: (files) => files.patch(3, "end", [0x58]),
     ours: "refused",
     apache38: "6 6 2",
     apache39: "6 6 2",
   },
   {
     name: "length 0 in the middle of the newest log",
-    inflict: (files) => files.patch(3, 8, [0, 0, 0, 0]),
+    inject: (files) => files.patch(3, 8, [0, 0, 0, 0]),
     ours: "refused",
     apache38: "6 6 2",
     apache39: "6 6 2",
   },
   {
     name: "wrong checksum in the newest log",
-    inflict: (files) => files.patch(3, 20, [0xee, 0xee]),
+    inject: (files) => files.patch(3, 20, [0xee, 0xee]),
     ours: "refused",
     apache38: "refused",
     apache39: "refused",
   },
   {
     name: "the last record is torn",
-    inflict: (files) => files.tear(CREATES),
+    inject: (files) => files.tear(CREATES),
     ours: "6 6 5",
     apache38: "6 6 5",
     apache39: "6 6 5",
   },
   {
     name: "the newest log is empty",
-    inflict: (files) => files.shortenLog(0, 0),
+    inject: (files) => files.shortenLog(0, 0),
     ours: "6 6 0",
     apache38: "refused",
     apache39: "6 6 0",
   },
   {
     name: "the newest log has half a header",
-    inflict: (files) => files.shortenLog(0, 8),
+    inject: (files) => files.shortenLog(0, 8),
     ours: "6 6 0",
     apache38: "refused",
     apache39: "refused",
   },
   {
     name: "an older log, which snapshots cover, is empty",
-    inflict: (files) => files.shortenLog(1, 0),
+    inject: (files) => files.shortenLog(1, 0),
     ours: "6 6 6",
     apache38: "refused",
     apache39: "refused",
   },
   {
     name: "a log between the snapshot and the newest log is missing",
-    inflict: (files) => {
+    inject: (files) => {
       files.removeSnapshots(0, 1);
       files.removeLogs(1);
     },
@@ -158,14 +158,14 @@ const DAMAGES: readonly Damage[] = [
   },
   {
     name: "the newest snapshot is cut short",
-    inflict: (files) => files.shortenSnapshot(3),
+    inject: (files) => files.shortenSnapshot(3),
     ours: "6 6 6",
     apache38: "6 6 6",
     apache39: "6 6 6",
   },
   {
     name: "there is nothing but a snapshot that is cut short",
-    inflict: (files) => {
+    inject: (files) => {
       files.shortenSnapshot(3);
       files.removeSnapshots(1, 2);
       files.removeLogs(0, 1, 2);
@@ -193,12 +193,12 @@ describe("damaged and missing files", () => {
 
   afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-  test.each(DAMAGES)("$name", async ({ inflict, ours, apache38, apache39 }) => {
+  test.each(DAMAGES)("$name", async ({ inject, ours, apache38, apache39 }) => {
     const seen: string[] = [];
     for (const kind of [SUBJECT, "apache-3.8", "apache-3.9"] as const) {
       const dataDir = mkdtempSync(join(root, "case-"));
       cpSync(original, dataDir, { recursive: true });
-      inflict(new Files(dataDir));
+      inject(new Files(dataDir));
       seen.push(await outcome(kind, dataDir));
     }
     expect(seen).toEqual([ours, apache38, apache39]);

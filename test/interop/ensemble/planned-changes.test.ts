@@ -52,7 +52,7 @@ describe.each(APACHE_KINDS)("with a member of kind %s", (apache) => {
       exitCode: 1,
       text: expect.stringContaining("leader 2 runs Apache ZooKeeper"),
     });
-    await using witness = await connect(one.address);
-    expect((await witness.children("/a", { linearizable: true })).children).toHaveLength(20);
+    await using otherClient = await connect(one.address);
+    expect((await otherClient.children("/a", { linearizable: true })).children).toHaveLength(20);
   });
 });

@@ -17,11 +17,11 @@ export class LoadWriter {
   #isStopped = false;
 
   static async start(server: string, options: ConnectOptions): Promise<LoadWriter> {
-    const patient = { ...options, sessionTimeoutMs: 40_000, connectDeadlineMs: DEADLINE_MS };
-    const client = await connect(server, { ...patient, afterExpiry: "end", requestDeadlineMs: DEADLINE_MS });
+    const withLongTimeouts = { ...options, sessionTimeoutMs: 40_000, connectDeadlineMs: DEADLINE_MS };
+    const client = await connect(server, { ...withLongTimeouts, afterExpiry: "end", requestDeadlineMs: DEADLINE_MS });
     await client.create("/load");
     await client.create("/session", { mode: "ephemeral" });
-    return new LoadWriter(client, patient);
+    return new LoadWriter(client, withLongTimeouts);
   }
 
   private constructor(client: Client, options: ConnectOptions) {

@@ -59,9 +59,9 @@ describe("HTTPS", () => {
     const { https, warnings } = await start(MUTUAL);
     const bad = badKeyStores(issuer);
     await expect(https("/commands/ruok")).rejects.toThrow();
-    for (const { pem, words: args } of [bad.expired, bad["clock off"], bad["unknown authority"]]) {
+    for (const { pem, message } of [bad.expired, bad["clock off"], bad["unknown authority"]]) {
       await expect(https("/commands/ruok", pem)).rejects.toThrow();
-      await until(args, () => warnings.some((line) => line.includes(args)), 20_000);
+      await until(message, () => warnings.some((line) => line.includes(message)), 20_000);
     }
     expect((await https("/commands/ruok", ann)).status).toBe(200);
   });

@@ -94,8 +94,8 @@ describe("menagerie backup and restore", () => {
     for (const full of [false, true]) expect(await run("backup", { full })).toMatch(/^exit 1.*is damaged/s);
     expect(disk.paths().filter((path) => !path.startsWith("/data"))).toEqual([]);
     expect(await run("backup", { allowPartial: true })).toMatch(/^exit 3.*PARTIAL/s);
-    const sound = `127.0.0.1:${(await serverWith()).server.adminPort}`;
-    expect(await run("backup", { admin: `${admin},${sound}` })).toMatch(/^exit 0.*is damaged.*Checked/s);
+    const intact = `127.0.0.1:${(await serverWith()).server.adminPort}`;
+    expect(await run("backup", { admin: `${admin},${intact}` })).toMatch(/^exit 0.*is damaged.*Checked/s);
     expect(await run("restore", { yes: true })).toMatch(/^exit 0.*create \/a/s);
     expect(await run("backup")).toMatch(/^exit 0/);
   });

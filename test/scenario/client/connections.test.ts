@@ -46,8 +46,8 @@ describe("handshake", () => {
     expect(client.session).toMatchObject({ timeOut: 4000, readOnly: false });
     expect(client.session.sessionId.hi >>> 24).toBe(1);
     expect(client.session.passwd).toHaveLength(16);
-    const patient = await WireClient.connect(port, { timeoutMs: 1_000_000 });
-    expect(patient.session.timeOut).toBe(40_000);
+    const longTimeout = await WireClient.connect(port, { timeoutMs: 1_000_000 });
+    expect(longTimeout.session.timeOut).toBe(40_000);
   });
 
   it("omits the readOnly byte if the request does", async () => {
@@ -82,12 +82,12 @@ describe("handshake", () => {
   it("rejects a wrong password and an unknown session alike, and closes the connection", async () => {
     const { port } = await startInProcessServer();
     const client = await WireClient.connect(port);
-    const thief = await WireClient.connect(port, {
+    const wrongPassword = await WireClient.connect(port, {
       sessionId: client.session.sessionId,
       passwd: new Uint8Array(16),
     });
-    expect(thief.session).toMatchObject({ timeOut: 0, sessionId: Int64.ZERO });
-    expect(await thief.closed).toBe("end");
+    expect(wrongPassword.session).toMatchObject({ timeOut: 0, sessionId: Int64.ZERO });
+    expect(await wrongPassword.closed).toBe("end");
     expect((await client.ping()).err).toBe(0);
     const outsider = await WireClient.connect(port, {
       sessionId: new Int64(7, 7),
@@ -209,8 +209,8 @@ describe("limits", () => {
     await client.create("/large", Buffer.alloc(1_000_000));
     client.socket.pause();
     const replies = Array.from({ length: 100 }, () => get(client, "/large"));
-    const witness = await WireClient.connect(port);
-    for (let i = 0; i < 50; i++) await witness.ping();
+    const otherClient = await WireClient.connect(port);
+    for (let i = 0; i < 50; i++) await otherClient.ping();
     client.socket.resume();
     for (const reply of await Promise.all(replies)) expect(reply.body).toHaveLength(1_000_000 + 4 + 68);
   });
@@ -221,13 +221,13 @@ describe("limits", () => {
     const half = await WireClient.open(port);
     half.send(Buffer.from("ru"));
     // This connection follows both, so its reply proves that they were accepted and the partial word was read.
-    const witness = await WireClient.connect(port);
-    await witness.ping();
+    const otherClient = await WireClient.connect(port);
+    await otherClient.ping();
     expect(server.view.statistics().aliveConnections).toBe(3);
     // Two buckets of the queue in which they wait.
     time.advance(100);
     expect([await silent.closed, await half.closed]).toEqual(["end", "end"]);
-    expect((await witness.ping()).err).toBe(0);
+    expect((await otherClient.ping()).err).toBe(0);
   });
 });
 
@@ -285,7 +285,7 @@ describe("four-letter words", () => {
 describe("arbitrary bytes", () => {
   it("close at most their own connection", async () => {
     const { port, server } = await startInProcessServer({ maxClientCnxns: "0" });
-    const witness = await WireClient.connect(port);
+    const otherClient = await WireClient.connect(port);
     const greeting = frame(encodeConnectRequest(NEW_SESSION));
     const chunk = fc.uint8Array({ maxLength: 200 });
     const framed = fc.uint8Array({ maxLength: 120 }).map(frame);
@@ -298,12 +298,12 @@ describe("arbitrary bytes", () => {
         const client = await WireClient.open(port);
         if (hasSession) client.send(greeting);
         for (const piece of pieces) client.send(piece);
-        expect((await witness.ping()).err).toBe(0);
+        expect((await otherClient.ping()).err).toBe(0);
         client.destroy();
       }),
       { numRuns: 300 },
     );
-    while (server.view.statistics().aliveConnections > 1) await witness.ping();
-    expect((await witness.create("/still-here")).err).toBe(0);
+    while (server.view.statistics().aliveConnections > 1) await otherClient.ping();
+    expect((await otherClient.create("/still-here")).err).toBe(0);
   });
 });

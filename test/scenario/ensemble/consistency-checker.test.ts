@@ -22,7 +22,7 @@ interface Loose {
   readonly living: Set<string>;
 }
 
-let honest: Evidence;
+let valid: Evidence;
 let ended = "";
 
 /** Runs every workload operation against one correct server. */
@@ -47,17 +47,17 @@ beforeAll(async () => {
     [1, tree],
     [2, new Map(tree)],
   ]);
-  honest = { history: workload.history, trees, liveSessions: new Set(living) };
+  valid = { history: workload.history, trees, liveSessions: new Set(living) };
   await workload.close();
 });
 
 function violationsAfter(tamper: (evidence: Loose) => void): string[] {
   const loose: Loose = {
-    writes: [...honest.history.writes],
-    reads: [...honest.history.reads],
-    tree: new Map(honest.trees.get(1)),
-    other: new Map(honest.trees.get(2)),
-    living: new Set(honest.liveSessions),
+    writes: [...valid.history.writes],
+    reads: [...valid.history.reads],
+    tree: new Map(valid.trees.get(1)),
+    other: new Map(valid.trees.get(2)),
+    living: new Set(valid.liveSessions),
   };
   tamper(loose);
   const trees = new Map([
@@ -110,7 +110,7 @@ function setOutcome(evidence: Loose, record: WriteRecord, change: Partial<WriteR
 describe("the consistency checker", () => {
   it("accepts a correct history that covers every kind of operation", () => {
     expect(violationsAfter(() => {})).toEqual([]);
-    const { writes, reads } = honest.history;
+    const { writes, reads } = valid.history;
     const kinds = new Set(writes.flatMap(({ actions }) => actions.map(({ kind }) => kind)));
     expect([...kinds].sort()).toEqual(
       ["create", "createEphemeral", "createSequential", "delete", "refuse", "set"].sort(),

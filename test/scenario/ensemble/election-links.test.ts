@@ -32,7 +32,7 @@ async function ensemble(size: number) {
 async function elected(made: readonly ElectionMember[]) {
   const [first, best] = [made[0]!, made.at(-1)!];
   const early = [first.elect(), best.elect()] as const;
-  await first.hears(best.sid);
+  await first.untilVoteFrom(best.sid);
   const later = made.slice(1, -1).map((member) => member.elect());
   return Promise.all([early[0], ...later, early[1]]);
 }

@@ -62,8 +62,8 @@ async function startLoad(member: ProcessMember) {
       if (!member.isRunning) await client.close({ session: "keep" });
       await Promise.all(writers);
       await client.close();
-      await using witness = await connectTo(reader);
-      const { children } = await witness.children(parent, { linearizable: true });
+      await using otherClient = await connectTo(reader);
+      const { children } = await otherClient.children(parent, { linearizable: true });
       expect(children.map((name) => `${parent}/${name}`).sort()).toEqual(acknowledged.sort());
     },
   };

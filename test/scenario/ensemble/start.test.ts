@@ -110,14 +110,14 @@ describe("three servers", () => {
       entries[`server.${id}`] = `127.0.0.1:${quorumPort}:${electionPort}|${ensemble.member(id).line}`;
     }
     const network = createNodeNetwork();
-    const lame: Network = {
+    const failingNetwork: Network = {
       dial: (...dial) => network.dial(...dial),
       listen: async (at, accepted) => {
         if (missing.includes(at.port)) throw new Error(`cannot listen on port ${at.port}`);
         return await network.listen(at, accepted);
       },
     };
-    await Promise.all(ensemble.ids.map((id) => ensemble.startWith(id, { network: lame }, entries)));
+    await Promise.all(ensemble.ids.map((id) => ensemble.startWith(id, { network: failingNetwork }, entries)));
     const leader = await ensemble.untilServing();
     await (await client(...ensemble.ids)).create("/a");
     const unopened = (what: string): string => `the ${what} cannot be opened, trying again every second`;

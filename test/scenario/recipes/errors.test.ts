@@ -46,29 +46,29 @@ it("a recipe copies its bytes during the call, so the program may transfer them 
   await using world = await RecipeWorld.start();
   const zk = await world.client();
   /** Calls with bytes whose buffer is detached as soon as the call returns. */
-  const lend = <T>(call: (data: Uint8Array) => T): T => {
+  const withDetachedBuffer = <T>(call: (data: Uint8Array) => T): T => {
     const data = new Uint8Array([1, 2, 3]);
     const result = call(data);
     structuredClone(data, { transfer: [data.buffer] });
     return result;
   };
   const inside = async (path: string) => [...(await zk.get(path)).data!];
-  await using node = await lend((data) => new PersistentNode(zk, "/node", { data })).start();
+  await using node = await withDetachedBuffer((data) => new PersistentNode(zk, "/node", { data })).start();
   expect(await inside("/node")).toEqual([1, 2, 3]);
   await zk.set("/node", "");
-  await lend((data) => node.setData(data));
+  await withDetachedBuffer((data) => node.setData(data));
   expect(await inside("/node")).toEqual([1, 2, 3]);
-  await using _hold = await lend((data) => new Lock(zk, "/lock", { data })).acquire();
+  await using _hold = await withDetachedBuffer((data) => new Lock(zk, "/lock", { data })).acquire();
   const { children } = await zk.children("/lock");
   expect(await inside(`/lock/${children[0]}`)).toEqual([1, 2, 3]);
   const queue = new Queue(zk, "/queue", { layout: "kazoo" });
-  await lend((data) => queue.put(data));
+  await withDetachedBuffer((data) => queue.put(data));
   expect([...(await queue.take())]).toEqual([1, 2, 3]);
-  const value = lend((data) => new SharedValue(zk, "/value", data));
+  const value = withDetachedBuffer((data) => new SharedValue(zk, "/value", data));
   expect([...(await value.get()).value]).toEqual([1, 2, 3]);
-  await lend((data) => value.set(data));
+  await withDetachedBuffer((data) => value.set(data));
   expect(await inside("/value")).toEqual([1, 2, 3]);
-  await lend((data) => zk.createAll("/a/b/c", { data }));
+  await withDetachedBuffer((data) => zk.createAll("/a/b/c", { data }));
   expect(await inside("/a/b/c")).toEqual([1, 2, 3]);
 });
 

@@ -132,19 +132,19 @@ it("no item of a set is assigned twice, and all are eventually assigned, despite
   const members = clients.map((zk, i) =>
     new SetPartitioner(zk, "/set", { items, identifier: `m${i}`, settleMs: 20 }).start(),
   );
-  const dealt = (): string[] => members.flatMap((member) => [...(member.current?.items ?? [])]);
+  const assigned = (): string[] => members.flatMap((member) => [...(member.current?.items ?? [])]);
   await storm(
     world,
     async (isOver) => {
       while (!isOver()) {
-        expect(new Set(dealt()).size).toBe(dealt().length);
+        expect(new Set(assigned()).size).toBe(assigned().length);
         await new Promise((resolve) => setImmediate(resolve));
       }
     },
     { expiring: [clients[0], clients[1]] },
   );
   await eventually(
-    () => members.every((member) => member.current !== undefined) && dealt().sort().join() === items.join(),
+    () => members.every((member) => member.current !== undefined) && assigned().sort().join() === items.join(),
   );
   for (const member of members) await member.close();
 });

@@ -32,10 +32,10 @@ async function start(...settings: Settings[]): Promise<InProcessEnsemble> {
   return ensemble;
 }
 
-function warned(ensemble: InProcessEnsemble, id: number, args: string): Promise<void> {
+function warned(ensemble: InProcessEnsemble, id: number, message: string): Promise<void> {
   const { log } = ensemble.member(id);
-  return ensemble.until(`server ${id} warns: ${args}`, () =>
-    log.messages("warn").some((line) => line.includes(args)),
+  return ensemble.until(`server ${id} warns: ${message}`, () =>
+    log.messages("warn").some((line) => line.includes(message)),
   );
 }
 
@@ -73,12 +73,12 @@ describe.each([1, 2])("server %i rejects the other, and both log why", (strict) 
       "its SASL login failed",
       "wrong password",
     ],
-    ...Object.entries(bad).map(([name, { pem, words: args }]): Case => {
+    ...Object.entries(bad).map(([name, { pem, message }]): Case => {
       return [
         name,
         name === "revoked" ? revoking : TLS,
         secrets.tls(pem),
-        args,
+        message,
         "it refused our certificate, which",
       ];
     }),
@@ -148,8 +148,8 @@ describe("an invalid setting", () => {
     [SASL_REQUIRED, "-Djava.security.auth.login.config=FILE"],
     [{ ...SASL, "quorum.auth.learner.saslLoginContext": "Other" }, `Add that section to ${SASL[JAAS]}`],
     [{ ...SASL, "quorum.auth.learner.saslLoginContext": "QuorumServer" }, "with username and password"],
-  ])("fails the start (%#)", async (settings, args) => {
-    await expect(start(settings)).rejects.toThrow(args);
+  ])("fails the start (%#)", async (settings, message) => {
+    await expect(start(settings)).rejects.toThrow(message);
   });
 
   it("is only a warning while nothing is required", async () => {

@@ -142,7 +142,7 @@ describe("each side reports in one line why the connection failed", () => {
   const bad = badKeyStores(testCa);
   const crl = testCa.revocationList([bad.revoked.pem]);
 
-  it.each(Object.entries(bad))("the client's certificate: %s", async (_, { pem, words: args }) => {
+  it.each(Object.entries(bad))("the client's certificate: %s", async (_, { pem, message }) => {
     const { secure, lines, expectLine } = await secureServer(
       { "ssl.clientHostnameVerification": "true" },
       { "ssl.crl.location": crl },
@@ -150,19 +150,19 @@ describe("each side reports in one line why the connection failed", () => {
     for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
       lines.length = 0;
       expect(await firstFailure(secure, { ...tlsAs(pem), maxVersion })).toMatch(
-        new RegExp(`^.*it refused our certificate, which .*${args}.*$`),
+        new RegExp(`^.*it refused our certificate, which .*${message}.*$`),
       );
-      await expectLine(new RegExp(`^refused a TLS connection: its certificate .*${args}`, "m"));
+      await expectLine(new RegExp(`^refused a TLS connection: its certificate .*${message}`, "m"));
     }
   });
 
-  it.each(Object.entries(bad))("the server's certificate: %s", async (_, { pem, words: args }) => {
+  it.each(Object.entries(bad))("the server's certificate: %s", async (_, { pem, message }) => {
     const { secure, expectLine } = await secureServer({}, { "ssl.keyStore.location": pem });
     expect(await firstFailure(secure, { ...alice, crl })).toMatch(
-      new RegExp(`^.*its certificate .*${args}.*$`),
+      new RegExp(`^.*its certificate .*${message}.*$`),
     );
     await expectLine(
-      new RegExp(`^a TLS client cannot connect: it refused our certificate, which .*${args}`, "m"),
+      new RegExp(`^a TLS client cannot connect: it refused our certificate, which .*${message}`, "m"),
     );
   });
 

@@ -40,7 +40,7 @@ export async function storm<T>(
       if (session !== undefined) await server.expireSession(session.id);
     }),
   ];
-  const blowing = async (): Promise<void> => {
+  const injectFaults = async (): Promise<void> => {
     for (let at = 0; at < CYCLES * faults.length && !isDone; at++) {
       const connections = proxy.connectionCount;
       await faults[at % faults.length]!();
@@ -52,7 +52,7 @@ export async function storm<T>(
     }
     isOver = true;
   };
-  const [result] = await Promise.all([working, blowing()]);
+  const [result] = await Promise.all([working, injectFaults()]);
   return result;
 }
 

@@ -86,7 +86,7 @@ export class ElectionMember {
   }
 
   /** Resolves once it has received the vote of `sid` in this election. */
-  async hears(sid: number): Promise<void> {
+  async untilVoteFrom(sid: number): Promise<void> {
     await this.#changes.until(() => this.#received.has(sid));
   }
 

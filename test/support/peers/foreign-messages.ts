@@ -53,8 +53,8 @@ export function sendVote(
   to: number,
   { zxid, ...vote }: ForeignVote,
 ): void {
-  const words = { ...vote, zxid: zxid as Zxid, version: 2, state: "looking" as const };
-  const payload = encodeNotification(words, new Uint8Array(0));
+  const notification = { ...vote, zxid: zxid as Zxid, version: 2, state: "looking" as const };
+  const payload = encodeNotification(notification, new Uint8Array(0));
   cluster.step(to, { kind: "notification", from, payload });
 }
 

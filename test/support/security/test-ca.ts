@@ -54,13 +54,13 @@ function make(
 /** One key store for each way in which a certificate can be invalid, with the expected error text. */
 export function badKeyStores(ca: TestCa) {
   return {
-    expired: { pem: ca.issue("old", validDays(-3, -1)), words: "has expired" },
-    "clock off": { pem: ca.issue("early", validDays(1, 3)), words: "is not valid yet" },
-    "unknown authority": { pem: new TestCa("Other").issue("stranger"), words: "unknown CA" },
+    expired: { pem: ca.issue("old", validDays(-3, -1)), message: "has expired" },
+    "clock off": { pem: ca.issue("early", validDays(1, 3)), message: "is not valid yet" },
+    "unknown authority": { pem: new TestCa("Other").issue("stranger"), message: "unknown CA" },
     "wrong host": {
       pem: ca.issue("elsewhere", { hosts: ["192.0.2.1"] }),
-      words: "issued for another host",
+      message: "issued for another host",
     },
-    revoked: { pem: ca.issue("stolen"), words: "has been revoked" },
+    revoked: { pem: ca.issue("stolen"), message: "has been revoked" },
   };
 }

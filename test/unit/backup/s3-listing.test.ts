@@ -18,9 +18,9 @@ it.each<[string, Page]>([
   ["has no valid size", { Contents: [{ Key: `zk/${PART}` }] }],
   ["is incomplete", { IsTruncated: true }],
   ["repeats a page", { IsTruncated: true, NextContinuationToken: "a" }],
-])("rejects a listing that %s", async (words, page) => {
+])("rejects a listing that %s", async (problem, page) => {
   await expect(listPages([page])).rejects.toMatchObject({
     kind: "unreachable",
-    message: expect.stringContaining(`s3://bucket/zk/: the listing ${words}`),
+    message: expect.stringContaining(`s3://bucket/zk/: the listing ${problem}`),
   });
 });

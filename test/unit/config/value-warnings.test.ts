@@ -8,7 +8,7 @@ import { pathWarning } from "../../../src/config/value-warnings.ts";
 let directory: string;
 
 beforeAll(() => {
-  directory = mkdtempSync(join(tmpdir(), "menagerie-slips-"));
+  directory = mkdtempSync(join(tmpdir(), "menagerie-warnings-"));
 });
 afterAll(() => rmSync(directory, { recursive: true }));
 

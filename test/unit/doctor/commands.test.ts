@@ -7,7 +7,7 @@ import { DIRECTORY_CHECKS } from "../../../src/tools/doctor/data/directory-check
 import type { TopSample } from "../../../src/tools/top/sampler.ts";
 import { screenOf, type View } from "../../../src/tools/top/screen.ts";
 import { createBody } from "../../support/data/tree.ts";
-import { DataSite } from "./data-site.ts";
+import { DataFixture } from "./data-fixture.ts";
 import { directories, keptOutput } from "./helpers.ts";
 
 const newDirectory = directories();
@@ -22,25 +22,25 @@ async function run(target: string | undefined, options: Partial<DoctorOptions> =
 
 describe("menagerie doctor", () => {
   it("exits with 0 for advice, 1 for a warning and 2 for an error", async () => {
-    const site = new DataSite(newDirectory());
-    expect(await run(site.dataDir)).toEqual([0, `No problems found in ${site.dataDir}.\n`]);
-    site.quota("/gone", "count=5");
-    expect(await run(site.dataDir)).toEqual([
+    const fixture = new DataFixture(newDirectory());
+    expect(await run(fixture.dataDir)).toEqual([0, `No problems found in ${fixture.dataDir}.\n`]);
+    fixture.quota("/gone", "count=5");
+    expect(await run(fixture.dataDir)).toEqual([
       0,
       expect.stringMatching(/^No problems.*\n--advice shows 1 suggestion\./),
     ]);
-    expect(await run(site.dataDir, { advice: true })).toEqual([
+    expect(await run(fixture.dataDir, { advice: true })).toEqual([
       0,
       expect.stringMatching(/^ADVICE quota-orphaned/),
     ]);
-    site.log(createBody("/\u001b[2J\n", null, { ephemeral: true }));
-    expect(await run(site.dataDir)).toEqual([
+    fixture.log(createBody("/\u001b[2J\n", null, { ephemeral: true }));
+    expect(await run(fixture.dataDir)).toEqual([
       1,
       expect.stringMatching(
         /^WARNING ephemerals-orphaned\n {2}\/\\u001b\[2J\\u000a .*\n {2}What it means: .*\n {2}What to do: /,
       ),
     ]);
-    const [code, text] = await run(site.flip("log.7", 50).dataDir, { json: true });
+    const [code, text] = await run(fixture.flip("log.7", 50).dataDir, { json: true });
     expect([code, JSON.parse(text)]).toMatchObject([
       2,
       { exitCode: 2, findings: [{ id: "log-damaged", level: "error" }] },
@@ -48,14 +48,14 @@ describe("menagerie doctor", () => {
   });
 
   it("exits with 3 and gives advice if it cannot examine the target", async () => {
-    const site = new DataSite(newDirectory());
+    const fixture = new DataFixture(newDirectory());
     for (const [target, options, args] of [
       [undefined, {}, "Name a zoo.cfg"],
       ["zooo.cfg", {}, "is not a file or a directory"],
       [newDirectory(), {}, "holds no ZooKeeper data"],
-      [site.path("log.1"), {}, "Name its directory"],
-      [site.dataDir, { dataLogDir: site.path("gone") }, "Check the path"],
-      [site.dataDir, { ignore: ["log-damage"] }, 'no check "log-damage"'],
+      [fixture.path("log.1"), {}, "Name its directory"],
+      [fixture.dataDir, { dataLogDir: fixture.path("gone") }, "Check the path"],
+      [fixture.dataDir, { ignore: ["log-damage"] }, 'no check "log-damage"'],
       ["127.0.0.1:99999", {}, "99999"],
     ] as const)
       expect(await run(target, options)).toEqual([3, expect.stringContaining(args)]);

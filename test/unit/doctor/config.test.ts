@@ -31,7 +31,7 @@ const textOf = (entries: Entries): string =>
     .join("");
 
 /** The files of a healthy member, to which a test adds one fault. */
-class Site {
+class ConfigFixture {
   readonly directory = newDirectory();
   readonly myid = this.write("myid", "1");
   readonly machine = machineWith();
@@ -90,18 +90,18 @@ class Site {
   }
 }
 
-const FAULTS: Record<string, Entries | ((site: Site) => Entries | undefined)> = {
-  "myid-missing": (site) => void rmSync(site.myid),
-  "myid-invalid": (site) => void site.write("myid", "{{ id }}"),
-  "myid-not-listed": (site) => void site.write("myid", "7"),
+const FAULTS: Record<string, Entries | ((fixture: ConfigFixture) => Entries | undefined)> = {
+  "myid-missing": (fixture) => void rmSync(fixture.myid),
+  "myid-invalid": (fixture) => void fixture.write("myid", "{{ id }}"),
+  "myid-not-listed": (fixture) => void fixture.write("myid", "7"),
   "port-conflict": { clientPort: 2888 },
-  "dynamic-file-missing": (site) => ({ ...NO_SERVERS, dynamicConfigFile: join(site.directory, "gone") }),
-  "files-misplaced": (site) => {
-    site.write("version-2/log.1", "");
-    return { dataLogDir: join(site.write("logs/version-2/log.9", ""), "../..") };
+  "dynamic-file-missing": (fixture) => ({ ...NO_SERVERS, dynamicConfigFile: join(fixture.directory, "gone") }),
+  "files-misplaced": (fixture) => {
+    fixture.write("version-2/log.1", "");
+    return { dataLogDir: join(fixture.write("logs/version-2/log.9", ""), "../..") };
   },
   "config-refused": { tickTime: "2s" },
-  "dynamic-file-empty option-inactive": (site) => site.dynamic(""),
+  "dynamic-file-empty option-inactive": (fixture) => fixture.dynamic(""),
   "servers-share-address quorum-on-one-host": { "server.3": line("zk2") },
   "single-server-line": { ...NO_SERVERS, ...voters(1) },
   "peer-type-mismatch": { peerType: "observer" },
@@ -109,49 +109,49 @@ const FAULTS: Record<string, Entries | ((site: Site) => Entries | undefined)> = 
   "key-unknown": { "our.own.plugin": "on" },
   "option-inactive": { "admin.serverPort": 8081 },
   "key-repeated": { " tickTime": 3000 },
-  "comment-in-value": (site) => ({ dataLogDir: `${site.directory}/logs # the fast disk` }),
+  "comment-in-value": (fixture) => ({ dataLogDir: `${fixture.directory}/logs # the fast disk` }),
   "path-relative": { dataLogDir: "txn-logs" },
   "path-misread": { dataLogDir: "$HOME/logs" },
   "auth-provider-unknown": { "authProvider.1": "com.example.LdapProvider" },
   "sasl-without-users": { "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider" },
   "value-not-applied": { "autopurge.snapRetainCount": 1 },
-  "config-encoding": (site) => void (site.encode = (text) => `\ufeff${text}`),
+  "config-encoding": (fixture) => void (fixture.encode = (text) => `\ufeff${text}`),
   "data-in-tmp": { dataLogDir: "/tmp/menagerie-doctor-never-made" },
   "purge-off": { "autopurge.purgeInterval": undefined },
   "host-unresolved": { "server.3": line("zk3.invalid") },
-  "dynamic-file-outdated": (site) => {
-    site.write("zoo.cfg.dynamic.200000005", textOf(voters(5)));
-    return site.dynamic();
+  "dynamic-file-outdated": (fixture) => {
+    fixture.write("zoo.cfg.dynamic.200000005", textOf(voters(5)));
+    return fixture.dynamic();
   },
-  "reconfig-unfinished": (site) => {
-    site.write("zoo.cfg.dynamic.next", textOf({ ...voters(5), version: 200000005 }));
-    return site.dynamic();
+  "reconfig-unfinished": (fixture) => {
+    fixture.write("zoo.cfg.dynamic.next", textOf({ ...voters(5), version: 200000005 }));
+    return fixture.dynamic();
   },
-  "oracle-missing": (site) => ({ "server.3": undefined, oraclePath: join(site.directory, "oracle") }),
-  "config-writable": (site) => void (site.mode = 0o666),
-  "secrets-readable": (site) => {
-    site.mode = 0o644;
+  "oracle-missing": (fixture) => ({ "server.3": undefined, oraclePath: join(fixture.directory, "oracle") }),
+  "config-writable": (fixture) => void (fixture.mode = 0o666),
+  "secrets-readable": (fixture) => {
+    fixture.mode = 0o644;
     return { "DigestAuthenticationProvider.superDigest": "root:wCq26OHV37wIZ8dn+ub6CQ8WIRg=" };
   },
   "super-digest-malformed": { "DigestAuthenticationProvider.superDigest": "root:hunter2" },
   "quorum-unauthenticated": { sslQuorum: false },
-  "certificate-expired": (site) => site.tls(validDays(-9, -1)),
-  "certificate-expiring": (site) => site.tls(validDays(-9, 5)),
-  "certificate-not-yet-valid": (site) => site.tls(validDays(2, 90)),
-  "authority-expiring": (site) => {
-    site.machine.nowMs = () => Date.now() + 20 * DAY_MS;
-    return site.tls();
+  "certificate-expired": (fixture) => fixture.tls(validDays(-9, -1)),
+  "certificate-expiring": (fixture) => fixture.tls(validDays(-9, 5)),
+  "certificate-not-yet-valid": (fixture) => fixture.tls(validDays(2, 90)),
+  "authority-expiring": (fixture) => {
+    fixture.machine.nowMs = () => Date.now() + 20 * DAY_MS;
+    return fixture.tls();
   },
-  "certificate-untrusted": (site) => site.tls({}, new TestCa("Other")),
-  "certificate-wrong-host": (site) => site.tls({ hosts: ["zk2"] }),
-  "certificate-wrong-usage": (site) => site.tls({ use: "client" }),
-  [LOADS_SHA1_CERTIFICATE ? "certificate-weak" : "certificate-weak config-refused"]: (site) => {
+  "certificate-untrusted": (fixture) => fixture.tls({}, new TestCa("Other")),
+  "certificate-wrong-host": (fixture) => fixture.tls({ hosts: ["zk2"] }),
+  "certificate-wrong-usage": (fixture) => fixture.tls({ use: "client" }),
+  [LOADS_SHA1_CERTIFICATE ? "certificate-weak" : "certificate-weak config-refused"]: (fixture) => {
     const issuer = buildCa("Root");
-    return site.tlsWith(build("zk1", { issuer, host: "zk1", hash: "sha1" }), issuer);
+    return fixture.tlsWith(build("zk1", { issuer, host: "zk1", hash: "sha1" }), issuer);
   },
-  "authority-constrained authority-expiring": (site) => {
+  "authority-constrained authority-expiring": (fixture) => {
     const issuer = buildCa("Root", { days: EXPIRED, extensions: [EXTENSIONS.onlyExampleNames] });
-    return site.tlsWith(build("zk1", { issuer, host: "zk1" }), issuer);
+    return fixture.tlsWith(build("zk1", { issuer, host: "zk1" }), issuer);
   },
   "force-sync-off": { forceSync: "no" },
   "digest-off": { "digest.enabled": false },
@@ -178,10 +178,10 @@ const FAULTS: Record<string, Entries | ((site: Site) => Entries | undefined)> = 
   "whitelist-malformed": { "4lw.commands.whitelist": "ruok mntr" },
   "forwarded-address-trusted option-inactive": { "IPAuthenticationProvider.usexforwardedfor": true },
   "quorum-sasl-optional sasl-without-users": { "quorum.auth.enableSasl": true },
-  "quorum-tls-optional": (site) => ({ ...site.tls(), portUnification: true }),
-  "quorum-peers-unverified": (site) => ({ ...site.tls(), "ssl.quorum.hostnameVerification": false }),
-  "tls-protocol-obsolete": (site) => ({ ...site.tls(), "ssl.quorum.enabledProtocols": "TLSv1.1,TLSv1.2" }),
-  "plain-port-beside-tls": (site) => ({ ...site.tls({}, ca, "ssl"), secureClientPort: 2281 }),
+  "quorum-tls-optional": (fixture) => ({ ...fixture.tls(), portUnification: true }),
+  "quorum-peers-unverified": (fixture) => ({ ...fixture.tls(), "ssl.quorum.hostnameVerification": false }),
+  "tls-protocol-obsolete": (fixture) => ({ ...fixture.tls(), "ssl.quorum.enabledProtocols": "TLSv1.1,TLSv1.2" }),
+  "plain-port-beside-tls": (fixture) => ({ ...fixture.tls({}, ca, "ssl"), secureClientPort: 2281 }),
   "two-voters": { "server.3": undefined },
   "even-voters": voters(4),
   "many-voters": voters(9),
@@ -194,17 +194,17 @@ const FAULTS: Record<string, Entries | ((site: Site) => Entries | undefined)> = 
 
 describe("the doctor on a zoo.cfg", () => {
   it.each(Object.entries(FAULTS))("reports %s", async (title, fault) => {
-    const site = new Site();
-    const examination = await site.examine(typeof fault === "function" ? fault(site) : fault);
+    const fixture = new ConfigFixture();
+    const examination = await fixture.examine(typeof fault === "function" ? fault(fixture) : fault);
     const unavoidable = ["data-in-tmp", "quorum-unauthenticated"].filter((id) => id !== title);
     expect(idsOf(examination, ...unavoidable)).toEqual(expectedBy(title));
     expect(JSON.stringify(examination)).not.toMatch(/undefined|NaN|hunter2|wCq26/);
   });
 
   it("only warns of an expired certificate with one usage that is itself in the trust store", async () => {
-    const site = new Site();
+    const fixture = new ConfigFixture();
     const own = build("zk1", { host: "zk1", days: EXPIRED, extensions: [EXTENSIONS.serverAuth] });
-    expect(idsOf(await site.examine(site.tlsWith(own, own)), "data-in-tmp")).toEqual(["authority-expiring"]);
+    expect(idsOf(await fixture.examine(fixture.tlsWith(own, own)), "data-in-tmp")).toEqual(["authority-expiring"]);
   });
 
   it("has a fault for every check", () => {
@@ -212,18 +212,18 @@ describe("the doctor on a zoo.cfg", () => {
   });
 
   it("reports nothing, not even advice, for a well-configured member or a single server outside /tmp", async () => {
-    const site = new Site();
-    const member = { ...site.tls(), "server.1": line("0.0.0.0"), "server.4": `${line("zk4")}:observer` };
-    expect(idsOf(await site.examine(member, ["-Xmx1g"]), "data-in-tmp")).toEqual([]);
-    expect(idsOf(await site.examine({ ...NO_SERVERS, dataDir: "/tmpfiles/zookeeper" }))).toEqual([]);
+    const fixture = new ConfigFixture();
+    const member = { ...fixture.tls(), "server.1": line("0.0.0.0"), "server.4": `${line("zk4")}:observer` };
+    expect(idsOf(await fixture.examine(member, ["-Xmx1g"]), "data-in-tmp")).toEqual([]);
+    expect(idsOf(await fixture.examine({ ...NO_SERVERS, dataDir: "/tmpfiles/zookeeper" }))).toEqual([]);
   });
 
   it("applies -D flags", async () => {
-    expect(idsOf(await new Site().examine({}, ["-Dzookeeper.skipACL=yes"]))).toContain("acls-skipped");
+    expect(idsOf(await new ConfigFixture().examine({}, ["-Dzookeeper.skipACL=yes"]))).toContain("acls-skipped");
   });
 
   it.each(Object.entries(SAVED))("reads a file that is saved as: %s", async (_, encode) => {
-    const examination = await Object.assign(new Site(), { encode }).examine({ forceSync: "no" });
+    const examination = await Object.assign(new ConfigFixture(), { encode }).examine({ forceSync: "no" });
     expect(idsOf(examination, "data-in-tmp", "quorum-unauthenticated", "config-encoding")).toEqual([
       "force-sync-off",
     ]);

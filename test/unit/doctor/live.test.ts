@@ -296,12 +296,12 @@ describe("the doctor on running servers", () => {
 
   it("reports nothing for a healthy ensemble", async () => {
     expect(idsOf(await examine(running(healthy)), "runs-as-root")).toEqual([]);
-    const sound = await edited("leader", {
+    const intact = await edited("leader", {
       "user.name": "zookeeper",
       zk_cnt_fsynctime: 50,
       zk_sum_fsynctime: 5000,
     })();
-    expect(JSON.stringify(sound.findings)).not.toContain(`${leaderOf(healthy).name}:`);
+    expect(JSON.stringify(intact.findings)).not.toContain(`${leaderOf(healthy).name}:`);
   });
 
   it("checks the settings that an AdminServer reports", async () => {

@@ -21,7 +21,7 @@ const VOTE = encodeNotification(
 );
 
 /** Server 2 of three, which lacks the txns after 5 and has sent its vote to the others. A tick takes 2 s. */
-function borrowing(suspectedLoss?: SuspectedLoss) {
+function fetching(suspectedLoss?: SuspectedLoss) {
   const ports = new ManualPorts();
   const config = {
     files: { serverId: 2 },
@@ -62,7 +62,7 @@ function borrowing(suspectedLoss?: SuspectedLoss) {
     step: links.step,
     receive: (from: number, request?: RepairMessage) =>
       fetcher.notified({ kind: "notification", from, payload: VOTE }, request),
-    lend: (skip: number, bytes: Uint8Array) =>
+    sendRecords: (skip: number, bytes: Uint8Array) =>
       fetcher.answered(1, { kind: "records", after: zx(5), skip, bytes }),
     tick(count: number): void {
       for (let done = 0; done < count; done++) ports.tick();
@@ -71,7 +71,7 @@ function borrowing(suspectedLoss?: SuspectedLoss) {
 }
 
 test("a member that appears is queried once, and its vote waits two ticks for the records", () => {
-  const { receive, tick, requests, step } = borrowing();
+  const { receive, tick, requests, step } = fetching();
   receive(1);
   receive(1);
   expect(requests).toEqual(["server 1, from byte 0"]);
@@ -82,23 +82,23 @@ test("a member that appears is queried once, and its vote waits two ticks for th
 });
 
 test("a record that arrives in two replies is reassembled", () => {
-  const { lend, requests, repair } = borrowing();
+  const { sendRecords, requests, repair } = fetching();
   const frame = logBytes([6]).subarray(LOG_HEADER_BYTES);
-  lend(0, frame.subarray(0, 30));
-  lend(30, frame.subarray(30));
+  sendRecords(0, frame.subarray(0, 30));
+  sendRecords(30, frame.subarray(30));
   expect(requests).toEqual(["server 1, from byte 30"]);
   expect(repair.filling.offer).toHaveBeenLastCalledWith([{ zxid: 6, frame }], 1);
 });
 
 test("a source that had no records is queried again after each syncLimit", () => {
-  const { lend, tick, requests } = borrowing();
-  lend(0, new Uint8Array(0));
+  const { sendRecords, tick, requests } = fetching();
+  sendRecords(0, new Uint8Array(0));
   tick(14);
   expect(requests.filter((request) => request.startsWith("server 1"))).toHaveLength(2);
 });
 
 test("the operator is reminded of the silent voters after initLimit, and then once a minute", () => {
-  const { receive, tick, repair } = borrowing();
+  const { receive, tick, repair } = fetching();
   receive(1);
   tick(59);
   expect(repair.remind.mock.calls).toEqual([[[3]], [[3]]]);
@@ -112,7 +112,7 @@ test.each([
 ])(
   "if doubtful server %i can read up to txn %i, server 2 with 5 truncates its log first: %s",
   (sid, readable, cuts) => {
-    const { receive, tick, repair } = borrowing({ kind: "torn", lastZxid: zx(5) });
+    const { receive, tick, repair } = fetching({ kind: "torn", lastZxid: zx(5) });
     receive(sid, {
       kind: "doubtful",
       after: zx(readable),

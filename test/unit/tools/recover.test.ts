@@ -20,27 +20,27 @@ import type { MemberReport } from "../../../src/tools/recover/member-report.ts";
 import { type RecoverCommandOptions, runRecover } from "../../../src/tools/recover/run-recover.ts";
 import { runTool } from "../../support/clients/tool-run.ts";
 import { createBody } from "../../support/data/tree.ts";
-import { DataSite } from "../doctor/data-site.ts";
+import { DataFixture } from "../doctor/data-fixture.ts";
 import { directories } from "../doctor/helpers.ts";
 
 const newDirectory = directories();
 const SERVERS = [1, 2, 3].map((id) => `server.${id}=127.0.0.1:${id}888:${id}999`).join("\n");
-/** The znodes of a new {@link DataSite}, of which nine come from its txns. */
+/** The znodes of a new {@link DataFixture}, of which nine come from its txns. */
 const ZNODES = 13;
 
 /** Nine txns, which are the same on all members. */
-function member(id: number): DataSite {
-  const site = new DataSite(newDirectory(), 1_000_000).write("../myid", String(id)).epochs(0);
-  return site.write(
+function member(id: number): DataFixture {
+  const fixture = new DataFixture(newDirectory(), 1_000_000).write("../myid", String(id)).epochs(0);
+  return fixture.write(
     "../zoo.cfg",
-    `dataDir=${site.dataDir}\nclientPort=2181\ninitLimit=5\nsyncLimit=2\n${SERVERS}`,
+    `dataDir=${fixture.dataDir}\nclientPort=2181\ninitLimit=5\nsyncLimit=2\n${SERVERS}`,
   );
 }
 
-const cfg = (site: DataSite): string => join(site.dataDir, "zoo.cfg");
+const cfg = (fixture: DataFixture): string => join(fixture.dataDir, "zoo.cfg");
 
 function recover(
-  sources: readonly (DataSite | string)[],
+  sources: readonly (DataFixture | string)[],
   options: RecoverCommandOptions = {},
   input: string[] = [],
 ) {
@@ -48,79 +48,79 @@ function recover(
   return runTool((terminal) => runRecover(paths, options, [], terminal), input);
 }
 
-async function reportOf(site: DataSite): Promise<MemberReport> {
-  return JSON.parse((await recover([site], { json: true })).stdout).members[0];
+async function reportOf(fixture: DataFixture): Promise<MemberReport> {
+  return JSON.parse((await recover([fixture], { json: true })).stdout).members[0];
 }
 
-async function reportFile(site: DataSite): Promise<string> {
+async function reportFile(fixture: DataFixture): Promise<string> {
   const file = join(newDirectory(), "report.json");
-  writeFileSync(file, (await recover([site], { json: true })).stdout);
+  writeFileSync(file, (await recover([fixture], { json: true })).stdout);
   return file;
 }
 
-function files(site: DataSite): Record<string, string> {
+function files(fixture: DataFixture): Record<string, string> {
   return Object.fromEntries(
-    readdirSync(site.path("")).map((name) => [name, site.read(name).toString("hex")]),
+    readdirSync(fixture.path("")).map((name) => [name, fixture.read(name).toString("hex")]),
   );
 }
 
-function liveNames(site: DataSite): string[] {
-  return readdirSync(site.path(""))
+function liveNames(fixture: DataFixture): string[] {
+  return readdirSync(fixture.path(""))
     .filter((name) => !name.startsWith("replaced."))
     .sort();
 }
 
 describe("keeping a damaged member produces clean files with all readable data", () => {
-  it.each<[string, (site: DataSite) => unknown, number, string]>([
+  it.each<[string, (fixture: DataFixture) => unknown, number, string]>([
     [
       "a damaged record",
-      (site) => site.flip("log.7", site.read("log.7").length - 30),
+      (fixture) => fixture.flip("log.7", fixture.read("log.7").length - 30),
       ZNODES - 1,
       "is damaged at",
     ],
-    ["a damaged log header", (site) => site.flip("log.7", 0), ZNODES - 3, "is damaged at"],
-    ["a missing log", (site) => site.log(createBody("/a")).remove("log.7"), ZNODES - 3, "txns are missing"],
-    ["zeroed sectors", (site) => site.logWithHole(), ZNODES + 9, "zeroed sectors"],
-    ["no snapshot", (site) => site.remove("snapshot"), ZNODES, "No snapshot found"],
+    ["a damaged log header", (fixture) => fixture.flip("log.7", 0), ZNODES - 3, "is damaged at"],
+    ["a missing log", (fixture) => fixture.log(createBody("/a")).remove("log.7"), ZNODES - 3, "txns are missing"],
+    ["zeroed sectors", (fixture) => fixture.logWithHole(), ZNODES + 9, "zeroed sectors"],
+    ["no snapshot", (fixture) => fixture.remove("snapshot"), ZNODES, "No snapshot found"],
     [
       "only a damaged snapshot",
-      (site) => site.remove("snapshot.0", "snapshot.3").flip("snapshot.6", 10),
+      (fixture) => fixture.remove("snapshot.0", "snapshot.3").flip("snapshot.6", 10),
       ZNODES,
       "none of the snapshots",
     ],
     [
       "damage that a snapshot covers",
-      (site) => site.snapshot().logEpoch(1).flip("log.7", 50),
+      (fixture) => fixture.snapshot().logEpoch(1).flip("log.7", 50),
       ZNODES + 1,
       "is damaged at",
     ],
     [
       "a lost end of an epoch",
-      (site) => site.logEpoch(1).log(createBody("/a")).logEpoch(2).remove("log.100000002"),
+      (fixture) => fixture.logEpoch(1).log(createBody("/a")).logEpoch(2).remove("log.100000002"),
       ZNODES + 2,
       "seem to be missing",
     ],
-    ["an invalid epoch file", (site) => site.epochs("x"), ZNODES, "no valid epoch"],
+    ["an invalid epoch file", (fixture) => fixture.epochs("x"), ZNODES, "no valid epoch"],
   ])("%s", async (_, harm, znodes, finding) => {
-    const site = member(1);
-    harm(site);
-    const before = files(site);
-    expect((await reportOf(site)).damage.join()).toContain(finding);
-    expect(files(site)).toEqual(before);
-    expect((await recover([site], { keep: 1, without: [2, 3], yes: true })).code).toBe(0);
-    expect(await reportOf(site)).toMatchObject({ damage: [], tree: { znodes } });
-    const kept = Object.entries(files(site)).filter(([name]) => name.startsWith("replaced."));
+    const fixture = member(1);
+    harm(fixture);
+    const before = files(fixture);
+    expect((await reportOf(fixture)).damage.join()).toContain(finding);
+    expect(files(fixture)).toEqual(before);
+    expect((await recover([fixture], { keep: 1, without: [2, 3], yes: true })).code).toBe(0);
+    expect(await reportOf(fixture)).toMatchObject({ damage: [], tree: { znodes } });
+    const kept = Object.entries(files(fixture)).filter(([name]) => name.startsWith("replaced."));
     expect(
       Object.fromEntries(kept.map(([name, hex]) => [name.replace(/^replaced\.\w+\./, ""), hex])),
     ).toEqual(before);
   });
 
   it("a snapshot that waits to be installed is the member's data", async () => {
-    const site = member(1).snapshot().logEpoch(1);
-    renameSync(site.path("snapshot.9"), site.path("install.snapshot.9"));
-    await recover([site], { keep: 1, without: [2, 3], yes: true });
-    expect((await reportOf(site)).tree?.znodes).toBe(ZNODES);
-    expect(liveNames(site)).toHaveLength(3);
+    const fixture = member(1).snapshot().logEpoch(1);
+    renameSync(fixture.path("snapshot.9"), fixture.path("install.snapshot.9"));
+    await recover([fixture], { keep: 1, without: [2, 3], yes: true });
+    expect((await reportOf(fixture)).tree?.znodes).toBe(ZNODES);
+    expect(liveNames(fixture)).toHaveLength(3);
   });
 });
 
@@ -161,15 +161,15 @@ describe("the report states what each choice loses", () => {
   });
 
   describe("after the other side has purged its logs", () => {
-    async function withLineage(site: DataSite, ...starts: [epoch: number, base: number, id: number][]) {
+    async function withLineage(fixture: DataFixture, ...starts: [epoch: number, base: number, id: number][]) {
       const epochs = starts.map(([epoch, base, id]) => ({
         epoch,
         base: base as Zxid,
         id,
         isUnverified: false,
       }));
-      await new SafetyFiles(createNodeDisk(), site.path(""), SILENT_LOG).writeLineage({ epochs, joined: [] });
-      return site.epochs(starts.at(-1)![0]);
+      await new SafetyFiles(createNodeDisk(), fixture.path(""), SILENT_LOG).writeLineage({ epochs, joined: [] });
+      return fixture.epochs(starts.at(-1)![0]);
     }
     const ahead = () => withLineage(member(1).logEpoch(1).log(createBody("/a")), [1, 9, 7]);
     const purged = () => member(2).logEpoch(1).logEpoch(2).snapshot().remove("log");
@@ -201,11 +201,11 @@ describe("the report states what each choice loses", () => {
   });
 
   it("for committed txns that no log holds any more", async () => {
-    const site = member(1).logEpoch(1).epochs(1).remove("log.100000001");
-    const safety = new SafetyFiles(createNodeDisk(), site.path(""), SILENT_LOG);
+    const fixture = member(1).logEpoch(1).epochs(1).remove("log.100000001");
+    const safety = new SafetyFiles(createNodeDisk(), fixture.path(""), SILENT_LOG);
     await safety.writeCommitted(makeZxid(1, 1));
     await safety.close();
-    const { stdout } = await recover([site], { keep: 1, without: [2, 3], dryRun: true });
+    const { stdout } = await recover([fixture], { keep: 1, without: [2, 3], dryRun: true });
     expect(stdout).toContain("missing  it knew txns up to 0x100000001 to be committed");
     expect(stdout).toContain("Its data ends at 0x9, but txns up to 0x100000001 were committed");
   });
@@ -227,109 +227,109 @@ describe("a choice", () => {
     const names = liveNames(one);
     expect(names).toEqual(["acceptedEpoch", "currentEpoch", expect.stringMatching(/^snapshot\.3ef/)]);
     expect((await recover(sources, { keep: 1, yes: true })).code).toBe(0);
-    for (const site of [one, two]) {
-      expect(liveNames(site)).toEqual(names);
-      expect([`${site.read("acceptedEpoch")}`, `${site.read("currentEpoch")}`]).toEqual(["1007", "1007"]);
+    for (const fixture of [one, two]) {
+      expect(liveNames(fixture)).toEqual(names);
+      expect([`${fixture.read("acceptedEpoch")}`, `${fixture.read("currentEpoch")}`]).toEqual(["1007", "1007"]);
     }
   });
 
   it("to discard leaves only the promised epoch and the marker", async () => {
-    const site = member(1).epochs("3 damaged", 4).write("safety.stop", "x");
-    await recover([site], { discard: [1], yes: true });
-    expect(liveNames(site)).toEqual(["acceptedEpoch", "awaiting-leader"]);
+    const fixture = member(1).epochs("3 damaged", 4).write("safety.stop", "x");
+    await recover([fixture], { discard: [1], yes: true });
+    expect(liveNames(fixture)).toEqual(["acceptedEpoch", "awaiting-leader"]);
   });
 
   it("of different trees gives different zxids", async () => {
     const sites = [member(1).log(createBody("/a")), member(1).log(createBody("/b"))];
-    for (const site of sites) await recover([site], { keep: 1, without: [2, 3], yes: true });
+    for (const fixture of sites) await recover([fixture], { keep: 1, without: [2, 3], yes: true });
     expect(liveNames(sites[0]!)).not.toEqual(liveNames(sites[1]!));
   });
 
   it("of a new cluster drops the proposed configuration, and keeps comments and permissions", async () => {
-    const site = member(2)
+    const fixture = member(2)
       .write("../zoo.cfg.dynamic.5", SERVERS)
       .write("../zoo.cfg.dynamic.next", `${SERVERS}\nversion=900000001`);
-    const file = join(site.dataDir, "private.cfg");
-    const settings = `# ours\ndataDir=${site.dataDir}\nclientPort=2181\ninitLimit=5\nsyncLimit=2\nreconfigEnabled=true`;
-    writeFileSync(file, `${settings}\ndynamicConfigFile=${cfg(site)}.dynamic.5`, { mode: 0o600 });
-    renameSync(file, cfg(site));
-    expect((await recover([site], { keep: 2, forceNewCluster: true, yes: true })).code).toBe(0);
-    expect(loadConfig(cfg(site)).ensemble).toMatchObject({
+    const file = join(fixture.dataDir, "private.cfg");
+    const settings = `# ours\ndataDir=${fixture.dataDir}\nclientPort=2181\ninitLimit=5\nsyncLimit=2\nreconfigEnabled=true`;
+    writeFileSync(file, `${settings}\ndynamicConfigFile=${cfg(fixture)}.dynamic.5`, { mode: 0o600 });
+    renameSync(file, cfg(fixture));
+    expect((await recover([fixture], { keep: 2, forceNewCluster: true, yes: true })).code).toBe(0);
+    expect(loadConfig(cfg(fixture)).ensemble).toMatchObject({
       isDistributed: true,
       lastSeenMembership: null,
       membership: { servers: [{ id: 2 }], version: 1009 * 2 ** 32 },
     });
-    expect(readFileSync(cfg(site), "utf8")).toContain(settings);
-    if (process.platform !== "win32") expect(statSync(cfg(site)).mode & 0o777).toBe(0o600);
+    expect(readFileSync(cfg(fixture), "utf8")).toContain(settings);
+    if (process.platform !== "win32") expect(statSync(cfg(fixture)).mode & 0o777).toBe(0o600);
   });
 });
 
 describe("nothing changes", () => {
   const KEEP = { keep: 1, without: [2, 3], yes: true };
-  const seedOf = async (site: DataSite): Promise<string> =>
-    /starts from (.*)/.exec((await recover([site], KEEP)).stdout)![1]!;
+  const seedOf = async (fixture: DataFixture): Promise<string> =>
+    /starts from (.*)/.exec((await recover([fixture], KEEP)).stdout)![1]!;
   const edited = async (edit: (text: string) => string): Promise<string> => {
     const file = await reportFile(member(2));
     writeFileSync(file, edit(readFileSync(file, "utf8")));
     return file;
   };
 
-  it.each<[string, (site: DataSite) => ReturnType<typeof recover>]>([
-    ["This was a dry run", (site) => recover([site], { ...KEEP, dryRun: true })],
-    ["Not confirmed", (site) => recover([site], { ...KEEP, yes: false }, ["no"])],
-    ["In a script, add --yes", (site) => recover([site], { ...KEEP, yes: false })],
-    ["Nothing is known about server 3", (site) => recover([site], { ...KEEP, without: [2] })],
-    ["there is no such server", (site) => recover([site], { ...KEEP, keep: 4 })],
+  it.each<[string, (fixture: DataFixture) => ReturnType<typeof recover>]>([
+    ["This was a dry run", (fixture) => recover([fixture], { ...KEEP, dryRun: true })],
+    ["Not confirmed", (fixture) => recover([fixture], { ...KEEP, yes: false }, ["no"])],
+    ["In a script, add --yes", (fixture) => recover([fixture], { ...KEEP, yes: false })],
+    ["Nothing is known about server 3", (fixture) => recover([fixture], { ...KEEP, without: [2] })],
+    ["there is no such server", (fixture) => recover([fixture], { ...KEEP, keep: 4 })],
     [
       "Server 2 has no readable data",
-      (site) => recover([site, member(2).remove("snap", "log")], { ...KEEP, keep: 2 }),
+      (fixture) => recover([fixture, member(2).remove("snap", "log")], { ...KEEP, keep: 2 }),
     ],
-    ["Use only one of", (site) => recover([site], { ...KEEP, discard: [1] })],
-    ["named twice", (site) => recover([site, member(1)], KEEP)],
+    ["Use only one of", (fixture) => recover([fixture], { ...KEEP, discard: [1] })],
+    ["named twice", (fixture) => recover([fixture, member(1)], KEEP)],
     [
       "only a report of server 2",
-      async (site) => recover([site, await reportFile(member(2))], { ...KEEP, keep: 2 }),
+      async (fixture) => recover([fixture, await reportFile(member(2))], { ...KEEP, keep: 2 }),
     ],
     [
       "not a complete report",
-      async (site) => recover([site, await edited((text) => text.slice(0, 99))], KEEP),
+      async (fixture) => recover([fixture, await edited((text) => text.slice(0, 99))], KEEP),
     ],
     [
       "Server 2 was running",
-      async (site) => recover([site, await edited((text) => text.replace('ing":false', 'ing":true'))], KEEP),
+      async (fixture) => recover([fixture, await edited((text) => text.replace('ing":false', 'ing":true'))], KEEP),
     ],
-    ["written by a newer version", (site) => recover([site, member(2).flip("log.7", 7)], KEEP)],
-    ["--data-log-dir", (site) => recover([site, member(2).remove("log").dataDir], { ...KEEP, keep: 2 })],
-    ["its zxid does not match", (site) => recover([site], { seed: member(2).path("snapshot.6"), yes: true })],
+    ["written by a newer version", (fixture) => recover([fixture, member(2).flip("log.7", 7)], KEEP)],
+    ["--data-log-dir", (fixture) => recover([fixture, member(2).remove("log").dataDir], { ...KEEP, keep: 2 })],
+    ["its zxid does not match", (fixture) => recover([fixture], { seed: member(2).path("snapshot.6"), yes: true })],
     [
       "may hold newer data than this seed",
-      async (site) => recover([site, member(2).epochs(1001)], { seed: await seedOf(member(1)), yes: true }),
+      async (fixture) => recover([fixture, member(2).epochs(1001)], { seed: await seedOf(member(1)), yes: true }),
     ],
   ])("%s", async (message, run) => {
-    const site = member(1);
-    const before = files(site);
-    const { code, stdout, stderr } = await run(site);
+    const fixture = member(1);
+    const before = files(fixture);
+    const { code, stdout, stderr } = await run(fixture);
     expect(code === 0 ? stdout : stderr).toContain(message);
     expect(code).toBe(message.includes("dry run") ? 0 : 1);
-    expect(files(site)).toEqual(before);
+    expect(files(fixture)).toEqual(before);
   });
 
   it("while a server holds the directory, which can still be inspected", async () => {
-    const site = member(1);
-    const directory = await openDataDirectory({ disk: createNodeDisk(), dataDir: site.dataDir });
+    const fixture = member(1);
+    const directory = await openDataDirectory({ disk: createNodeDisk(), dataDir: fixture.dataDir });
     try {
-      expect((await recover([site], KEEP)).stderr).toContain("Stop server 1 first");
-      expect(await reportOf(site)).toMatchObject({ isRunning: true, tree: { znodes: ZNODES } });
+      expect((await recover([fixture], KEEP)).stderr).toContain("Stop server 1 first");
+      expect(await reportOf(fixture)).toMatchObject({ isRunning: true, tree: { znodes: ZNODES } });
     } finally {
       await directory.release();
     }
   });
 
   it("if a file cannot be opened, because it may be intact", async () => {
-    const site = member(1);
-    symlinkSync("unmounted/log.a", site.path("log.a"));
-    await expect(recover([site], KEEP)).rejects.toThrow("log.a");
-    expect(existsSync(site.path("log.7"))).toBe(true);
+    const fixture = member(1);
+    symlinkSync("unmounted/log.a", fixture.path("log.a"));
+    await expect(recover([fixture], KEEP)).rejects.toThrow("log.a");
+    expect(existsSync(fixture.path("log.7"))).toBe(true);
   });
 
   it("if the only copy is to be discarded", async () => {

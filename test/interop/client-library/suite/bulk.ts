@@ -91,9 +91,9 @@ export function bulkSuite({ client, fresh }: SuiteWorld): void {
     it("deleteAll handles wide, deep and bushy subtrees, and counts every znode", async () => {
       const zk = await client();
       const base = fresh();
-      const bushes = numbered(30, `${base}/b`).flatMap((bush) => [bush, ...numbered(3, `${bush}/`)]);
+      const subtrees = numbered(30, `${base}/b`).flatMap((subtree) => [subtree, ...numbered(3, `${subtree}/`)]);
       const chain = numbered(12).map((_, depth) => base + "/d".repeat(depth + 1));
-      const paths = [base, ...bushes, ...chain, `${base}/wide`, ...numbered(1200, `${base}/wide/`)];
+      const paths = [base, ...subtrees, ...chain, `${base}/wide`, ...numbered(1200, `${base}/wide/`)];
       await createEach(zk, paths);
       // A recursive delete needs DELETE on a leaf too, and the ordinary one does not.
       await zk.setAcl(`${base}/b0/0`, allBut(Perms.delete));

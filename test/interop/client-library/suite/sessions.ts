@@ -31,8 +31,8 @@ export function sessionsSuite(world: SuiteWorld): void {
       expect(successor.session!.id.equals(session.id)).toBe(true);
       expect(await successor.exists(path)).not.toBeNull();
       await successor.close();
-      const witness = await client();
-      expect(await witness.exists(path)).toBeNull();
+      const otherClient = await client();
+      expect(await otherClient.exists(path)).toBeNull();
     });
 
     it("that have ended are replaced, or close the client if so configured", async () => {

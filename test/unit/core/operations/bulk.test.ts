@@ -70,7 +70,7 @@ function lastTxn(server: CoreHarness): string[] {
   return parts.map((part) => `${part.type} ${"path" in part ? part.path : ""}`.trim());
 }
 
-function expectSoundDigests(server: CoreHarness): void {
+function expectValidDigests(server: CoreHarness): void {
   expect(server.digestMismatches).toEqual([]);
   expect(server.machine.database.tree.treeDigest()).toEqual(
     server.txns().findLast(({ digest }) => digest)!.digest!.treeDigest,
@@ -85,7 +85,7 @@ describe("removeRecursive", () => {
     expect(remove(client, "/a")).toBe(OK);
     expect(lastTxn(server)).toEqual(["2 /a/b/c", "2 /a/d", "2 /a/b", "2 /a"]);
     expect(watcher.event().path).toBe("/a/b/c");
-    expectSoundDigests(server);
+    expectValidDigests(server);
   });
 
   it("succeeds without effect if the znode or its parent is missing", () => {
@@ -156,7 +156,7 @@ describe("removeRecursive", () => {
         expect(tree.nodeCount - 4).toBe(model.size);
         for (const each of model) expect(tree.lookup(each)).toBeGreaterThan(0);
 
-        expectSoundDigests(server);
+        expectValidDigests(server);
       }),
     );
   });
@@ -259,7 +259,7 @@ describe("a multi with Keeper's operations", () => {
       "13 /a",
       "1 /a",
     ]);
-    expectSoundDigests(server);
+    expectValidDigests(server);
   });
 
   it("reports a failure at its position, and has no effect", () => {

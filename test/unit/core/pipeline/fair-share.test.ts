@@ -77,16 +77,16 @@ describe("fair scheduling", () => {
 
   it("serves many clients with long reads round-robin, and lets pings and short reads overtake them", () => {
     const { harness, send, endTurn } = start(15);
-    const crowd = Array.from({ length: 12 }, () => harness.connect());
+    const readers = Array.from({ length: 12 }, () => harness.connect());
     const other = harness.connect();
-    for (const client of crowd) send(client, OpCode.getData, get("/large"), 5);
+    for (const client of readers) send(client, OpCode.getData, get("/large"), 5);
     send(other, OpCode.ping, new Uint8Array(0), 1, Xid.ping);
     send(other, OpCode.getData, get("/"));
     endTurn();
     expect(counts([other])).toEqual([2]);
-    expect(counts(crowd).filter((count) => count > 0)).toHaveLength(2);
+    expect(counts(readers).filter((count) => count > 0)).toHaveLength(2);
     for (let turn = 0; turn < 6; turn++) endTurn();
-    expect(Math.min(...counts(crowd))).toBeGreaterThan(0);
+    expect(Math.min(...counts(readers))).toBeGreaterThan(0);
   });
 
   it("stops reading from a client whose writes have used up many slices", () => {

@@ -9,15 +9,15 @@ import { membershipOf, PLAIN_RULES } from "../../../support/core/membership.ts";
 const CURRENT = membershipOf([1, 2, 3, -4], 0x1_0000_0003);
 const ALL = new Set([1, 2, 3, 4, 5]);
 
-interface Circumstances {
+interface ReconfigState {
   committed?: Membership;
   lastSeen?: Membership;
   allowsStandalone?: boolean;
   connected?: ReadonlySet<number>;
 }
 
-function decide(requested: Partial<ReconfigChange>, circumstances: Circumstances = {}): string[] | number {
-  const { committed = CURRENT, lastSeen = null, allowsStandalone = true, connected = ALL } = circumstances;
+function decide(requested: Partial<ReconfigChange>, state: ReconfigState = {}): string[] | number {
+  const { committed = CURRENT, lastSeen = null, allowsStandalone = true, connected = ALL } = state;
   const request = { joining: null, leaving: null, newMembers: null, curConfigId: -1, ...requested };
   const decision = decideReconfig(
     request,

@@ -229,13 +229,13 @@ describe("during the hold", () => {
 
   test("a handshake waits for the next leader, but only for an eighth of its timeout", () => {
     const { cluster, client } = lonely(30_000);
-    const [hasty, patient, resuming] = [cluster.connect(1, 4000), cluster.connect(1), cluster.open(1)];
+    const [shortTimeout, longTimeout, resuming] = [cluster.connect(1, 4000), cluster.connect(1), cluster.open(1)];
     resuming.connect(30_000, client.sessionId, client.password);
     cluster.advance(500);
-    expect(hasty).toMatchObject({ isClosed: true, frames: [] });
+    expect(shortTimeout).toMatchObject({ isClosed: true, frames: [] });
     cluster.start(2);
     untilServing(cluster, 1, 2);
-    expect(decodeConnectResponse(patient.frames[0]!).record.timeOut).toBe(30_000);
+    expect(decodeConnectResponse(longTimeout.frames[0]!).record.timeOut).toBe(30_000);
     expect(decodeConnectResponse(resuming.frames[0]!).record.sessionId).toEqual(client.sessionId);
   });
 

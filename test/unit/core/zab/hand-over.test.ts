@@ -33,7 +33,7 @@ function create(client: Client, path: string): Client {
 }
 
 /** Makes the leader treat these followers as Apache servers. */
-function disguise(cluster: PeerCluster, ...sids: number[]): void {
+function treatAsApache(cluster: PeerCluster, ...sids: number[]): void {
   const { learners } = cluster.peer(cluster.leader()!).role as unknown as {
     learners: Map<number, { sid: number; protocolVersion: number }>;
   };
@@ -179,7 +179,7 @@ describe("a hand-over", () => {
 describe("with Apache followers", () => {
   test("a quorum of Menagerie servers hands over, and the others join", () => {
     const cluster = servingCluster(3);
-    disguise(cluster, 2);
+    treatAsApache(cluster, 2);
     transfer(cluster, 3);
     untilServing(cluster, 1, 2, 3);
     expect(results(cluster, 3)).toMatchObject([{ outcome: "handedOver", leader: 1 }]);
@@ -187,7 +187,7 @@ describe("with Apache followers", () => {
 
   test("the leader otherwise abstains from an ordinary election, and reports that", () => {
     const cluster = servingCluster(3);
-    disguise(cluster, 1, 2);
+    treatAsApache(cluster, 1, 2);
     transfer(cluster, 3);
     untilServing(cluster, 1, 2, 3);
     const message = expect.stringMatching(/ordinary election, because every possible successor runs Apache/);
@@ -196,7 +196,7 @@ describe("with Apache followers", () => {
 
   test("the old leader votes again if the others elect no leader", () => {
     const cluster = servingCluster(3);
-    disguise(cluster, 1, 2);
+    treatAsApache(cluster, 1, 2);
     transfer(cluster, 3);
     cluster.kill(2);
     untilServing(cluster, 1, 3);
@@ -205,7 +205,7 @@ describe("with Apache followers", () => {
 
   test("the leader keeps leading if the followers are not a quorum without it", () => {
     const cluster = servingCluster(2);
-    disguise(cluster, 1);
+    treatAsApache(cluster, 1);
     transfer(cluster, 2);
     expect(results(cluster, 2)).toMatchObject([{ outcome: "rejected", leader: 2 }]);
   });

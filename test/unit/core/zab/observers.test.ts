@@ -114,7 +114,7 @@ describe("a server without a quorum, with readonlymode.enabled", () => {
     client.request(OpCode.sync, syncBody("/a"));
     expect(client.reply().err).toBe(ErrorCode.NOTREADONLY);
     const { stats } = cluster.peer(1).server!.connections.get(client.id)!;
-    expect(stats, "as in Apache, such a refusal leaves no trace in cons").toMatchObject({
+    expect(stats, "as in Apache, such a rejection leaves no trace in cons").toMatchObject({
       lastOperation: OpCode.createSession,
       lastCxid: 0,
     });

@@ -145,7 +145,7 @@ describe("a log without a snapshot", () => {
     ["differs", "The log does not begin with the first txn", false],
   ] as const)(
     "that begins with an epoch is judged by its first digest: it %s",
-    async (verdict, words, isUsable) => {
+    async (verdict, message, isUsable) => {
       class Judging extends ZxidDatabase {
         validateLastTxn() {
           return verdict;
@@ -155,9 +155,9 @@ describe("a log without a snapshot", () => {
       const disk = await diskWith({ "log.200000001": range(E2 + 1, E2 + 3) }, []);
       const open = (isEmptySnapshotTrusted: boolean) =>
         recoverZxids(disk.reboot("kept"), { createTarget, isEmptySnapshotTrusted });
-      await expect(open(false)).rejects.toThrow(words);
+      await expect(open(false)).rejects.toThrow(message);
       if (isUsable) expect(await open(true)).toMatchObject({ lastZxid: E2 + 3, snapshotZxid: E2 + 3 });
-      else await expect(open(true)).rejects.toThrow(words);
+      else await expect(open(true)).rejects.toThrow(message);
     },
   );
 });

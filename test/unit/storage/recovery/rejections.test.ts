@@ -56,7 +56,7 @@ const DAMAGED_SNAPSHOT = Buffer.from("eeeeeeeeeeeeeeee000000012f", "hex");
 
 async function rejectionOf(disk: VirtualDisk): Promise<string> {
   return recoverZxids(disk).then(
-    () => "no refusal",
+    () => "no rejection",
     (error: Error) => error.message,
   );
 }

@@ -78,7 +78,7 @@ function outcome(begin: (observer: HandshakeObserver) => void): Promise<string> 
   );
 }
 
-async function meet(server: Side, client: Side, host = "localhost", knownHosts: string[] = []) {
+async function handshake(server: Side, client: Side, host = "localhost", knownHosts: string[] = []) {
   const { dialed, accepted } = await socketPair();
   const [atServer, atClient] = await Promise.all([
     outcome((observer) => server.endpoint.accept(accepted, { ...observer, knownHosts })),
@@ -91,39 +91,39 @@ describe("certificates", () => {
   const strict = { crlLocation: "crl", verifiesClientName: true };
 
   it("identify each side to the other", async () => {
-    const met = await meet(await side(strict), await side(strict, { key: testCa.issue("dialer") }));
-    expect(met.atServer).toMatch(/^ok CN=dialer TLSv1.3/);
-    expect(met.atClient).toMatch(/^ok CN=good TLSv1.3/);
+    const result = await handshake(await side(strict), await side(strict, { key: testCa.issue("dialer") }));
+    expect(result.atServer).toMatch(/^ok CN=dialer TLSv1.3/);
+    expect(result.atClient).toMatch(/^ok CN=good TLSv1.3/);
   });
 
   describe.each(["TLSv1.2", "TLSv1.3"])("%s", (protocol) => {
-    it.each(Object.entries(bad))("rejects in both directions: %s", async (_, { pem, words }) => {
+    it.each(Object.entries(bad))("rejects in both directions: %s", async (_, { pem, message }) => {
       const [verifier, culprit] = [await side({ ...strict, protocol }), await side({}, { key: pem })];
-      expect((await meet(verifier, culprit)).atServer).toContain(words);
-      expect((await meet(culprit, verifier)).atClient).toContain(words);
+      expect((await handshake(verifier, culprit)).atServer).toContain(message);
+      expect((await handshake(culprit, verifier)).atClient).toContain(message);
     });
   });
 
   it("rejects a bad certificate even if none is required, and requests none with clientAuth=none", async () => {
     const client = await side({}, { key: bad.expired.pem });
-    expect((await meet(await side({ clientAuth: "want" }), client)).atServer).toContain("has expired");
-    expect((await meet(await side({ clientAuth: "none" }), client)).atServer).toMatch(/^ok undefined/);
+    expect((await handshake(await side({ clientAuth: "want" }), client)).atServer).toContain("has expired");
+    expect((await handshake(await side({ clientAuth: "none" }), client)).atServer).toMatch(/^ok undefined/);
   });
 
   it("trusts a peer's own certificate in the trust store, as Java does, but not its siblings", async () => {
     const server = await side({}, { trust: good });
-    expect((await meet(server, await side())).atServer).toMatch(/^ok/);
-    expect((await meet(server, await side({}, { key: bad.revoked.pem }))).atServer).toContain("unknown CA");
+    expect((await handshake(server, await side())).atServer).toMatch(/^ok/);
+    expect((await handshake(server, await side({}, { key: bad.revoked.pem }))).atServer).toContain("unknown CA");
   });
 
   it("reads revocation lists from DER and from the trust store, and rejects all peers if a list has expired", async () => {
     const stolen = await side({}, { key: bad.revoked.pem });
     const der = Buffer.from(crl.replace(/-----.*-----/g, ""), "base64");
-    expect((await meet(await side(strict, { crl: der }), stolen)).atServer).toContain("revoked");
+    expect((await handshake(await side(strict, { crl: der }), stolen)).atServer).toContain("revoked");
     const inStore = await side({ checksCrl: true }, { trust: testCa.pem + crl });
-    expect((await meet(inStore, stolen)).atServer).toContain("revoked");
+    expect((await handshake(inStore, stolen)).atServer).toContain("revoked");
     const outdated = await side(strict, { crl: testCa.revocationList([], validDays(-2, -1)) });
-    expect((await meet(outdated, await side())).atServer).toContain("the revocation list has expired");
+    expect((await handshake(outdated, await side())).atServer).toContain("the revocation list has expired");
   });
 
   it.each([
@@ -133,13 +133,13 @@ describe("certificates", () => {
     ["*.test", ["there.test"], /another host/],
   ])("checks a connecting peer named %s by forward lookups (known: %j)", async (host, known, expected) => {
     const client = await side({}, { key: testCa.issue("peer", { hosts: [host] }) });
-    expect((await meet(await side(strict), client, "localhost", known)).atServer).toMatch(expected);
+    expect((await handshake(await side(strict), client, "localhost", known)).atServer).toMatch(expected);
   });
 
   it("matches a dialed address with a name only when allowReverseDnsLookup is set", async () => {
     const server = await side({}, { key: testCa.issue("peer", { hosts: ["here.test"] }) });
-    expect((await meet(server, await side(), "127.0.0.1")).atClient).toContain("another host");
-    expect((await meet(server, await side({ allowsReverseDns: true }), "127.0.0.1")).atClient).toMatch(/^ok/);
+    expect((await handshake(server, await side(), "127.0.0.1")).atClient).toContain("another host");
+    expect((await handshake(server, await side({ allowsReverseDns: true }), "127.0.0.1")).atClient).toMatch(/^ok/);
   });
 });
 
@@ -166,9 +166,9 @@ describe("Java's trust rules", () => {
   async function verdicts(peer: Built, settings: Partial<TlsSettings> = {}, files = {}) {
     const verifier = await side(settings, { trust, ...files });
     const other = await side(weak, { key: peer.store });
-    return [(await meet(verifier, other)).atServer, (await meet(other, verifier)).atClient];
+    return [(await handshake(verifier, other)).atServer, (await handshake(other, verifier)).atClient];
   }
-  const twice = (words: RegExp) => [expect.stringMatching(words), expect.stringMatching(words)];
+  const twice = (message: RegExp) => [expect.stringMatching(message), expect.stringMatching(message)];
 
   describe.each(["TLSv1.2", "TLSv1.3"])("%s", (protocol) => {
     it.each(
@@ -215,16 +215,16 @@ describe("Java's trust rules", () => {
     ],
     ["MD5", under(rsaTwins[0]!, { hash: "md5" }), /signed with MD5/],
     ["a tiny key of an issuer", under(buildCa("Tiny", { issuer: root, rsaBits: 768 })), /only 768 bits/],
-  ])("rejects %s, also with allowWeakCertificates", async (_, peer, words) => {
-    expect(await verdicts(peer)).toEqual(twice(words));
-    expect(await verdicts(peer, weak)).toEqual(twice(words));
+  ])("rejects %s, also with allowWeakCertificates", async (_, peer, message) => {
+    expect(await verdicts(peer)).toEqual(twice(message));
+    expect(await verdicts(peer, weak)).toEqual(twice(message));
   });
 
   it("rejects an expired client when trusted CAs have signed each other", async () => {
     const [a, b] = [buildCa("A"), buildCa("B")];
     const crossed = [buildCa("A", { issuer: b, keyOf: a }), buildCa("B", { issuer: a, keyOf: b })];
     const server = await side({}, { trust: [...crossed, a, b].map(({ pem }) => pem).join("") });
-    const verdict = async (peer: Built) => (await meet(server, await side({}, { key: peer.store }))).atServer;
+    const verdict = async (peer: Built) => (await handshake(server, await side({}, { key: peer.store }))).atServer;
     expect(await verdict(under(a))).toMatch(/^ok/);
     expect(await verdict(under(a, { days: EXPIRED }))).toMatch(/has expired/);
   });
@@ -354,7 +354,7 @@ describe("settings", () => {
   ])("negotiates %s and nothing else", async (suite, protocol) => {
     const server = await side({ cipherSuites: ["SSL_RSA_WITH_RC4_128_MD5", suite] });
     expect(
-      (await meet(server, await side({ cipherSuites: ["TLS_AES_256_GCM_SHA384", suite] }))).atServer,
+      (await handshake(server, await side({ cipherSuites: ["TLS_AES_256_GCM_SHA384", suite] }))).atServer,
     ).toBe(`ok CN=good ${protocol} ${suite}`);
     expect(server.lines).toEqual([expect.stringContaining("RC4_128_MD5 is unknown or no longer safe")]);
   });
@@ -366,9 +366,9 @@ describe("settings", () => {
       { cipherSuites: ["TLS_AES_256_GCM_SHA384"] },
       "no cipher suite in common",
     ],
-  ])("reports to both sides that %j and %j are incompatible", async (server, client, words) => {
-    const line = expect.stringContaining(words);
-    expect(await meet(await side(server), await side(client))).toEqual({ atServer: line, atClient: line });
+  ])("reports to both sides that %j and %j are incompatible", async (server, client, message) => {
+    const line = expect.stringContaining(message);
+    expect(await handshake(await side(server), await side(client))).toEqual({ atServer: line, atClient: line });
   });
 
   it.each([
@@ -379,8 +379,8 @@ describe("settings", () => {
     [{ protocol: "TLSv1" }, "ssl.protocol=TLSv1 is not supported"],
     [{ enabledProtocols: ["TLSv1.2", "TLS1.3"] }, "TLS1.3 is not supported"],
     [{ protocol: "TLSv1.2", cipherSuites: ["TLS_AES_128_GCM_SHA256"] }, "no usable suite for TLSv1.2"],
-  ])("rejects %j by name", async (settings, words) => {
-    await expect(side(settings)).rejects.toThrow(words);
+  ])("rejects %j by name", async (settings, message) => {
+    await expect(side(settings)).rejects.toThrow(message);
   });
 
   it("reloads changed files, and keeps the old ones while the new ones are missing or incomplete", async () => {
@@ -389,7 +389,7 @@ describe("settings", () => {
       Object.assign(server.files, { key });
       await server.fire(RELOAD_CHECK_MS);
       await server.fire(RELOAD_CHECK_MS);
-      return (await meet(server, client)).atClient.split(" ")[1];
+      return (await handshake(server, client)).atClient.split(" ")[1];
     };
     expect(await subjectAfter(undefined)).toBe("CN=good");
     expect(await subjectAfter(good.slice(0, 300))).toBe("CN=good");
@@ -429,10 +429,10 @@ describe("first bytes", () => {
     ["ruok", "does not speak TLS"],
     ["", "sent nothing"],
     ["\x16\x03", "closed the connection"],
-  ])("rejects a peer that sends %j and disconnects", async (text, words) => {
+  ])("rejects a peer that sends %j and disconnects", async (text, message) => {
     const [server, { dialed, accepted }] = [await side(), await socketPair()];
     dialed.end(text);
-    expect(await outcome((observer) => server.endpoint.accept(accepted, observer))).toContain(words);
+    expect(await outcome((observer) => server.endpoint.accept(accepted, observer))).toContain(message);
   });
 
   it("gives up on a server that never responds", async () => {

@@ -12,7 +12,7 @@ const SYNC_LIMIT_MS = SYNC_LIMIT_TICKS * TICK_MS;
 /** Fault scenarios of network partitions (quorum-protocol 8.3). */
 
 /** Why server `sid` closed links and ended roles. */
-function words(cluster: PeerCluster, sid: number): string {
+function stopReasons(cluster: PeerCluster, sid: number): string {
   return cluster.events
     .flatMap(({ sid: by, event }) => {
       if (by !== sid) return [];
@@ -76,7 +76,7 @@ describe("F33: a follower that never acknowledges a proposal, but replies to pin
     expect(cluster.peer(1).state).toBe("following");
     expect(zk.create(client, "/b")).toBe(0);
     cluster.advance(TICK_MS);
-    expect(words(cluster, 3)).toContain("a proposal was not acknowledged within syncLimit");
+    expect(stopReasons(cluster, 3)).toContain("a proposal was not acknowledged within syncLimit");
     expect(cluster.peer(1).isServing).toBe(false);
     expect(zk.create(client, "/c")).toBe(0);
     expect(cluster.leader()).toBe(3);

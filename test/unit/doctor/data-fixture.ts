@@ -11,7 +11,7 @@ import { bytes, createBody, digestNow, logged, newDatabase, session } from "../.
 import { machineWith } from "./helpers.ts";
 
 /** The data directory of a healthy member: snapshots 0, 3 and 6, and logs 1, 4 and 7 with three txns each. */
-export class DataSite {
+export class DataFixture {
   readonly dataDir: string;
   readonly database = newDatabase({ hasExtendedTypes: true });
   settings: Record<string, string> = {
