@@ -57,7 +57,7 @@ export class FaultRun {
       await this.#testbed.heal();
       await this.#underLoad(faults);
     } catch (error) {
-      this.#recording.findings.recovery!.push(`the run broke off: ${error}`);
+      this.#recording.findings.recovery!.push(`the run was aborted: ${error}`);
     } finally {
       saveJson(this.#folder, "run", this.#recording);
       saveJson(this.#folder, "objects", [...this.#objects.operations]);

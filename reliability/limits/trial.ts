@@ -110,7 +110,7 @@ async function attempt(trial: Trial, target: Target): Promise<{ scope: string; f
     for (const metric of ["watch_count", "ephemerals_count"]) await target.reaches(metric, 0);
     return { scope, findings: [] };
   } catch (error) {
-    return { scope: "broke off", findings: [`${error} ${(error as Error).cause ?? ""}`] };
+    return { scope: "aborted", findings: [`${error} ${(error as Error).cause ?? ""}`] };
   }
 }
 

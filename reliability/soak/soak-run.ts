@@ -53,7 +53,7 @@ export async function runSoak(durationMs: number, intervalMs: number, folder: st
       soak.findings.leftovers.push(`before: ${before}; after: ${await counts(ensemble.members)}`);
     soak.findings.equalTrees = await treeErrors(ensemble);
   } catch (error) {
-    soak.findings.requests.push(`the run broke off: ${error}`);
+    soak.findings.requests.push(`the run was aborted: ${error}`);
   } finally {
     saveJson(folder, "run", soak);
     for (const member of ensemble.members) saveText(folder, `server-${member.sid}.log`, member.log());

@@ -8,7 +8,7 @@ export interface ModeClientsOptions {
   readonly clock: VirtualClock;
   readonly mode: Mode;
   /** Returns the isolated server. Half of the clients know only that one. */
-  readonly aside: () => string | undefined;
+  readonly isolatedHost: () => string | undefined;
   /** Creates a new client that connects to `host`, or to any server if `host` is undefined. */
   readonly create: (name: string, host: string | undefined) => WorkloadClient;
 }
@@ -32,11 +32,11 @@ export class ModeClients {
 
   /** Starts one client after another until {@link stop}. Does nothing without read-only mode or local sessions. */
   start(): void {
-    const { rng, clock, mode, aside, create } = this.#options;
+    const { rng, clock, mode, isolatedHost, create } = this.#options;
     if (!mode.hasReadOnly && mode.sessions === "global") return;
     const come = (): void => {
       if (this.#isOver) return;
-      this.#present = create(`v${++this.#count}`, rng.below(2) === 0 ? aside() : undefined);
+      this.#present = create(`v${++this.#count}`, rng.below(2) === 0 ? isolatedHost() : undefined);
       void this.#present.run();
       clock.after(500 + rng.below(STAY_MS), () => {
         this.#present?.kill();

@@ -26,7 +26,7 @@ export class ModeFaults {
   readonly #options: ModeFaultsOptions;
   readonly counts = new Map<string, number>();
   /** The server that is isolated from the others. */
-  aside: string | undefined;
+  isolatedHost: string | undefined;
   #isOver = false;
 
   constructor(options: ModeFaultsOptions) {
@@ -46,7 +46,7 @@ export class ModeFaults {
 
   #serverAside(): void {
     const { rng, hosts, network } = this.#options;
-    if (this.aside !== undefined) return;
+    if (this.isolatedHost !== undefined) return;
     const host = hosts[rng.below(hosts.length)]!;
     const others = hosts.filter((other) => other !== host);
     const ms = ASIDE_MS_MIN + rng.below(ASIDE_MS);
@@ -55,9 +55,9 @@ export class ModeFaults {
       network.cut(host, other);
       network.cut(other, host);
     }
-    this.aside = host;
+    this.isolatedHost = host;
     this.#later(ms, () => {
-      this.aside = undefined;
+      this.isolatedHost = undefined;
       for (const other of others) network.heal(host, other);
     });
   }

@@ -199,7 +199,7 @@ class Run {
       rng: createPrng(seed * 7 + 4),
       clock,
       mode,
-      aside: () => this.#modeFaults.aside,
+      isolatedHost: () => this.#modeFaults.isolatedHost,
       create: (name, host) => this.#client(name, host === undefined ? begun : [Number(host.slice(1))]),
     });
     this.#modeFaults = new ModeFaults({

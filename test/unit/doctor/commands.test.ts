@@ -49,7 +49,7 @@ describe("menagerie doctor", () => {
 
   it("exits with 3 and gives advice if it cannot examine the target", async () => {
     const fixture = new DataFixture(newDirectory());
-    for (const [target, options, args] of [
+    for (const [target, options, message] of [
       [undefined, {}, "Name a zoo.cfg"],
       ["zooo.cfg", {}, "is not a file or a directory"],
       [newDirectory(), {}, "holds no ZooKeeper data"],
@@ -58,7 +58,7 @@ describe("menagerie doctor", () => {
       [fixture.dataDir, { ignore: ["log-damage"] }, 'no check "log-damage"'],
       ["127.0.0.1:99999", {}, "99999"],
     ] as const)
-      expect(await run(target, options)).toEqual([3, expect.stringContaining(args)]);
+      expect(await run(target, options)).toEqual([3, expect.stringContaining(message)]);
   });
 
   it("gives every check its own id and condition", () => {

@@ -88,10 +88,10 @@ describe("migrate run", () => {
       2,
       { numbers: { watch_count: 0, synced_followers: 2, synced_non_voting_followers: 1 } },
     ],
-  ])("stops no server while a check reports: %s", async (args, id, distortion) => {
+  ])("stops no server while a check reports: %s", async (message, id, distortion) => {
     const model = new ModelEnsemble();
     model.distort = ({ serverId }) => serverId === id && distortion;
-    await expect(model.run()).rejects.toThrow(args);
+    await expect(model.run()).rejects.toThrow(message);
     expect(model.commands).toEqual([]);
   });
 
@@ -107,10 +107,10 @@ describe("migrate run", () => {
     ["stop Apache 1", undefined, "Check the stop command", "AAAM"],
     ["start Menagerie 1", "failed", "startMenagerie of server 1 failed", "-AAM"],
     ["start Menagerie 1", undefined, "server 1 serves did not pass", "-AAM"],
-  ])("stops if %s has no effect (%s), and can roll back", async (command, failure, args, programs) => {
+  ])("stops if %s has no effect (%s), and can roll back", async (command, failure, message, programs) => {
     const model = new ModelEnsemble();
     model.broken.set(command, failure);
-    await expect(model.run()).rejects.toThrow(args);
+    await expect(model.run()).rejects.toThrow(message);
     expect(programsOf(model)).toBe(programs);
     await model.run({ target: "Apache" });
     expect(programsOf(model)).toBe("AAAA");
@@ -120,10 +120,10 @@ describe("migrate run", () => {
     ["started standalone", { role: "standalone" }, "AAA-"],
     ["differs from the leader's", { numbers: { watch_count: 0, digest_mismatches_count: 1 } }, "AAAM"],
     ["does not report its state", { numbers: {}, serverId: undefined, membership: undefined }, "AAAM"],
-  ])("can roll back from a new server that %s", async (args, distortion, programs) => {
+  ])("can roll back from a new server that %s", async (message, distortion, programs) => {
     const model = new ModelEnsemble();
     model.distort = ({ version = "" }) => version.includes("menagerie") && distortion;
-    await expect(model.run()).rejects.toThrow(args);
+    await expect(model.run()).rejects.toThrow(message);
     expect(programsOf(model)).toBe(programs);
     await model.run({ target: "Apache" });
     expect(programsOf(model)).toBe("AAAA");
@@ -161,11 +161,11 @@ describe("migrate plan", () => {
     ["Server 5 is named 0 times", { membership: membershipIn(`${LINES}\nserver.5=e:1:2:observer`) }],
     ["no quorum without server 1", { membership: membershipIn(LINES.replace("c:1:2", "c:1:2:observer")) }],
     ["no quorum without server 3", { membership: membershipIn(`${LINES}\ngroup.1=1:2:3\nweight.3=2`) }],
-  ])("rejects: %s", (args, distortion) => {
+  ])("rejects: %s", (message, distortion) => {
     const model = new ModelEnsemble();
     expect(model.assess().blockers).toEqual([]);
     model.distort = () => distortion;
-    expect(model.assess().blockers.join()).toContain(args);
+    expect(model.assess().blockers.join()).toContain(message);
   });
 
   it.each([
@@ -175,14 +175,14 @@ describe("migrate plan", () => {
     ["electionAlg=0", "blockers", "would refuse electionAlg=0"],
     ["authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider", "notes", "JAAS"],
     ["-Djute.maxbuffer=4000000", "notes", "SERVER_JVMFLAGS"],
-  ])("evaluates %s", (line, list, args) => {
+  ])("evaluates %s", (line, list, message) => {
     const setup = line.startsWith("-D")
       ? setupOf(new Map(), [line])
       : setupOf(readSettings("zoo.cfg", Buffer.from(line)));
     expect(compatibilityOf(setup)).toEqual({
       blockers: [],
       notes: [],
-      [list]: [expect.stringContaining(args)],
+      [list]: [expect.stringContaining(message)],
     });
   });
 
@@ -206,13 +206,13 @@ describe("migrate plan", () => {
       expect(await directory.readPlan()).toEqual(plan);
     }
     await expect(directory.create(plan)).rejects.toThrow("exists already");
-    for (const [text, args] of [
+    for (const [text, message] of [
       ["{", "not valid JSON"],
       ["[]", "format 1"],
       [JSON.stringify(plan).replace("stopApache", "stop"), "servers[0].commands.stopApache"],
     ]) {
       writeFileSync(join(path, "plan.json"), text!);
-      await expect(directory.readPlan()).rejects.toThrow(args);
+      await expect(directory.readPlan()).rejects.toThrow(message);
     }
   });
 });

@@ -240,9 +240,9 @@ describe("a choice", () => {
   });
 
   it("of different trees gives different zxids", async () => {
-    const sites = [member(1).log(createBody("/a")), member(1).log(createBody("/b"))];
-    for (const fixture of sites) await recover([fixture], { keep: 1, without: [2, 3], yes: true });
-    expect(liveNames(sites[0]!)).not.toEqual(liveNames(sites[1]!));
+    const fixtures = [member(1).log(createBody("/a")), member(1).log(createBody("/b"))];
+    for (const fixture of fixtures) await recover([fixture], { keep: 1, without: [2, 3], yes: true });
+    expect(liveNames(fixtures[0]!)).not.toEqual(liveNames(fixtures[1]!));
   });
 
   it("of a new cluster drops the proposed configuration, and keeps comments and permissions", async () => {
