@@ -1,4 +1,6 @@
 // The entry point of `npm run bench`. scripts/bench.mjs bundles it and runs it in the repository's root.
+
+import { BenchContext } from "./bench-context.ts";
 import { describeMachine } from "./machine.ts";
 import { Noise } from "./noise.ts";
 import type { BenchOptions } from "./options.ts";
@@ -7,7 +9,6 @@ import { REPOSITORY } from "./paths.ts";
 import { metricReports, notesOf, renderTable, type WorkloadReport } from "./report.ts";
 import { writeResults } from "./results.ts";
 import { describeCompetitor } from "./servers/sides.ts";
-import { BenchContext } from "./bench-context.ts";
 import { confirmedLosses, resultsToCheck } from "./stored/check.ts";
 import { writePage } from "./stored/page.ts";
 import { isCompared, readStored, store } from "./stored/stored-results.ts";
@@ -18,7 +19,11 @@ function fail(message: string): void {
   process.exitCode = 1;
 }
 
-async function measure(context: BenchContext, name: string, needsNewServers = false): Promise<WorkloadReport> {
+async function measure(
+  context: BenchContext,
+  name: string,
+  needsNewServers = false,
+): Promise<WorkloadReport> {
   const workload = SUITES[context.options.suite].find((each) => each.name === name)!;
   const startedAt = performance.now();
   console.error(`${name}: ${workload.title}`);

@@ -1,8 +1,8 @@
+import type { BenchContext } from "./bench-context.ts";
 import type { LoadResult } from "./load/jobs.ts";
 import { LatencyHistogram } from "./load/latency-histogram.ts";
 import type { Metric } from "./metric.ts";
 import type { Caveats, Figures, Pooled } from "./report.ts";
-import type { BenchContext } from "./bench-context.ts";
 
 /** What a workload has measured: for each side and round, one figure per metric. */
 export interface Measured extends Caveats {

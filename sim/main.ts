@@ -14,9 +14,9 @@ import {
   selectedBugs,
   values,
 } from "./run/run-options.ts";
+import { RunStats } from "./run/run-stats.ts";
 import { SeedRange } from "./run/seed-range.ts";
 import { runInThreads, serveSeeds } from "./run/seed-threads.ts";
-import { RunStats } from "./run/run-stats.ts";
 
 /** scripts/sim.mjs bundles and runs this file. See docs/internals/simulation.md. */
 

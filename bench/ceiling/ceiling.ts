@@ -2,11 +2,11 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { freePort } from "../../test/support/free-port.ts";
+import type { BenchContext } from "../bench-context.ts";
 import type { Load, LoadResult } from "../load/jobs.ts";
 import { bundled } from "../paths.ts";
 import { awaitHandshake } from "../servers/ready-probe.ts";
 import { ServerProcess } from "../servers/server-process.ts";
-import type { BenchContext } from "../bench-context.ts";
 import { P50, RATE } from "../workloads.ts";
 import type { BareServerArgs } from "./bare-server.ts";
 

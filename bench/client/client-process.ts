@@ -4,9 +4,9 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { connect } from "../../src/client/index.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { bundled, REPOSITORY } from "../paths.ts";
 import { apacheOf } from "../servers/apache.ts";
-import type { BenchContext } from "../bench-context.ts";
 
 /** Apache's Java client, ours, and the npm packages `zookeeper` and `node-zookeeper-client`. */
 export const LIBRARIES = ["apache", "menagerie", "native", "javascript"] as const;

@@ -1,6 +1,6 @@
+import type { BenchContext } from "../bench-context.ts";
 import { processMemory } from "../proc.ts";
 import { inTurns, warmUp } from "../rounds.ts";
-import type { BenchContext } from "../bench-context.ts";
 import { CPU_COST, type Measured, RATE, RESIDENT, type Workload } from "../workloads.ts";
 import { ClientProcess, LIBRARIES, type LibraryName, LOCKS } from "./client-process.ts";
 

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Browser } from "playwright-core";
 import { launchChromium, NARROW, Tab, WIDE } from "../../test/support/dashboard/browser.ts";
-import { ALICE, type SampleClients, createSampleTree } from "../../test/support/dashboard/sample-tree.ts";
 import { DashboardFixture } from "../../test/support/dashboard/dashboard-fixture.ts";
+import { ALICE, createSampleTree, type SampleClients } from "../../test/support/dashboard/sample-tree.ts";
 import { startTraffic } from "./traffic.ts";
 
 const FOLDER = ".cache/dashboard/gallery";

@@ -2,8 +2,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Browser } from "playwright-core";
 import type { Client } from "../../src/client/index.ts";
 import { launchChromium, Tab } from "../../test/support/dashboard/browser.ts";
-import { createMany } from "../../test/support/dashboard/sample-tree.ts";
 import { DashboardFixture } from "../../test/support/dashboard/dashboard-fixture.ts";
+import { createMany } from "../../test/support/dashboard/sample-tree.ts";
 
 const ROUNDS = 5;
 

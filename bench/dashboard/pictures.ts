@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { launchChromium, Tab } from "../../test/support/dashboard/browser.ts";
-import { ALICE, createMany, createSampleTree } from "../../test/support/dashboard/sample-tree.ts";
 import { DashboardFixture } from "../../test/support/dashboard/dashboard-fixture.ts";
+import { ALICE, createMany, createSampleTree } from "../../test/support/dashboard/sample-tree.ts";
 import { startTraffic } from "./traffic.ts";
 
 /** The shortest period of the charts, and two samples more. */

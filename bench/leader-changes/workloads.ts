@@ -1,11 +1,11 @@
 import { setTimeout as wait } from "node:timers/promises";
 import { transferCommand, WITH_ADMIN_SERVER } from "../../test/support/ensemble/transfer-command.ts";
+import type { BenchContext } from "../bench-context.ts";
 import type { Metric } from "../metric.ts";
 import type { SubjectName } from "../options.ts";
 import type { Figures } from "../report.ts";
 import { shown } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import type { BenchContext } from "../bench-context.ts";
 import { median } from "../statistics.ts";
 import { cost, type Measured, type Workload } from "../workloads.ts";
 import { COUNTS, Witnesses, type WitnessReport } from "./witnesses.ts";
@@ -39,7 +39,11 @@ function explain(cluster: Cluster, sessions: readonly WitnessReport[]): void {
   for (const server of cluster.processes) console.error(server.describe());
 }
 
-async function changeLeader(context: BenchContext, name: SubjectName, change: Change): Promise<WitnessReport[]> {
+async function changeLeader(
+  context: BenchContext,
+  name: SubjectName,
+  change: Change,
+): Promise<WitnessReport[]> {
   const [cluster, witnesses] = await prepare(context, name);
   const { port } = await cluster.leader();
   const survivors = cluster.ports.filter((each) => change === "transfer" || each !== port);

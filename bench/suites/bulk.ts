@@ -1,11 +1,11 @@
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Client } from "../../src/client/index.ts";
+import type { BenchContext } from "../bench-context.ts";
 import type { SubjectName } from "../options.ts";
 import { REPOSITORY } from "../paths.ts";
 import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import type { BenchContext } from "../bench-context.ts";
 import { cost, type Measured, type Workload } from "../workloads.ts";
 import { longWork, requireCount, timeAndStall } from "./long-work.ts";
 

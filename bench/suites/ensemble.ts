@@ -1,7 +1,7 @@
+import type { BenchContext } from "../bench-context.ts";
 import { LEADER_CHANGE_WORKLOADS } from "../leader-changes/workloads.ts";
 import type { SubjectName } from "../options.ts";
 import { inTurns } from "../rounds.ts";
-import type { BenchContext } from "../bench-context.ts";
 import { CPU_COST, cost, P50, P99, P999, type Workload } from "../workloads.ts";
 import { type SteadyLoad, steadyLoads } from "./loads.ts";
 import { steadyWorkload } from "./steady.ts";

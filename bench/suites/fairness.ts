@@ -1,4 +1,5 @@
 import { setTimeout as wait } from "node:timers/promises";
+import type { BenchContext } from "../bench-context.ts";
 import { LISTED_CHILDREN } from "../load/greedy.ts";
 import type { Load, LoadResult } from "../load/jobs.ts";
 import { LoadProcess } from "../load-process.ts";
@@ -6,7 +7,6 @@ import { canPin } from "../machine.ts";
 import { counted } from "../report.ts";
 import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import type { BenchContext } from "../bench-context.ts";
 import { cost, type Measured, P50, P99, RATE, type Workload } from "../workloads.ts";
 
 /** The other client. Its latency counts from the time at which a read was due. The flood changes its versions. */

@@ -1,3 +1,4 @@
+import type { BenchContext } from "../bench-context.ts";
 import type { Load } from "../load/jobs.ts";
 import { LoadProcess } from "../load-process.ts";
 import type { BenchOptions, SubjectName } from "../options.ts";
@@ -5,7 +6,6 @@ import { openFilesMax } from "../proc.ts";
 import type { Figures } from "../report.ts";
 import { shown, warmUp } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import type { BenchContext } from "../bench-context.ts";
 import { type Measured, P99, PEAK, RATE, type Workload } from "../workloads.ts";
 import { DEEP } from "./loads.ts";
 import { HERD_SETTINGS } from "./tails.ts";
@@ -115,7 +115,9 @@ async function measure(context: BenchContext, axis: Axis): Promise<Measured> {
     const curve: number[][] = [];
     for await (const { cluster, load, warmupLoad = load } of axis.walk(context, name, points)) {
       if (
-        !(await warmUp(cluster.pids, options.warmup, (ms) => context.load.measure(cluster, warmupLoad, ms, 0)))
+        !(await warmUp(cluster.pids, options.warmup, (ms) =>
+          context.load.measure(cluster, warmupLoad, ms, 0),
+        ))
       )
         isCold = true;
       const result = await context.load.measure(cluster, load, pointMs(options));

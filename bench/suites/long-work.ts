@@ -2,13 +2,13 @@ import { JuteReader } from "../../src/protocol/jute-reader.ts";
 import { type MultiOp, readMultiResponse, writeMultiRequest } from "../../src/protocol/multi.ts";
 import { OpCode, Xid } from "../../src/protocol/opcode.ts";
 import { GetChildrenRequest, SetDataRequest, SetWatches } from "../../src/protocol/records/proto.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { inParallel, leavesOf, treePath } from "../load/populate.ts";
 import { SetupClient } from "../load/setup-client.ts";
 import { createTemplate, encodeFrame, existsFrame, OPEN_ACL } from "../load/templates.ts";
 import { WireConnection } from "../load/wire-connection.ts";
 import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import type { BenchContext } from "../bench-context.ts";
 import { cost, type Measured } from "../workloads.ts";
 
 /** The default `jute.maxbuffer`, less the fixed parts of a request. */

@@ -1,11 +1,11 @@
 import { setTimeout as wait } from "node:timers/promises";
 import { storageOptions } from "../../src/config/schema/storage-options.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { LoadProcess } from "../load-process.ts";
 import type { SubjectName } from "../options.ts";
 import { counted } from "../report.ts";
 import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import type { BenchContext } from "../bench-context.ts";
 import { cost, type Measured, PEAK, RESIDENT, type Workload } from "../workloads.ts";
 import { HERD_SETTINGS } from "./tails.ts";
 

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { freePort } from "../../test/support/free-port.ts";
 import { fourLetterWord } from "../../test/support/servers/apache.ts";
+import type { BenchContext } from "../bench-context.ts";
 import { fillInMultis, inParallel, verifyTree } from "../load/populate.ts";
 import { SetupClient } from "../load/setup-client.ts";
 import { setTemplate } from "../load/templates.ts";
@@ -13,7 +14,6 @@ import { inTurns, shown } from "../rounds.ts";
 import { awaitHandshake } from "../servers/ready-probe.ts";
 import { ServerProcess } from "../servers/server-process.ts";
 import { sideOf } from "../servers/sides.ts";
-import type { BenchContext } from "../bench-context.ts";
 import { cost, type Measured, type Workload } from "../workloads.ts";
 
 /** The large tree has this many times the znodes of `--znodes`. */
@@ -35,7 +35,11 @@ class ScaleServer implements AsyncDisposable {
     this.process = new ServerProcess([...command, join(directory, "zoo.cfg")], directory);
   }
 
-  static async create({ options, scratch }: BenchContext, name: SubjectName, sid: number): Promise<ScaleServer> {
+  static async create(
+    { options, scratch }: BenchContext,
+    name: SubjectName,
+    sid: number,
+  ): Promise<ScaleServer> {
     const directory = join(scratch, `scale-${sid}`);
     mkdirSync(join(directory, "data"), { recursive: true });
     writeFileSync(join(directory, "data/myid"), `${sid}\n`);

@@ -1,3 +1,4 @@
+import type { BenchContext } from "../bench-context.ts";
 import { Ceiling } from "../ceiling/ceiling.ts";
 import { batchCounter, diskRate } from "../ceiling/disk-rate.ts";
 import type { LoadResult } from "../load/jobs.ts";
@@ -5,7 +6,6 @@ import { planTemplates } from "../load/plans.ts";
 import type { SubjectName } from "../options.ts";
 import type { Figures, Pooled } from "../report.ts";
 import { inTurns, warmUp } from "../rounds.ts";
-import type { BenchContext } from "../bench-context.ts";
 import { type Measured, RATE, type Workload } from "../workloads.ts";
 import type { SteadyLoad } from "./loads.ts";
 
@@ -42,7 +42,9 @@ async function measure(context: BenchContext, steady: SteadyLoad, servers: numbe
     await cluster.settle();
   }
   const hasCeiling = context.options.ceiling && subjects.includes("menagerie");
-  const ceiling = hasCeiling ? await context.keep("ceiling", () => Ceiling.start(context, servers)) : undefined;
+  const ceiling = hasCeiling
+    ? await context.keep("ceiling", () => Ceiling.start(context, servers))
+    : undefined;
   await ceiling?.tune(load);
   const meanBatch =
     ceiling && servers === 1 ? await batchCounter((await clusterOf("menagerie")).port) : undefined;
@@ -71,5 +73,9 @@ async function measure(context: BenchContext, steady: SteadyLoad, servers: numbe
 
 /** Returns the workload that puts a steady load on each side in turn, while the other side is idle. */
 export function steadyWorkload(steady: SteadyLoad, servers: number): Workload {
-  return { ...steady, fixture: `steady load on ${servers}`, run: (context) => measure(context, steady, servers) };
+  return {
+    ...steady,
+    fixture: `steady load on ${servers}`,
+    run: (context) => measure(context, steady, servers),
+  };
 }

@@ -1,4 +1,5 @@
 import { setTimeout as wait } from "node:timers/promises";
+import type { BenchContext } from "../bench-context.ts";
 import type { LoadResult } from "../load/jobs.ts";
 import { LoadProcess } from "../load-process.ts";
 import type { SubjectName } from "../options.ts";
@@ -6,7 +7,6 @@ import { counted, type Figures, type Pooled } from "../report.ts";
 import { inTurns, warmUp } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
 import type { ClusterShape } from "../servers/cluster-shape.ts";
-import type { BenchContext } from "../bench-context.ts";
 import { cost, type Measured, P99, P999, type Workload } from "../workloads.ts";
 
 const TRICKLE = { kind: "throughput", plan: "set", connections: 6, depth: 1000, rate: 200 } as const;
@@ -77,8 +77,15 @@ async function timedRounds(
 }
 
 /** Sets `snapCount` so that each server rolls its log and starts a snapshot at least `perRound` times in a round. */
-function whileRolling(context: BenchContext, servers: number, znodes: number, perRound: number): Promise<Measured> {
-  const settings = { snapCount: Math.ceil((context.options.seconds * ROUND_FACTOR * TRICKLE.rate) / perRound) };
+function whileRolling(
+  context: BenchContext,
+  servers: number,
+  znodes: number,
+  perRound: number,
+): Promise<Measured> {
+  const settings = {
+    snapCount: Math.ceil((context.options.seconds * ROUND_FACTOR * TRICKLE.rate) / perRound),
+  };
   return timedRounds(
     context,
     { servers, znodes, settings, hasStallProbe: true },

@@ -2,9 +2,9 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../test/support/free-port.ts";
 import { TestCa } from "../../test/support/security/test-ca.ts";
+import type { BenchContext } from "../bench-context.ts";
 import type { SubjectName } from "../options.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import type { BenchContext } from "../bench-context.ts";
 
 /** The settings for both servers. */
 const PROTOCOL = "TLSv1.3";

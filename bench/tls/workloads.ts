@@ -1,12 +1,12 @@
 import { setTimeout as wait } from "node:timers/promises";
 import { connect } from "../../src/client/index.ts";
+import type { BenchContext } from "../bench-context.ts";
 import type { StormResult } from "../load/jobs.ts";
 import { LatencyHistogram } from "../load/latency-histogram.ts";
 import type { LoadProcess } from "../load-process.ts";
 import type { Metric } from "../metric.ts";
 import type { SubjectName } from "../options.ts";
 import { inTurns, warmUp } from "../rounds.ts";
-import type { BenchContext } from "../bench-context.ts";
 import { steadyLoads } from "../suites/loads.ts";
 import { CPU_COST, type Measured, RATE, type Workload } from "../workloads.ts";
 import { type SecureSubject, startSecure } from "./servers.ts";

@@ -1,6 +1,6 @@
 import { ALLOWANCES, type Difference } from "./allowed.ts";
-import { runStream, type Recording } from "./run-stream.ts";
 import type { Deployment } from "./deployment.ts";
+import { type Recording, runStream } from "./run-stream.ts";
 import type { Stream } from "./stream.ts";
 import { transcribe } from "./transcribe.ts";
 

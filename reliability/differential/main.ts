@@ -1,8 +1,8 @@
 // Compares Menagerie with Apache ZooKeeper 3.9 on random request streams: docs/internals/reliability/differential.md.
 import { Command, Option } from "commander";
 import { wholeNumber } from "../reports/command.ts";
-import { PLANTED_SETTING, search } from "./search.ts";
 import { Deployment } from "./deployment.ts";
+import { PLANTED_SETTING, search } from "./search.ts";
 
 const options = new Command("npm run prove -- differential")
   .option("--requests <count>", "requests for each number of servers", wholeNumber(1), 1_000_000)
@@ -16,7 +16,8 @@ const options = new Command("npm run prove -- differential")
 
 for (const servers of options.servers === undefined ? [1, 3] : [Number(options.servers)]) {
   const deployments = { ours: new Deployment(), theirs: new Deployment() };
-  const dispose = (): Promise<unknown> => Promise.all([deployments.ours.dispose(), deployments.theirs.dispose()]);
+  const dispose = (): Promise<unknown> =>
+    Promise.all([deployments.ours.dispose(), deployments.theirs.dispose()]);
   const interrupt = (): Promise<never> => dispose().then(() => process.exit(1));
   for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, interrupt);
   try {

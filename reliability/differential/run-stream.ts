@@ -1,8 +1,8 @@
 import type { HandshakeOptions } from "../../test/interop/support/raw-connection.ts";
 import * as wire from "../../test/interop/support/requests.ts";
 import { until } from "../../test/support/until.ts";
-import { Link, type Received, type Session, TIMEOUT_MS } from "./link.ts";
 import type { Deployment } from "./deployment.ts";
+import { Link, type Received, type Session, TIMEOUT_MS } from "./link.ts";
 import type { Action, Request, Step, Stream } from "./stream.ts";
 
 /** What happened during one step, or during the preparation or the final inspection. */
@@ -167,7 +167,10 @@ class StreamRunner {
 
   /** Reads the whole tree, to find effects that no request in the stream happened to observe. */
   async #inspect(): Promise<void> {
-    const requests = (await this.#deployment.paths()).flatMap((path) => [wire.getData(path), wire.getAcl(path)]);
+    const requests = (await this.#deployment.paths()).flatMap((path) => [
+      wire.getData(path),
+      wire.getAcl(path),
+    ]);
     for (const [index, frame] of (await this.#deployment.sendAll(requests)).entries()) {
       // The super user's xids depend on how often it has polled.
       frame.writeInt32BE(index);

@@ -1,5 +1,5 @@
 import type { Difference } from "./allowed.ts";
-import { evaluate, formatDifference, type Deployments } from "./compare.ts";
+import { type Deployments, evaluate, formatDifference } from "./compare.ts";
 import { generateStream } from "./generate.ts";
 import { shrink } from "./shrink.ts";
 import { formatStream, type Stream } from "./stream.ts";

@@ -14,7 +14,12 @@ async function main(): Promise<never> {
   const options = proofCommand("faults")
     .option("--minutes <n>", "how long to repeat the faults; each happens at least once", wholeNumber(0), 120)
     .option("--clients <n>", "clients that hold a session and write once a minute", wholeNumber(0), 100)
-    .option("--beat-ms, --interval-ms <n>", "pause between two requests of each busy client", wholeNumber(1), 250)
+    .option(
+      "--beat-ms, --interval-ms <n>",
+      "pause between two requests of each busy client",
+      wholeNumber(1),
+      250,
+    )
     .option(
       "--hold-ms <n>",
       "how long each fault lasts, and the fault-free time after it",
@@ -44,10 +49,14 @@ async function main(): Promise<never> {
       process.exit(2);
     }
     const { clients, seed } = options;
-    const { minutes, intervalMs, holdMs } = options.quick ? { minutes: 0, intervalMs: 50, holdMs: 1_000 } : options;
-    await new FaultRun(await createTestbed(), { minutes, clients, seed, beatMs: intervalMs, holdMs }, options.out).run(
-      faults,
-    );
+    const { minutes, intervalMs, holdMs } = options.quick
+      ? { minutes: 0, intervalMs: 50, holdMs: 1_000 }
+      : options;
+    await new FaultRun(
+      await createTestbed(),
+      { minutes, clients, seed, beatMs: intervalMs, holdMs },
+      options.out,
+    ).run(faults);
   }
   // After an aborted run, its clients would try to reconnect forever.
   process.exit(reportFaults(options.out));

@@ -4,9 +4,9 @@ import { crc32 } from "node:zlib";
 import { createPrng } from "../../src/base/prng.ts";
 import { check } from "./check.ts";
 import { Coverage } from "./coverage.ts";
+import { mutate } from "./mutate.ts";
 import type { Message, WorkerJob } from "./supervise.ts";
 import type { Target } from "./target.ts";
-import { mutate } from "./mutate.ts";
 
 const BATCH_MIN = 32;
 const BATCH_MAX = 4096;

@@ -35,7 +35,9 @@ export function findMutants(file: string, source: string): Mutant[] {
       if (edit === undefined) continue;
       const { start, end } = edit.node;
       const original = textOf(edit.node);
-      const duplicates = mutants.filter((other) => other.operator === operator && other.original === original);
+      const duplicates = mutants.filter(
+        (other) => other.operator === operator && other.original === original,
+      );
       const id = hashOf([file, operator, original, duplicates.length].join("\n"));
       const line = source.slice(0, start).split("\n").length;
       mutants.push({ id, operator, file, line, start, end, original, replacement: edit.replacement });

@@ -1,4 +1,5 @@
 import {
+  conflictingLeaders,
   hasDigestMismatch,
   hasRequestBacklog,
   isNearlyFull,
@@ -6,7 +7,6 @@ import {
   lacksQuorum,
   notJoined,
   reportedRoleOf,
-  conflictingLeaders,
   standaloneAmong,
   votersInSyncIfFewer,
 } from "./health-rules.ts";

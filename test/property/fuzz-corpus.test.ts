@@ -2,9 +2,9 @@ import { resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { check } from "../../reliability/fuzz/check.ts";
 import { readCorpus } from "../../reliability/fuzz/corpus.ts";
+import { mutate } from "../../reliability/fuzz/mutate.ts";
 import { PLAN } from "../../reliability/fuzz/plan.ts";
 import type { Target } from "../../reliability/fuzz/target.ts";
-import { mutate } from "../../reliability/fuzz/mutate.ts";
 import { createPrng } from "../../src/base/prng.ts";
 
 // Loading most of the product must not count against the timeout of a test.

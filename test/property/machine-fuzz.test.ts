@@ -81,7 +81,14 @@ const bulk = fc.oneof(
     ),
 );
 
-const frame: fc.Arbitrary<Uint8Array> = fc.oneof(rawFrame, knownOpcode, someOpcode, withPath, corrupted, bulk);
+const frame: fc.Arbitrary<Uint8Array> = fc.oneof(
+  rawFrame,
+  knownOpcode,
+  someOpcode,
+  withPath,
+  corrupted,
+  bulk,
+);
 
 type Step =
   | { readonly kind: "frame"; readonly from: number; readonly bytes: Uint8Array }

@@ -21,7 +21,11 @@ describe("an ensemble in its rarer modes", { timeout: 120_000 }, () => {
   });
 
   it("mode overload makes clients wait for their turn and for limits, and rejects requests", async () => {
-    const { acknowledged, modeCounts } = await expectNoViolation({ seed: 2, mode: "overload", faultsMs: 10_000 });
+    const { acknowledged, modeCounts } = await expectNoViolation({
+      seed: 2,
+      mode: "overload",
+      faultsMs: 10_000,
+    });
     expect(acknowledged).toBeGreaterThan(50);
     for (const what of ["waits for a turn", "requests delayed by a limit", "requests rejected by a limit"])
       expect(modeCounts.get(what), what).toBeGreaterThan(0);

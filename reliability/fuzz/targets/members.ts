@@ -9,6 +9,8 @@ import { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
 import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { encode, OPEN_ACL } from "../../../test/support/core/core-harness.ts";
 import { membershipOf } from "../../../test/support/peers/ensemble-defaults.ts";
+import { followFakeLeader } from "../../../test/support/peers/fake-leader.ts";
+import type { FakePeer } from "../../../test/support/peers/fake-peer.ts";
 import {
   createTxn,
   int,
@@ -17,8 +19,6 @@ import {
   reconfigTxn,
   voteFor,
 } from "../../../test/support/peers/foreign-messages.ts";
-import type { FakePeer } from "../../../test/support/peers/fake-peer.ts";
-import { followFakeLeader } from "../../../test/support/peers/fake-leader.ts";
 import { PeerCluster } from "../../../test/support/peers/peer-cluster.ts";
 import { joinRecords, splitRecords, type Target } from "../target.ts";
 import { votesWith } from "./recorded.ts";

@@ -8,10 +8,10 @@ import { type Raise, scheduleUndo } from "../../subtree/undo/undo-schedule.ts";
 import { batchesOf, StalePlanError, UndoWriter } from "../../subtree/undo/undo-writer.ts";
 import { CommandError, ShellExit } from "../shell/command-error.ts";
 import { stepProgress } from "../step-progress.ts";
+import { applyRedactions } from "./apply-redactions.ts";
 import type { HistoricalContext } from "./historical-context.ts";
 import { printLine } from "./line-text.ts";
 import type { LongOptions } from "./long-options.ts";
-import { applyRedactions } from "./apply-redactions.ts";
 
 const UNCHANGED = "Nothing was changed";
 /** A plan with more lines of one type is summarized. */

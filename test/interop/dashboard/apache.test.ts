@@ -1,8 +1,8 @@
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
-import { ALICE, type SampleClients, createSampleTree } from "../../support/dashboard/sample-tree.ts";
 import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
+import { ALICE, createSampleTree, type SampleClients } from "../../support/dashboard/sample-tree.ts";
 
 /** `menagerie dashboard` in Chromium, in front of three of Apache's servers. */
 let fixture: DashboardFixture;

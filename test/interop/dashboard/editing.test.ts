@@ -2,8 +2,8 @@ import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { type Client, formatAcl, op } from "../../../src/client/index.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
-import { HTML } from "../../support/dashboard/sample-tree.ts";
 import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
+import { HTML } from "../../support/dashboard/sample-tree.ts";
 
 /** Editing, browsing and restoring in Chromium. All tests share one tab, which the first one signs in. */
 let fixture: DashboardFixture;

@@ -1,8 +1,8 @@
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
-import { ALICE, type SampleClients, createSampleTree } from "../../support/dashboard/sample-tree.ts";
 import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
+import { ALICE, createSampleTree, type SampleClients } from "../../support/dashboard/sample-tree.ts";
 
 /** What an operator does in an incident, in one tab on a follower's dashboard. The tests build on each other. */
 let fixture: DashboardFixture;

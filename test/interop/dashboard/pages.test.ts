@@ -4,8 +4,14 @@ import type { Browser, BrowserContextOptions } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { formatAcl } from "../../../src/client/index.ts";
 import { launchChromium, NARROW, Tab } from "../../support/dashboard/browser.ts";
-import { ALICE, type SampleClients, HTML, createMany, createSampleTree } from "../../support/dashboard/sample-tree.ts";
 import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
+import {
+  ALICE,
+  createMany,
+  createSampleTree,
+  HTML,
+  type SampleClients,
+} from "../../support/dashboard/sample-tree.ts";
 
 /** The dashboard of our AdminServer in Chromium, on three servers with 200,000 znodes. */
 let fixture: DashboardFixture;

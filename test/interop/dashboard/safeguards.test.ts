@@ -3,8 +3,8 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Client, parseAcl } from "../../../src/client/index.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
-import { ALICE } from "../../support/dashboard/sample-tree.ts";
 import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
+import { ALICE } from "../../support/dashboard/sample-tree.ts";
 
 /** The dashboard must not silently alter, omit or misplace data, and must reject input that would stall a server. */
 let fixture: DashboardFixture;

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from "vitest";
 import { connect, parseAcl } from "../../../src/client/index.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
-import { ALICE, createSampleTree } from "../../support/dashboard/sample-tree.ts";
 import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
+import { ALICE, createSampleTree } from "../../support/dashboard/sample-tree.ts";
 
 test("an operator makes a follower the leader, after a confirmation", { timeout: 180_000 }, async () => {
   await using fixture = await DashboardFixture.start("menagerie");

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { compare } from "../../../reliability/differential/compare.ts";
-import type { Received } from "../../../reliability/differential/link.ts";
-import { runStream, type Recording } from "../../../reliability/differential/run-stream.ts";
-import { PLANTED_SETTING, search } from "../../../reliability/differential/search.ts";
 import { Deployment } from "../../../reliability/differential/deployment.ts";
+import type { Received } from "../../../reliability/differential/link.ts";
+import { type Recording, runStream } from "../../../reliability/differential/run-stream.ts";
+import { PLANTED_SETTING, search } from "../../../reliability/differential/search.ts";
 import { formatStream, type Stream } from "../../../reliability/differential/stream.ts";
 import { addWatch, create, getData, multi, setData } from "../support/requests.ts";
 
@@ -49,7 +49,11 @@ describe("a standalone server", () => {
     const ours = new Deployment();
     onTestFinished(() => ours.dispose());
     await ours.start("menagerie", 1, PLANTED_SETTING);
-    const { finding } = await search({ ...deployments, ours }, { seed: 1, requests: 10_000 }, () => undefined);
+    const { finding } = await search(
+      { ...deployments, ours },
+      { seed: 1, requests: 10_000 },
+      () => undefined,
+    );
     // Without ACL checks, a watcher gets events for a znode that it may not read.
     expect(finding?.difference.ours).toMatch(/^event /);
     expect(formatStream(finding!.stream)).toContain(" acl=");
@@ -63,7 +67,10 @@ describe("a standalone server", () => {
       getData("/t/a"),
     ];
     const stream: Stream = [{ client: 0, server: 0, action: "sends", requests }];
-    const [ours, theirs] = await Promise.all([runStream(stream, deployments.ours), runStream(stream, deployments.theirs)]);
+    const [ours, theirs] = await Promise.all([
+      runStream(stream, deployments.ours),
+      runStream(stream, deployments.theirs),
+    ]);
     expect(compare(ours, theirs)).toEqual({ allowed: [] });
     const forgeries = [...forge(ours[1]!.received)];
     expect(forgeries.length).toBeGreaterThan(300);

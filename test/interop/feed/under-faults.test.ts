@@ -85,7 +85,9 @@ test(
   `the streams of ${READERS} readers equal the log while readers and leaders are killed`,
   async () => {
     // A server that is synchronised by a snapshot has a gap in its log, and would rightly reset its readers.
-    await using fixture = await DashboardFixture.start("menagerie", { config: { commitLogCount: 1_000_000 } });
+    await using fixture = await DashboardFixture.start("menagerie", {
+      config: { commitLogCount: 1_000_000 },
+    });
     const [zk, writer, stop] = [await fixture.client(), await fixture.client(), new AbortController()];
     setMaxListeners(0, stop.signal);
     onTestFinished(() => stop.abort());

@@ -81,10 +81,7 @@ describe.each(Object.keys(SERVERS))("on %s", (kind) => {
   test.each(CLI_SCRIPTS)("%s", async (_name, steps) => {
     const servers = await Promise.all([SERVERS[kind]!(), SERVERS[kind]!()]);
     try {
-      const [theirs, ours] = await Promise.all([
-        runOn(servers[0]!, steps),
-        runOn(servers[1]!, steps, OURS),
-      ]);
+      const [theirs, ours] = await Promise.all([runOn(servers[0]!, steps), runOn(servers[1]!, steps, OURS)]);
       expect(ours).toEqual(theirs);
       expect(ours.flatMap(({ printed }) => printed).length).toBeGreaterThan(steps.length / 2);
     } finally {

@@ -18,7 +18,11 @@ export class LoadWriter {
 
   static async start(server: string, options: ConnectOptions): Promise<LoadWriter> {
     const withLongTimeouts = { ...options, sessionTimeoutMs: 40_000, connectDeadlineMs: DEADLINE_MS };
-    const client = await connect(server, { ...withLongTimeouts, afterExpiry: "end", requestDeadlineMs: DEADLINE_MS });
+    const client = await connect(server, {
+      ...withLongTimeouts,
+      afterExpiry: "end",
+      requestDeadlineMs: DEADLINE_MS,
+    });
     await client.create("/load");
     await client.create("/session", { mode: "ephemeral" });
     return new LoadWriter(client, withLongTimeouts);

@@ -74,7 +74,8 @@ interface Tool {
 const FILE = join(directory, "export.json");
 const TOOLS: Record<"shell" | "dashboard", Tool> = {
   shell: {
-    export: (fixture, root) => shell(fixture, `export ${root} ${FILE}`).then(() => readFileSync(FILE, "utf8")),
+    export: (fixture, root) =>
+      shell(fixture, `export ${root} ${FILE}`).then(() => readFileSync(FILE, "utf8")),
     import(fixture, text, root, existing) {
       writeFileSync(FILE, text);
       return shell(fixture, `import ${FILE} ${root}${existing === "overwrite" ? " -f" : ""}`);
@@ -285,7 +286,9 @@ describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
       { path: "/a", acl: [OPEN] },
       { path: "/b", acl: ["auth::cdrwa"] },
     ]);
-    expect(await tool.import(fixture, text, "/m", "overwrite")).toMatch(/differs from the file for \/m\/a\s*$/);
+    expect(await tool.import(fixture, text, "/m", "overwrite")).toMatch(
+      /differs from the file for \/m\/a\s*$/,
+    );
     expect((await dump(fixture.zk, "/m")).map(({ data, acl }) => [data, acl])).toEqual([
       ["new", [OPEN]],
       ["new", [ANN]],

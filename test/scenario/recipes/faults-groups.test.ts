@@ -144,7 +144,8 @@ it("no item of a set is assigned twice, and all are eventually assigned, despite
     { expiring: [clients[0], clients[1]] },
   );
   await eventually(
-    () => members.every((member) => member.current !== undefined) && assigned().sort().join() === items.join(),
+    () =>
+      members.every((member) => member.current !== undefined) && assigned().sort().join() === items.join(),
   );
   for (const member of members) await member.close();
 });

@@ -34,7 +34,10 @@ export class DashboardFixture implements AsyncDisposable {
       ...options.config,
     };
     const members = ports.map((port) => ({ kind, config: { "admin.serverPort": port } }));
-    const fixture = new DashboardFixture(await EnsembleProcesses.start({ ...options, members, config }), ports);
+    const fixture = new DashboardFixture(
+      await EnsembleProcesses.start({ ...options, members, config }),
+      ports,
+    );
     for (const sid of [1, 2, 3])
       await until(
         "the AdminServer",

@@ -72,7 +72,9 @@ export interface SampleClients {
 
 /** Fills an ensemble with something for each view of the dashboard. */
 export async function createSampleTree(fixture: DashboardFixture): Promise<SampleClients> {
-  const alice = await fixture.client({ auth: [{ scheme: "digest", auth: `${ALICE.user}:${ALICE.password}` }] });
+  const alice = await fixture.client({
+    auth: [{ scheme: "digest", auth: `${ALICE.user}:${ALICE.password}` }],
+  });
   for (const [path, data] of Object.entries(PERSISTENT)) await alice.createAll(path, { data });
   for (const [path, data] of Object.entries(EPHEMERAL))
     await alice.createAll(path, { data, mode: "ephemeral" });

@@ -1,8 +1,8 @@
 import { PacketType } from "../../../src/core/zab/packets.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { membershipOf } from "./ensemble-defaults.ts";
-import { APACHE, errorTxn, int, OURS, sendVote } from "./foreign-messages.ts";
 import type { FakePeer } from "./fake-peer.ts";
+import { APACHE, errorTxn, int, OURS, sendVote } from "./foreign-messages.ts";
 import { type ClusterOptions, PeerCluster } from "./peer-cluster.ts";
 
 /**

@@ -95,7 +95,10 @@ const FAULTS: Record<string, Entries | ((fixture: ConfigFixture) => Entries | un
   "myid-invalid": (fixture) => void fixture.write("myid", "{{ id }}"),
   "myid-not-listed": (fixture) => void fixture.write("myid", "7"),
   "port-conflict": { clientPort: 2888 },
-  "dynamic-file-missing": (fixture) => ({ ...NO_SERVERS, dynamicConfigFile: join(fixture.directory, "gone") }),
+  "dynamic-file-missing": (fixture) => ({
+    ...NO_SERVERS,
+    dynamicConfigFile: join(fixture.directory, "gone"),
+  }),
   "files-misplaced": (fixture) => {
     fixture.write("version-2/log.1", "");
     return { dataLogDir: join(fixture.write("logs/version-2/log.9", ""), "../..") };
@@ -180,7 +183,10 @@ const FAULTS: Record<string, Entries | ((fixture: ConfigFixture) => Entries | un
   "quorum-sasl-optional sasl-without-users": { "quorum.auth.enableSasl": true },
   "quorum-tls-optional": (fixture) => ({ ...fixture.tls(), portUnification: true }),
   "quorum-peers-unverified": (fixture) => ({ ...fixture.tls(), "ssl.quorum.hostnameVerification": false }),
-  "tls-protocol-obsolete": (fixture) => ({ ...fixture.tls(), "ssl.quorum.enabledProtocols": "TLSv1.1,TLSv1.2" }),
+  "tls-protocol-obsolete": (fixture) => ({
+    ...fixture.tls(),
+    "ssl.quorum.enabledProtocols": "TLSv1.1,TLSv1.2",
+  }),
   "plain-port-beside-tls": (fixture) => ({ ...fixture.tls({}, ca, "ssl"), secureClientPort: 2281 }),
   "two-voters": { "server.3": undefined },
   "even-voters": voters(4),
@@ -204,7 +210,9 @@ describe("the doctor on a zoo.cfg", () => {
   it("only warns of an expired certificate with one usage that is itself in the trust store", async () => {
     const fixture = new ConfigFixture();
     const own = build("zk1", { host: "zk1", days: EXPIRED, extensions: [EXTENSIONS.serverAuth] });
-    expect(idsOf(await fixture.examine(fixture.tlsWith(own, own)), "data-in-tmp")).toEqual(["authority-expiring"]);
+    expect(idsOf(await fixture.examine(fixture.tlsWith(own, own)), "data-in-tmp")).toEqual([
+      "authority-expiring",
+    ]);
   });
 
   it("has a fault for every check", () => {
@@ -219,7 +227,9 @@ describe("the doctor on a zoo.cfg", () => {
   });
 
   it("applies -D flags", async () => {
-    expect(idsOf(await new ConfigFixture().examine({}, ["-Dzookeeper.skipACL=yes"]))).toContain("acls-skipped");
+    expect(idsOf(await new ConfigFixture().examine({}, ["-Dzookeeper.skipACL=yes"]))).toContain(
+      "acls-skipped",
+    );
   });
 
   it.each(Object.entries(SAVED))("reads a file that is saved as: %s", async (_, encode) => {

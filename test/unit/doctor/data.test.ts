@@ -76,7 +76,8 @@ const IN_FILES: Faults = {
   "snapshots-piling-up": (fixture) =>
     range(10, 110).map((zxid) => fixture.write(`snapshot.${zxid}`, fixture.read("snapshot.0"))),
   "initialize-marker-left": (fixture) => fixture.write("../initialize", ""),
-  "transaction-too-large znode-near-limit": (fixture) => fixture.log(createBody("/big", Buffer.alloc(25_000))),
+  "transaction-too-large znode-near-limit": (fixture) =>
+    fixture.log(createBody("/big", Buffer.alloc(25_000))),
   "clock-behind-log": (fixture) => fixture.logAt(Date.now() + HOUR_MS),
   "clock-stepped-back": (fixture) => fixture.logAt(Date.now() - 2 * HOUR_MS),
   "elections-frequent": (fixture) => range(1, 6).map((epoch) => fixture.logEpoch(epoch)),

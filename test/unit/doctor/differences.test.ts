@@ -19,8 +19,8 @@ import {
 } from "../../support/security/certificate-builder.ts";
 import { LOADS_SHA1_CERTIFICATE } from "../../support/security/sha1-certificates.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
-import { ModelEnsemble, TEMPLATES } from "./model-ensemble.ts";
 import { directories, keptOutput } from "./helpers.ts";
+import { ModelEnsemble, TEMPLATES } from "./model-ensemble.ts";
 
 /** File contents by name. `DIR` is replaced by their directory, and `cfg` is appended to a working zoo.cfg. */
 type Files = Readonly<Record<string, string>>;

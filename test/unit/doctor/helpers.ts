@@ -14,7 +14,15 @@ export function directories(): () => string {
 
 /** This machine with a large ext4 disk and without DNS, so that no verdict depends on where the tests run. */
 export function machineWith(volume: Partial<StatsFs> = {}): HostMachine {
-  const largeVolume = { type: 0xef53, bsize: 4096, blocks: 1e7, bfree: 5e6, bavail: 5e6, files: 1e6, ffree: 5e5 };
+  const largeVolume = {
+    type: 0xef53,
+    bsize: 4096,
+    blocks: 1e7,
+    bfree: 5e6,
+    bavail: 5e6,
+    files: 1e6,
+    ffree: 5e5,
+  };
   return {
     ...THIS_MACHINE,
     volume: () => ({ ...largeVolume, ...volume }),

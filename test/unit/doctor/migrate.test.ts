@@ -9,8 +9,8 @@ import { MigrationStoppedError } from "../../../src/tools/migrate/migration.ts";
 import { commandProblems } from "../../../src/tools/migrate/plan.ts";
 import { PlanDirectory } from "../../../src/tools/migrate/plan-directory.ts";
 import { SAVED } from "../../support/repository/saved-text.ts";
-import { LINES, ModelEnsemble, TEMPLATES } from "./model-ensemble.ts";
 import { directories } from "./helpers.ts";
+import { LINES, ModelEnsemble, TEMPLATES } from "./model-ensemble.ts";
 
 const newDirectory = directories();
 const programsOf = (model: ModelEnsemble) =>

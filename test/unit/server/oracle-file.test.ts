@@ -26,7 +26,10 @@ it.each([
   ["/oracle begins with neither 0 nor 1", Buffer.from("\n1")],
   ["/oracle cannot be read (no such file)", new Error("no such file")],
 ])("grants nothing and warns once: %s", async (message, contents) => {
-  expect(await readTwice(contents)).toEqual({ isGranted: false, warnings: [expect.stringContaining(message)] });
+  expect(await readTwice(contents)).toEqual({
+    isGranted: false,
+    warnings: [expect.stringContaining(message)],
+  });
 });
 
 it("one server of two serves alone when its oraclePath file contains 1", async () => {

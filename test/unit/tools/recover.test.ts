@@ -79,7 +79,12 @@ describe("keeping a damaged member produces clean files with all readable data",
       "is damaged at",
     ],
     ["a damaged log header", (fixture) => fixture.flip("log.7", 0), ZNODES - 3, "is damaged at"],
-    ["a missing log", (fixture) => fixture.log(createBody("/a")).remove("log.7"), ZNODES - 3, "txns are missing"],
+    [
+      "a missing log",
+      (fixture) => fixture.log(createBody("/a")).remove("log.7"),
+      ZNODES - 3,
+      "txns are missing",
+    ],
     ["zeroed sectors", (fixture) => fixture.logWithHole(), ZNODES + 9, "zeroed sectors"],
     ["no snapshot", (fixture) => fixture.remove("snapshot"), ZNODES, "No snapshot found"],
     [
@@ -168,7 +173,10 @@ describe("the report states what each choice loses", () => {
         id,
         isUnverified: false,
       }));
-      await new SafetyFiles(createNodeDisk(), fixture.path(""), SILENT_LOG).writeLineage({ epochs, joined: [] });
+      await new SafetyFiles(createNodeDisk(), fixture.path(""), SILENT_LOG).writeLineage({
+        epochs,
+        joined: [],
+      });
       return fixture.epochs(starts.at(-1)![0]);
     }
     const ahead = () => withLineage(member(1).logEpoch(1).log(createBody("/a")), [1, 9, 7]);
@@ -229,7 +237,10 @@ describe("a choice", () => {
     expect((await recover(sources, { keep: 1, yes: true })).code).toBe(0);
     for (const fixture of [one, two]) {
       expect(liveNames(fixture)).toEqual(names);
-      expect([`${fixture.read("acceptedEpoch")}`, `${fixture.read("currentEpoch")}`]).toEqual(["1007", "1007"]);
+      expect([`${fixture.read("acceptedEpoch")}`, `${fixture.read("currentEpoch")}`]).toEqual([
+        "1007",
+        "1007",
+      ]);
     }
   });
 
@@ -296,14 +307,22 @@ describe("nothing changes", () => {
     ],
     [
       "Server 2 was running",
-      async (fixture) => recover([fixture, await edited((text) => text.replace('ing":false', 'ing":true'))], KEEP),
+      async (fixture) =>
+        recover([fixture, await edited((text) => text.replace('ing":false', 'ing":true'))], KEEP),
     ],
     ["written by a newer version", (fixture) => recover([fixture, member(2).flip("log.7", 7)], KEEP)],
-    ["--data-log-dir", (fixture) => recover([fixture, member(2).remove("log").dataDir], { ...KEEP, keep: 2 })],
-    ["its zxid does not match", (fixture) => recover([fixture], { seed: member(2).path("snapshot.6"), yes: true })],
+    [
+      "--data-log-dir",
+      (fixture) => recover([fixture, member(2).remove("log").dataDir], { ...KEEP, keep: 2 }),
+    ],
+    [
+      "its zxid does not match",
+      (fixture) => recover([fixture], { seed: member(2).path("snapshot.6"), yes: true }),
+    ],
     [
       "may hold newer data than this seed",
-      async (fixture) => recover([fixture, member(2).epochs(1001)], { seed: await seedOf(member(1)), yes: true }),
+      async (fixture) =>
+        recover([fixture, member(2).epochs(1001)], { seed: await seedOf(member(1)), yes: true }),
     ],
   ])("%s", async (message, run) => {
     const fixture = member(1);

@@ -7,8 +7,8 @@ import { decodeLearnerInfo, encodeLeaderInfo, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
-import type { EpochRoll } from "./epoch-roll.ts";
 import { rejectionOf } from "./check-learner-info.ts";
+import type { EpochRoll } from "./epoch-roll.ts";
 import type { Leadership } from "./leadership.ts";
 
 /** The parts of the leader that have to do with the choice of an epoch. */

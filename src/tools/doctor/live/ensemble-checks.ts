@@ -1,10 +1,10 @@
 import {
+  conflictingLeaders,
   isBehind,
   isLeaderless,
   isServing,
   lacksQuorum,
   notJoined,
-  conflictingLeaders,
   standaloneAmong,
   votersInSyncIfFewer,
 } from "../../../monitor/health-rules.ts";

@@ -24,7 +24,9 @@ export function readPem(text: string, password: string): StoreEntries {
 
 /** @param label a regular expression */
 export function pemBlocks(text: string, label: string): string[] {
-  return (text.match(new RegExp(`-----BEGIN (${label})-----[^]*?-----END \\1-----`, "g")) ?? []).map(normalizeBlock);
+  return (text.match(new RegExp(`-----BEGIN (${label})-----[^]*?-----END \\1-----`, "g")) ?? []).map(
+    normalizeBlock,
+  );
 }
 
 /** OpenSSL rejects blank lines, except for the one that must follow the headers of an encrypted key. */

@@ -91,7 +91,10 @@ export function bulkSuite({ client, fresh }: SuiteWorld): void {
     it("deleteAll handles wide, deep and bushy subtrees, and counts every znode", async () => {
       const zk = await client();
       const base = fresh();
-      const subtrees = numbered(30, `${base}/b`).flatMap((subtree) => [subtree, ...numbered(3, `${subtree}/`)]);
+      const subtrees = numbered(30, `${base}/b`).flatMap((subtree) => [
+        subtree,
+        ...numbered(3, `${subtree}/`),
+      ]);
       const chain = numbered(12).map((_, depth) => base + "/d".repeat(depth + 1));
       const paths = [base, ...subtrees, ...chain, `${base}/wide`, ...numbered(1200, `${base}/wide/`)];
       await createEach(zk, paths);

@@ -15,9 +15,9 @@ import {
 } from "../../../../src/protocol/records/proto.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import type { Client } from "../../../support/core/core-harness.ts";
+import { servingCluster, untilServing } from "../../../support/peers/cluster-fixtures.ts";
 import { expectAgreement, hasNode } from "../../../support/peers/findings.ts";
 import type { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { servingCluster, untilServing } from "../../../support/peers/cluster-fixtures.ts";
 
 // In every cluster the last voter leads, and the one before it wins the next election unless it lags.
 
@@ -229,7 +229,11 @@ describe("during the hold", () => {
 
   test("a handshake waits for the next leader, but only for an eighth of its timeout", () => {
     const { cluster, client } = lonely(30_000);
-    const [shortTimeout, longTimeout, resuming] = [cluster.connect(1, 4000), cluster.connect(1), cluster.open(1)];
+    const [shortTimeout, longTimeout, resuming] = [
+      cluster.connect(1, 4000),
+      cluster.connect(1),
+      cluster.open(1),
+    ];
     resuming.connect(30_000, client.sessionId, client.password);
     cluster.advance(500);
     expect(shortTimeout).toMatchObject({ isClosed: true, frames: [] });

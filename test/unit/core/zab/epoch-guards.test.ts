@@ -4,7 +4,9 @@ import type { Leader } from "../../../../src/core/zab/leader/leader.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { makeZxid, ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
 import { newDatabase } from "../../../support/data/tree.ts";
+import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
 import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
+import { endSync, followFakeLeader, lead } from "../../../support/peers/fake-leader.ts";
 import { endings, notices } from "../../../support/peers/findings.ts";
 import {
   errorTxn,
@@ -14,9 +16,7 @@ import {
   OURS,
   voteFor,
 } from "../../../support/peers/foreign-messages.ts";
-import { endSync, followFakeLeader, lead } from "../../../support/peers/fake-leader.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
 
 test("a vote from an earlier round is not adopted, however good it is", () => {
   const view = { committed: membershipOf(3), lastSeen: null };

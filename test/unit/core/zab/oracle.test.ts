@@ -4,11 +4,17 @@ import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import type { Client } from "../../../support/core/core-harness.ts";
+import {
+  serving,
+  servingCluster,
+  startServing,
+  untilServing,
+  write,
+} from "../../../support/peers/cluster-fixtures.ts";
 import { ENSEMBLE_OPTIONS, membershipOf, TICK_MS } from "../../../support/peers/ensemble-defaults.ts";
 import { expectAgreement, hasNode, notices } from "../../../support/peers/findings.ts";
 import { type ClusterOptions, PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { memberLine, RECONFIG_OPEN, reconfig } from "../../../support/peers/reconfiguring.ts";
-import { serving, servingCluster, startServing, untilServing, write } from "../../../support/peers/cluster-fixtures.ts";
 
 const rules = { ...ENSEMBLE_OPTIONS.rules, hasOracle: true };
 const LONG_MS = 30 * TICK_MS;

@@ -113,7 +113,9 @@ describe("certificates", () => {
   it("trusts a peer's own certificate in the trust store, as Java does, but not its siblings", async () => {
     const server = await side({}, { trust: good });
     expect((await handshake(server, await side())).atServer).toMatch(/^ok/);
-    expect((await handshake(server, await side({}, { key: bad.revoked.pem }))).atServer).toContain("unknown CA");
+    expect((await handshake(server, await side({}, { key: bad.revoked.pem }))).atServer).toContain(
+      "unknown CA",
+    );
   });
 
   it("reads revocation lists from DER and from the trust store, and rejects all peers if a list has expired", async () => {
@@ -139,7 +141,9 @@ describe("certificates", () => {
   it("matches a dialed address with a name only when allowReverseDnsLookup is set", async () => {
     const server = await side({}, { key: testCa.issue("peer", { hosts: ["here.test"] }) });
     expect((await handshake(server, await side(), "127.0.0.1")).atClient).toContain("another host");
-    expect((await handshake(server, await side({ allowsReverseDns: true }), "127.0.0.1")).atClient).toMatch(/^ok/);
+    expect((await handshake(server, await side({ allowsReverseDns: true }), "127.0.0.1")).atClient).toMatch(
+      /^ok/,
+    );
   });
 });
 
@@ -224,7 +228,8 @@ describe("Java's trust rules", () => {
     const [a, b] = [buildCa("A"), buildCa("B")];
     const crossed = [buildCa("A", { issuer: b, keyOf: a }), buildCa("B", { issuer: a, keyOf: b })];
     const server = await side({}, { trust: [...crossed, a, b].map(({ pem }) => pem).join("") });
-    const verdict = async (peer: Built) => (await handshake(server, await side({}, { key: peer.store }))).atServer;
+    const verdict = async (peer: Built) =>
+      (await handshake(server, await side({}, { key: peer.store }))).atServer;
     expect(await verdict(under(a))).toMatch(/^ok/);
     expect(await verdict(under(a, { days: EXPIRED }))).toMatch(/has expired/);
   });
@@ -368,7 +373,10 @@ describe("settings", () => {
     ],
   ])("reports to both sides that %j and %j are incompatible", async (server, client, message) => {
     const line = expect.stringContaining(message);
-    expect(await handshake(await side(server), await side(client))).toEqual({ atServer: line, atClient: line });
+    expect(await handshake(await side(server), await side(client))).toEqual({
+      atServer: line,
+      atClient: line,
+    });
   });
 
   it.each([

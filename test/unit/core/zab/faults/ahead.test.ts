@@ -5,7 +5,9 @@ import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
 import { zk } from "../../../../support/core/core-client.ts";
+import { servingCluster, startServing, write } from "../../../../support/peers/cluster-fixtures.ts";
 import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
+import type { FakePeer } from "../../../../support/peers/fake-peer.ts";
 import { expectAgreement, hasNode, notices } from "../../../../support/peers/findings.ts";
 import {
   APACHE,
@@ -15,9 +17,7 @@ import {
   OURS,
   sendVote,
 } from "../../../../support/peers/foreign-messages.ts";
-import type { FakePeer } from "../../../../support/peers/fake-peer.ts";
 import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
-import { servingCluster, startServing, write } from "../../../../support/peers/cluster-fixtures.ts";
 
 const { ACK, ACKEPOCH, DIFF, FOLLOWERINFO, LEADERINFO, NEWLEADER, OBSERVERINFO, SNAP, UPTODATE } = PacketType;
 

@@ -1,8 +1,13 @@
 import { describe, expect, it } from "vitest";
 import { PacketType } from "../../../../../src/core/zab/packets.ts";
+import {
+  servingCluster,
+  startServing,
+  untilServing,
+  write,
+} from "../../../../support/peers/cluster-fixtures.ts";
 import { expectAgreement, hasNode, logOf } from "../../../../support/peers/findings.ts";
 import type { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
-import { servingCluster, startServing, untilServing, write } from "../../../../support/peers/cluster-fixtures.ts";
 
 const { ACKEPOCH, DIFF, SNAP, TRUNC } = PacketType;
 const SYNCS: readonly number[] = [DIFF, SNAP, TRUNC];

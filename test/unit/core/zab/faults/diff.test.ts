@@ -3,12 +3,17 @@ import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
 import { zk } from "../../../../support/core/core-client.ts";
+import {
+  servingCluster,
+  startServing,
+  untilServing,
+  write,
+} from "../../../../support/peers/cluster-fixtures.ts";
+import { LED_EPOCH, withFakeLeader } from "../../../../support/peers/fake-leader.ts";
 import { expectAgreement, hasNode, logOf } from "../../../../support/peers/findings.ts";
 import { errorTxn, int, learnerInfo, OURS } from "../../../../support/peers/foreign-messages.ts";
-import { LED_EPOCH, withFakeLeader } from "../../../../support/peers/fake-leader.ts";
 import type { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 import type { ServerStep } from "../../../../support/peers/peer-node.ts";
-import { servingCluster, startServing, untilServing, write } from "../../../../support/peers/cluster-fixtures.ts";
 
 const { ACK, ACKEPOCH, COMMIT, DIFF, FOLLOWERINFO, NEWLEADER, PROPOSAL, UPTODATE } = PacketType;
 const PATHS = ["/1", "/2", "/3", "/4"];

@@ -4,10 +4,6 @@ import { JuteReader } from "../../../../../src/protocol/jute-reader.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
 import { zk } from "../../../../support/core/core-client.ts";
-import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
-import { expectAgreement, hasNode } from "../../../../support/peers/findings.ts";
-import { int, learnerInfo, OURS, voteFor } from "../../../../support/peers/foreign-messages.ts";
-import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 import {
   serving,
   servingCluster,
@@ -15,6 +11,10 @@ import {
   untilServing,
   write,
 } from "../../../../support/peers/cluster-fixtures.ts";
+import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
+import { expectAgreement, hasNode } from "../../../../support/peers/findings.ts";
+import { int, learnerInfo, OURS, voteFor } from "../../../../support/peers/foreign-messages.ts";
+import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 
 const { FOLLOWERINFO, LEADERINFO, ACKEPOCH, DIFF, NEWLEADER } = PacketType;
 const INIT_LIMIT_MS = 20_000;

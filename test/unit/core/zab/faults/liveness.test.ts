@@ -1,9 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { zk } from "../../../../support/core/core-client.ts";
-import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
-import { expectAgreement } from "../../../../support/peers/findings.ts";
-import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 import {
   serving,
   servingCluster,
@@ -11,6 +8,9 @@ import {
   untilServing,
   write,
 } from "../../../../support/peers/cluster-fixtures.ts";
+import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
+import { expectAgreement } from "../../../../support/peers/findings.ts";
+import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 
 const TICK_MS = 2000;
 const SYNC_LIMIT_MS = 5 * TICK_MS;

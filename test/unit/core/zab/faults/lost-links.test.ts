@@ -3,9 +3,6 @@ import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { bytes, zk } from "../../../../support/core/core-client.ts";
 import type { Client } from "../../../../support/core/core-harness.ts";
-import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
-import { expectAgreement, hasNode } from "../../../../support/peers/findings.ts";
-import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 import {
   dividedCluster,
   serving,
@@ -13,6 +10,9 @@ import {
   startServing,
   write,
 } from "../../../../support/peers/cluster-fixtures.ts";
+import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
+import { expectAgreement, hasNode } from "../../../../support/peers/findings.ts";
+import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 
 /**
  * F35 of quorum-protocol 8.3: the connection between a leader and a learner breaks after each packet, in either

@@ -2,11 +2,16 @@ import { Buffer } from "node:buffer";
 import { describe, expect, it } from "vitest";
 import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
+import {
+  servingCluster,
+  startServing,
+  untilServing,
+  write,
+} from "../../../../support/peers/cluster-fixtures.ts";
+import { LED_EPOCH, withFakeLeader } from "../../../../support/peers/fake-leader.ts";
 import { expectAgreement, hasNode, logOf } from "../../../../support/peers/findings.ts";
 import { errorTxn } from "../../../../support/peers/foreign-messages.ts";
-import { LED_EPOCH, withFakeLeader } from "../../../../support/peers/fake-leader.ts";
 import type { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
-import { servingCluster, startServing, untilServing, write } from "../../../../support/peers/cluster-fixtures.ts";
 
 const { ACK, ACKEPOCH, COMMIT, DIFF, NEWLEADER, PROPOSAL, SNAP, UPTODATE } = PacketType;
 

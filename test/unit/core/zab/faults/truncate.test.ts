@@ -3,11 +3,16 @@ import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
 import { zk } from "../../../../support/core/core-client.ts";
+import {
+  dividedCluster,
+  servingCluster,
+  startServing,
+  write,
+} from "../../../../support/peers/cluster-fixtures.ts";
+import { LED_EPOCH, withFakeLeader } from "../../../../support/peers/fake-leader.ts";
 import { expectAgreement, hasNode, logOf } from "../../../../support/peers/findings.ts";
 import { errorTxn, int, learnerInfo } from "../../../../support/peers/foreign-messages.ts";
-import { LED_EPOCH, withFakeLeader } from "../../../../support/peers/fake-leader.ts";
 import type { ServerStep } from "../../../../support/peers/peer-node.ts";
-import { dividedCluster, servingCluster, startServing, write } from "../../../../support/peers/cluster-fixtures.ts";
 
 const { ACKEPOCH, COMMIT, DIFF, FOLLOWERINFO, NEWLEADER, PROPOSAL, SNAP, TRUNC } = PacketType;
 
