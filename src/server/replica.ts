@@ -60,8 +60,9 @@ export class Replica<In = Input, Out extends Ready = Ready> {
   readonly #outputs: OutputPacer;
   readonly #turn = (): void => this.#endTurn();
   #now: Instant | undefined;
-  /** The connection of the latest input, if it had one. */
+  /** The client connection or quorum link of the latest input, if it had one. */
   #connection: number | undefined;
+  #link: number | undefined;
   #beganMs = 0;
   #inputCount = 0;
   #isTurnDue = false;
@@ -91,11 +92,13 @@ export class Replica<In = Input, Out extends Ready = Ready> {
   /** Passes an input to the machine. Its output is performed at the end of the turn. */
   step(input: In | Tick): void {
     if (this.#isStopped) return;
-    // A reading costs as much as decoding a small request, so consecutive inputs of one connection share it. Another
-    // connection's request may have been sent after that reading, and its txn must not get an earlier time.
-    const { connection } = input as { readonly connection?: number };
-    if (this.#now === undefined || connection !== this.#connection) this.#now = this.#clock.now();
+    // A reading costs as much as decoding a small request, so consecutive inputs of one socket share it. Another
+    // socket's request may have been sent after that reading, and its txn must not get an earlier time.
+    const { connection, link } = input as { readonly connection?: number; readonly link?: number };
+    if (this.#now === undefined || connection !== this.#connection || link !== this.#link)
+      this.#now = this.#clock.now();
     this.#connection = connection;
+    this.#link = link;
     if (this.#inputCount === 0) this.#beganMs = this.#now.elapsedMs;
     this.#inputCount++;
     try {
@@ -130,6 +133,8 @@ export class Replica<In = Input, Out extends Ready = Ready> {
       this.#fail(error);
       return;
     }
+    // A resumed connection may have begun the next turn, but its next read comes later.
+    this.#now = undefined;
     const doneMs = this.#clock.now().elapsedMs;
     this.#observe(inputCount, steppedMs - beganMs, doneMs - steppedMs);
     this.#armTick(doneMs);

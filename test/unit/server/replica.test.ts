@@ -88,12 +88,34 @@ describe("Replica", () => {
     expect(machine.taken).toBe(1);
   });
 
-  it("reads the clock again for each connection in a turn, so that no txn is older than its request", () => {
+  it("reads the clock again for each connection in a turn", () => {
     const { machine, time, replica } = create();
     let readings = 0;
     time.now = () => ({ elapsedMs: ++readings, wallMs: readings });
     for (const input of [{ kind: "tick" } as const, closed(1), closed(1), closed(2)]) replica.step(input);
     expect(machine.inputs.map(({ now }) => now.wallMs)).toEqual([1, 2, 2, 3]);
+  });
+
+  it("reads the clock again for each quorum link in a turn", () => {
+    const { machine, time, replica } = create();
+    let readings = 0;
+    time.now = () => ({ elapsedMs: ++readings, wallMs: readings });
+    const packet = (link: number) => ({ kind: "packet", link }) as never;
+    for (const input of [packet(1), packet(1), packet(2), closed(2)]) replica.step(input);
+    expect(machine.inputs.map(({ now }) => now.wallMs)).toEqual([1, 1, 2, 3]);
+  });
+
+  it("reads the clock again for a connection that began the turn when it was resumed", () => {
+    const { machine, time, handlers, replica } = create();
+    let readings = 0;
+    time.now = () => ({ elapsedMs: ++readings, wallMs: readings });
+    handlers.resumeReading = () => void replica.step(closed(4));
+    replica.step(closed(1));
+    machine.next = { resumeReading: [4] };
+    time.runNext();
+    replica.step(closed(4));
+    const [, resumed, later] = machine.inputs.map(({ now }) => now.wallMs);
+    expect(later).toBeGreaterThan(resumed!);
   });
 
   it("passes records to the log before anything is sent, and resumes connections last", () => {
