@@ -1,6 +1,7 @@
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { PACKAGE_NAMES } from "./test/support/package-names.ts";
 import { LongestFirst } from "./test/support/suites/longest-first.ts";
+import { NATIVE_SOURCES } from "./test/support/suites/native-sources.ts";
 import { filesOf, MODULE_CACHE, WORKERS } from "./test/support/suites/suites.ts";
 
 /** For files that change no global state: they share a process, so each worker loads the sources once. */
@@ -11,6 +12,7 @@ const ISOLATED = { globalSetup: ["test/support/suites/bundle-once.ts"] };
 function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlineConfiguration {
   return {
     resolve: { alias: PACKAGE_NAMES },
+    plugins: NATIVE_SOURCES,
     test: {
       // Timeouts only end tests that hang. No test judges speed.
       testTimeout: 60_000,

@@ -1,28 +1,14 @@
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { type ChangeEvent, CREATOR_ACL, connect, OPEN_ACL, op } from "../../../src/client/index.ts";
-import { FEED_LIMITS, type FeedLimits } from "../../../src/server/feed/limits.ts";
-import * as feedModule from "../../../src/server/feed/start-feed.ts";
 import { startTestEnsemble, startTestServer } from "../../../src/testing/index.ts";
 import { take } from "../../support/clients/event-stream.ts";
 import { startWithAdmin } from "../../support/servers/admin-server.ts";
+import { withFeedLimits } from "../../support/servers/feed-limits.ts";
 import { until } from "../../support/until.ts";
 
 const lines = (events: readonly ChangeEvent[]) =>
   events.map(({ kind, path, data }) => `${kind} ${path} ${Buffer.from(data ?? [])}`.trim());
 const ALL = { scope: { path: "/", isRecursive: true }, ids: () => [] };
-/** The real function, read before a test replaces it. */
-const { startFeed } = feedModule;
-
-/** Gives this test's servers other limits. Their feeds appear in the result once they are used. */
-function withLimits(limits: Partial<FeedLimits>): feedModule.ServerFeed[] {
-  const feeds: feedModule.ServerFeed[] = [];
-  const spy = vi.spyOn(feedModule, "startFeed").mockImplementation((server) => {
-    feeds.push(startFeed(server, { ...FEED_LIMITS, ...limits }));
-    return feeds.at(-1)!;
-  });
-  onTestFinished(() => spy.mockRestore());
-  return feeds;
-}
 
 test("a reader resumes after any event, from memory and, after a restart, from the logs", async () => {
   await using server = await startTestServer();
@@ -51,7 +37,7 @@ test("a reader resumes after any event, from memory and, after a restart, from t
 });
 
 test("the state is that of one zxid, although the tree changes while it is sent", async () => {
-  withLimits({ pageBytesMax: 1 });
+  withFeedLimits({ pageBytesMax: 1 });
   const { client, server } = await startWithAdmin();
   await (await client()).createAll("/root/a/b", { data: "old" });
   await using zk = await connect(`127.0.0.1:${server.clientPort}/root`);
@@ -117,7 +103,7 @@ test("ACLs apply to historical events, the initial state and live events", async
 });
 
 test("a slow reader holds no memory, gets a position to resume from, and misses nothing", async () => {
-  const feeds = withLimits({ recentBytesMax: 5_000, walkBytesMax: 5_000, pageBytesMax: 1 });
+  const feeds = withFeedLimits({ recentBytesMax: 5_000, walkBytesMax: 5_000, pageBytesMax: 1 });
   const zk = await (await startWithAdmin()).client();
   const { hub } = feeds[0]!;
   const [slow, slowState] = [hub.open({ ...ALL, start: "now" }), hub.open({ ...ALL, start: "state" })];
@@ -135,7 +121,7 @@ test("a slow reader holds no memory, gets a position to resume from, and misses 
 });
 
 test("a member that lags behind a reader waits, and then sends it to another member instead of resetting it", async () => {
-  const feeds = withLimits({ catchUpMs: 3_600_000 });
+  const feeds = withFeedLimits({ catchUpMs: 3_600_000 });
   await using ensemble = await startTestEnsemble();
   const zk = await ensemble.server(1).connect();
   const { zxid } = (await take(zk.changes("/a", { from: "state" }), 2))[1]!;
@@ -145,13 +131,13 @@ test("a member that lags behind a reader waits, and then sends it to another mem
   for (const path of ["/seen", "/new"]) await zk.create(path);
   expect(lines((await ahead.next()).events)).toEqual(["created /new"]);
   expect((await farAhead.next()).events).toEqual([]);
-  withLimits({ catchUpMs: 0 });
+  withFeedLimits({ catchUpMs: 0 });
   const elsewhere = await ensemble.server(2).connect({ backoff: { initialMs: 1, maxMs: 1 } });
   await expect(elsewhere.changes("/", { from: 2 ** 50 }).next()).rejects.toMatchObject({ code: "BEHIND" });
 });
 
 test("a member without a quorum serves no feed, because its tree may have uncommitted txns", async () => {
-  const feeds = withLimits({});
+  const feeds = withFeedLimits({});
   await using ensemble = await startTestEnsemble();
   const zk = await ensemble.server(1).connect();
   await take(zk.changes("/", { from: "state" }), 1);

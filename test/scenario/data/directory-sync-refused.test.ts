@@ -1,25 +1,29 @@
-import { afterEach, expect, it, vi } from "vitest";
+import fs from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
+import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { startInProcessServer, stopInProcessServers } from "../../support/servers/test-server.ts";
 
-const rejection = vi.hoisted(() => ({ code: "" }));
-
-// A test cannot mount such a file system, so fsync fails for directories here. Everything else uses the real disk.
-vi.mock("node:fs", async (original) => {
-  const fs = await original<typeof import("node:fs")>();
-  const fsync = (fd: number, done: (error: Error | null) => void): void => {
-    if (fs.fstatSync(fd).isDirectory()) done(Object.assign(new Error(rejection.code), rejection));
-    else fs.fsync(fd, done);
-  };
-  return { ...fs, fsync };
-});
+/** A test cannot mount such a file system, so fsync fails for directories here. Everything else uses the real disk. */
+function rejectDirectorySyncs(code: string): void {
+  const { fsync } = fs;
+  const spy = vi.spyOn(fs, "fsync").mockImplementation((fd, done) => {
+    if (fs.fstatSync(fd).isDirectory()) done(Object.assign(new Error(code), { code }));
+    else fsync(fd, done);
+  });
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  });
+}
 
 afterEach(stopInProcessServers);
 
 it.each(["EINVAL", "EPERM"])(
   "a server that cannot sync directories (%s) warns once and serves",
   async (code) => {
-    rejection.code = code;
+    rejectDirectorySyncs(code);
     const { port, log } = await startInProcessServer();
     await using zk = await connect(`127.0.0.1:${port}`);
     await zk.create("/a");

@@ -1,16 +1,12 @@
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { CREATOR_ACL, OPEN_ACL } from "../../../src/client/index.ts";
 import { FEED_LIMITS } from "../../../src/server/feed/limits.ts";
-import * as feedModule from "../../../src/server/feed/start-feed.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
+import { withFeedLimits } from "../../support/servers/feed-limits.ts";
 
 /** A server with the owner of some secrets, and an outside user who reads the feed from its beginning. */
 async function setUp(recentBytesMax: number) {
-  const { startFeed } = feedModule;
-  const spy = vi
-    .spyOn(feedModule, "startFeed")
-    .mockImplementation((server) => startFeed(server, { ...FEED_LIMITS, recentBytesMax }));
-  onTestFinished(() => spy.mockRestore());
+  withFeedLimits({ recentBytesMax });
   const server = await startTestServer();
   onTestFinished(async () => await server[Symbol.asyncDispose]());
   const [owner, stranger] = [await server.connect(), await server.connect()];
