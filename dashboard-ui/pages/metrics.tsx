@@ -14,7 +14,7 @@ import { timeSlots, valuesIn } from "../values/series.ts";
 
 const MARKS_LISTED = 8;
 
-type History = Answers["metrics"];
+type LoadSamples = Answers["metrics"];
 type Percentile = "p50" | "p95" | "p99";
 const SPANS_MS = { "2 min": 120_000, "15 min": 900_000, "1 hour": 3_600_000 };
 type Span = keyof typeof SPANS_MS;
@@ -42,7 +42,7 @@ function chartsAt(
 }
 
 /** Requests only the samples after those of the member that is furthest back. */
-async function extended(known: History | undefined): Promise<History> {
+async function extended(known: LoadSamples | undefined): Promise<LoadSamples> {
   const after = Math.floor(
     Math.min(...(known?.members.map(({ samples }) => samples.at(-1)?.time ?? 0) ?? [0])),
   );
@@ -58,8 +58,10 @@ async function extended(known: History | undefined): Promise<History> {
 }
 
 /** The shortest span that shows nearly all samples. */
-function fittingSpan(history: History | undefined): Span {
-  const ages = history?.members.map(({ samples }) => history.time - (samples[0]?.time ?? history.time)) ?? [];
+function fittingSpan(loadSamples: LoadSamples | undefined): Span {
+  const ages =
+    loadSamples?.members.map(({ samples }) => loadSamples.time - (samples[0]?.time ?? loadSamples.time)) ??
+    [];
   return SPANS.find((span) => SPANS_MS[span] * 2 >= Math.max(...ages)) ?? "1 hour";
 }
 
@@ -82,18 +84,18 @@ export function MetricsPage() {
   return (
     <Page title="Metrics" note="Load and latency of all servers" actions={actions}>
       <Loaded polled={polled}>
-        {(history) => <Charts history={history} span={span} percentile={percentile.value} />}
+        {(loadSamples) => <Charts loadSamples={loadSamples} span={span} percentile={percentile.value} />}
       </Loaded>
     </Page>
   );
 }
 
 function Charts({
-  history: { time, members },
+  loadSamples: { time, members },
   span,
   percentile,
 }: {
-  history: History;
+  loadSamples: LoadSamples;
   span: Span;
   percentile: Percentile;
 }) {

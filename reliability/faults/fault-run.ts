@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ObjectHistory } from "../../sim/objects/object-history.ts";
+import { OperationRecorder } from "../../sim/objects/operation-recorder.ts";
 import type { Rng } from "../../src/base/ports.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import { findingsByCheck } from "../../test/support/consistency/consistency-checker.ts";
@@ -26,7 +26,7 @@ export class FaultRun {
   readonly #folder: string;
   readonly #recording: Recording;
   readonly #rng: Rng;
-  readonly #objects = new ObjectHistory();
+  readonly #objects = new OperationRecorder();
   readonly #herd: HerdThread;
   readonly #ending = new AbortController();
   #startMs = 0;
@@ -106,7 +106,7 @@ export class FaultRun {
     const rng = createPrng(seed);
     this.#herd.startWriting();
     return Promise.all([
-      useObjects({ servers, history: this.#objects, rng, reads: "fenced", intervalMs, signal }),
+      useObjects({ servers, recorder: this.#objects, rng, reads: "fenced", intervalMs, signal }),
       ...servers.map((server) => probe(server, intervalMs, signal, count)),
       this.#watchForStalls(),
     ]);

@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync } from "node:fs";
 import { resolve } from "node:path";
-import { MODELS, type ObjectOperation } from "../../sim/objects/object-history.ts";
+import { MODELS, type ObjectOperation } from "../../sim/objects/operation-recorder.ts";
 import { count, type Verdict } from "../reports/report.ts";
 
 const PROGRAM = resolve(".cache/reliability/porcupine");

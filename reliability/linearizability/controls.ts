@@ -1,4 +1,4 @@
-import { MODELS, type ObjectOperation } from "../../sim/objects/object-history.ts";
+import { MODELS, type ObjectOperation } from "../../sim/objects/operation-recorder.ts";
 import type { Verdict } from "../reports/report.ts";
 import { checkObjects } from "./checker.ts";
 

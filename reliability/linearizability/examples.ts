@@ -1,4 +1,4 @@
-import type { Model, ObjectOperation } from "../../sim/objects/object-history.ts";
+import type { Model, ObjectOperation } from "../../sim/objects/operation-recorder.ts";
 import type { Verdict } from "../reports/report.ts";
 import { checkObjects } from "./checker.ts";
 

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { MODELS, type ObjectHistory } from "../../sim/objects/object-history.ts";
 import { ObjectSession, type ReadMode } from "../../sim/objects/object-session.ts";
+import { MODELS, type OperationRecorder } from "../../sim/objects/operation-recorder.ts";
 import type { Rng } from "../../src/base/ports.ts";
 import { connectLazily } from "../../src/client/index.ts";
 
 /** The load of {@link useObjects}. */
 export interface ObjectLoad {
   readonly servers: readonly string[];
-  readonly history: ObjectHistory;
+  readonly recorder: OperationRecorder;
   readonly rng: Rng;
   /** The read mode of the clients that are pinned to one server. */
   readonly reads: ReadMode;
@@ -30,7 +30,7 @@ export async function useObjects(load: ObjectLoad): Promise<void> {
 
 async function runSession(
   servers: string,
-  { history, rng, reads, intervalMs, signal }: ObjectLoad,
+  { recorder, rng, reads, intervalMs, signal }: ObjectLoad,
 ): Promise<void> {
   const client = connectLazily(servers, {
     serverOrder: "asListed",
@@ -39,7 +39,7 @@ async function runSession(
     requestDeadlineMs: 15_000,
     backoff: { initialMs: 50, maxMs: 500 },
   });
-  const session = new ObjectSession(client, history, rng, reads);
+  const session = new ObjectSession(client, recorder, rng, reads);
   while (!signal.aborted && !session.isOver) {
     const tick = Math.round(performance.now() / intervalMs) + 1;
     await sleep(tick * intervalMs - performance.now());

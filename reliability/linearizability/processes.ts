@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { ObjectHistory, type ObjectOperation } from "../../sim/objects/object-history.ts";
 import type { ReadMode } from "../../sim/objects/object-session.ts";
+import { type ObjectOperation, OperationRecorder } from "../../sim/objects/operation-recorder.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import { FAULTS, type Fault, faultContextOf } from "../faults/faults.ts";
 import { createTestbed } from "../faults/testbed.ts";
@@ -58,13 +58,13 @@ export async function checkStaleReads(seed: number): Promise<Verdict> {
 
 async function record(faults: readonly Fault[], seed: number, reads: ReadMode): Promise<ObjectOperation[]> {
   const testbed = await createTestbed();
-  const history = new ObjectHistory();
+  const recorder = new OperationRecorder();
   const ending = new AbortController();
   const rng = createPrng(seed);
   try {
     await testbed.heal();
     const servers = testbed.ensemble.members.map(({ address }) => address);
-    const load = useObjects({ servers, history, rng, reads, intervalMs: 25, signal: ending.signal });
+    const load = useObjects({ servers, recorder, rng, reads, intervalMs: 25, signal: ending.signal });
     for (const fault of faults) {
       await sleep(HOLD_MS);
       const faultContext = await faultContextOf(testbed, rng);
@@ -80,5 +80,5 @@ async function record(faults: readonly Fault[], seed: number, reads: ReadMode): 
   } finally {
     await testbed.dispose();
   }
-  return [...history.operations];
+  return [...recorder.operations];
 }

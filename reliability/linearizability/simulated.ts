@@ -1,6 +1,6 @@
 import { PLANTED_BUGS } from "../../sim/bugs/planted-bugs.ts";
-import type { ObjectOperation } from "../../sim/objects/object-history.ts";
 import { runWithObjects } from "../../sim/objects/object-run.ts";
+import type { ObjectOperation } from "../../sim/objects/operation-recorder.ts";
 import { count, type Verdict } from "../reports/report.ts";
 import { checkObjects, linearizability } from "./checker.ts";
 import { checkFalsified } from "./controls.ts";

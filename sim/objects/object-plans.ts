@@ -1,5 +1,5 @@
 import type { Rng } from "../../src/base/ports.ts";
-import type { Model } from "./object-history.ts";
+import type { Model } from "./operation-recorder.ts";
 import type { CallResult, ZnodeCall } from "./znode-calls.ts";
 
 /** What a client needs to choose its next operation. */

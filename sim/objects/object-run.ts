@@ -2,8 +2,8 @@ import { createPrng } from "../../src/base/prng.ts";
 import { modeOf } from "../modes/mode.ts";
 import { type EnsembleRun, type EnsembleRunOptions, runEnsemble } from "../run/ensemble-run.ts";
 import type { WorkloadAction } from "../run/ensemble-workload.ts";
-import { MODELS, ObjectHistory, type ObjectOperation } from "./object-history.ts";
 import { ObjectSession, type ReadMode } from "./object-session.ts";
+import { MODELS, type ObjectOperation, OperationRecorder } from "./operation-recorder.ts";
 
 /** Clients work in bursts, and all on the same object for a while, so that their operations overlap. */
 const BURST = 8;
@@ -15,7 +15,7 @@ const WEIGHT = 12;
 export async function runWithObjects(
   options: EnsembleRunOptions,
 ): Promise<EnsembleRun & { readonly operations: ObjectOperation[] }> {
-  const history = new ObjectHistory();
+  const recorder = new OperationRecorder();
   const rng = createPrng(options.seed);
   const sessions = new Map<string, ObjectSession>();
   const burstOf =
@@ -25,11 +25,11 @@ export async function runWithObjects(
       let session = sessions.get(key);
       if (session === undefined || session.isOver) {
         session?.end();
-        session = new ObjectSession(client, history, rng, reads);
+        session = new ObjectSession(client, recorder, rng, reads);
         sessions.set(key, session);
       }
       for (let i = 0; i < BURST && client.state === "connected"; i++) {
-        const turn = options.seed + Math.floor(history.operations.size / OPERATIONS_PER_MODEL);
+        const turn = options.seed + Math.floor(recorder.operations.size / OPERATIONS_PER_MODEL);
         await session.operate(MODELS[turn % MODELS.length]!);
       }
     };
@@ -43,5 +43,5 @@ export async function runWithObjects(
     partitionActions: { write: burstOf("fenced"), read: burstOf("synced") },
   });
   for (const session of sessions.values()) session.end();
-  return { ...run, operations: [...history.operations] };
+  return { ...run, operations: [...recorder.operations] };
 }

@@ -1,7 +1,7 @@
 import type { Rng } from "../../src/base/ports.ts";
 import type { Client } from "../../src/client/client.ts";
-import type { Model, ObjectHistory, ObjectOperation } from "./object-history.ts";
 import { PLANNERS } from "./object-plans.ts";
+import type { Model, ObjectOperation, OperationRecorder } from "./operation-recorder.ts";
 import { type CallResult, send, type ZnodeCall } from "./znode-calls.ts";
 
 /**
@@ -17,7 +17,7 @@ export class ObjectSession {
   /** Whether the session has expired. It then sends nothing, even if its client has opened a new one. */
   isOver = false;
   readonly #client: Client;
-  readonly #history: ObjectHistory;
+  readonly #recorder: OperationRecorder;
   readonly #rng: Rng;
   readonly #reads: ReadMode;
   readonly #number: number;
@@ -26,12 +26,12 @@ export class ObjectSession {
   /** When the last successful write began. The session cannot have ended before that. */
   #aliveAt: number;
 
-  constructor(client: Client, history: ObjectHistory, rng: Rng, reads: ReadMode) {
+  constructor(client: Client, recorder: OperationRecorder, rng: Rng, reads: ReadMode) {
     this.#client = client;
-    this.#history = history;
+    this.#recorder = recorder;
     this.#rng = rng;
     this.#reads = reads;
-    this.#number = history.now();
+    this.#number = recorder.now();
     this.#aliveAt = this.#number;
     client.on("state", (state) => {
       if (state === "expired") this.isOver = true;
@@ -40,9 +40,9 @@ export class ObjectSession {
 
   /** Performs and records one random operation. */
   async operate(model: Model): Promise<void> {
-    const path = `${ROOT}/${model}-${this.#history.generation}`;
+    const path = `${ROOT}/${model}-${this.#recorder.generation}`;
     if (!(await this.#ensure(ROOT)) || !(await this.#ensure(path))) return;
-    const call = this.#history.now();
+    const call = this.#recorder.now();
     const plan = await PLANNERS[model]({
       path,
       rng: this.#rng,
@@ -55,8 +55,8 @@ export class ObjectSession {
     const operation = this.#record({ model, object: path, name: plan.name, args: plan.args, call });
     if (plan.name === "acquire") this.#locks.add(path);
     const result = "write" in plan ? (await this.#write(plan.write)).code : plan.result;
-    if (result === "not-applied") this.#history.operations.delete(operation);
-    else if (result !== "unknown") Object.assign(operation, { result, return: this.#history.now() });
+    if (result === "not-applied") this.#recorder.operations.delete(operation);
+    else if (result !== "unknown") Object.assign(operation, { result, return: this.#recorder.now() });
   }
 
   /** Records that the session has ended or will end, which frees its locks at a time that it does not learn. */
@@ -68,7 +68,7 @@ export class ObjectSession {
 
   #record(fields: Omit<ObjectOperation, "client">): ObjectOperation {
     const operation = { ...fields, client: this.#number };
-    this.#history.operations.add(operation);
+    this.#recorder.operations.add(operation);
     return operation;
   }
 
@@ -84,7 +84,7 @@ export class ObjectSession {
   }
 
   async #write(call: ZnodeCall): Promise<CallResult> {
-    const startedAt = this.#history.now();
+    const startedAt = this.#recorder.now();
     const answer = await this.#send(call);
     if (answer.code === "OK") this.#aliveAt = startedAt;
     return answer;

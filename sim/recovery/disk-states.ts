@@ -1,4 +1,4 @@
-import type { DiskCondition, StartingDisk } from "./history.ts";
+import type { DiskCondition, StartingDisk } from "./observations.ts";
 import type { Batch, Files, RecoveryTimeline, TimelineTxn } from "./timeline.ts";
 
 const SECTOR_BYTES = 512;

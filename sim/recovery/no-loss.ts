@@ -1,13 +1,20 @@
-import { disksOf, missingFrom, type RecoveryHistory, type RuleViolation, readableOn } from "./history.ts";
+import {
+  disksOf,
+  missingFrom,
+  type RecoveryObservations,
+  type RuleViolation,
+  readableOn,
+} from "./observations.ts";
 import { isAcknowledged } from "./timeline.ts";
 
 /**
  * Rule 1: if a running member can read an acknowledged write, the ensemble either serves with that write, or does not
  * serve and logs why. Servers that were serving before that member joined have until the end of the phase to notice it.
  */
-export function checkNoLoss(history: RecoveryHistory, index: number): RuleViolation | undefined {
-  const { running, servingBefore, newWrites, services, final, stored, namesFix } = history.phases[index]!;
-  const readable = new Set(disksOf(history, running).flatMap((disk) => readableOn(history, disk)));
+export function checkNoLoss(observations: RecoveryObservations, index: number): RuleViolation | undefined {
+  const { running, servingBefore, newWrites, services, final, stored, namesFix } =
+    observations.phases[index]!;
+  const readable = new Set(disksOf(observations, running).flatMap((disk) => readableOn(observations, disk)));
   const required = [...readable].filter((id) => isAcknowledged(id));
   required.push(...newWrites);
 
@@ -25,8 +32,8 @@ export function checkNoLoss(history: RecoveryHistory, index: number): RuleViolat
     }
   }
   // Members with db.autocreate=false have their own message, and wait as they do in Apache.
-  const canAllVote = history.disks.every(({ condition }) => condition !== "non-voting");
-  if (running.length === history.disks.length && canAllVote && final.length === 0 && !namesFix)
+  const canAllVote = observations.disks.every(({ condition }) => condition !== "non-voting");
+  if (running.length === observations.disks.length && canAllVote && final.length === 0 && !namesFix)
     return { kind: "stops without naming the fix", detail: "no log line names `menagerie recover`" };
   return undefined;
 }

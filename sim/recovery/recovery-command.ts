@@ -26,8 +26,8 @@ export async function runRecoveryMatrix(
   const failed = new Map(Object.keys(RULES).map((rule) => [rule, 0]));
   const counts = { serving: 0, failed: 0 };
   for (const [at, each] of names.entries()) {
-    const { history, failures } = await runRecoveryCase(each, options);
-    if (history.phases.at(-1)!.final.length > 0) counts.serving++;
+    const { observations, failures } = await runRecoveryCase(each, options);
+    if (observations.phases.at(-1)!.final.length > 0) counts.serving++;
     if (failures.length > 0) counts.failed++;
     for (const { rule, kind, phase, detail } of failures) {
       const title = `${rule}: ${kind}`;

@@ -6,7 +6,7 @@ import { CONFIG_FILE } from "../virtual/virtual-config.ts";
 import type { VirtualMember } from "../virtual/virtual-member.ts";
 import { parseCase, SCHEDULES, type Step } from "./cases.ts";
 import { buildDisk } from "./disk-states.ts";
-import type { Phase, RecoveryHistory, Service, StartingDisk } from "./history.ts";
+import type { Phase, RecoveryObservations, Service, StartingDisk } from "./observations.ts";
 import { findFailures, type RuleFailure } from "./rules.ts";
 import { dataOf, filesOf, isWrite, recordTimeline } from "./timeline.ts";
 
@@ -19,7 +19,7 @@ const WRITE_MS = 2_000;
 const SERVER_ORDERS = ["123", "132", "213", "231", "312", "321"];
 
 export interface RecoveryResult {
-  readonly history: RecoveryHistory;
+  readonly observations: RecoveryObservations;
   readonly failures: readonly RuleFailure[];
 }
 
@@ -56,14 +56,14 @@ export async function runRecoveryCase(
       options.write?.(`=== phase ${phases.length + 1}: ${JSON.stringify(step)}`);
       phases.push(await operator.perform(step));
     }
-    const history = { txns: timeline.txns.map(({ id, epoch }) => ({ id, epoch })), disks, phases };
+    const observations = { txns: timeline.txns.map(({ id, epoch }) => ({ id, epoch })), disks, phases };
     const faults = messages.faults.slice(0, 1).map((detail) => ({
       rule: "alive",
       phase: phases.length,
       kind: "a server exits, takes no write, or damages its own files",
       detail,
     }));
-    return { history, failures: [...findFailures(history), ...faults] };
+    return { observations, failures: [...findFailures(observations), ...faults] };
   });
 }
 

@@ -1,9 +1,9 @@
-import type { RecoveryHistory, RuleViolation } from "./history.ts";
 import { checkNoLoss } from "./no-loss.ts";
 import { checkNoWorse } from "./no-worse.ts";
+import type { RecoveryObservations, RuleViolation } from "./observations.ts";
 import { checkRepairWhenPossible } from "./repair-when-possible.ts";
 
-/** The recovery checkers by name. Each checks one phase of a history. */
+/** The recovery checkers by name. Each checks one phase of a case. */
 export const RULES = {
   "no-loss": checkNoLoss,
   "no-worse": checkNoWorse,
@@ -17,10 +17,10 @@ export interface RuleFailure extends RuleViolation {
 }
 
 /** Returns the first violation of each rule. */
-export function findFailures(history: RecoveryHistory): RuleFailure[] {
+export function findFailures(observations: RecoveryObservations): RuleFailure[] {
   return Object.entries(RULES).flatMap(([rule, check]) => {
-    for (const index of history.phases.keys()) {
-      const violation = check(history, index);
+    for (const index of observations.phases.keys()) {
+      const violation = check(observations, index);
       if (violation !== undefined) return [{ rule, phase: index + 1, ...violation }];
     }
     return [];

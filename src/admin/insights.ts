@@ -99,7 +99,7 @@ export interface Insights {
   timeline(): readonly TimelineEvent[];
   disks(): Promise<readonly DiskSpace[]>;
   /** The samples of the last hour, oldest first. */
-  history(): readonly LoadSample[];
+  loadSamples(): readonly LoadSample[];
   settings(): readonly SettingInfo[];
   /** The server's notices about its configuration at startup. */
   notices(): readonly { readonly level: string; readonly key: string | null; readonly message: string }[];

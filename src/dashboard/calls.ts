@@ -75,7 +75,10 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
   overview: ({ ensemble }) => ensemble.overview(),
   async metrics({ ensemble, given }) {
     const { after } = given(ARGUMENTS.metrics);
-    return { members: (await ensemble.monitors()).map((monitor) => monitor.history(after)), time: wallMs() };
+    return {
+      members: (await ensemble.monitors()).map((monitor) => monitor.loadSamples(after)),
+      time: wallMs(),
+    };
   },
   settings: ({ settings }) => settings(),
   sessions({ sessions, given, client }) {

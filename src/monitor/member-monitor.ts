@@ -48,7 +48,7 @@ export class MemberMonitor {
     return this.#roleChanges;
   }
 
-  history(after: number): MemberSamples {
+  loadSamples(after: number): MemberSamples {
     const samples = this.#samples.filter(({ time }) => time > after);
     return { name: this.member.name, isSampled: this.#isSampled, samples };
   }
@@ -125,13 +125,15 @@ export class MemberMonitor {
   #statusOf(reading: Reading, disks: readonly DiskSpace[]): MemberStatus {
     const { name, address, serverId } = this.member;
     const [disk] = disks.toSorted((a, b) => a.free_bytes / a.total_bytes - b.free_bytes / b.total_bytes);
-    const pauses = this.history(wallMs() - 5 * 60_000).samples.flatMap((sample) => sample.pause_max_ms ?? []);
+    const pauses = this.loadSamples(wallMs() - 5 * 60_000).samples.flatMap(
+      (sample) => sample.pause_max_ms ?? [],
+    );
     return {
       ...reading,
       name,
       address,
       previousRole: fresh(this.#last)?.status.role,
-      load: reading.zxid === undefined ? undefined : this.history(wallMs() - STALE_MS).samples.at(-1),
+      load: reading.zxid === undefined ? undefined : this.loadSamples(wallMs() - STALE_MS).samples.at(-1),
       serverId: serverId ?? reading.serverId ?? this.#last?.status.serverId,
       epoch:
         reading.zxid === undefined
@@ -142,7 +144,7 @@ export class MemberMonitor {
     };
   }
 
-  /** Copies what is new in the timeline and the history of a Menagerie server. */
+  /** Copies what is new in the timeline and the load samples of a Menagerie server. */
   async #copyOwnRecords(isStandalone: boolean): Promise<readonly DiskSpace[]> {
     const after = this.#isSampled ? 0 : (this.#samples.at(-1)?.time ?? 0);
     const [{ events, disks }, { samples }] = await Promise.all([

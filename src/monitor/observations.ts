@@ -1,4 +1,4 @@
-/** Derives events and samples from two readings, for servers that keep no history of their own. */
+/** Derives events and samples from two readings, for servers that record neither themselves. */
 import { STORM_PER_S } from "./health-rules.ts";
 import { znodeCountOf } from "./read-status.ts";
 import type { EnsembleEvent, MemberStatus, Sample } from "./types.ts";

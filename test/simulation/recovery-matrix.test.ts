@@ -21,9 +21,9 @@ describe("a sample of the recovery matrix", { timeout: 60_000 }, () => {
     ["lagging,last-log-shortened,intact/late-after-write", 0],
     ["lagging,hot-copy,intact/late-after-write", 0],
   ])("%s ends with %i serving members", async (name, serving) => {
-    const { history, failures } = await runRecoveryCase(name, { seed: 1 });
+    const { observations, failures } = await runRecoveryCase(name, { seed: 1 });
     expect(failures).toEqual([]);
-    expect(history.phases.at(-1)!.final).toHaveLength(serving);
+    expect(observations.phases.at(-1)!.final).toHaveLength(serving);
   });
 
   it.each(allCaseNames().filter((_, at) => at % 211 === 0))("%s satisfies the rules", async (name) => {

@@ -17,7 +17,7 @@ import (
 
 const timeLimit = time.Minute
 
-// See ObjectOperation in sim/objects/object-history.ts. Return is 0 if there was no reply.
+// See ObjectOperation in sim/objects/operation-recorder.ts. Return is 0 if there was no reply.
 type operation struct {
 	Model, Object, Name, Result string
 	Args                        []string

@@ -61,7 +61,7 @@ function startInsights(
 ): Insights & { stop(): void } {
   const { clock, timer, measureDisk = async () => null } = ports;
   const disks = new DiskWatch([config.files.dataDir, config.files.dataLogDir], measureDisk, timeline, timer);
-  const history = new LoadSamples({
+  const load = new LoadSamples({
     clock,
     timer,
     timeline,
@@ -80,7 +80,7 @@ function startInsights(
   return {
     timeline: () => timeline.events(),
     disks: () => disks.disks(),
-    history: () => history.samples,
+    loadSamples: () => load.samples,
     topTraffic: (limit) => traffic.top(limit),
     settings: () => settingsInEffect(config, view.quorum()?.membership),
     // The list of ignored JVM flags is left out, because the arguments of a Java agent can hold a secret.
@@ -94,7 +94,7 @@ function startInsights(
     },
     stop() {
       disks.stop();
-      history.stop();
+      load.stop();
     },
   };
 }

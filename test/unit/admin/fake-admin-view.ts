@@ -305,7 +305,7 @@ export const unusedServices = {
   insights: {
     timeline: () => [],
     disks: async () => [],
-    history: () => [],
+    loadSamples: () => [],
     settings: () => [],
     notices: () => [],
     members: () => [],

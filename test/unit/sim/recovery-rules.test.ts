@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { allCaseNames, parseCase } from "../../../sim/recovery/cases.ts";
 import { buildDisk } from "../../../sim/recovery/disk-states.ts";
-import type { Phase } from "../../../sim/recovery/history.ts";
+import type { Phase } from "../../../sim/recovery/observations.ts";
 import { findFailures } from "../../../sim/recovery/rules.ts";
 import { isWrite, recordTimeline } from "../../../sim/recovery/timeline.ts";
 

@@ -27,7 +27,7 @@ export const timeline = insight(async ({ insights }, after) => ({
 /** The samples with a time above `after`. */
 export const loadSamples = insight(({ insights }, after) => ({
   interval_ms: LOAD_SAMPLE_INTERVAL_MS,
-  samples: insights.history().filter(({ time }) => time > after),
+  samples: insights.loadSamples().filter(({ time }) => time > after),
 }));
 
 /** Every option with its value, its source and its default. */

@@ -20,7 +20,7 @@ export interface ObjectOperation {
 const EVENTS_PER_GENERATION = 2_000;
 
 /** Records what all clients did to the objects. It counts events and needs no clock. */
-export class ObjectHistory {
+export class OperationRecorder {
   readonly operations = new Set<ObjectOperation>();
   #events = 0;
 

@@ -43,7 +43,7 @@ export interface Phase {
 }
 
 /** Everything that the checkers know about a case. It contains no decision of the production code. */
-export interface RecoveryHistory {
+export interface RecoveryObservations {
   /** The txns from before the faults, in order. */
   readonly txns: readonly { readonly id: string; readonly epoch: number }[];
   /** The disks of servers 1, 2 and 3. */
@@ -59,22 +59,22 @@ export interface RuleViolation {
 
 export const QUORUM = 2;
 
-export function disksOf({ disks }: RecoveryHistory, servers: readonly number[]): StartingDisk[] {
+export function disksOf({ disks }: RecoveryObservations, servers: readonly number[]): StartingDisk[] {
   return servers.map((sid) => disks[sid - 1]!);
 }
 
 /** The txns up to a disk's first hole. */
-export function prefixOf({ txns }: RecoveryHistory, { records }: StartingDisk): string[] {
+export function prefixOf({ txns }: RecoveryObservations, { records }: StartingDisk): string[] {
   return records.filter((id, at) => txns[at]!.id === id);
 }
 
 /** The txns that a member can read. Records after the zeros of a torn write do not count: a crash may drop them. */
-export function readableOn(history: RecoveryHistory, disk: StartingDisk): readonly string[] {
-  return disk.condition === "torn" ? prefixOf(history, disk) : disk.records;
+export function readableOn(observations: RecoveryObservations, disk: StartingDisk): readonly string[] {
+  return disk.condition === "torn" ? prefixOf(observations, disk) : disk.records;
 }
 
 /** The acknowledged txns from before the faults. */
-export function acknowledgedIn({ txns }: RecoveryHistory): string[] {
+export function acknowledgedIn({ txns }: RecoveryObservations): string[] {
   return txns.map(({ id }) => id).filter(isAcknowledged);
 }
 
@@ -87,23 +87,26 @@ export function missingFrom(has: readonly string[], wanted: readonly string[]): 
  * member, and a member has since joined with a write that this quorum lacked. It is impossible to know whether that
  * write was acknowledged.
  */
-export function mayStopForSafety(history: RecoveryHistory, index: number): boolean {
-  const { running } = history.phases[index]!;
-  return history.phases.slice(0, index).some((earlier) => {
-    if (disksOf(history, earlier.running).filter(({ condition }) => condition === "healthy").length >= QUORUM)
+export function mayStopForSafety(observations: RecoveryObservations, index: number): boolean {
+  const { running } = observations.phases[index]!;
+  return observations.phases.slice(0, index).some((earlier) => {
+    if (
+      disksOf(observations, earlier.running).filter(({ condition }) => condition === "healthy").length >=
+      QUORUM
+    )
       return false;
     const returned = disksOf(
-      history,
+      observations,
       running.filter((sid) => !earlier.running.includes(sid)),
     );
-    const brought = returned.flatMap((disk) => readableOn(history, disk));
+    const brought = returned.flatMap((disk) => readableOn(observations, disk));
     return earlier.services.some(({ writes }) => missingFrom(writes, brought).length > 0);
   });
 }
 
 /** Describes the first of `servers` that does not serve every acknowledged write at the end of the phase. */
 export function findIncomplete(
-  history: RecoveryHistory,
+  observations: RecoveryObservations,
   { final, newWrites }: Phase,
   servers: readonly number[],
 ): RuleViolation | undefined {
@@ -113,7 +116,7 @@ export function findIncomplete(
       const kind = final.length === 0 ? "no server serves" : "one member stays out";
       return { kind, detail: `server ${server} does not serve` };
     }
-    const missing = missingFrom(service.writes, [...acknowledgedIn(history), ...newWrites]);
+    const missing = missingFrom(service.writes, [...acknowledgedIn(observations), ...newWrites]);
     if (missing.length > 0)
       return { kind: "writes are missing", detail: `server ${server} serves without ${missing.join(" ")}` };
   }
