@@ -4,10 +4,10 @@ import { readSettings } from "../monitor/read-settings.ts";
 import { SessionDirectory } from "../monitor/sessions/session-directory.ts";
 import type { MemberSettings } from "../monitor/types.ts";
 import { withRemarks } from "../monitor/unusual-settings.ts";
-import { SignIn } from "./access/sign-in.ts";
-import { Visitors } from "./access/visitors.ts";
 import { CallRejectedError } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
+import { SignIn } from "./login/sign-in.ts";
+import { Visitors } from "./login/visitors.ts";
 import type { Site } from "./site.ts";
 
 /** What all calls of one dashboard share. */

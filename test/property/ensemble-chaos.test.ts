@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { chaosRun } from "../support/peers/chaos-run.ts";
+import { chaosRun } from "../support/zab/chaos-run.ts";
 
 /**
  * Members, links and disks take one small step at a time in random order, under crashes, partitions, stalled links and

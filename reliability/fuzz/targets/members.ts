@@ -8,9 +8,9 @@ import { CreateRequest } from "../../../src/protocol/records/proto.ts";
 import { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
 import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { encode, OPEN_ACL } from "../../../test/support/core/core-harness.ts";
-import { membershipOf } from "../../../test/support/peers/ensemble-defaults.ts";
-import { followFakeLeader } from "../../../test/support/peers/fake-leader.ts";
-import type { FakePeer } from "../../../test/support/peers/fake-peer.ts";
+import { membershipOf } from "../../../test/support/zab/ensemble-defaults.ts";
+import { followFakeLeader } from "../../../test/support/zab/fake-leader.ts";
+import type { FakePeer } from "../../../test/support/zab/fake-peer.ts";
 import {
   createTxn,
   int,
@@ -18,8 +18,8 @@ import {
   OURS,
   reconfigTxn,
   voteFor,
-} from "../../../test/support/peers/foreign-messages.ts";
-import { PeerCluster } from "../../../test/support/peers/peer-cluster.ts";
+} from "../../../test/support/zab/foreign-messages.ts";
+import { PeerCluster } from "../../../test/support/zab/peer-cluster.ts";
 import { joinRecords, splitRecords, type Target } from "../target.ts";
 import { votesWith } from "./recorded.ts";
 

@@ -1,7 +1,7 @@
-import { openConnection } from "../data/session.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { ConnectionFlags } from "../frame/flags.ts";
 import type { Variables } from "../script-environment.ts";
+import { openConnection } from "../znodes/session.ts";
 
 const TIMEOUT_MS = 2000;
 const CANDIDATES_MAX = 1000;

@@ -4,11 +4,11 @@ import { AbortedError, DeadlineError } from "../../client/errors.ts";
 import type { Hold } from "../../recipes/hold.ts";
 import { Lock } from "../../recipes/lock.ts";
 import { printable } from "../../tools/printable.ts";
-import { openConnection, type SessionFlags, withPlainErrors } from "../data/session.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import { checkPath } from "../shell/parsing/path-check.ts";
+import { openConnection, type SessionFlags, withPlainErrors } from "../znodes/session.ts";
 import { exitCodeOfSignal, FORWARDED_SIGNALS, SupervisedCommand } from "./supervised-command.ts";
 
 /** The flags of `lock` and `elect`. Times are in seconds. */

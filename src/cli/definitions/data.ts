@@ -1,7 +1,7 @@
-import type { SessionFlags } from "../data/session.ts";
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import { CONNECTION_FLAGS, POINT_IN_TIME } from "../frame/flags.ts";
 import { wholeNumber } from "../frame/values.ts";
+import type { SessionFlags } from "../znodes/session.ts";
 import { historyCommand } from "./history.ts";
 import { acl, copy, create, importTree, PATH, remove, SESSION_FLAGS, set } from "./writes.ts";
 
@@ -106,7 +106,7 @@ const stat = defineCommand<SessionFlags>({
   flags: SESSION_FLAGS,
   examples: ["menagerie stat /config/app --json"],
   async run(invocation) {
-    const { runShellCommand, withSession } = await import("../data/session.ts");
+    const { runShellCommand, withSession } = await import("../znodes/session.ts");
     const command = (await import("../shell/commands/stat.ts")).stat;
     return withSession(invocation, (context) => runShellCommand(command, invocation.args, {}, context));
   },
@@ -129,7 +129,7 @@ const watch = defineCommand<SessionFlags & { recursive?: boolean; data?: boolean
   ],
   examples: ["menagerie watch -R /services --json", "menagerie watch /ready --count 1"],
   async run(invocation) {
-    const { runShellCommand, withSession } = await import("../data/session.ts");
+    const { runShellCommand, withSession } = await import("../znodes/session.ts");
     const command = (await import("../shell/commands/watches/watch.ts")).watch;
     const { recursive, data, count } = invocation.flags;
     const options = { "1": !recursive, d: data, n: count };
@@ -156,7 +156,7 @@ const cli = defineCommand({
     { syntax: "--json", description: "print JSON, one value per line" },
   ],
   examples: ["menagerie cli --server zk1:2181", "menagerie cli listquota /app"],
-  run: async (invocation) => (await import("../data/shell-command.ts")).shellCommand(invocation),
+  run: async (invocation) => (await import("../znodes/shell-command.ts")).shellCommand(invocation),
 });
 
 /** The commands that read and write znodes. */

@@ -1,4 +1,3 @@
-import type { ShellOptionValues } from "../data/session.ts";
 import { type CommandDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import {
   CONNECTION_FLAGS,
@@ -12,6 +11,7 @@ import {
 import { nonEmpty, repeated, wholeNumber } from "../frame/values.ts";
 import type { HistoryFlags } from "../history/run-history-command.ts";
 import type { HistoryCommandName } from "../history/usage.ts";
+import type { ShellOptionValues } from "../znodes/session.ts";
 
 /** For reading history from a server's files. */
 export const HISTORY_FILE_FLAGS: readonly FlagDefinition[] = [

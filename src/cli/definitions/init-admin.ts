@@ -1,7 +1,7 @@
-import type { SessionFlags } from "../data/session.ts";
 import { CliError } from "../frame/cli-error.ts";
 import { defineCommand } from "../frame/definition.ts";
 import { JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
+import type { SessionFlags } from "../znodes/session.ts";
 
 /** `menagerie init-admin USER` */
 export const initAdminCommand = defineCommand<SessionFlags>({
@@ -20,7 +20,7 @@ export const initAdminCommand = defineCommand<SessionFlags>({
     const [{ checkUserName, initAdmin }, { withSession }, { serverOf }, { promptNewPassword }, { Readable }] =
       await Promise.all([
         import("../commands/init-admin.ts"),
-        import("../data/session.ts"),
+        import("../znodes/session.ts"),
         import("../frame/connection.ts"),
         import("../password-prompt.ts"),
         import("node:stream"),

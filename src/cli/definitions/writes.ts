@@ -1,8 +1,8 @@
-import type { CopyFlags, ImportFlags } from "../data/transfer-commands.ts";
-import type { AclFlags, CreateFlags, DeleteFlags, SetFlags } from "../data/write-commands.ts";
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import { AUTH_FLAGS, CONNECTION_FLAGS, DRY_RUN_FLAG, JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
 import { seconds, wholeNumber } from "../frame/values.ts";
+import type { CopyFlags, ImportFlags } from "../znodes/transfer-commands.ts";
+import type { AclFlags, CreateFlags, DeleteFlags, SetFlags } from "../znodes/write-commands.ts";
 
 /** The argument of a command about one znode. */
 export const PATH: ArgumentDefinition = { syntax: "<path>", description: "the znode", complete: "znode" };
@@ -33,8 +33,8 @@ function versionFlag(what: string): FlagDefinition {
   };
 }
 
-const writes = () => import("../data/write-commands.ts");
-const transfers = () => import("../data/transfer-commands.ts");
+const writes = () => import("../znodes/write-commands.ts");
+const transfers = () => import("../znodes/transfer-commands.ts");
 
 export const set = defineCommand<SetFlags>({
   name: "set",

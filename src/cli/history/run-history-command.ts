@@ -1,17 +1,17 @@
 import { parseConnectString } from "../../client/connect-string.ts";
-import {
-  runShellCommand,
-  type SessionFlags,
-  type ShellOptionValues,
-  withPlainErrors,
-  withSession,
-} from "../data/session.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { Output } from "../output.ts";
 import { plainConsole } from "../shell/output/console.ts";
 import { painter } from "../shell/output/painter.ts";
+import {
+  runShellCommand,
+  type SessionFlags,
+  type ShellOptionValues,
+  withPlainErrors,
+  withSession,
+} from "../znodes/session.ts";
 import type { QueryHistory } from "./historical-context.ts";
 import { withOrigins } from "./other-members.ts";
 import { type FileFlags, queryFiles } from "./query-files.ts";

@@ -17,7 +17,7 @@ import { FEED_LIMITS } from "../../../src/server/feed/limits.ts";
 import { EVENTS_PER_KIND_MAX, Timeline } from "../../../src/server/observability/timeline.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
-import { servingCluster, write } from "../../support/peers/cluster-fixtures.ts";
+import { servingCluster, write } from "../../support/zab/cluster-fixtures.ts";
 
 function recording() {
   const ports = new ManualPorts();

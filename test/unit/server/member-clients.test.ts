@@ -2,7 +2,7 @@ import { expect, test, vi } from "vitest";
 import { parseMembershipText } from "../../../src/core/quorum/membership-text.ts";
 import { moveClientPort } from "../../../src/server/ensemble/member-clients.ts";
 import type { ServerContext } from "../../../src/server/server-context.ts";
-import { ENSEMBLE_OPTIONS } from "../../support/peers/ensemble-defaults.ts";
+import { ENSEMBLE_OPTIONS } from "../../support/zab/ensemble-defaults.ts";
 
 const membershipWith = (line: string) =>
   parseMembershipText(`${line}\nserver.2=b:1:2;2181`, ENSEMBLE_OPTIONS.rules);

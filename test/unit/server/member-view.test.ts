@@ -6,9 +6,9 @@ import { OpCode } from "../../../src/protocol/opcode.ts";
 import { memberGauges } from "../../../src/server/ensemble/member-gauges.ts";
 import { MemberView } from "../../../src/server/ensemble/member-view.ts";
 import { bytes, zk } from "../../support/core/core-client.ts";
-import { servingCluster, untilServing } from "../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../support/peers/ensemble-defaults.ts";
-import { PeerCluster } from "../../support/peers/peer-cluster.ts";
+import { servingCluster, untilServing } from "../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../support/zab/ensemble-defaults.ts";
+import { PeerCluster } from "../../support/zab/peer-cluster.ts";
 import { FakeAdminView, nextTurn } from "../admin/fake-admin-view.ts";
 
 function viewOf(cluster: PeerCluster, sid: number): MemberView {

@@ -19,8 +19,8 @@ import { RejectionLog } from "../../../src/server/ensemble/security/rejection-lo
 import { logIn } from "../../../src/server/ensemble/security/sasl-dialogue.ts";
 import { MemoryNetwork } from "../../../src/testing/memory-network.ts";
 import { SASL_REQUIRED, SASL_STEPS } from "../../support/ensemble/quorum-secrets.ts";
-import { membershipOf } from "../../support/peers/ensemble-defaults.ts";
 import { RecordedLog } from "../../support/servers/test-server.ts";
+import { membershipOf } from "../../support/zab/ensemble-defaults.ts";
 
 const TIMEOUT_MS = 5000;
 const AT = { host: "s1", port: 1 };

@@ -13,7 +13,7 @@ import type { ServerContext } from "../../../src/server/server-context.ts";
 import { LOG_HEADER_BYTES } from "../../../src/storage/log/log-format.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
 import { logBytes, zx } from "../../support/data/storage.ts";
-import { membershipOf } from "../../support/peers/ensemble-defaults.ts";
+import { membershipOf } from "../../support/zab/ensemble-defaults.ts";
 
 const VOTE = encodeNotification(
   { state: "looking", leader: 1, zxid: zx(3), electionEpoch: 1, peerEpoch: 1 },

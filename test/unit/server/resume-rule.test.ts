@@ -5,7 +5,7 @@ import {
   type VoterState,
 } from "../../../src/server/ensemble/repair/resume-rule.ts";
 import { zx } from "../../support/data/storage.ts";
-import { membershipOf } from "../../support/peers/ensemble-defaults.ts";
+import { membershipOf } from "../../support/zab/ensemble-defaults.ts";
 
 const STATES = {
   absent: undefined,

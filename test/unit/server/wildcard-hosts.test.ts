@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { QuorumView } from "../../../src/core/quorum/quorum-view.ts";
 import { WildcardHosts } from "../../../src/server/ensemble/wildcard-hosts.ts";
-import { membershipOf } from "../../support/peers/ensemble-defaults.ts";
+import { membershipOf } from "../../support/zab/ensemble-defaults.ts";
 
 function viewOf(...hosts: string[]): QuorumView {
   const membership = membershipOf(hosts.length);

@@ -9,7 +9,7 @@ import type { FeedPosition } from "../../../../src/protocol/feed.ts";
 import { ZXID_NONE } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { zx } from "../../../support/data/storage.ts";
-import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
+import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
 
 const UNREADABLE = [{ perms: Perms.ADMIN, id: { scheme: "world", id: "anyone" } }];
 

@@ -11,7 +11,7 @@ import { GetDataRequest, SetDataRequest, SetWatches2 } from "../../../../src/pro
 import { bulkMulti } from "../../../support/core/bulk-requests.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { type Client, CoreHarness } from "../../../support/core/core-harness.ts";
-import { servingCluster, untilServing } from "../../../support/peers/cluster-fixtures.ts";
+import { servingCluster, untilServing } from "../../../support/zab/cluster-fixtures.ts";
 
 const SLICES = 4;
 const EPHEMERAL = 1;

@@ -6,9 +6,9 @@ import { Peer } from "../../../../src/core/zab/peer.ts";
 import type { PeerInput } from "../../../../src/core/zab/peer-io.ts";
 import { makeZxid, ZXID_ZERO, type Zxid } from "../../../../src/protocol/zxid.ts";
 import { serverOptions } from "../../../support/core/server-options.ts";
-import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { APACHE, int } from "../../../support/peers/foreign-messages.ts";
-import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
+import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { APACHE, int } from "../../../support/zab/foreign-messages.ts";
+import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 /** Server 1 of two, just after its disk has reported that it cannot perform the truncation that leader 2 requested. */
 function refusedToCut() {

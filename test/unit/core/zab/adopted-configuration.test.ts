@@ -3,8 +3,8 @@ import { decodeNotification, encodeNotification } from "../../../../src/core/ele
 import { formatMembership } from "../../../../src/core/quorum/membership-text.ts";
 import { Peer } from "../../../../src/core/zab/peer.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
-import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { lonePeerOptions } from "../../../support/peers/lone-peer.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { lonePeerOptions } from "../../../support/zab/lone-peer.ts";
 
 const NOW = { elapsedMs: 0, wallMs: 0 };
 const NEWER = { ...membershipOf(3), version: makeZxid(1, 9) };

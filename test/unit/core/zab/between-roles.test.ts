@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { decodeNotification } from "../../../../src/core/election/notification.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import { servingCluster, untilServing } from "../../../support/peers/cluster-fixtures.ts";
+import { servingCluster, untilServing } from "../../../support/zab/cluster-fixtures.ts";
 
 test("a leader that has lost its followers stops announcing itself, even while its disk delays the next election", () => {
   const cluster = servingCluster(3);

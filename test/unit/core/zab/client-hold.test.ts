@@ -15,9 +15,9 @@ import {
 } from "../../../../src/protocol/records/proto.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import type { Client } from "../../../support/core/core-harness.ts";
-import { servingCluster, untilServing } from "../../../support/peers/cluster-fixtures.ts";
-import { expectAgreement, hasNode } from "../../../support/peers/findings.ts";
-import type { PeerCluster } from "../../../support/peers/peer-cluster.ts";
+import { servingCluster, untilServing } from "../../../support/zab/cluster-fixtures.ts";
+import { expectAgreement, hasNode } from "../../../support/zab/findings.ts";
+import type { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 // In every cluster the last voter leads, and the one before it wins the next election unless it lags.
 

@@ -6,12 +6,12 @@ import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { elect, endSync, lead } from "../../../support/peers/fake-leader.ts";
-import { endings, hasNode, logOf } from "../../../support/peers/findings.ts";
-import { APACHE, createTxn, int, joinAs, OURS } from "../../../support/peers/foreign-messages.ts";
-import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
+import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { elect, endSync, lead } from "../../../support/zab/fake-leader.ts";
+import { endings, hasNode, logOf } from "../../../support/zab/findings.ts";
+import { APACHE, createTxn, int, joinAs, OURS } from "../../../support/zab/foreign-messages.ts";
+import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 const { ACK, COMMIT, DIFF, LEADERINFO, NEWLEADER, PROPOSAL, SNAP, TRUNC, UPTODATE } = PacketType;
 const EPOCH = 7;

@@ -10,12 +10,12 @@ import { SetDataRequest } from "../../../../src/protocol/records/proto.ts";
 import { makeZxid, ZXID_ZERO, type Zxid } from "../../../../src/protocol/zxid.ts";
 import { bytes } from "../../../support/core/core-client.ts";
 import { type DeepPartial, serverOptions } from "../../../support/core/server-options.ts";
-import { startServing, untilServing } from "../../../support/peers/cluster-fixtures.ts";
-import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import type { FakePeer } from "../../../support/peers/fake-peer.ts";
-import { errorTxn, int, OURS, reconfigTxn } from "../../../support/peers/foreign-messages.ts";
-import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { RECONFIG_OPEN } from "../../../support/peers/reconfiguring.ts";
+import { startServing, untilServing } from "../../../support/zab/cluster-fixtures.ts";
+import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import type { FakePeer } from "../../../support/zab/fake-peer.ts";
+import { errorTxn, int, OURS, reconfigTxn } from "../../../support/zab/foreign-messages.ts";
+import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
+import { RECONFIG_OPEN } from "../../../support/zab/reconfiguring.ts";
 
 const { COMMIT, DIFF, LEADERINFO, NEWLEADER, PROPOSAL, SNAP, TRUNC } = PacketType;
 

@@ -4,19 +4,12 @@ import type { Leader } from "../../../../src/core/zab/leader/leader.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { makeZxid, ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
 import { newDatabase } from "../../../support/data/tree.ts";
-import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { endSync, followFakeLeader, lead } from "../../../support/peers/fake-leader.ts";
-import { endings, notices } from "../../../support/peers/findings.ts";
-import {
-  errorTxn,
-  int,
-  joinAs,
-  learnerInfo,
-  OURS,
-  voteFor,
-} from "../../../support/peers/foreign-messages.ts";
-import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
+import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { endSync, followFakeLeader, lead } from "../../../support/zab/fake-leader.ts";
+import { endings, notices } from "../../../support/zab/findings.ts";
+import { errorTxn, int, joinAs, learnerInfo, OURS, voteFor } from "../../../support/zab/foreign-messages.ts";
+import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 test("a vote from an earlier round is not adopted, however good it is", () => {
   const view = { committed: membershipOf(3), lastSeen: null };

@@ -4,11 +4,11 @@ import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { counterOf, makeZxid } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import { startServing } from "../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import type { FakePeer } from "../../../support/peers/fake-peer.ts";
-import { int, learnerInfo, OURS } from "../../../support/peers/foreign-messages.ts";
-import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
+import { startServing } from "../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import type { FakePeer } from "../../../support/zab/fake-peer.ts";
+import { int, learnerInfo, OURS } from "../../../support/zab/foreign-messages.ts";
+import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 const COUNTER_MAX = 10;
 

@@ -2,9 +2,9 @@ import { describe, expect, test } from "vitest";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { counterOf, epochOf } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import { servingCluster, startServing } from "../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
+import { servingCluster, startServing } from "../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 const COUNTER_MAX = 10;
 

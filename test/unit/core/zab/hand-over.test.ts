@@ -4,11 +4,11 @@ import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
 import type { Client } from "../../../support/core/core-harness.ts";
-import { servingCluster, untilServing, write } from "../../../support/peers/cluster-fixtures.ts";
-import { TICK_MS } from "../../../support/peers/ensemble-defaults.ts";
-import { expectAgreement, hasNode } from "../../../support/peers/findings.ts";
-import type { ClusterOptions, PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { RECONFIG_OPEN, reconfig } from "../../../support/peers/reconfiguring.ts";
+import { servingCluster, untilServing, write } from "../../../support/zab/cluster-fixtures.ts";
+import { TICK_MS } from "../../../support/zab/ensemble-defaults.ts";
+import { expectAgreement, hasNode } from "../../../support/zab/findings.ts";
+import type { ClusterOptions, PeerCluster } from "../../../support/zab/peer-cluster.ts";
+import { RECONFIG_OPEN, reconfig } from "../../../support/zab/reconfiguring.ts";
 
 const HOLDING: ClusterOptions = { ensemble: { holdTimeMs: 2000 } };
 

@@ -7,13 +7,13 @@ import { CreateRequest } from "../../../../src/protocol/records/proto.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { OPEN_ACL } from "../../../support/core/core-harness.ts";
-import { startServing, untilServing } from "../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { elect, endSync, followFakeLeader, lead } from "../../../support/peers/fake-leader.ts";
-import type { FakePeer } from "../../../support/peers/fake-peer.ts";
-import { endings, notices } from "../../../support/peers/findings.ts";
-import { APACHE, errorTxn, int, learnerInfo, OURS } from "../../../support/peers/foreign-messages.ts";
-import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
+import { startServing, untilServing } from "../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { elect, endSync, followFakeLeader, lead } from "../../../support/zab/fake-leader.ts";
+import type { FakePeer } from "../../../support/zab/fake-peer.ts";
+import { endings, notices } from "../../../support/zab/findings.ts";
+import { APACHE, errorTxn, int, learnerInfo, OURS } from "../../../support/zab/foreign-messages.ts";
+import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 const EPOCH = 0x1_0000_0000;
 

@@ -8,10 +8,10 @@ import { makeZxid, type Zxid } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { connectPayload } from "../../../support/core/core-harness.ts";
 import { range } from "../../../support/data/storage.ts";
-import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
-import { elect, endSync, followFakeLeader, lead } from "../../../support/peers/fake-leader.ts";
-import { endings, hasNode, logOf } from "../../../support/peers/findings.ts";
-import { createTxn, int, joinAs, learnerInfo } from "../../../support/peers/foreign-messages.ts";
+import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
+import { elect, endSync, followFakeLeader, lead } from "../../../support/zab/fake-leader.ts";
+import { endings, hasNode, logOf } from "../../../support/zab/findings.ts";
+import { createTxn, int, joinAs, learnerInfo } from "../../../support/zab/foreign-messages.ts";
 
 const {
   ACK,

@@ -1,8 +1,8 @@
 import { expect, test, vi } from "vitest";
 import type { Leader } from "../../../../src/core/zab/leader/leader.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
-import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/peers/ensemble-defaults.ts";
+import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
+import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/zab/ensemble-defaults.ts";
 
 const INIT_LIMIT_MS = ENSEMBLE_OPTIONS.initLimitTicks * TICK_MS;
 

@@ -4,8 +4,8 @@ import { LeaderDial } from "../../../../src/core/zab/learner/leader-dial.ts";
 import { PeerContext } from "../../../../src/core/zab/peer-context.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { serverOptions } from "../../../support/core/server-options.ts";
-import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { lonePeerOptions } from "../../../support/peers/lone-peer.ts";
+import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { lonePeerOptions } from "../../../support/zab/lone-peer.ts";
 
 const LIMIT_MS = ENSEMBLE_OPTIONS.connectLimitTicks * serverOptions().tickTimeMs;
 

@@ -3,9 +3,9 @@ import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { connectPayload, OPEN_ACL } from "../../../support/core/core-harness.ts";
-import { startServing } from "../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
+import { startServing } from "../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 /** Server 3 leads. */
 function startCluster(upgrades: boolean): PeerCluster {

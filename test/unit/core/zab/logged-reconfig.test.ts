@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { formatMembership } from "../../../../src/core/quorum/membership-text.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
-import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { reconfigTxn } from "../../../support/peers/foreign-messages.ts";
-import { type ClusterOptions, PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { RECONFIG_OPEN } from "../../../support/peers/reconfiguring.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { reconfigTxn } from "../../../support/zab/foreign-messages.ts";
+import { type ClusterOptions, PeerCluster } from "../../../support/zab/peer-cluster.ts";
+import { RECONFIG_OPEN } from "../../../support/zab/reconfiguring.ts";
 
 const ZXID = makeZxid(1, 1);
 

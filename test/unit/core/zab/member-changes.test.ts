@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { zk } from "../../../support/core/core-client.ts";
-import { servingCluster, untilServing } from "../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { endings, expectAgreement } from "../../../support/peers/findings.ts";
-import { memberLine, RECONFIG_OPEN, reconfig } from "../../../support/peers/reconfiguring.ts";
+import { servingCluster, untilServing } from "../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { endings, expectAgreement } from "../../../support/zab/findings.ts";
+import { memberLine, RECONFIG_OPEN, reconfig } from "../../../support/zab/reconfiguring.ts";
 
 test("a leader whose election port moves keeps its epoch and its followers", () => {
   const cluster = servingCluster(3, 0, { server: RECONFIG_OPEN });

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { memberLines } from "../../../../src/core/quorum/membership-text.ts";
-import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { notices } from "../../../support/peers/findings.ts";
-import { reconfig } from "../../../support/peers/reconfiguring.ts";
+import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { notices } from "../../../support/zab/findings.ts";
+import { reconfig } from "../../../support/zab/reconfiguring.ts";
 
 test("the leader logs that a reconfig has made an observer a voter", () => {
   const cluster = servingCluster(3, 1, { server: { allowsReconfig: true, auth: { skipsAcl: true } } });

@@ -4,7 +4,7 @@ import type { ElectionVote } from "../../../../src/core/election/vote.ts";
 import { afterReconfig } from "../../../../src/core/zab/next-role.ts";
 import type { PeerOptions } from "../../../../src/core/zab/peer-options.ts";
 import { SearchDelay } from "../../../../src/core/zab/search-delay.ts";
-import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/peers/ensemble-defaults.ts";
+import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/zab/ensemble-defaults.ts";
 
 test.each([
   [1, "following"],

@@ -6,12 +6,12 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
 import { connectPayload } from "../../../support/core/core-harness.ts";
-import { servingCluster, startServing, untilServing } from "../../../support/peers/cluster-fixtures.ts";
-import { ENSEMBLE_OPTIONS, membershipOf, TICK_MS } from "../../../support/peers/ensemble-defaults.ts";
-import { hasNode, notices } from "../../../support/peers/findings.ts";
-import { joinAs, learnerInfo } from "../../../support/peers/foreign-messages.ts";
-import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { RECONFIG_OPEN, reconfig } from "../../../support/peers/reconfiguring.ts";
+import { servingCluster, startServing, untilServing } from "../../../support/zab/cluster-fixtures.ts";
+import { ENSEMBLE_OPTIONS, membershipOf, TICK_MS } from "../../../support/zab/ensemble-defaults.ts";
+import { hasNode, notices } from "../../../support/zab/findings.ts";
+import { joinAs, learnerInfo } from "../../../support/zab/foreign-messages.ts";
+import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
+import { RECONFIG_OPEN, reconfig } from "../../../support/zab/reconfiguring.ts";
 
 function syncBody(path: string): Uint8Array {
   const text = bytes(path);

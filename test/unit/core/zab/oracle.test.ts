@@ -10,11 +10,11 @@ import {
   startServing,
   untilServing,
   write,
-} from "../../../support/peers/cluster-fixtures.ts";
-import { ENSEMBLE_OPTIONS, membershipOf, TICK_MS } from "../../../support/peers/ensemble-defaults.ts";
-import { expectAgreement, hasNode, notices } from "../../../support/peers/findings.ts";
-import { type ClusterOptions, PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { memberLine, RECONFIG_OPEN, reconfig } from "../../../support/peers/reconfiguring.ts";
+} from "../../../support/zab/cluster-fixtures.ts";
+import { ENSEMBLE_OPTIONS, membershipOf, TICK_MS } from "../../../support/zab/ensemble-defaults.ts";
+import { expectAgreement, hasNode, notices } from "../../../support/zab/findings.ts";
+import { type ClusterOptions, PeerCluster } from "../../../support/zab/peer-cluster.ts";
+import { memberLine, RECONFIG_OPEN, reconfig } from "../../../support/zab/reconfiguring.ts";
 
 const rules = { ...ENSEMBLE_OPTIONS.rules, hasOracle: true };
 const LONG_MS = 30 * TICK_MS;

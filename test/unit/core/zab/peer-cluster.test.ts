@@ -2,10 +2,10 @@ import { describe, expect, test } from "vitest";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
-import { serving, servingCluster, untilServing } from "../../../support/peers/cluster-fixtures.ts";
-import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { expectAgreement } from "../../../support/peers/findings.ts";
-import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
+import { serving, servingCluster, untilServing } from "../../../support/zab/cluster-fixtures.ts";
+import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { expectAgreement } from "../../../support/zab/findings.ts";
+import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 const EPHEMERAL = 1;
 

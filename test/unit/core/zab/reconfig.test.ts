@@ -8,12 +8,12 @@ import { GetDataResponse } from "../../../../src/protocol/operations/get-data.ts
 import { ReconfigRequest } from "../../../../src/protocol/records/proto.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
-import { servingCluster, startServing, untilServing } from "../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { endSync, followFakeLeader, lead } from "../../../support/peers/fake-leader.ts";
-import { joinAs, reconfigTxn } from "../../../support/peers/foreign-messages.ts";
-import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { memberLine, RECONFIG_OPEN, reconfig } from "../../../support/peers/reconfiguring.ts";
+import { servingCluster, startServing, untilServing } from "../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { endSync, followFakeLeader, lead } from "../../../support/zab/fake-leader.ts";
+import { joinAs, reconfigTxn } from "../../../support/zab/foreign-messages.ts";
+import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
+import { memberLine, RECONFIG_OPEN, reconfig } from "../../../support/zab/reconfiguring.ts";
 
 const started = (voters: number): PeerCluster => servingCluster(voters, 0, { server: RECONFIG_OPEN });
 

@@ -8,15 +8,10 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { EPOCH_MAX, epochOf, makeZxid } from "../../../../src/protocol/zxid.ts";
 import { SnapshotDecoder } from "../../../../src/storage/snapshot/snapshot-decoder.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import {
-  servingCluster,
-  startServing,
-  untilServing,
-  write,
-} from "../../../support/peers/cluster-fixtures.ts";
-import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/peers/ensemble-defaults.ts";
-import { int, learnerInfo } from "../../../support/peers/foreign-messages.ts";
-import type { PeerCluster } from "../../../support/peers/peer-cluster.ts";
+import { servingCluster, startServing, untilServing, write } from "../../../support/zab/cluster-fixtures.ts";
+import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/zab/ensemble-defaults.ts";
+import { int, learnerInfo } from "../../../support/zab/foreign-messages.ts";
+import type { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 const WITH_RECONFIG = { server: { allowsReconfig: true } };
 const source = servingCluster(5, 0, WITH_RECONFIG);

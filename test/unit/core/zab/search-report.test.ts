@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { servingCluster, startServing, untilServing } from "../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { notices } from "../../../support/peers/findings.ts";
-import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { memberLine, RECONFIG_OPEN, reconfig } from "../../../support/peers/reconfiguring.ts";
+import { servingCluster, startServing, untilServing } from "../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { notices } from "../../../support/zab/findings.ts";
+import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
+import { memberLine, RECONFIG_OPEN, reconfig } from "../../../support/zab/reconfiguring.ts";
 
 const reports = (cluster: PeerCluster, sid: number): string[] =>
   notices(cluster, sid)

@@ -6,10 +6,10 @@ import { QuorumPacket } from "../../../../src/protocol/records/quorum.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { type Client, connectPayload } from "../../../support/core/core-harness.ts";
-import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
-import { hasNode, notices } from "../../../support/peers/findings.ts";
-import { joinAs } from "../../../support/peers/foreign-messages.ts";
-import type { PeerCluster } from "../../../support/peers/peer-cluster.ts";
+import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
+import { hasNode, notices } from "../../../support/zab/findings.ts";
+import { joinAs } from "../../../support/zab/foreign-messages.ts";
+import type { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 /** With a tick of 2 s: far below the leader's ping interval, the default minimum, syncLimit, and the default maximum. */
 const TIMEOUTS_MS = [300, 4000, 10_000, 40_000];

@@ -4,10 +4,10 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { encodeTxn } from "../../../../src/protocol/txn.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import { startServing } from "../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { notices } from "../../../support/peers/findings.ts";
-import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
+import { startServing } from "../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { notices } from "../../../support/zab/findings.ts";
+import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 /** What a standalone server has written: its zxids have no epoch. */
 function seedStandalone(cluster: PeerCluster, sid: number): void {

@@ -5,10 +5,10 @@ import { ExistsRequest } from "../../../../src/protocol/records/proto.ts";
 import { epochOf } from "../../../../src/protocol/zxid.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
 import type { Client } from "../../../support/core/core-harness.ts";
-import { servingCluster, untilServing, write } from "../../../support/peers/cluster-fixtures.ts";
-import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/peers/ensemble-defaults.ts";
-import type { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { RECONFIG_OPEN, reconfig } from "../../../support/peers/reconfiguring.ts";
+import { servingCluster, untilServing, write } from "../../../support/zab/cluster-fixtures.ts";
+import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/zab/ensemble-defaults.ts";
+import type { PeerCluster } from "../../../support/zab/peer-cluster.ts";
+import { RECONFIG_OPEN, reconfig } from "../../../support/zab/reconfiguring.ts";
 
 function sync(client: Client): Client {
   client.request(OpCode.sync, Uint8Array.from([0, 0, 0, 1, ...bytes("/")]));

@@ -5,10 +5,10 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { SyncRequest } from "../../../../src/protocol/operations/sync.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { connectPayload } from "../../../support/core/core-harness.ts";
-import { servingCluster } from "../../../support/peers/cluster-fixtures.ts";
-import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/peers/ensemble-defaults.ts";
-import { followFakeLeader, lead } from "../../../support/peers/fake-leader.ts";
-import { joinAs } from "../../../support/peers/foreign-messages.ts";
+import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
+import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/zab/ensemble-defaults.ts";
+import { followFakeLeader, lead } from "../../../support/zab/fake-leader.ts";
+import { joinAs } from "../../../support/zab/foreign-messages.ts";
 
 const ALMOST_INIT_LIMIT_MS = (ENSEMBLE_OPTIONS.initLimitTicks - 1) * TICK_MS;
 

@@ -5,10 +5,10 @@ import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
 import { zk } from "../../../../support/core/core-client.ts";
-import { servingCluster, startServing, write } from "../../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
-import type { FakePeer } from "../../../../support/peers/fake-peer.ts";
-import { expectAgreement, hasNode, notices } from "../../../../support/peers/findings.ts";
+import { servingCluster, startServing, write } from "../../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
+import type { FakePeer } from "../../../../support/zab/fake-peer.ts";
+import { expectAgreement, hasNode, notices } from "../../../../support/zab/findings.ts";
 import {
   APACHE,
   errorTxn,
@@ -16,8 +16,8 @@ import {
   learnerInfo,
   OURS,
   sendVote,
-} from "../../../../support/peers/foreign-messages.ts";
-import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
+} from "../../../../support/zab/foreign-messages.ts";
+import { PeerCluster } from "../../../../support/zab/peer-cluster.ts";
 
 const { ACK, ACKEPOCH, DIFF, FOLLOWERINFO, LEADERINFO, NEWLEADER, OBSERVERINFO, SNAP, UPTODATE } = PacketType;
 

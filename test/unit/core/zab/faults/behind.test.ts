@@ -5,9 +5,9 @@ import {
   startServing,
   untilServing,
   write,
-} from "../../../../support/peers/cluster-fixtures.ts";
-import { expectAgreement, hasNode, logOf } from "../../../../support/peers/findings.ts";
-import type { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
+} from "../../../../support/zab/cluster-fixtures.ts";
+import { expectAgreement, hasNode, logOf } from "../../../../support/zab/findings.ts";
+import type { PeerCluster } from "../../../../support/zab/peer-cluster.ts";
 
 const { ACKEPOCH, DIFF, SNAP, TRUNC } = PacketType;
 const SYNCS: readonly number[] = [DIFF, SNAP, TRUNC];

@@ -8,12 +8,12 @@ import {
   startServing,
   untilServing,
   write,
-} from "../../../../support/peers/cluster-fixtures.ts";
-import { LED_EPOCH, withFakeLeader } from "../../../../support/peers/fake-leader.ts";
-import { expectAgreement, hasNode, logOf } from "../../../../support/peers/findings.ts";
-import { errorTxn, int, learnerInfo, OURS } from "../../../../support/peers/foreign-messages.ts";
-import type { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
-import type { ServerStep } from "../../../../support/peers/peer-node.ts";
+} from "../../../../support/zab/cluster-fixtures.ts";
+import { LED_EPOCH, withFakeLeader } from "../../../../support/zab/fake-leader.ts";
+import { expectAgreement, hasNode, logOf } from "../../../../support/zab/findings.ts";
+import { errorTxn, int, learnerInfo, OURS } from "../../../../support/zab/foreign-messages.ts";
+import type { PeerCluster } from "../../../../support/zab/peer-cluster.ts";
+import type { ServerStep } from "../../../../support/zab/peer-node.ts";
 
 const { ACK, ACKEPOCH, COMMIT, DIFF, FOLLOWERINFO, NEWLEADER, PROPOSAL, UPTODATE } = PacketType;
 const PATHS = ["/1", "/2", "/3", "/4"];

@@ -10,11 +10,11 @@ import {
   startServing,
   untilServing,
   write,
-} from "../../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
-import { expectAgreement, hasNode } from "../../../../support/peers/findings.ts";
-import { int, learnerInfo, OURS, voteFor } from "../../../../support/peers/foreign-messages.ts";
-import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
+} from "../../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
+import { expectAgreement, hasNode } from "../../../../support/zab/findings.ts";
+import { int, learnerInfo, OURS, voteFor } from "../../../../support/zab/foreign-messages.ts";
+import { PeerCluster } from "../../../../support/zab/peer-cluster.ts";
 
 const { FOLLOWERINFO, LEADERINFO, ACKEPOCH, DIFF, NEWLEADER } = PacketType;
 const INIT_LIMIT_MS = 20_000;

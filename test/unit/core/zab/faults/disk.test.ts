@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { zk } from "../../../../support/core/core-client.ts";
-import { servingCluster, untilServing, write } from "../../../../support/peers/cluster-fixtures.ts";
-import { expectAgreement, hasNode, logOf } from "../../../../support/peers/findings.ts";
+import { servingCluster, untilServing, write } from "../../../../support/zab/cluster-fixtures.ts";
+import { expectAgreement, hasNode, logOf } from "../../../../support/zab/findings.ts";
 
 /** Fault scenarios of slow disks (quorum-protocol 8.3). Disks that fail are in test/simulation/disk-faults.test.ts. */
 

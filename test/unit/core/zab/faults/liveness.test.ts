@@ -7,10 +7,10 @@ import {
   startServing,
   untilServing,
   write,
-} from "../../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
-import { expectAgreement } from "../../../../support/peers/findings.ts";
-import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
+} from "../../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
+import { expectAgreement } from "../../../../support/zab/findings.ts";
+import { PeerCluster } from "../../../../support/zab/peer-cluster.ts";
 
 const TICK_MS = 2000;
 const SYNC_LIMIT_MS = 5 * TICK_MS;

@@ -9,10 +9,10 @@ import {
   servingCluster,
   startServing,
   write,
-} from "../../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
-import { expectAgreement, hasNode } from "../../../../support/peers/findings.ts";
-import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
+} from "../../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
+import { expectAgreement, hasNode } from "../../../../support/zab/findings.ts";
+import { PeerCluster } from "../../../../support/zab/peer-cluster.ts";
 
 /**
  * F35 of quorum-protocol 8.3: the connection between a leader and a learner breaks after each packet, in either

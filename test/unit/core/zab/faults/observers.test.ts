@@ -5,13 +5,13 @@ import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { makeZxid, ZXID_ZERO } from "../../../../../src/protocol/zxid.ts";
 import { zk } from "../../../../support/core/core-client.ts";
-import { servingCluster, startServing, untilServing } from "../../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
-import { lead } from "../../../../support/peers/fake-leader.ts";
-import { expectAgreement, hasNode, logOf, notices } from "../../../../support/peers/findings.ts";
-import { createTxn, joinAs } from "../../../../support/peers/foreign-messages.ts";
-import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
-import { memberLine, RECONFIG_OPEN, reconfig } from "../../../../support/peers/reconfiguring.ts";
+import { servingCluster, startServing, untilServing } from "../../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
+import { lead } from "../../../../support/zab/fake-leader.ts";
+import { expectAgreement, hasNode, logOf, notices } from "../../../../support/zab/findings.ts";
+import { createTxn, joinAs } from "../../../../support/zab/foreign-messages.ts";
+import { PeerCluster } from "../../../../support/zab/peer-cluster.ts";
+import { memberLine, RECONFIG_OPEN, reconfig } from "../../../../support/zab/reconfiguring.ts";
 
 const { ACK, COMMIT, DIFF, INFORM, LEADERINFO, OBSERVERINFO, PROPOSAL } = PacketType;
 

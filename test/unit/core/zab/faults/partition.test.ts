@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { zk } from "../../../../support/core/core-client.ts";
-import { serving, servingCluster, untilServing, write } from "../../../../support/peers/cluster-fixtures.ts";
-import { expectAgreement, hasNode, logOf } from "../../../../support/peers/findings.ts";
-import type { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
+import { serving, servingCluster, untilServing, write } from "../../../../support/zab/cluster-fixtures.ts";
+import { expectAgreement, hasNode, logOf } from "../../../../support/zab/findings.ts";
+import type { PeerCluster } from "../../../../support/zab/peer-cluster.ts";
 
 const TICK_MS = 2000;
 const SYNC_LIMIT_TICKS = 5;

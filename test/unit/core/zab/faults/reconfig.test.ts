@@ -4,13 +4,13 @@ import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { ErrorCode } from "../../../../../src/protocol/error-code.ts";
 import { makeZxid, type Zxid } from "../../../../../src/protocol/zxid.ts";
 import { zk } from "../../../../support/core/core-client.ts";
-import { servingCluster, startServing, untilServing } from "../../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
-import { elect, endSync, followFakeLeader, lead } from "../../../../support/peers/fake-leader.ts";
-import { expectAgreement, notices } from "../../../../support/peers/findings.ts";
-import { reconfigTxn } from "../../../../support/peers/foreign-messages.ts";
-import type { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
-import { memberLine, RECONFIG_OPEN, reconfig } from "../../../../support/peers/reconfiguring.ts";
+import { servingCluster, startServing, untilServing } from "../../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
+import { elect, endSync, followFakeLeader, lead } from "../../../../support/zab/fake-leader.ts";
+import { expectAgreement, notices } from "../../../../support/zab/findings.ts";
+import { reconfigTxn } from "../../../../support/zab/foreign-messages.ts";
+import type { PeerCluster } from "../../../../support/zab/peer-cluster.ts";
+import { memberLine, RECONFIG_OPEN, reconfig } from "../../../../support/zab/reconfiguring.ts";
 
 const { COMMIT, DIFF, PROPOSAL } = PacketType;
 

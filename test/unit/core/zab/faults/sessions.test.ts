@@ -9,10 +9,10 @@ import { decodeTxn, encodeTxn, type TxnBody } from "../../../../../src/protocol/
 import { makeZxid, type Zxid } from "../../../../../src/protocol/zxid.ts";
 import { zk } from "../../../../support/core/core-client.ts";
 import { type Client, connectPayload, OPEN_ACL } from "../../../../support/core/core-harness.ts";
-import { servingCluster, startServing, untilServing } from "../../../../support/peers/cluster-fixtures.ts";
-import { endSync, followFakeLeader, lead } from "../../../../support/peers/fake-leader.ts";
-import { expectAgreement, hasNode } from "../../../../support/peers/findings.ts";
-import type { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
+import { servingCluster, startServing, untilServing } from "../../../../support/zab/cluster-fixtures.ts";
+import { endSync, followFakeLeader, lead } from "../../../../support/zab/fake-leader.ts";
+import { expectAgreement, hasNode } from "../../../../support/zab/findings.ts";
+import type { PeerCluster } from "../../../../support/zab/peer-cluster.ts";
 
 const TIMEOUT_MS = 6_000;
 const EPHEMERAL = 1;

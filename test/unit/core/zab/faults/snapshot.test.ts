@@ -7,11 +7,11 @@ import {
   startServing,
   untilServing,
   write,
-} from "../../../../support/peers/cluster-fixtures.ts";
-import { LED_EPOCH, withFakeLeader } from "../../../../support/peers/fake-leader.ts";
-import { expectAgreement, hasNode, logOf } from "../../../../support/peers/findings.ts";
-import { errorTxn } from "../../../../support/peers/foreign-messages.ts";
-import type { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
+} from "../../../../support/zab/cluster-fixtures.ts";
+import { LED_EPOCH, withFakeLeader } from "../../../../support/zab/fake-leader.ts";
+import { expectAgreement, hasNode, logOf } from "../../../../support/zab/findings.ts";
+import { errorTxn } from "../../../../support/zab/foreign-messages.ts";
+import type { PeerCluster } from "../../../../support/zab/peer-cluster.ts";
 
 const { ACK, ACKEPOCH, COMMIT, DIFF, NEWLEADER, PROPOSAL, SNAP, UPTODATE } = PacketType;
 

@@ -4,13 +4,13 @@ import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { makeZxid, type Zxid } from "../../../../../src/protocol/zxid.ts";
 import { zk } from "../../../../support/core/core-client.ts";
 import { range } from "../../../../support/data/storage.ts";
-import { servingCluster, startServing, untilServing } from "../../../../support/peers/cluster-fixtures.ts";
-import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
-import { elect, endSync, followFakeLeader, lead } from "../../../../support/peers/fake-leader.ts";
-import { STREAM } from "../../../../support/peers/fake-peer.ts";
-import { endings, expectAgreement, hasNode, logOf, notices } from "../../../../support/peers/findings.ts";
-import { createTxn, joinAs } from "../../../../support/peers/foreign-messages.ts";
-import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
+import { servingCluster, startServing, untilServing } from "../../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
+import { elect, endSync, followFakeLeader, lead } from "../../../../support/zab/fake-leader.ts";
+import { STREAM } from "../../../../support/zab/fake-peer.ts";
+import { endings, expectAgreement, hasNode, logOf, notices } from "../../../../support/zab/findings.ts";
+import { createTxn, joinAs } from "../../../../support/zab/foreign-messages.ts";
+import { PeerCluster } from "../../../../support/zab/peer-cluster.ts";
 
 const { ACK, COMMIT, DIFF, LEADERINFO, NEWLEADER, PING, PROPOSAL, SNAP, TRUNC, UPTODATE } = PacketType;
 

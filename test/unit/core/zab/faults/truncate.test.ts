@@ -8,11 +8,11 @@ import {
   servingCluster,
   startServing,
   write,
-} from "../../../../support/peers/cluster-fixtures.ts";
-import { LED_EPOCH, withFakeLeader } from "../../../../support/peers/fake-leader.ts";
-import { expectAgreement, hasNode, logOf } from "../../../../support/peers/findings.ts";
-import { errorTxn, int, learnerInfo } from "../../../../support/peers/foreign-messages.ts";
-import type { ServerStep } from "../../../../support/peers/peer-node.ts";
+} from "../../../../support/zab/cluster-fixtures.ts";
+import { LED_EPOCH, withFakeLeader } from "../../../../support/zab/fake-leader.ts";
+import { expectAgreement, hasNode, logOf } from "../../../../support/zab/findings.ts";
+import { errorTxn, int, learnerInfo } from "../../../../support/zab/foreign-messages.ts";
+import type { ServerStep } from "../../../../support/zab/peer-node.ts";
 
 const { ACKEPOCH, COMMIT, DIFF, FOLLOWERINFO, NEWLEADER, PROPOSAL, SNAP, TRUNC } = PacketType;
 
