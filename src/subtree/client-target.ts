@@ -1,3 +1,4 @@
+import { inParallel } from "../base/concurrency.ts";
 import { type ACL, type Client, KeeperError, MisuseError, OPEN_ACL, op } from "../client/index.ts";
 import { QUOTA_PATH } from "../protocol/path.ts";
 import { isMasked } from "./acl-entry.ts";
@@ -20,14 +21,7 @@ const READS_IN_FLIGHT = 32;
 /** Imports through a client. It uses only requests that Apache's servers know too. */
 export function clientTarget(client: ImportClient): ImportTarget {
   return {
-    async inspect(znodes) {
-      const found: Existing[] = [];
-      for (let at = 0; at < znodes.length; at += READS_IN_FLIGHT) {
-        const batch = znodes.slice(at, at + READS_IN_FLIGHT);
-        found.push(...(await Promise.all(batch.map((znode) => inspect(client, znode)))));
-      }
-      return found;
-    },
+    inspect: (znodes) => inParallel(znodes, (znode) => inspect(client, znode), READS_IN_FLIGHT),
     trial: (writes) => trial(client, writes),
     async write(writes, signal) {
       const decoded = writes.filter(({ counter }) => counter === undefined).map(decode);

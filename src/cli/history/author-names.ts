@@ -1,3 +1,4 @@
+import { inParallel } from "../../base/concurrency.ts";
 import { nameFromEphemerals } from "../../monitor/applications/session-names.ts";
 import { ignoreFailure } from "../../monitor/commands.ts";
 import { HistoryError, type HistoryLine } from "../../protocol/history.ts";
@@ -44,15 +45,15 @@ export class AuthorNames {
     };
     const places = roots.slice(0, ROOTS_MAX);
     const folders = places.flatMap((root) => REGISTRIES.map((name) => childOf(root, name)));
-    const lists = await mapInBatches(folders, entriesOf);
-    const replicas = await mapInBatches(places, (root) => entriesOf(childOf(root, "replicas")));
+    const lists = await inParallel(folders, entriesOf, READS_AT_ONCE);
+    const replicas = await inParallel(places, (root) => entriesOf(childOf(root, "replicas")), READS_AT_ONCE);
     const entries = [
       ...places.map((root) => childOf(root, "master")),
       ...lists.flatMap((list) => list ?? []),
       ...replicas.flatMap((list) => list?.map((replica) => `${replica}/is_active`) ?? []),
     ];
     const named = entries.filter((entry) => nameFromEphemerals([entry]));
-    await mapInBatches(named, readOwner);
+    await inParallel(named, readOwner, READS_AT_ONCE);
     for (const folder of folders.filter((_, at) => lists[at] !== undefined)) {
       try {
         for await (const line of sendQuery({
@@ -73,11 +74,4 @@ export class AuthorNames {
     const name = nameFromEphemerals([path])?.name;
     if (name !== undefined && !this.#names.has(session)) this.#names.set(session, name);
   }
-}
-
-async function mapInBatches<T>(paths: readonly string[], read: (path: string) => Promise<T>): Promise<T[]> {
-  const results: T[] = [];
-  for (let at = 0; at < paths.length; at += READS_AT_ONCE)
-    results.push(...(await Promise.all(paths.slice(at, at + READS_AT_ONCE).map(read))));
-  return results;
 }
