@@ -1,6 +1,6 @@
 // Run by scripts/site.mjs, once the dependencies are installed.
 
-import { parseArgs } from "node:util";
+import { Command } from "commander";
 import { build } from "vitepress";
 import { writeApiPages } from "./api-pages.mjs";
 import { deadLinks } from "./dead-links.mjs";
@@ -8,13 +8,12 @@ import { copyManual } from "./manual-pages.mjs";
 import { OUTPUT } from "./paths.mjs";
 import { serve } from "./serve.mjs";
 
-const { values: flags } = parseArgs({
-  options: {
-    base: { type: "string", default: "/" },
-    serve: { type: "boolean" },
-    port: { type: "string", default: "4173" },
-  },
-});
+const flags = new Command("npm run docs:site --")
+  .option("--base <path>", "the path below which the site is published", "/")
+  .option("--serve", "serve the site after building it")
+  .option("--port <port>", "the port of --serve", "4173")
+  .parse()
+  .opts();
 const base = `/${flags.base}/`.replace(/\/+/g, "/");
 
 copyManual();

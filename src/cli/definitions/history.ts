@@ -9,9 +9,9 @@ import {
   YES_FLAG,
 } from "../frame/flags.ts";
 import { nonEmpty, repeated, wholeNumber } from "../frame/values.ts";
+import type { HistoricalOptions } from "../history/historical-args.ts";
 import type { HistoryFlags } from "../history/run-history-command.ts";
 import type { HistoryCommandName } from "../history/usage.ts";
-import type { ShellOptionValues } from "../znodes/session.ts";
 
 /** For reading history from a server's files. */
 export const HISTORY_FILE_FLAGS: readonly FlagDefinition[] = [
@@ -31,11 +31,11 @@ export const HISTORY_FILE_FLAGS: readonly FlagDefinition[] = [
   },
 ];
 
-/** Declares a command that can query history. `optionsOf` names its flags as the shell's form of it does. */
+/** Declares a command that can query history. `optionsOf` picks its own flags, and gives those of Apache's syntax their letters. */
 export function historyCommand(
   name: HistoryCommandName,
   own: Omit<CommandDefinition, "name">,
-  optionsOf: (flags: ShellOptionValues) => ShellOptionValues,
+  optionsOf: (flags: HistoricalOptions) => HistoricalOptions,
 ): CommandDefinition {
   return defineCommand<HistoryFlags>({
     ...own,
@@ -47,7 +47,7 @@ export function historyCommand(
       return runHistoryCommand(
         name,
         { ...invocation, args },
-        optionsOf(invocation.flags as ShellOptionValues),
+        optionsOf(invocation.flags as HistoricalOptions),
       );
     },
   });
@@ -117,7 +117,7 @@ const undo = historyCommand(
     ],
     examples: ["menagerie undo 0x1a --dry-run", 'menagerie undo --from "10m ago" /jobs'],
   },
-  ({ from, to, partial, dryRun, yes }) => ({ from, to, partial, "dry-run": dryRun, yes }),
+  ({ from, to, partial, dryRun, yes }) => ({ from, to, partial, dryRun, yes }),
 );
 
 /** The commands that only work on history. */

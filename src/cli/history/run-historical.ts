@@ -2,38 +2,39 @@ import { parsePointInTime } from "../../history/point-in-time.ts";
 import { HistoryError, type HistoryQuery } from "../../protocol/history.ts";
 import type { CommandContext } from "../shell/command.ts";
 import { CommandError, ShellExit } from "../shell/command-error.ts";
-import { exportTree } from "../shell/commands/export.ts";
-import { get } from "../shell/commands/get.ts";
-import { ls } from "../shell/commands/ls.ts";
-import { tree } from "../shell/commands/tree.ts";
 import { readLevels } from "../shell/parsing/levels.ts";
-import { type OptionRow, type ParsedArgs, parseOptions } from "../shell/parsing/option-parser.ts";
+import { toParsedArgs } from "../shell/parsing/option-parser.ts";
 import { checkPath } from "../shell/parsing/path-check.ts";
 import { AuthorNames } from "./author-names.ts";
+import {
+  type HistoricalArgs,
+  type HistoricalOptions,
+  misuse,
+  READS,
+  requireValue,
+} from "./historical-args.ts";
 import { historicalClient } from "./historical-client.ts";
 import type { HistoricalContext } from "./historical-context.ts";
 import { printLine } from "./line-text.ts";
-import { type LongOptions, takeLongOptions } from "./long-options.ts";
 import { undo } from "./undo.ts";
-import { HISTORY_COMMANDS, type HistoryCommandName } from "./usage.ts";
+import type { HistoryCommandName } from "./usage.ts";
 
 const NO_ORIGIN =
   "Note: The user and address of some sessions are unknown. The server that serves a client records them if it has history.recordClients=true.";
 
-/** The commands that also read the current tree. */
-export const READS = { get, ls, tree, export: exportTree };
-
 /** Runs a historical command, for both the shell and `menagerie`. @throws CommandError, or a client error */
 export async function runHistorical(
   name: HistoryCommandName,
-  args: readonly string[],
+  given: HistoricalArgs,
   context: HistoricalContext,
 ): Promise<void> {
+  for (const option of ["at", "from", "to"] as const)
+    if (given.options[option] !== undefined) requireValue(option, given.options[option]);
   try {
-    if (name === "history") await runHistory(args, context);
-    else if (name === "diff") await runDiff(args, context);
-    else if (name === "undo") await runUndo(args, context);
-    else await runRead(name, args, context);
+    if (name === "history") await runHistory(given, context);
+    else if (name === "diff") await runDiff(given, context);
+    else if (name === "undo") await runUndo(given, context);
+    else await runRead(name, given, context);
   } catch (error) {
     throw error instanceof HistoryError
       ? new CommandError(error.message, ShellExit.failed, error.code)
@@ -41,21 +42,11 @@ export async function runHistorical(
   }
 }
 
-function runHistory(args: readonly string[], context: HistoricalContext): Promise<void> {
-  const options = takeLongOptions(args, ["from", "to", "last"], ["recursive"]);
-  const parsed = parse("history", options, [1, 1], [{ name: "R", description: "include the subtree" }]);
-  const path = checkPath(parsed.args[0]!);
-  const depth = parsed.has("R") || options.has("recursive") ? -1 : 0;
-  const last = options.value("last");
-  if (last !== undefined && !/^\d+$/.test(last))
-    throw misuse("history", `--last needs a number, not "${last}"`);
-  const query = {
-    queryType: "changes",
-    path,
-    depth,
-    ...rangeOf(options),
-    last: last ? Number(last) : undefined,
-  } as const;
+function runHistory({ args, options }: HistoricalArgs, context: HistoricalContext): Promise<void> {
+  checkCount("history", args, 1, 1);
+  const path = checkPath(args[0]!);
+  const depth = options.R ? -1 : 0;
+  const query = { queryType: "changes", path, depth, ...rangeOf(options), last: options.last } as const;
   return printAnswer(
     query,
     `No changes of ${path}${depth === 0 ? " itself. Add -R for its subtree" : ""}.`,
@@ -63,10 +54,10 @@ function runHistory(args: readonly string[], context: HistoricalContext): Promis
   );
 }
 
-function runDiff(args: readonly string[], context: HistoricalContext): Promise<void> {
-  const options = takeLongOptions(args, ["from", "to"]);
-  if (!options.has("from")) throw misuse("diff", "--from is missing");
-  const [path = "/"] = parse("diff", options, [0, 1]).args;
+function runDiff({ args, options }: HistoricalArgs, context: HistoricalContext): Promise<void> {
+  if (options.from === undefined) throw misuse("diff", "--from is missing");
+  checkCount("diff", args, 0, 1);
+  const [path = "/"] = args;
   return printAnswer(
     { queryType: "diff", path: checkPath(path), ...rangeOf(options) },
     "No differences.",
@@ -74,10 +65,10 @@ function runDiff(args: readonly string[], context: HistoricalContext): Promise<v
   );
 }
 
-function runUndo(args: readonly string[], context: HistoricalContext): Promise<void> {
-  const options = takeLongOptions(args, ["from", "to"], ["yes", "partial", "dry-run"]);
-  const isRange = options.has("from");
-  const [first = "", path = isRange ? first : "/"] = parse("undo", options, [1, isRange ? 1 : 2]).args;
+function runUndo({ args, options }: HistoricalArgs, context: HistoricalContext): Promise<void> {
+  const isRange = options.from !== undefined;
+  checkCount("undo", args, 1, isRange ? 1 : 2);
+  const [first = "", path = isRange ? first : "/"] = args;
   if (!isRange && first.startsWith("/")) throw misuse("undo", "Specify what to undo: a zxid, or --from");
   return undo(
     { queryType: "undo", path: checkPath(path), zxid: isRange ? undefined : first, ...rangeOf(options) },
@@ -88,15 +79,13 @@ function runUndo(args: readonly string[], context: HistoricalContext): Promise<v
 
 async function runRead(
   name: keyof typeof READS,
-  args: readonly string[],
+  { args, options }: HistoricalArgs,
   context: HistoricalContext,
 ): Promise<void> {
   const { console, isJson, paint, signal } = context;
   const command = READS[name];
-  const options = takeLongOptions(args, ["at"]);
-  // Historical states cannot be watched.
-  const rows = command.options.rows.filter((row) => row.name !== "w");
-  const parsed = parse(name, options, [command.argsMin, command.argsMax], rows);
+  checkCount(name, args, command.argsMin, command.argsMax);
+  const parsed = toParsedArgs(args, options);
   const depth = {
     get: 0,
     ls: parsed.has("R") ? -1 : 1,
@@ -106,7 +95,7 @@ async function runRead(
   const dataBytesMax = name === "ls" || name === "tree" ? 0 : undefined;
   const path = checkPath(parsed.args[0] ?? "/");
   const client = await historicalClient(
-    { queryType: "state", path, depth, dataBytesMax, at: pointInTimeOf(options.value("at")) },
+    { queryType: "state", path, depth, dataBytesMax, at: pointInTimeOf(options.at) },
     context,
   );
   const out = (line: string) => (isJson ? undefined : console.out(line));
@@ -131,30 +120,14 @@ async function printAnswer(query: HistoryQuery, ifEmpty: string, context: Histor
   if (lacksOrigin && !context.isJson) context.console.err(NO_ORIGIN);
 }
 
-function parse(
-  name: HistoryCommandName,
-  { rest }: LongOptions,
-  [min, max]: readonly [number, number],
-  rows: readonly OptionRow[] = [],
-): ParsedArgs {
-  let parsed: ParsedArgs;
-  try {
-    parsed = parseOptions(rest, { rows });
-  } catch (error) {
-    throw misuse(name, (error as Error).message.replace(/^org\.apache\S+ /, ""));
-  }
-  if (parsed.args.length < min) throw misuse(name, "An argument is missing");
-  if (parsed.args.length > max)
-    throw misuse(name, `"${parsed.args[max]}" is one argument too many. A time with a space needs quotes`);
-  return parsed;
+function checkCount(name: HistoryCommandName, args: readonly string[], min: number, max: number): void {
+  if (args.length < min) throw misuse(name, "An argument is missing");
+  if (args.length > max)
+    throw misuse(name, `"${args[max]}" is one argument too many. A time with a space needs quotes`);
 }
 
-function misuse(name: HistoryCommandName, problem: string): CommandError {
-  return new CommandError(`${problem}\nUsage: ${name} ${HISTORY_COMMANDS[name][0]}`);
-}
-
-function rangeOf(options: LongOptions): Pick<HistoryQuery, "from" | "to"> {
-  return { from: pointInTimeOf(options.value("from")), to: pointInTimeOf(options.value("to")) };
+function rangeOf({ from, to }: HistoricalOptions): Pick<HistoryQuery, "from" | "to"> {
+  return { from: pointInTimeOf(from), to: pointInTimeOf(to) };
 }
 
 /** A time is read here, because the server may be in another time zone. */

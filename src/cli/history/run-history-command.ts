@@ -5,18 +5,13 @@ import type { Invocation } from "../frame/definition.ts";
 import type { Output } from "../output.ts";
 import { plainConsole } from "../shell/output/console.ts";
 import { painter } from "../shell/output/painter.ts";
-import {
-  runShellCommand,
-  type SessionFlags,
-  type ShellOptionValues,
-  withPlainErrors,
-  withSession,
-} from "../znodes/session.ts";
+import { runShellCommand, type SessionFlags, withPlainErrors, withSession } from "../znodes/session.ts";
+import { type HistoricalOptions, READS } from "./historical-args.ts";
 import type { QueryHistory } from "./historical-context.ts";
 import { withOrigins } from "./other-members.ts";
 import { type FileFlags, queryFiles } from "./query-files.ts";
 import { queryServer } from "./query-server.ts";
-import { READS, runHistorical } from "./run-historical.ts";
+import { runHistorical } from "./run-historical.ts";
 import type { HistoryCommandName } from "./usage.ts";
 
 /** The flags that say where a command reads history. */
@@ -29,15 +24,11 @@ const TERMINAL_CHANGES_MAX = 100;
 /** The same for the lines of `ls -R` and `tree`. */
 const TERMINAL_LINES_MAX = 1000;
 
-/**
- * Runs `history`, `diff`, `undo`, `get`, `ls`, `tree` or `export`, on a server or on its files.
- *
- * @param options the command's own options, by their names in the shell
- */
+/** Runs `history`, `diff`, `undo`, `get`, `ls`, `tree` or `export`, on a server or on its files. */
 export async function runHistoryCommand(
   name: HistoryCommandName,
   invocation: Invocation<HistoryFlags>,
-  options: ShellOptionValues,
+  options: HistoricalOptions,
 ): Promise<number> {
   const isSubtree = name === "tree" || (name === "ls" && options.R === true);
   if (!isSubtree || process.stdout.isTTY !== true || invocation.flags.json)
@@ -58,7 +49,7 @@ export async function runHistoryCommand(
 async function run(
   name: HistoryCommandName,
   invocation: Invocation<HistoryFlags>,
-  options: ShellOptionValues,
+  options: HistoricalOptions,
 ): Promise<number> {
   const { args, flags, variables, output } = invocation;
   const files = filesOf(name, flags);
@@ -70,7 +61,6 @@ async function run(
     (options.from ?? options.last) === undefined;
   const limited = (sendQuery: QueryHistory): QueryHistory =>
     isLimited ? newestOnly(sendQuery, output) : sendQuery;
-  const shellArgs = [...Object.entries(options).flatMap(optionArgs), "--", ...args];
   const terminal = {
     console: plainConsole(output),
     paint: painter(process.stdout.isTTY === true, variables),
@@ -81,12 +71,16 @@ async function run(
   if (files !== undefined && flags.server === undefined)
     return withPlainErrors(async () => {
       const { signal } = new AbortController();
-      await runHistorical(name, shellArgs, {
-        ...terminal,
-        sendQuery: limited(queryFiles(files)),
-        client: undefined,
-        signal,
-      });
+      await runHistorical(
+        name,
+        { args, options },
+        {
+          ...terminal,
+          sendQuery: limited(queryFiles(files)),
+          client: undefined,
+          signal,
+        },
+      );
       return CliExit.ok;
     });
   return withSession(invocation, (context) => {
@@ -107,7 +101,11 @@ async function run(
             signal,
           )
         : queryFiles(files);
-    return runHistorical(name, shellArgs, { ...terminal, sendQuery: limited(sendQuery), client, signal });
+    return runHistorical(
+      name,
+      { args, options },
+      { ...terminal, sendQuery: limited(sendQuery), client, signal },
+    );
   });
 }
 
@@ -137,10 +135,4 @@ function filesOf(name: HistoryCommandName, flags: HistoryFlags): FileFlags | und
   }
   if (server !== undefined && name !== "undo") throw new CliError("Give either --data-dir or --server");
   return { dataDir, dataLogDir, indexDir, auditLog };
-}
-
-function optionArgs([name, value]: [string, ShellOptionValues[string]]): string[] {
-  if (value === undefined || value === false) return [];
-  const option = name.length === 1 ? `-${name}` : `--${name}`;
-  return [value === true ? option : `${option}=${value}`];
 }

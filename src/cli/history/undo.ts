@@ -9,9 +9,9 @@ import { batchesOf, StalePlanError, UndoWriter } from "../../subtree/undo/undo-w
 import { CommandError, ShellExit } from "../shell/command-error.ts";
 import { stepProgress } from "../step-progress.ts";
 import { applyRedactions } from "./apply-redactions.ts";
+import type { HistoricalOptions } from "./historical-args.ts";
 import type { HistoricalContext } from "./historical-context.ts";
 import { printLine } from "./line-text.ts";
-import type { LongOptions } from "./long-options.ts";
 
 const UNCHANGED = "Nothing was changed";
 /** A plan with more lines of one type is summarized. */
@@ -22,11 +22,11 @@ const SAMPLE_LINES = 10;
 /** Shows the plan of an undo, asks for confirmation, and applies it. */
 export async function undo(
   query: HistoryQuery,
-  options: LongOptions,
+  options: HistoricalOptions,
   context: HistoricalContext,
 ): Promise<void> {
   const { client, console, isJson } = context;
-  const plan = await showPlan(query, isJson || options.has("dry-run"), context);
+  const plan = await showPlan(query, isJson || options.dryRun === true, context);
   const { steps, counters, conflicts, hasHidden } = plan;
   if (client !== undefined) await dropReachedCounters(plan, client);
   const schedule = scheduleUndo(steps, counters);
@@ -36,7 +36,7 @@ export async function undo(
   const count = steps.length || raises.size;
   const finish = (applied: number, text: string) =>
     console.out(isJson ? JSON.stringify({ type: "result", applied, conflicts, text }) : text);
-  if (conflicts > 0 && (count === 0 || !options.has("partial"))) {
+  if (conflicts > 0 && (count === 0 || !options.partial)) {
     const advice = count > 0 ? " Add --partial to undo the rest." : "";
     throw new CommandError(
       `${UNCHANGED}, because of ${counted(conflicts, "conflict")}.${advice}`,
@@ -45,10 +45,10 @@ export async function undo(
     );
   }
   if (count === 0) return finish(0, `There is nothing to undo${hasHidden ? " in what you may read" : ""}.`);
-  if (options.has("dry-run")) return finish(0, `${UNCHANGED}, because of --dry-run.`);
+  if (options.dryRun) return finish(0, `${UNCHANGED}, because of --dry-run.`);
   if (client === undefined) {
     const text = `${UNCHANGED}, because a data directory is only read. Add --server HOST:PORT to make these changes there.`;
-    if (options.has("yes")) throw new CommandError(text);
+    if (options.yes) throw new CommandError(text);
     return finish(0, text);
   }
   const [early, late] = [batchesOf(schedule.early, client), batchesOf(schedule.late, client)];
@@ -56,7 +56,7 @@ export async function undo(
   const resume = resumeAdvice(query, plan);
   if (txns > 1)
     printLine({ type: "note", text: `This takes ${txns} txns. If it is interrupted, ${resume}` }, context);
-  if (!options.has("yes")) await confirm(count, context);
+  if (!options.yes) await confirm(count, context);
   const isLong = early.length > 1 || late.length > 1 || txns > LINES_MAX;
   const progress = await progressOf(isLong, steps.length, context);
   const writer = new UndoWriter(client, context.signal, progress.update);

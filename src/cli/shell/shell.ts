@@ -287,7 +287,8 @@ export class Shell implements ShellControl {
   }
 
   async runHistoryQuery(name: HistoryCommandName, args: readonly string[], isJson: boolean): Promise<void> {
-    const [{ runHistorical }, { queryServer }, { withOrigins }] = await Promise.all([
+    const [{ parseHistoricalArgs }, { runHistorical }, { queryServer }, { withOrigins }] = await Promise.all([
+      import("../history/historical-args.ts"),
       import("../history/run-historical.ts"),
       import("../history/query-server.ts"),
       import("../history/other-members.ts"),
@@ -299,7 +300,15 @@ export class Shell implements ShellControl {
     const options = this.#options.optionsFor?.(connection.connectString);
     const sendQuery =
       options === undefined ? own : withOrigins(own, connection.connectString, options, signal);
-    await runHistorical(name, args, { sendQuery, client, prompt, console, paint, isJson, signal });
+    await runHistorical(name, parseHistoricalArgs(name, args), {
+      sendQuery,
+      client,
+      prompt,
+      console,
+      paint,
+      isJson,
+      signal,
+    });
   }
 
   addWatch(path: string, mode: WatchMode): Promise<void> {

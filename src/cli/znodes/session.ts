@@ -8,7 +8,7 @@ import type { ConnectionFlags } from "../frame/flags.ts";
 import type { CommandContext, ShellCommand } from "../shell/command.ts";
 import { commandError } from "../shell/output/error-text.ts";
 import { painter } from "../shell/output/painter.ts";
-import type { ParsedArgs } from "../shell/parsing/option-parser.ts";
+import { type ShellOptionValues, toParsedArgs } from "../shell/parsing/option-parser.ts";
 import { ShellConnection } from "../shell/session/connection.ts";
 import { guardedClient } from "../shell/session/guarded-client.ts";
 import { plainWording } from "./plain-wording.ts";
@@ -90,9 +90,6 @@ export async function withPlainErrors(work: () => Promise<number>): Promise<numb
   }
 }
 
-/** The options of a shell command, by their letters. */
-export type ShellOptionValues = Readonly<Record<string, string | number | boolean | undefined>>;
-
 /** Runs a command of the shell with arguments that are already parsed. */
 export function runShellCommand(
   command: ShellCommand,
@@ -100,7 +97,5 @@ export function runShellCommand(
   options: ShellOptionValues,
   context: CommandContext,
 ): Promise<unknown> {
-  const has = (name: string): boolean => options[name] !== undefined && options[name] !== false;
-  const parsed: ParsedArgs = { args, has, value: (name) => (has(name) ? String(options[name]) : undefined) };
-  return command.run(parsed, context);
+  return command.run(toParsedArgs(args, options), context);
 }

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { parseHistoricalArgs } from "../../../src/cli/history/historical-args.ts";
 import { runHistorical } from "../../../src/cli/history/run-historical.ts";
 import { plainConsole } from "../../../src/cli/shell/output/console.ts";
 import { painter } from "../../../src/cli/shell/output/painter.ts";
@@ -73,7 +74,7 @@ async function undoStepwise(args: string, afterWrite: (count: number) => unknown
       };
     },
   }) as ShellClient;
-  await runHistorical("undo", [...args.split(" "), "--yes"], {
+  await runHistorical("undo", parseHistoricalArgs("undo", [...args.split(" "), "--yes"]), {
     sendQuery: (query) => sendHistoryQuery(zk, query),
     client,
     prompt: undefined,

@@ -28,6 +28,15 @@ export interface ParsedArgs {
   value(name: string): string | undefined;
 }
 
+/** The options of a shell command, by their letters. */
+export type ShellOptionValues = Readonly<Record<string, string | number | boolean | undefined>>;
+
+/** Presents options that are already parsed in the form that a shell command takes. */
+export function toParsedArgs(args: readonly string[], options: ShellOptionValues): ParsedArgs {
+  const has = (name: string): boolean => options[name] !== undefined && options[name] !== false;
+  return { args, has, value: (name) => (has(name) ? String(options[name]) : undefined) };
+}
+
 /**
  * Separates options from arguments like Commons CLI, the parser of Apache's shell (command-line 2.2):
  *

@@ -1,3 +1,5 @@
+import { takeLongOptions } from "./long-options.ts";
+
 /** The parsed command line of `zkCli` (command-line 2.1). */
 export interface ProgramArguments {
   /** Connect string as given. */
@@ -77,7 +79,6 @@ export function takeJson(args: readonly string[]): {
   readonly args: readonly string[];
   readonly isJson: boolean;
 } {
-  const end = args.indexOf("--");
-  const isJson = (arg: string, at: number): boolean => arg === "--json" && (end < 0 || at < end);
-  return { args: args.filter((arg, at) => !isJson(arg, at)), isJson: args.some(isJson) };
+  const { rest, has } = takeLongOptions(args, { flags: ["json"] });
+  return { args: rest, isJson: has("json") };
 }
