@@ -25,7 +25,7 @@ function commandOf(seeds: string): string {
   const extra = [
     values.servers === "3" ? "" : ` --servers ${values.servers}`,
     values.shape === undefined ? "" : ` --shape ${values.shape}`,
-    values.faults === "20" ? "" : ` --faults ${values.faults}`,
+    values.faults === "20" ? "" : ` --faults ${values.faults.replaceAll(" ", "")}`,
     values.mode === undefined ? "" : ` --mode ${values.mode}`,
     values.foreign ? " --foreign" : "",
     values.logDir ? " --log-dir" : "",

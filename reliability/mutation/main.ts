@@ -1,7 +1,7 @@
 // npm run prove -- mutation: mutation testing of the production code. See docs/internals/reliability/mutation.md.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { Command, InvalidArgumentError } from "commander";
-import { wholeNumber } from "../reports/command.ts";
+import { seconds, wholeNumber } from "../reports/command.ts";
 import { type Progress, tryTestGroup } from "./campaign.ts";
 import { drawMutants, hashOf, type Mutant } from "./mutants.ts";
 import { type Coverage, coverageOf } from "./reach.ts";
@@ -33,7 +33,12 @@ function pattern(text: string): RegExp {
 const command = new Command("npm run prove -- mutation")
   .option("--seed <number>", "the seed of the draw", wholeNumber(1), 2)
   .option("--count <number>", "how many mutants to draw", wholeNumber(1), 200)
-  .option("--budget <seconds>", "processor time of tests for one mutant in one test group", wholeNumber(1), 6)
+  .option(
+    "--budget <duration>",
+    "processor time of tests for one mutant in one test group, in seconds or with a unit",
+    seconds,
+    6,
+  )
   .option(
     "--all <pattern>",
     "instead of a draw, try all mutants whose operator, file:line or id matches",

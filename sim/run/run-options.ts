@@ -1,5 +1,6 @@
 import { availableParallelism } from "node:os";
 import { Command, Option } from "commander";
+import { parseDuration } from "../../src/base/duration.ts";
 import { KNOWN_BUGS, type KnownBug, PLANTED_BUGS } from "../bugs/planted-bugs.ts";
 import { MATRIX_CASES } from "../damage/matrix.ts";
 import type { ScriptedClusterOptions } from "../damage/scripted-cluster.ts";
@@ -71,7 +72,7 @@ export const values: SimOptions = new Command("npm run sim --")
     "--shape <name>",
     `how the ensemble is set up, instead of the seed's choice: ${SHAPE_NAMES.join(", ")}`,
   )
-  .option("--faults <seconds>", "seconds of faults", "20")
+  .option("--faults <duration>", "how long faults last, in seconds or with a unit", "20")
   .option("--mode <name>", `instead of the one that the seed chooses: ${MODE_NAMES.join(", ")}`)
   .option("--foreign", "leaders treat all learners as Apache servers")
   .option("--log-dir", "servers keep their logs in a dataLogDir of their own")
@@ -112,11 +113,18 @@ export const values: SimOptions = new Command("npm run sim --")
   .opts<SimOptions>();
 
 /** Returns an option as a positive integer, and throws if it is not one. */
-export function number(name: "seed" | "seeds" | "from" | "jobs" | "servers" | "faults" | "every"): number {
+export function number(name: "seed" | "seeds" | "from" | "jobs" | "servers" | "every"): number {
   const value = Number(values[name]);
   if (!Number.isInteger(value) || value < 1)
     throw new Error(`--${name} ${values[name]} must be a whole number above 0`);
   return value;
+}
+
+function faultsMs(): number {
+  const ms = Math.round(parseDuration(values.faults) ?? Number(values.faults) * 1000);
+  if (!Number.isInteger(ms) || ms < 1)
+    throw new Error(`--faults ${values.faults} must be a duration above 0, such as 20, 20s or 2m`);
+  return ms;
 }
 
 function shapeNamed(name: string): ShapeName {
@@ -170,7 +178,7 @@ export async function run(seed: number, isTraced: boolean, bug = values.bug): Pr
     seed,
     servers: number("servers"),
     ...(values.shape === undefined ? {} : { shape: shapeNamed(values.shape) }),
-    faultsMs: number("faults") * 1000,
+    faultsMs: faultsMs(),
     isForeign: values.foreign === true,
     hasLogDirectory: values.logDir === true,
     hasSnapshotInterval: values.snapshotInterval === true,

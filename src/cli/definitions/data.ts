@@ -151,7 +151,10 @@ const cli = defineCommand({
   ],
   flags: [
     ...CONNECTION_FLAGS,
-    { syntax: "--timeout <ms>", description: "the session timeout (default: 30000)" },
+    {
+      syntax: "--timeout <duration>",
+      description: "the session timeout, in milliseconds or with a unit (default: 30s)",
+    },
     { syntax: "-r", description: "accept a read-only server" },
     { syntax: "--json", description: "print JSON, one value per line" },
   ],

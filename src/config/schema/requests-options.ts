@@ -1,3 +1,4 @@
+import { millisecondsOrDuration } from "../duration-type.ts";
 import { limitRules } from "../limit-rules-type.ts";
 import { ENSEMBLE, ENSEMBLE_LATER, type OptionSection, passThrough } from "../option.ts";
 import { bool, integer } from "../value-type.ts";
@@ -53,7 +54,7 @@ export const requestsOptions = {
   /** A request that takes at least this long from its arrival to its reply is logged. 0 disables this log. */
   slowRequestThresholdMs: passThrough({
     key: "slowRequestThresholdMs",
-    type: integer("ms", { min: 0 }),
+    type: millisecondsOrDuration(),
     default: 1000,
     importance: "rarely",
     since: "Menagerie 0.2",

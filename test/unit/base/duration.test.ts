@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { seconds } from "../../../reliability/reports/command.ts";
 import { parseWholeUnits } from "../../../src/base/duration.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { keepLimits } from "../../../src/config/schema/history-options.ts";
@@ -17,20 +18,27 @@ it.each([
   ["2 days", 172_800_000],
   ["1w", 604_800_000],
 ])("%s means the same in every option and function", (text, ms) => {
-  const { backup, storage } = configWith({
+  const { backup, requests, storage } = configWith({
     "backup.interval": text,
     "backup.fullInterval": text,
     "snapshot.restTime": text,
+    slowRequestThresholdMs: text,
   });
   expect([backup.intervalMs, backup.fullIntervalMs, storage.snapshotRestMs]).toEqual([ms, ms, ms]);
+  expect([requests.slowRequestThresholdMs, seconds(text) * 1000]).toEqual([ms, ms]);
   expect(keepLimits.parse(text, "property")).toMatchObject({ ok: true, value: { ageMs: ms } });
   expect(parsePointInTime(`${text} ago`, 1e12)).toEqual({ timeMs: 1e12 - ms });
   expect(durationMs(text as Duration, "test")).toBe(ms);
 });
 
 it("a number without a unit keeps the unit of its option", () => {
-  const { backup, storage } = configWith({ "backup.interval": "2", "snapshot.restTime": "2" });
+  const { backup, requests, storage } = configWith({
+    "backup.interval": "2",
+    "snapshot.restTime": "2",
+    slowRequestThresholdMs: "2",
+  });
   expect([backup.intervalMs, storage.snapshotRestMs]).toEqual([7_200_000, 2]);
+  expect([requests.slowRequestThresholdMs, seconds("2")]).toEqual([2, 2]);
 });
 
 it("history.keep warns that m means minutes", () => {

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { parseWholeUnits } from "../../../base/duration.ts";
 import { parseConnectTarget } from "../../../client/connect-string.ts";
 import type { ConnectOptions } from "../../../client/options.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
@@ -40,7 +41,7 @@ export async function clientSettings(
 }
 
 function readTimeout(text: string): number {
-  const timeoutMs = /^\d{1,10}$/.test(text) ? Number(text) : 0;
+  const timeoutMs = parseWholeUnits(text, 1) ?? 0;
   if (timeoutMs < 1 || timeoutMs > 0x7fff_ffff)
     throw new CommandError(`-timeout must be a number of milliseconds, 1 ... 2147483647, not "${text}"`);
   return timeoutMs;

@@ -40,7 +40,16 @@ describe("the shell's command line", () => {
     });
   });
 
-  it.each(["abc", "0", "-5", "99999999999"])("rejects -timeout %s", async (text) => {
+  it.each([
+    ["1500", 1500],
+    ["30s", 30_000],
+    ["1.5m", 90_000],
+  ])("reads --timeout %s", async (text, timeoutMs) => {
+    const settings = await clientSettings(readArguments(["--timeout", text]), {});
+    expect(settings).toMatchObject({ timeoutMs, options: { sessionTimeoutMs: timeoutMs } });
+  });
+
+  it.each(["abc", "0", "-5", "99999999999", "0s", "25d"])("rejects -timeout %s", async (text) => {
     const args = readArguments(["-timeout", text, "ls", "/"]);
     await expect(clientSettings(args, {})).rejects.toThrow("-timeout must be a number of milliseconds");
   });
