@@ -2,6 +2,7 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import type { ApiHost } from "../admin/api-host.ts";
 import { oneOf } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
+import type { EventFormatter } from "./event-formatter.ts";
 import type { Leases } from "./leases.ts";
 import type { ApiCaller } from "./sessions.ts";
 
@@ -12,6 +13,7 @@ export interface ApiCall {
   readonly host: ApiHost;
   readonly caller: ApiCaller;
   readonly leases: Leases;
+  readonly eventFormatter: EventFormatter;
   /** Runs `work` as the caller, in the session of the lease if one is given. */
   withClient<T>(work: (client: Client) => Promise<T>, lease?: string): Promise<T>;
 }

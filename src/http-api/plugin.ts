@@ -6,6 +6,7 @@ import { isLocal, SECURITY_HEADERS } from "../admin/http/request-origin.ts";
 import type { ApiCall } from "./api-call.ts";
 import { ApiError, apiErrorOf, badRequest } from "./api-error.ts";
 import { guardAgainstOtherSites } from "./browser-guard.ts";
+import { EventFormatter } from "./event-formatter.ts";
 import { history } from "./history-route.ts";
 import { grantLease, readLease, renewLease, revokeLease } from "./lease-routes.ts";
 import { Leases } from "./leases.ts";
@@ -40,6 +41,7 @@ const CONDITION_HEADERS = ["If-Match", "If-None-Match", "If-Unmodified-Since"];
 export const apiPlugin: ApiPlugin = async (app, { host }) => {
   const sessions = new SharedSessions(host);
   const leases = new Leases(host);
+  const eventFormatter = new EventFormatter();
   app.addHook("onClose", () => sessions.close());
   // The checks run before the body is read, so that only those who may write can send a large one.
   app.addHook("onRequest", async (request, reply) => {
@@ -64,7 +66,7 @@ export const apiPlugin: ApiPlugin = async (app, { host }) => {
           ? sessions.use(caller, ({ client }) => work(client))
           : leases.use(caller, lease, work);
       };
-      return run({ request, reply, host, caller, leases, withClient });
+      return run({ request, reply, host, caller, leases, eventFormatter, withClient });
     };
     // Base64 and JSON escapes make a body larger than the request that it represents.
     app.route({ method, url, handler, bodyLimit: 2 * host.requestBytesMax, exposeHeadRoute: false });

@@ -5,17 +5,15 @@ import { setIdleTimeout } from "../admin/http/request-body.ts";
 import { strictOptions, string } from "../base/arguments/index.ts";
 import { znodePath } from "../protocol/argument-schemas.ts";
 import {
-  type ChangeEvent,
   FEED_START_FORMS,
   FeedEndedError,
   type FeedPage,
   feedStartText,
   parseFeedStart,
 } from "../protocol/feed.ts";
-import { zxidText } from "../protocol/zxid.ts";
 import { type ApiCall, flag, isSet } from "./api-call.ts";
 import { apiErrorOf, badRequest } from "./api-error.ts";
-import { dataToJson, statToJson } from "./json-forms.ts";
+import type { EventFormatter } from "./event-formatter.ts";
 
 const QUERY = strictOptions({ path: znodePath.required(), recursive: flag, from: string.default("now") });
 
@@ -45,7 +43,7 @@ export async function watch(call: ApiCall): Promise<void> {
     const response = beginStream(call);
     if (start === "now" && isEventSource(call) && first.events.length === 0)
       response.write(positionText(first.from));
-    await stream(feed, first, response);
+    await stream(feed, first, response, call.eventFormatter);
   } catch (error) {
     const failure = apiErrorOf(error);
     // An EventSource gives up permanently after any status but 200, so transient errors are reported inside a stream.
@@ -75,7 +73,12 @@ function beginStream({ request, reply }: ApiCall): ServerResponse {
 }
 
 /** Takes a page from the feed only when the reader has taken the previous one. */
-async function stream(feed: OpenFeed, first: FeedPage, response: ServerResponse): Promise<void> {
+async function stream(
+  feed: OpenFeed,
+  first: FeedPage,
+  response: ServerResponse,
+  formatter: EventFormatter,
+): Promise<void> {
   const gone = new AbortController();
   response.once("close", () => {
     gone.abort();
@@ -84,7 +87,7 @@ async function stream(feed: OpenFeed, first: FeedPage, response: ServerResponse)
   let page = first;
   try {
     for (; ; page = await feed.next())
-      if (!response.write(pageText(page))) await once(response, "drain", { signal: gone.signal });
+      if (!response.write(pageText(page, formatter))) await once(response, "drain", { signal: gone.signal });
   } catch (error) {
     if (error instanceof FeedEndedError && !gone.signal.aborted) response.end(endText(error, page.from));
     else response.destroy();
@@ -92,8 +95,9 @@ async function stream(feed: OpenFeed, first: FeedPage, response: ServerResponse)
 }
 
 /** An id without data is not an event, but it moves the position from which an EventSource resumes. */
-function pageText({ events, from }: FeedPage): string {
-  return events.map(eventText).join("") + (events.at(-1)?.id === from ? "" : `id: ${from}\n\n`);
+function pageText({ events, from }: FeedPage, formatter: EventFormatter): string {
+  const text = events.map((event) => formatter.format(event)).join("");
+  return text + (events.at(-1)?.id === from ? "" : `id: ${from}\n\n`);
 }
 
 /**
@@ -106,35 +110,4 @@ function positionText(from: string): string {
 
 function endText({ code, message }: { code: string; message: string }, from: string): string {
   return `event: end\nid: ${from}\ndata: ${JSON.stringify({ code, message, from })}\n\n`;
-}
-
-function eventText(event: ChangeEvent): string {
-  return `id: ${event.id}\ndata: {"id":"${event.id}",${sharedFields(event)},"more":${event.more}}\n\n`;
-}
-
-const SHARED_CHARS_MAX = 4 * 1024 * 1024;
-/**
- * The JSON of the latest changes, which many readers get. The key is the Stat object, which is unique to each change.
- */
-let shared = { chars: 0, fields: new WeakMap<object, string>() };
-
-function sharedFields({ kind, path, zxid, time, data, stat, reason }: ChangeEvent): string {
-  // A redacted change has the same Stat as before, but no data.
-  const known = data && stat && shared.fields.get(stat);
-  if (known) return known;
-  const json = {
-    kind,
-    path,
-    zxid: zxidText(zxid),
-    time,
-    ...dataToJson(data),
-    stat: stat && statToJson(stat),
-    reason,
-  };
-  const fields = JSON.stringify(json).slice(1, -1);
-  if (stat === null || data === null) return fields;
-  if (shared.chars > SHARED_CHARS_MAX) shared = { chars: 0, fields: new WeakMap() };
-  shared.chars += fields.length;
-  shared.fields.set(stat, fields);
-  return fields;
 }
