@@ -1,3 +1,4 @@
+import { formatTable } from "../src/base/table.ts";
 import type { Metric } from "./metric.ts";
 import { median, medianRatio, pairRatios, ratio, spread } from "./statistics.ts";
 
@@ -151,28 +152,20 @@ const HEAD = ["", "Apache ZooKeeper", "Menagerie", "times better"];
 
 /** The table, as text. */
 export function renderTable(report: BenchReport): string {
-  const rows: (string[] | string)[] = [];
-  for (const workload of report.workloads) {
+  const head = "baseline" in report.machine ? HEAD.with(1, "baseline") : HEAD;
+  const sections = report.workloads.map((workload) => ({ workload, rows: workload.metrics.flatMap(rowsOf) }));
+  // All sections are laid out as one table, so that their columns line up.
+  const [headLine, ...lines] = formatTable([head, ...sections.flatMap(({ rows }) => rows)], {
+    rightAligned: [1, 2, 3],
+  });
+  const body = sections.flatMap(({ workload, rows }) => {
     const notes = notesOf(workload);
-    rows.push(
+    return [
+      "",
       notes === "" ? workload.title : `${workload.title}  [${notes}]`,
-      ...workload.metrics.flatMap(rowsOf),
-    );
-  }
-  const cells = [HEAD, ...rows.filter((row) => Array.isArray(row))];
-  const widths = HEAD.map((_, i) => Math.max(...cells.map((row) => row[i]!.length)));
-  const line = (row: readonly string[]): string =>
-    row
-      .map((text, i) => (i === 0 ? text.padEnd(widths[i]!) : text.padStart(widths[i]!)))
-      .join("  ")
-      .trimEnd();
-  const body = rows.map((row) => (Array.isArray(row) ? line(row) : `\n${row}`));
+      ...lines.splice(0, rows.length),
+    ];
+  });
   const machine = Object.entries(report.machine).map(([name, value]) => `${name}: ${value}`);
-  return [
-    ...machine,
-    "",
-    line("baseline" in report.machine ? HEAD.with(1, "baseline") : HEAD),
-    ...body,
-    "",
-  ].join("\n");
+  return [...machine, "", headLine, ...body, ""].join("\n");
 }
