@@ -15,7 +15,7 @@ async function bundle() {
       "bare-server": "bench/ceiling/bare-server.ts",
       "stall-probe": "bench/servers/stall-probe.ts",
       "metrics-server": "bench/metrics-server.ts",
-      witness: "bench/leader-changes/witness.ts",
+      "client-probe": "bench/leader-changes/client-probe.ts",
       measure: "bench/client/measure.ts",
     },
     outdir,

@@ -8,7 +8,7 @@ import { shown } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
 import { median } from "../statistics.ts";
 import { cost, type Measured, type Workload } from "../workloads.ts";
-import { COUNTS, Witnesses, type WitnessReport } from "./witnesses.ts";
+import { ClientProbes, COUNTS, type ProbeReport } from "./client-probes.ts";
 
 type Change = "kill" | "stop" | "transfer";
 
@@ -17,21 +17,21 @@ const SESSIONS_PER_LIBRARY = 2;
 const RUN_IN_MS = 200;
 
 const count = (name: string): Metric => ({ ...cost(name, "in all"), isCount: true });
-const totals = (sessions: readonly WitnessReport[]): number[] =>
+const totals = (sessions: readonly ProbeReport[]): number[] =>
   COUNTS.map((_, i) => sessions.reduce((sum, { counts }) => sum + counts[i]!, 0));
-const longestPause = (sessions: readonly WitnessReport[]): number =>
+const longestPause = (sessions: readonly ProbeReport[]): number =>
   Math.max(...sessions.map(({ pauseMs }) => pauseMs));
 
-async function prepare(context: BenchContext, name: SubjectName): Promise<[Cluster, Witnesses]> {
+async function prepare(context: BenchContext, name: SubjectName): Promise<[Cluster, ClientProbes]> {
   const shape = { servers: 3, settings: name === "menagerie" ? WITH_ADMIN_SERVER : {} };
   return [
     await context.keep(name, () => context.start(name, shape)),
-    await context.keep("witnesses", async () => new Witnesses(context.scratch)),
+    await context.keep("probes", async () => new ClientProbes(context.scratch)),
   ];
 }
 
 /** Our servers guarantee that these sessions are undisturbed, so print the logs if one was not. */
-function explain(cluster: Cluster, sessions: readonly WitnessReport[]): void {
+function explain(cluster: Cluster, sessions: readonly ProbeReport[]): void {
   const affected = sessions.filter(({ counts }) => counts.some((each) => each > 0));
   if (affected.length === 0) return;
   for (const { library, ports, counts } of affected)
@@ -43,21 +43,21 @@ async function changeLeader(
   context: BenchContext,
   name: SubjectName,
   change: Change,
-): Promise<WitnessReport[]> {
-  const [cluster, witnesses] = await prepare(context, name);
+): Promise<ProbeReport[]> {
+  const [cluster, probes] = await prepare(context, name);
   const { port } = await cluster.leader();
   const survivors = cluster.ports.filter((each) => change === "transfer" || each !== port);
-  for (let i = 0; i < SESSIONS_PER_LIBRARY; i++) await witnesses.open(survivors);
+  for (let i = 0; i < SESSIONS_PER_LIBRARY; i++) await probes.open(survivors);
   await wait(RUN_IN_MS);
   // The first calls of a session are slow for other reasons, so only their counts are kept.
-  const before = (await witnesses.report()).map((each) => ({ ...each, pauseMs: 0 }));
+  const before = (await probes.report()).map((each) => ({ ...each, pauseMs: 0 }));
   if (change === "transfer") {
     const { exitCode, text } = await transferCommand({ address: `127.0.0.1:${port}` });
     if (exitCode !== 0) throw new Error(text);
   } else await cluster.processAt(port)[change]();
-  const sessions = [...before, ...(await witnesses.report())];
+  const sessions = [...before, ...(await probes.report())];
   if (name === "menagerie") explain(cluster, sessions);
-  await witnesses.closeSessions();
+  await probes.closeSessions();
   await cluster.startStopped();
   shown(name, [longestPause(sessions), ...totals(sessions)]);
   return sessions;
@@ -67,7 +67,7 @@ async function measureChanges(context: BenchContext, change: Change, title: stri
   const { subjects, changes, apacheChanges } = context.options;
   const figures: Figures = {};
   for (const name of subjects) {
-    const rounds: WitnessReport[][] = [];
+    const rounds: ProbeReport[][] = [];
     const how = name === "apache" && change === "transfer" ? "stop" : change;
     while (rounds.length < (name === "apache" ? apacheChanges : changes))
       rounds.push(await changeLeader(context, name, how));
@@ -81,21 +81,21 @@ async function measureChanges(context: BenchContext, change: Change, title: stri
 
 /** Restarts each server once, the leader first. Each has one session of each library that uses no other server. */
 async function restartAll(context: BenchContext, name: SubjectName): Promise<number[]> {
-  const [cluster, witnesses] = await prepare(context, name);
+  const [cluster, probes] = await prepare(context, name);
   const { port: leader } = await cluster.leader();
-  for (const port of cluster.ports) await witnesses.open([port]);
-  const [own, others]: [WitnessReport[], WitnessReport[]] = [[], []];
+  for (const port of cluster.ports) await probes.open([port]);
+  const [own, others]: [ProbeReport[], ProbeReport[]] = [[], []];
   for (const port of [leader, ...cluster.ports.filter((each) => each !== leader)]) {
     await wait(RUN_IN_MS);
     await cluster.processAt(port).stop();
     await cluster.startStopped();
-    const sessions = await witnesses.report();
+    const sessions = await probes.report();
     const bystanders = sessions.filter(({ ports }) => !ports.includes(port));
     if (name === "menagerie") explain(cluster, bystanders);
     others.push(...bystanders);
     own.push(...sessions.filter(({ ports }) => ports.includes(port)));
   }
-  await witnesses.closeSessions();
+  await probes.closeSessions();
   // When its server restarts, a session loses its connection and pending calls, but never a write or an event.
   const firstAlwaysCounted = COUNTS.indexOf("lost or doubled writes");
   const counts = totals(others).map((sum, i) => sum + (i < firstAlwaysCounted ? 0 : totals(own)[i]!));

@@ -1,4 +1,4 @@
-import { COUNTS } from "../leader-changes/witnesses.ts";
+import { COUNTS } from "../leader-changes/client-probes.ts";
 import type { MetricReport } from "../report.ts";
 import type { StoredResult } from "./stored-results.ts";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { bundled, REPOSITORY } from "../paths.ts";
 
-/** What a witness counts, in the order of its report. The second and third apply to Curator only. */
+/** What a client probe counts, in the order of its report. The second and third apply to Curator only. */
 export const COUNTS = [
   "disconnects",
   "Curator SUSPENDED",
@@ -19,7 +19,7 @@ const SOURCES = join(REPOSITORY, "bench/leader-changes");
 const PEERS = join(REPOSITORY, ".cache/interop");
 
 /** What one session has observed since the last report. */
-export interface WitnessReport {
+export interface ProbeReport {
   readonly library: string;
   /** The client ports that the session may use. */
   readonly ports: readonly number[];
@@ -27,8 +27,8 @@ export interface WitnessReport {
   readonly counts: readonly number[];
 }
 
-/** One library's process. witness.ts describes the lines that it reads and writes. */
-class WitnessProcess {
+/** One library's process. client-probe.ts describes the lines that it reads and writes. */
+class ProbeProcess {
   readonly library: string;
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #lines: AsyncIterator<string>;
@@ -37,7 +37,7 @@ class WitnessProcess {
   constructor(library: string, program: string, ...args: string[]) {
     this.library = library;
     this.#child = spawn(program, args, { env: { ...process.env, PYTHONPATH: join(PEERS, "python") } });
-    // A witness that waits for a server does not notice the end of its input.
+    // A client probe that waits for a server does not notice the end of its input.
     process.once("exit", () => this.kill());
     this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
     this.#child.stderr.on("data", (text) => (this.#errors += text));
@@ -60,8 +60,8 @@ class WitnessProcess {
 }
 
 /** Apache's Java client, Curator with a LeaderLatch, kazoo and our client, each in a process that outlives its sessions. */
-export class Witnesses implements AsyncDisposable {
-  readonly #processes: readonly WitnessProcess[];
+export class ClientProbes implements AsyncDisposable {
+  readonly #processes: readonly ProbeProcess[];
   readonly #portsByPath = new Map<string, readonly number[]>();
 
   /** @param scratch a directory for the compiled Java program */
@@ -69,7 +69,7 @@ export class Witnesses implements AsyncDisposable {
     if (!["maven", "python"].every((name) => existsSync(join(PEERS, name))))
       throw new Error("Curator and kazoo are not installed; run: npm run test:interop -- --install-only");
     const classPath = `${scratch}:${PEERS}/maven/*`;
-    execFileSync("javac", ["-cp", classPath, "-d", scratch, join(SOURCES, "Witness.java")], {
+    execFileSync("javac", ["-cp", classPath, "-d", scratch, join(SOURCES, "ClientProbe.java")], {
       stdio: "pipe",
     });
     // The optimizing compiler would compete with the servers for the processors.
@@ -80,10 +80,10 @@ export class Witnesses implements AsyncDisposable {
     ];
     this.#processes = [
       ...["java", "curator"].map(
-        (name) => new WitnessProcess(name, "java", ...flags, "-cp", classPath, "Witness", name),
+        (name) => new ProbeProcess(name, "java", ...flags, "-cp", classPath, "ClientProbe", name),
       ),
-      new WitnessProcess("kazoo", "python3", join(SOURCES, "witness.py")),
-      new WitnessProcess("menagerie", process.execPath, bundled("witness")),
+      new ProbeProcess("kazoo", "python3", join(SOURCES, "client_probe.py")),
+      new ProbeProcess("menagerie", process.execPath, bundled("client-probe")),
     ];
   }
 
@@ -100,7 +100,7 @@ export class Witnesses implements AsyncDisposable {
   }
 
   /** Waits until every session works, and returns what each has observed since the last call. */
-  async report(): Promise<WitnessReport[]> {
+  async report(): Promise<ProbeReport[]> {
     const reports = this.#processes.map(async (each) =>
       (await each.send("report")).split(";").map((text) => {
         const [path, ...figures] = text.split(" ");

@@ -18,8 +18,8 @@ import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 
-/** The witness that uses Apache's client, or Curator with the argument `curator`. witness.ts describes the commands. */
-public class Witness extends Thread {
+/** The client probe that uses Apache's client, or Curator with the argument `curator`. client-probe.ts describes the commands. */
+public class ClientProbe extends Thread {
   private static final int WRITES = 4, REST_MS = 5, EVENT_TIMEOUT_MS = 5000, SESSION_MS = 30_000;
   private static final int PAUSE_US = 0, DISCONNECTS = 1, SUSPENDED = 2, LATCH = 3, FAILED = 4, WRONG = 5, MISSED = 6;
 
@@ -31,7 +31,7 @@ public class Witness extends Thread {
   private volatile long begun, succeeded;
   private int version, unknown;
 
-  Witness(String path, String servers, boolean usesCurator) throws Exception {
+  ClientProbe(String path, String servers, boolean usesCurator) throws Exception {
     this.path = path;
     if (usesCurator) {
       CuratorFramework curator = leadingCurator(servers);
@@ -128,17 +128,17 @@ public class Witness extends Thread {
   }
 
   public static void main(String[] args) throws Exception {
-    List<Witness> sessions = new ArrayList<>();
+    List<ClientProbe> sessions = new ArrayList<>();
     for (Scanner input = new Scanner(System.in); input.hasNextLine(); ) {
       String[] command = input.nextLine().split(" ");
       List<String> reports = new ArrayList<>();
       if (command[0].equals("open")) {
-        sessions.add(new Witness(command[1], command[2], args[0].equals("curator")));
+        sessions.add(new ClientProbe(command[1], command[2], args[0].equals("curator")));
       } else if (command[0].equals("report")) {
-        for (Witness session : sessions) reports.add(session.report());
+        for (ClientProbe session : sessions) reports.add(session.report());
       } else {
-        for (Witness session : sessions) session.isClosing = true;
-        for (Witness session : sessions) session.join();
+        for (ClientProbe session : sessions) session.isClosing = true;
+        for (ClientProbe session : sessions) session.join();
         sessions.clear();
       }
       System.out.println(reports.isEmpty() ? "ok" : String.join(";", reports));

@@ -1,4 +1,4 @@
-"""The witness that uses kazoo. witness.ts describes the commands."""
+"""The client probe that uses kazoo. client-probe.ts describes the commands."""
 import logging
 import sys
 import threading
