@@ -1,5 +1,5 @@
 import { type Client, connect } from "menagerie";
-import type { Stage } from "./stage.ts";
+import type { ExampleContext } from "./example-context.ts";
 
 /**
  * Joins a group and waits until it has `size` members. The member that completes the group creates a marker znode, so
@@ -22,7 +22,7 @@ async function joinAndWait(
   await complete;
 }
 
-export default async function barrierQueue({ servers, print }: Stage): Promise<void> {
+export default async function barrierQueue({ servers, print }: ExampleContext): Promise<void> {
   await using host = await connect(servers);
   await host.create("/table");
   const players = ["north", "east", "south", "west"];

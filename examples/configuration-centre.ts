@@ -1,5 +1,5 @@
 import { type Client, ConnectionError, connect, KeeperError, SessionExpiredError } from "menagerie";
-import { type Stage, text } from "./stage.ts";
+import { type ExampleContext, text } from "./example-context.ts";
 
 /** An application's configuration: a copy of the children of /config, kept up to date by one recursive watch. */
 class LiveConfiguration {
@@ -52,7 +52,7 @@ class LiveConfiguration {
   }
 }
 
-export default async function configurationCentre({ servers, print }: Stage): Promise<void> {
+export default async function configurationCentre({ servers, print }: ExampleContext): Promise<void> {
   await using operator = await connect(servers);
   await operator.create("/config");
   await operator.create("/config/database", { data: "db1.example:5432" });

@@ -1,5 +1,5 @@
 import { type Client, connect } from "menagerie";
-import { type Stage, text, unless } from "./stage.ts";
+import { type ExampleContext, text, unless } from "./example-context.ts";
 
 /**
  * Starts a machine, which communicates with the control room only through znodes. Its ephemeral znode serves as a
@@ -76,7 +76,7 @@ class ControlRoom {
   }
 }
 
-export default async function distributedNotification({ servers, print }: Stage): Promise<void> {
+export default async function distributedNotification({ servers, print }: ExampleContext): Promise<void> {
   const room = await ControlRoom.open(servers);
   const printUntil = async (end: string): Promise<void> => {
     for (const report of await room.reportsUntil(end)) print(report);

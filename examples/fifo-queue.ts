@@ -1,5 +1,5 @@
 import { type Client, connect, KeeperError } from "menagerie";
-import { type Stage, text } from "./stage.ts";
+import { type ExampleContext, text } from "./example-context.ts";
 
 /** A FIFO queue of sequential znodes. Each item is delivered to exactly one consumer. */
 class Queue {
@@ -45,7 +45,7 @@ class Queue {
   }
 }
 
-export default async function fifoQueue({ servers, print }: Stage): Promise<void> {
+export default async function fifoQueue({ servers, print }: ExampleContext): Promise<void> {
   await using producer = await connect(servers);
   await using consumer = await connect(servers);
   await using second = await connect(servers);

@@ -1,5 +1,5 @@
 import { type Client, connect } from "menagerie";
-import { type Stage, text, unless } from "./stage.ts";
+import { type ExampleContext, text, unless } from "./example-context.ts";
 
 /** Yields the list of live servers, first immediately and then whenever a server joins or leaves. */
 export async function* groups(zk: Client, signal?: AbortSignal): AsyncGenerator<string[]> {
@@ -26,7 +26,7 @@ async function list(zk: Client): Promise<string[]> {
 }
 
 /** `npm run example -- group-membership-client --servers HOST:PORT` */
-export default async function client({ servers, print, signal }: Stage): Promise<void> {
+export default async function client({ servers, print, signal }: ExampleContext): Promise<void> {
   await using zk = await connect(servers);
   for await (const group of groups(zk, signal)) print(`servers: ${group.join(" ") || "none"}`);
 }

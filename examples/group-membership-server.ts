@@ -1,5 +1,5 @@
 import { type Client, connect } from "menagerie";
-import { type Stage, unless } from "./stage.ts";
+import { type ExampleContext, unless } from "./example-context.ts";
 
 /** Creates the server's znode. If another session owns it, for example from an earlier run, waits until it is gone. */
 async function join(zk: Client, path: string, address: string): Promise<void> {
@@ -31,7 +31,7 @@ export async function joinGroup(servers: string, name: string, address: string):
 }
 
 /** `npm run example -- group-membership-server --servers HOST:PORT NAME ADDRESS` */
-export default async function server({ servers, print, args, signal }: Stage): Promise<void> {
+export default async function server({ servers, print, args, signal }: ExampleContext): Promise<void> {
   const [name = `server-${process.pid}`, address = "127.0.0.1:8080"] = args;
   await using zk = await joinGroup(servers, name, address);
   print(`${name} has joined; Ctrl-C ends it`);

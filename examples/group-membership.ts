@@ -1,10 +1,10 @@
 import { connect } from "menagerie";
+import type { ExampleContext } from "./example-context.ts";
 import { groups } from "./group-membership-client.ts";
 import { joinGroup } from "./group-membership-server.ts";
-import type { Stage } from "./stage.ts";
 
 /** Runs both programs together: servers join and leave, and a client prints the current list. */
-export default async function groupMembership({ servers, print }: Stage): Promise<void> {
+export default async function groupMembership({ servers, print }: ExampleContext): Promise<void> {
   await using client = await connect(servers);
   const lists = groups(client);
   const printNext = async (): Promise<void> => {

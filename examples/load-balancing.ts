@@ -1,5 +1,5 @@
 import { type Client, connect } from "menagerie";
-import { type Stage, text, unless } from "./stage.ts";
+import { type ExampleContext, text, unless } from "./example-context.ts";
 
 /**
  * A consumer of a topic whose partitions are divided among the live consumers. Each consumer sorts the same lists and
@@ -73,7 +73,7 @@ async function balanced(zk: Client, names: readonly string[]): Promise<Map<strin
   }
 }
 
-export default async function loadBalancing({ servers, print }: Stage): Promise<void> {
+export default async function loadBalancing({ servers, print }: ExampleContext): Promise<void> {
   await using zk = await connect(servers);
   await zk.ensurePath("/topic/consumers");
   await zk.ensurePath("/topic/owners");

@@ -1,5 +1,5 @@
 import { type Client, connect, KeeperError } from "menagerie";
-import { type Stage, text } from "./stage.ts";
+import { type ExampleContext, text } from "./example-context.ts";
 
 /** Resolves when there is no such znode. */
 async function gone(zk: Client, path: string): Promise<void> {
@@ -66,7 +66,7 @@ class OrderedLock {
   }
 }
 
-export default async function locks({ servers, print }: Stage): Promise<void> {
+export default async function locks({ servers, print }: ExampleContext): Promise<void> {
   await using one = await connect(servers);
   await using two = await connect(servers);
   await using three = await connect(servers);

@@ -1,5 +1,5 @@
 import { type Client, connect } from "menagerie";
-import { type Stage, text } from "./stage.ts";
+import { type ExampleContext, text } from "./example-context.ts";
 
 /**
  * One candidate in an election. Every candidate has an ephemeral sequential znode, and the one with the lowest number
@@ -43,7 +43,7 @@ async function gone(zk: Client, path: string): Promise<void> {
   });
 }
 
-export default async function masterElection({ servers, print }: Stage): Promise<void> {
+export default async function masterElection({ servers, print }: ExampleContext): Promise<void> {
   await using observer = await connect(servers);
   await observer.create("/election");
   const programs: { readonly name: string; readonly zk: Client; readonly reign: Promise<void> }[] = [];

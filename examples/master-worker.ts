@@ -1,13 +1,13 @@
 import { connect } from "menagerie";
+import type { ExampleContext } from "./example-context.ts";
 import { submit } from "./master-worker/client.ts";
 import { Master } from "./master-worker/master.ts";
 import { startWorker } from "./master-worker/worker.ts";
-import type { Stage } from "./stage.ts";
 
 const shout = async (task: string): Promise<string> => task.toUpperCase();
 
 /** Runs a master, workers and a client. A worker fails in the middle of a task, and later the master stops too. */
-export default async function masterWorker({ servers, print }: Stage): Promise<void> {
+export default async function masterWorker({ servers, print }: ExampleContext): Promise<void> {
   const master = await Master.start(servers);
   await using client = await connect(servers);
 

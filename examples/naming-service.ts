@@ -1,5 +1,5 @@
 import { type Client, connect, KeeperError } from "menagerie";
-import { type Stage, text } from "./stage.ts";
+import { type ExampleContext, text } from "./example-context.ts";
 
 /** Registers a name that nobody else has. False when it is taken. */
 async function register(zk: Client, name: string, address: string): Promise<boolean> {
@@ -24,7 +24,7 @@ async function uniqueNumber(zk: Client): Promise<number> {
   return Number(path.slice("/numbers/n-".length));
 }
 
-export default async function namingService({ servers, print }: Stage): Promise<void> {
+export default async function namingService({ servers, print }: ExampleContext): Promise<void> {
   await using zk = await connect(servers);
   await using other = await connect(servers);
   await zk.create("/names");

@@ -19,7 +19,9 @@ const TOGETHER = ["group-membership-client", "group-membership-server"];
 
 async function names() {
   const files = await readdir(EXAMPLES);
-  return files.filter((file) => file.endsWith(".ts") && file !== "stage.ts").map((file) => file.slice(0, -3));
+  return files
+    .filter((file) => file.endsWith(".ts") && file !== "example-context.ts")
+    .map((file) => file.slice(0, -3));
 }
 
 /** The example and `menagerie/testing` in one bundle, so that both have the same client. */
@@ -29,7 +31,7 @@ async function load(name) {
   try {
     await build({
       stdin: {
-        contents: `export { default as run } from "./examples/${name}.ts"; export { emptyPlace } from "./examples/stage.ts"; export { startTestServer } from "menagerie/testing";`,
+        contents: `export { default as run } from "./examples/${name}.ts"; export { emptyPlace } from "./examples/example-context.ts"; export { startTestServer } from "menagerie/testing";`,
         resolveDir: ROOT,
       },
       alias: {

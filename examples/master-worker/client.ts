@@ -1,5 +1,5 @@
 import type { Client } from "menagerie";
-import { text } from "../stage.ts";
+import { text } from "../example-context.ts";
 
 /** A task that a client has given to the system. */
 export interface Submitted {

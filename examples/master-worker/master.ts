@@ -1,5 +1,5 @@
 import { type Client, connect, KeeperError, op, type Watch } from "menagerie";
-import { text } from "../stage.ts";
+import { text } from "../example-context.ts";
 
 /**
  * The master of a master-worker system. It assigns tasks by moving them from /tasks to /assign/WORKER, and moves them

@@ -1,5 +1,5 @@
 import { type Client, connect, op } from "menagerie";
-import { text, unless } from "../stage.ts";
+import { text, unless } from "../example-context.ts";
 
 /** Executes a task. The result becomes the task's status. */
 export type Execute = (task: string) => Promise<string>;

@@ -1,10 +1,10 @@
-import { frameOf } from "../../test/interop/support/actor.ts";
 import {
   type HandshakeOptions,
   handshakeFrame,
   RawConnection,
 } from "../../test/interop/support/raw-connection.ts";
 import { ping, type WireRequest } from "../../test/interop/support/requests.ts";
+import { frameOf } from "../../test/interop/support/scenario-client.ts";
 
 /** How long a server may be silent before the run fails. */
 export const TIMEOUT_MS = 60_000;

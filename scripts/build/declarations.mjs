@@ -60,12 +60,12 @@ async function finish(out) {
       if (!name.endsWith(".d.ts")) continue;
       const written = await readFile(join(directory, name), "utf8");
       const text = written.replace(/^([ \t]*)(.*[;{]) (?=\/\*\*.*\*\/$)/gm, "$1$2\n$1");
-      const twin = text.replace(/(["']\.[^"'\n]*)\.js(?=["'])/g, "$1.cjs");
+      const commonJs = text.replace(/(["']\.[^"'\n]*)\.js(?=["'])/g, "$1.cjs");
       // An ES module can re-export the types of a CommonJS one, so the package holds them only once.
       if (directory === out)
         await writeFile(join(out, name), `export * from "./${name.replace(/\.d\.ts$/, ".cjs")}";\n`);
       else await rm(join(directory, name));
-      await writeFile(join(directory, name.replace(/\.d\.ts$/, ".d.cts")), twin);
+      await writeFile(join(directory, name.replace(/\.d\.ts$/, ".d.cts")), commonJs);
     }
   }
 }

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { emptyPlace } from "../../examples/stage.ts";
+import { emptyPlace } from "../../examples/example-context.ts";
 import * as recipes from "../../src/recipes/index.ts";
 import { startTestServer } from "../../src/testing/index.ts";
 import { EXAMPLES, runExample } from "../support/repository/examples.ts";
@@ -39,7 +39,7 @@ describe("an example can be rerun on the same server, with the same output", () 
 it("every example file belongs to a page, and every page to an example", () => {
   const shown = Object.values(EXAMPLES).flat();
   const files = readdirSync(new URL("../../examples", import.meta.url), { recursive: true }) as string[];
-  expect(files.filter((file) => file.endsWith(".ts") && file !== "stage.ts").sort()).toEqual(
+  expect(files.filter((file) => file.endsWith(".ts") && file !== "example-context.ts").sort()).toEqual(
     [...shown].sort(),
   );
   expect(readdirSync(docsPath("guides/examples")).sort()).toEqual(

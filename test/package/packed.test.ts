@@ -96,11 +96,11 @@ describe.each(Object.entries(nodes))("on the %s Node", (_, node) => {
       "names.cjs",
       `const aliases = { epochOf: "zxidHigh", counterOf: "zxidLow" };
       for (const entry of ["", "/protocol", "/recipes", "/server", "/testing"]) {
-        const twin = require(\`./node_modules/menagerie/dist\${entry || "/client"}.cjs\`);
+        const commonJs = require(\`./node_modules/menagerie/dist\${entry || "/client"}.cjs\`);
         import("menagerie" + entry).then((exported) => {
           for (const [name, value] of Object.entries(exported)) {
             const isRenamed = typeof value === "function" && value.name !== (aliases[name] ?? name);
-            if (isRenamed || value !== twin[name]) console.log(name, value.name);
+            if (isRenamed || value !== commonJs[name]) console.log(name, value.name);
           }
         });
       }`,
@@ -165,7 +165,7 @@ describe("types", () => {
 
 describe("bundlers", () => {
   /** Runs a bundle where no package is installed. */
-  async function play(bundle: string): Promise<string> {
+  async function runBundle(bundle: string): Promise<string> {
     const elsewhere = await Project.create();
     try {
       await elsewhere.copy(join(project.directory, bundle), "bundle");
@@ -194,13 +194,13 @@ describe("bundlers", () => {
       `${bundle}/package.json`,
       `{ "type": "${format === "esm" ? "module" : "commonjs"}" }`,
     );
-    expect(await play(bundle)).toBe(GREETING);
+    expect(await runBundle(bundle)).toBe(GREETING);
   });
 
   test.each(["hello.mjs", "hello.cjs"])("webpack: %s", async (program) => {
     const script = join(import.meta.dirname, "support/webpack.cjs");
     expect(await inProject(script, tools, `./${program}`, `webpack-${program}`)).toBe("");
-    expect(await play(`webpack-${program}`)).toBe(GREETING);
+    expect(await runBundle(`webpack-${program}`)).toBe(GREETING);
   });
 });
 

@@ -39,7 +39,7 @@ async function programs(language: "js" | "ts"): Promise<Map<string, string>> {
  * Runs programs sequentially in one process, each twice, because one run's leftovers must not disturb the next. It
  * stops at the first failure, since later programs could wait forever for its effects.
  */
-const PLAY = `
+const RUNNER = `
 for (const name of process.argv.slice(2)) {
   for (const time of ["first", "second"]) {
     try {
@@ -76,20 +76,20 @@ describe.each(Object.entries(nodes))("on the %s Node, twice on one server", (_, 
     for (const [name, program] of pages) {
       await project.write(`pages/${name}`, program.replaceAll("127.0.0.1:2181", server.connectString));
     }
-    await project.write("play.mjs", PLAY);
-    const output = await run(node, ["play.mjs", ...pages.keys()], { cwd: project.directory, node });
+    await project.write("runner.mjs", RUNNER);
+    const output = await run(node, ["runner.mjs", ...pages.keys()], { cwd: project.directory, node });
     expect(output).toContain("\nall have run\n");
   });
 
   test("every example runs with the package", async () => {
     const names = Object.keys(EXAMPLES);
     const lines = [
-      'import { emptyPlace } from "./examples/stage.ts";',
+      'import { emptyPlace } from "./examples/example-context.ts";',
       ...names.map((name, i) => `import example${i} from "./examples/${name}.ts";`),
       `const examples = Object.entries({ ${names.map((name, i) => `"${name}": example${i}`).join(", ")} });`,
       "const signal = new AbortController().signal;",
-      "for (const _time of [1, 2]) for (const [name, play] of examples)",
-      "  await play({ servers: await emptyPlace(process.argv[2]!, name), print: console.log, args: [], signal });",
+      "for (const _time of [1, 2]) for (const [name, example] of examples)",
+      "  await example({ servers: await emptyPlace(process.argv[2]!, name), print: console.log, args: [], signal });",
     ];
     await build({
       stdin: { contents: lines.join("\n"), resolveDir: ROOT, loader: "ts" },

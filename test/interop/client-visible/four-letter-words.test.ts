@@ -6,10 +6,10 @@ import {
   type SubjectKind,
   startSubject,
 } from "../../support/servers/apache.ts";
-import { Actor } from "../support/actor.ts";
 import { keysOf, mask } from "../support/four-letter-mask.ts";
 import { RawConnection } from "../support/raw-connection.ts";
 import { addWatch, create, exists, getChildren, getData } from "../support/requests.ts";
+import { ScenarioClient } from "../support/scenario-client.ts";
 import { SUBJECT } from "../support/suite.ts";
 import { Transcript } from "../support/transcript.ts";
 
@@ -37,15 +37,21 @@ const PEERS: readonly SubjectKind[] = (["apache-3.8", "apache-3.9"] as const).fi
  * Clients with ephemerals and watches of every kind, an idle one, one whose last write is rejected, and one whose only
  * watch has fired. They are the same on every subject.
  */
-async function populate(subject: Subject): Promise<Actor[]> {
+async function populate(subject: Subject): Promise<ScenarioClient[]> {
   const transcript = new Transcript(0n);
-  const actors: Actor[] = [];
+  const clients: ScenarioClient[] = [];
   for (const name of ["one", "two", "idle", "refused", "fired"]) {
-    const actor = new Actor(name, transcript, subject.port, await RawConnection.open(subject.port));
-    await actor.handshake({ timeoutMs: 30_000 });
-    actors.push(actor);
+    const client = new ScenarioClient(name, transcript, subject.port, await RawConnection.open(subject.port));
+    await client.handshake({ timeoutMs: 30_000 });
+    clients.push(client);
   }
-  const [one, two, , refused, fired] = actors as [Actor, Actor, Actor, Actor, Actor];
+  const [one, two, , refused, fired] = clients as [
+    ScenarioClient,
+    ScenarioClient,
+    ScenarioClient,
+    ScenarioClient,
+    ScenarioClient,
+  ];
   await one.call(create("/app"));
   await one.call(create("/app/e1", { flags: 1 }));
   await one.call(create("/app/e2", { flags: 1 }));
@@ -58,20 +64,20 @@ async function populate(subject: Subject): Promise<Actor[]> {
   await fired.call(exists("/soon", true));
   await one.call(create("/soon"));
   await refused.call(create("/soon"));
-  return actors;
+  return clients;
 }
 
 describe("four-letter words", () => {
   let subjects: Subject[] = [];
-  let actors: Actor[] = [];
+  let clients: ScenarioClient[] = [];
 
   beforeAll(async () => {
     subjects = await Promise.all([SUBJECT, ...PEERS].map((kind) => startSubject(kind)));
-    actors = (await Promise.all(subjects.map(populate))).flat();
+    clients = (await Promise.all(subjects.map(populate))).flat();
   });
 
   afterAll(async () => {
-    for (const actor of actors) actor.connection.destroy();
+    for (const client of clients) client.connection.destroy();
     await Promise.all(subjects.map((subject) => subject.dispose()));
   });
 

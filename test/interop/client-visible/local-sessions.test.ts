@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import type { SubjectKind } from "../../support/servers/apache.ts";
-import { Actor } from "../support/actor.ts";
 import { RawConnection } from "../support/raw-connection.ts";
 import { check, create, exists, getEphemerals, multi, setData } from "../support/requests.ts";
+import { ScenarioClient } from "../support/scenario-client.ts";
 import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
 import { Transcript } from "../support/transcript.ts";
 
@@ -13,7 +13,7 @@ const EPHEMERAL = { flags: 1 };
 /** What a client with a local session sees on one server. Zxids depend on the ensemble, so they are omitted. */
 async function seenAt(port: number): Promise<readonly string[]> {
   const transcript = new Transcript(0n);
-  const a = new Actor("a", transcript, port, await RawConnection.open(port));
+  const a = new ScenarioClient("a", transcript, port, await RawConnection.open(port));
   await a.handshake();
   await a.call(create("/n"));
   await a.call(create("/e", EPHEMERAL));

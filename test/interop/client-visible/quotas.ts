@@ -1,12 +1,12 @@
-import type { Actor } from "../support/actor.ts";
 import { create, getChildren, getData, multi, remove, setData } from "../support/requests.ts";
 import { type Scenario, scenario } from "../support/scenario.ts";
+import type { ScenarioClient } from "../support/scenario-client.ts";
 
 const QUOTA = "/zookeeper/quota/t";
 const LIMITS = `${QUOTA}/zookeeper_limits`;
 const STATS = `${QUOTA}/zookeeper_stats`;
 
-async function setQuota(a: Actor, limits: string): Promise<void> {
+async function setQuota(a: ScenarioClient, limits: string): Promise<void> {
   await a.call(create(QUOTA, { data: null }));
   await a.call(create(LIMITS, { data: limits }));
   await a.call(create(STATS, { data: "count=0,bytes=0" }));

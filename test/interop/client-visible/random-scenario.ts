@@ -1,6 +1,5 @@
 import type { Rng } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
-import type { Actor } from "../support/actor.ts";
 import {
   acl,
   addWatch,
@@ -28,10 +27,11 @@ import {
   type WireRequest,
   whoAmI,
 } from "../support/requests.ts";
-import { type Scenario, type Stage, scenario } from "../support/scenario.ts";
+import { type Scenario, type ScenarioContext, scenario } from "../support/scenario.ts";
+import type { ScenarioClient } from "../support/scenario-client.ts";
 
 const NAMES = ["a", "b", "c"];
-const ACTORS = ["one", "two", "three"];
+const CLIENT_NAMES = ["one", "two", "three"];
 
 /**
  * Generates requests that mostly succeed, often fail, and are occasionally nonsensical. A seed gives the same requests.
@@ -178,29 +178,34 @@ function batch(rng: SeededRandom): WireRequest[] {
 }
 
 /** The other kinds of step: connection and session events. */
-async function connectionEvent(t: Stage, rng: SeededRandom, actors: Actor[], index: number): Promise<void> {
-  const actor = actors[index]!;
+async function connectionEvent(
+  t: ScenarioContext,
+  rng: SeededRandom,
+  clients: ScenarioClient[],
+  index: number,
+): Promise<void> {
+  const client = clients[index]!;
   switch (rng.below(4)) {
     case 0:
       // One id only: two would be expanded in hash order.
-      await actor.call(auth("digest", "ann:pw"));
+      await client.call(auth("digest", "ann:pw"));
       break;
     case 1:
-      await actor.reconnect();
+      await client.reconnect();
       break;
     case 2:
       // Ephemerals are deleted in no particular order, so their events are unordered too.
-      await actor.call(
+      await client.call(
         { op: -11, label: "closeSession", body: Buffer.alloc(0) },
         { areEventsUnordered: true },
       );
-      for (const other of actors) {
-        if (other !== actor) await other.settle({ areEventsUnordered: true });
+      for (const other of clients) {
+        if (other !== client) await other.settle({ areEventsUnordered: true });
       }
-      actors[index] = await t.connect(`${actor.name}'`);
+      clients[index] = await t.connect(`${client.name}'`);
       break;
     default:
-      for (const other of actors) await other.settle();
+      for (const other of clients) await other.settle();
   }
 }
 
@@ -208,18 +213,19 @@ async function connectionEvent(t: Stage, rng: SeededRandom, actors: Actor[], ind
 export function randomScenario(seed: number, steps: number): Scenario {
   return scenario(`seed ${seed}, ${steps} steps`, async (t) => {
     const rng = new SeededRandom(seed);
-    const actors: Actor[] = [];
-    for (const name of ACTORS) actors.push(await t.connect(name));
+    const clients: ScenarioClient[] = [];
+    for (const name of CLIENT_NAMES) clients.push(await t.connect(name));
     for (let step = 0; step < steps; step++) {
-      const index = rng.below(actors.length);
+      const index = rng.below(clients.length);
       const roll = rng.below(100);
-      if (roll < 10) await actors[index]!.pipeline(batch(rng));
-      else if (roll < 50) await actors[index]!.call(rng.write());
-      else if (roll < 80) await actors[index]!.call(rng.read());
-      else if (roll < 94) await actors[index]!.call(rng.watch(t.transcript.zxidAt(BigInt(rng.below(steps)))));
-      else await connectionEvent(t, rng, actors, index);
+      if (roll < 10) await clients[index]!.pipeline(batch(rng));
+      else if (roll < 50) await clients[index]!.call(rng.write());
+      else if (roll < 80) await clients[index]!.call(rng.read());
+      else if (roll < 94)
+        await clients[index]!.call(rng.watch(t.transcript.zxidAt(BigInt(rng.below(steps)))));
+      else await connectionEvent(t, rng, clients, index);
     }
-    for (const actor of actors) await actor.settle();
-    await actors[0]!.call(getChildren2("/t"));
+    for (const client of clients) await client.settle();
+    await clients[0]!.call(getChildren2("/t"));
   });
 }

@@ -1,4 +1,3 @@
-import { frameOf } from "../support/actor.ts";
 import { Packer } from "../support/jute.ts";
 import { frame, handshakeFrame } from "../support/raw-connection.ts";
 import {
@@ -15,6 +14,7 @@ import {
   whoAmI,
 } from "../support/requests.ts";
 import { type Scenario, scenario } from "../support/scenario.ts";
+import { frameOf } from "../support/scenario-client.ts";
 
 /** Handshake, reconnect, take-over, expiry, special xids (client-protocol 2, 7). */
 export const SESSIONS: readonly Scenario[] = [

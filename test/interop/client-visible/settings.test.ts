@@ -1,4 +1,3 @@
-import { frameOf } from "../support/actor.ts";
 import { Packer } from "../support/jute.ts";
 import {
   acl,
@@ -16,6 +15,7 @@ import {
   whoAmI,
 } from "../support/requests.ts";
 import { scenario } from "../support/scenario.ts";
+import { frameOf } from "../support/scenario-client.ts";
 import { defineDifferentialSuite } from "../support/suite.ts";
 
 /** Options whose effect a client sees (client-protocol 6.7, 7.5; configuration 2 to 5). */

@@ -2,10 +2,10 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { COMMAND_NAMES } from "../../../src/admin/http/command-table.ts";
 import { OMITTED_METRICS } from "../../../src/metrics/omitted-metrics.ts";
 import { freePort, type Subject, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
-import { Actor } from "../support/actor.ts";
 import { type AdminReply, getCommand, shape } from "../support/admin-answers.ts";
 import { RawConnection } from "../support/raw-connection.ts";
 import { create, exists, getData } from "../support/requests.ts";
+import { ScenarioClient } from "../support/scenario-client.ts";
 import { SUBJECT } from "../support/suite.ts";
 import { Transcript } from "../support/transcript.ts";
 
@@ -15,7 +15,7 @@ const KINDS: readonly SubjectKind[] = [SUBJECT, "apache-3.9"];
 describe("AdminServer: the GET commands respond as in Apache 3.9", () => {
   const ports: number[] = [];
   let subjects: Subject[] = [];
-  const actors: Actor[] = [];
+  const clients: ScenarioClient[] = [];
 
   beforeAll(async () => {
     for (const _kind of KINDS) ports.push(await freePort());
@@ -25,17 +25,22 @@ describe("AdminServer: the GET commands respond as in Apache 3.9", () => {
       ),
     );
     for (const subject of subjects) {
-      const actor = new Actor("a", new Transcript(0n), subject.port, await RawConnection.open(subject.port));
-      await actor.handshake({ timeoutMs: 30_000 });
-      await actor.call(create("/e", { flags: 1 }));
-      await actor.call(getData("/e", true));
-      await actor.call(exists("/none", true));
-      actors.push(actor);
+      const client = new ScenarioClient(
+        "a",
+        new Transcript(0n),
+        subject.port,
+        await RawConnection.open(subject.port),
+      );
+      await client.handshake({ timeoutMs: 30_000 });
+      await client.call(create("/e", { flags: 1 }));
+      await client.call(getData("/e", true));
+      await client.call(exists("/none", true));
+      clients.push(client);
     }
   });
 
   afterAll(async () => {
-    for (const actor of actors) actor.connection.destroy();
+    for (const client of clients) client.connection.destroy();
     await Promise.all(subjects.map((subject) => subject.dispose()));
   });
 

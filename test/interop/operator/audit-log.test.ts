@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Subject, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
-import { Actor } from "../support/actor.ts";
 import { RawConnection } from "../support/raw-connection.ts";
 import {
   acl,
@@ -16,6 +15,7 @@ import {
   setAcl,
   setData,
 } from "../support/requests.ts";
+import { ScenarioClient } from "../support/scenario-client.ts";
 import { SUBJECT } from "../support/suite.ts";
 import { Transcript } from "../support/transcript.ts";
 
@@ -44,27 +44,27 @@ afterAll(async () => {
 /** Every kind of change and rejection, by a client with several identities. */
 async function act(subject: Subject): Promise<void> {
   const transcript = new Transcript(0n);
-  const actor = new Actor("one", transcript, subject.port, await RawConnection.open(subject.port));
-  await actor.handshake({ timeoutMs: 30_000 });
-  await actor.call(create("/plain"));
-  await actor.call(create("/plain"));
-  await actor.call(auth("digest", "super:super"), { xid: -4 });
-  await actor.call(create("/by-super"));
-  await actor.call(auth("digest", "bob:secret"), { xid: -4 });
-  for (const flags of [0, 1, 2, 3]) await actor.call(create(`/n${flags}-`, { flags }));
-  await actor.call(create("/container", { op: 19, flags: 4 }));
-  await actor.call(create("/ttl", { op: 21, flags: 5 }));
-  await actor.call(create("/none/s-", { flags: 2 }));
+  const client = new ScenarioClient("one", transcript, subject.port, await RawConnection.open(subject.port));
+  await client.handshake({ timeoutMs: 30_000 });
+  await client.call(create("/plain"));
+  await client.call(create("/plain"));
+  await client.call(auth("digest", "super:super"), { xid: -4 });
+  await client.call(create("/by-super"));
+  await client.call(auth("digest", "bob:secret"), { xid: -4 });
+  for (const flags of [0, 1, 2, 3]) await client.call(create(`/n${flags}-`, { flags }));
+  await client.call(create("/container", { op: 19, flags: 4 }));
+  await client.call(create("/ttl", { op: 21, flags: 5 }));
+  await client.call(create("/none/s-", { flags: 2 }));
   const secret = acl(1, "digest", "bob:fyVmFCwVbTJYrznoSu1koqYEYF0=");
-  await actor.call(setAcl("/plain", [secret, ...OPEN]));
-  await actor.call(setAcl("/plain", [acl(31, "auth", "")]));
-  await actor.call(setAcl("/none", [secret]));
-  await actor.call(setAcl("/n0-", [acl(31, "nonsense", "x")]));
-  await actor.call(setData("/plain"));
-  await actor.call(setData("/plain", "z", 77));
-  await actor.call(remove("/plain"));
-  await actor.call(remove("/plain"));
-  await actor.call(
+  await client.call(setAcl("/plain", [secret, ...OPEN]));
+  await client.call(setAcl("/plain", [acl(31, "auth", "")]));
+  await client.call(setAcl("/none", [secret]));
+  await client.call(setAcl("/n0-", [acl(31, "nonsense", "x")]));
+  await client.call(setData("/plain"));
+  await client.call(setData("/plain", "z", 77));
+  await client.call(remove("/plain"));
+  await client.call(remove("/plain"));
+  await client.call(
     multi(
       create("/m"),
       create("/m/s-", { flags: 2 }),
@@ -73,11 +73,11 @@ async function act(subject: Subject): Promise<void> {
       setData("/m"),
     ),
   );
-  await actor.call(multi(create("/m2"), create("/m2/ttl", { op: 21, flags: 5 }), remove("/n0-")));
-  await actor.call(multi(create("/m3"), remove("/none")));
-  await actor.call(reconfig("server.1=a:1:2;3", null, null));
-  await actor.call(create(LAST));
-  await actor.call(closeSession);
+  await client.call(multi(create("/m2"), create("/m2/ttl", { op: 21, flags: 5 }), remove("/n0-")));
+  await client.call(multi(create("/m3"), remove("/none")));
+  await client.call(reconfig("server.1=a:1:2;3", null, null));
+  await client.call(create(LAST));
+  await client.call(closeSession);
 }
 
 /** The lines without run-specific values. Identities and the ephemerals of one session are sorted. */

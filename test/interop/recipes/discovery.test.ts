@@ -6,7 +6,7 @@ it("service discovery is shared with Curator's x-discovery, both ways", async ()
   await using world = await startWorld("menagerie");
   const { zk } = world;
   const running = runPeer("discovery", world.address, "discovery", 1);
-  const play = async (): Promise<void> => {
+  const run = async (): Promise<void> => {
     await using discovery = await new ServiceDiscovery(zk, `${BASE}/services`).start();
     const own = { name: "node", id: "n1", address: "h", port: 80, payload: "N" };
     const parts = [
@@ -51,5 +51,5 @@ it("service discovery is shared with Curator's x-discovery, both ways", async ()
     await expect.poll(() => discovery.instances("java")).toEqual([]);
   };
   // Report whichever side fails first, because the other may wait for it forever.
-  await Promise.all([play(), running]);
+  await Promise.all([run(), running]);
 });

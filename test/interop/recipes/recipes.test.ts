@@ -8,14 +8,14 @@ const TEST_TIMEOUT_MS = TIMEOUT_MS + 60_000;
 describe.each(["menagerie", "apache-3.8"] as const)("recipes on %s, shared with", (kind) => {
   it.each([...KAZOO, ...CURATOR])(
     "$peer: $name",
-    async ({ name, peer, prepare, play }) => {
+    async ({ name, peer, prepare, run }) => {
       await using world = await startWorld(kind);
-      const match = { zk: world.zk, rounds: roundsOn(kind) };
-      await prepare?.(match);
-      const running = runPeer(peer, world.address, name, match.rounds);
+      const context = { zk: world.zk, rounds: roundsOn(kind) };
+      await prepare?.(context);
+      const running = runPeer(peer, world.address, name, context.rounds);
       // Report whichever side fails first, because the other may wait for it forever.
       await Promise.race([running, begin(world.zk)]);
-      await Promise.all([play({ ...match, peer: running }), running]);
+      await Promise.all([run({ ...context, peer: running }), running]);
     },
     TEST_TIMEOUT_MS,
   );

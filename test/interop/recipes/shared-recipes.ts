@@ -19,14 +19,14 @@ import {
   Semaphore,
   SetPartitioner,
 } from "../../../src/recipes/index.ts";
-import { appears, BASE, type Peer, section, tally, text } from "./shared-world.ts";
+import { appears, BASE, type Peer, readHolders, section, text } from "./shared-world.ts";
 
 const RECIPE = `${BASE}/recipe`;
 
 type Layout = "curator" | "kazoo";
 
 /** One run in which both sides use a recipe `rounds` times. `peer` settles when the other side has finished. */
-export interface Match {
+export interface RecipeContext {
   readonly zk: Client;
   readonly rounds: number;
   readonly peer: Promise<void>;
@@ -38,12 +38,12 @@ export interface SharedRecipe {
   readonly name: string;
   readonly peer: Peer;
   /** Runs before the peer starts. */
-  readonly prepare?: (match: Omit<Match, "peer">) => Promise<void>;
-  readonly play: (match: Match) => Promise<void>;
+  readonly prepare?: (context: Omit<RecipeContext, "peer">) => Promise<void>;
+  readonly run: (context: RecipeContext) => Promise<void>;
 }
 
 async function times(
-  { rounds }: Pick<Match, "rounds">,
+  { rounds }: Pick<RecipeContext, "rounds">,
   work: (round: number) => Promise<void>,
 ): Promise<void> {
   for (let round = 0; round < rounds; round++) await work(round);
@@ -53,7 +53,7 @@ async function times(
  * The critical section of one of our rounds. In the first rounds we stay until the peer has queued behind us, which
  * guarantees contention however long the peer takes to warm up.
  */
-async function contended({ zk, peer }: Match, round: number): Promise<void> {
+async function contended({ zk, peer }: RecipeContext, round: number): Promise<void> {
   let isPeerDone = false;
   const done = (): void => {
     isPeerDone = true;
@@ -67,19 +67,19 @@ async function contended({ zk, peer }: Match, round: number): Promise<void> {
 
 const CONTENDED_ROUNDS = 6;
 
-async function lock(match: Match, layout: Layout): Promise<void> {
-  const { zk } = match;
+async function lock(context: RecipeContext, layout: Layout): Promise<void> {
+  const { zk } = context;
   const shared = new Lock(zk, RECIPE, { layout, data: "node" });
-  await times(match, (round) => shared.run(() => contended(match, round)));
+  await times(context, (round) => shared.run(() => contended(context, round)));
 }
 
-async function readWrite(match: Match, layout: Layout): Promise<void> {
-  const { zk } = match;
+async function readWrite(context: RecipeContext, layout: Layout): Promise<void> {
+  const { zk } = context;
   const shared = new ReadWriteLock(zk, RECIPE, { layout });
-  await times(match, async (round) => {
+  await times(context, async (round) => {
     if (round % 2 === 0) {
       await using _writer = await shared.acquireWrite();
-      await contended(match, round);
+      await contended(context, round);
     } else {
       await using _reader = await shared.acquireRead();
       expect(await zk.exists(`${BASE}/inside`)).toBeNull();
@@ -87,12 +87,12 @@ async function readWrite(match: Match, layout: Layout): Promise<void> {
   });
 }
 
-async function semaphore(match: Match, layout: Layout): Promise<void> {
-  const { zk } = match;
+async function semaphore(context: RecipeContext, layout: Layout): Promise<void> {
+  const { zk } = context;
   const shared = new Semaphore(zk, RECIPE, { maxLeases: 2, layout });
   // Three of our tasks and one of the peer's compete for two leases.
   const task = (): Promise<void> =>
-    times(match, async () => {
+    times(context, async () => {
       await using _lease = await shared.acquire();
       const own = await zk.create(`${BASE}/holders/n-`, { mode: "ephemeral-sequential" });
       const { children } = await zk.children(`${BASE}/holders`);
@@ -102,9 +102,9 @@ async function semaphore(match: Match, layout: Layout): Promise<void> {
   await Promise.all([task(), task(), task()]);
 }
 
-async function barrier(match: Match): Promise<void> {
-  const { zk } = match;
-  await times(match, async (round) => {
+async function barrier(context: RecipeContext): Promise<void> {
+  const { zk } = context;
+  await times(context, async (round) => {
     const shared = new Barrier(zk, `${RECIPE}/${round}`);
     if (round % 2 === 0) {
       await zk.create(`${BASE}/opened-${round}`);
@@ -122,13 +122,13 @@ async function barrier(match: Match): Promise<void> {
  */
 const ensureBase = ({ zk }: { readonly zk: Client }): Promise<void> => zk.ensurePath(RECIPE);
 
-async function closeBarriers(match: Omit<Match, "peer">): Promise<void> {
-  await times(match, (round) => new Barrier(match.zk, `${RECIPE}/${round}`).close());
+async function closeBarriers(context: Omit<RecipeContext, "peer">): Promise<void> {
+  await times(context, (round) => new Barrier(context.zk, `${RECIPE}/${round}`).close());
 }
 
-async function doubleBarrier(match: Match, layout: Layout): Promise<void> {
-  const { zk } = match;
-  await times(match, async (round) => {
+async function doubleBarrier(context: RecipeContext, layout: Layout): Promise<void> {
+  const { zk } = context;
+  await times(context, async (round) => {
     await zk.create(`${BASE}/entered-n-${round}`);
     const shared = new DoubleBarrier(zk, `${RECIPE}/${round}`, { members: 2, layout });
     await shared.enter();
@@ -139,30 +139,32 @@ async function doubleBarrier(match: Match, layout: Layout): Promise<void> {
   });
 }
 
-async function queue(match: Match, options: QueueOptions): Promise<void> {
-  const { zk } = match;
+async function queue(context: RecipeContext, options: QueueOptions): Promise<void> {
+  const { zk } = context;
   const [from, to] = [new Queue(zk, `${BASE}/to-node`, options), new Queue(zk, `${BASE}/to-peer`, options)];
-  const putting = times(match, async (round) => {
+  const putting = times(context, async (round) => {
     await to.put(String(round));
   });
-  await times(match, async (round) => expect(text(await from.take())).toBe(String(round)));
+  await times(context, async (round) => expect(text(await from.take())).toBe(String(round)));
   await putting;
 }
 
-async function priorityQueue(match: Match): Promise<void> {
-  const { zk } = match;
+async function priorityQueue(context: RecipeContext): Promise<void> {
+  const { zk } = context;
   await appears(zk, `${BASE}/all-put`);
   const from = new PriorityQueue(zk, `${BASE}/to-node`, { layout: "curator" });
-  await times(match, async (round) => expect(text(await from.take())).toBe(String(match.rounds - 1 - round)));
+  await times(context, async (round) =>
+    expect(text(await from.take())).toBe(String(context.rounds - 1 - round)),
+  );
 }
 
-async function lockingQueue(match: Match): Promise<void> {
-  const { zk } = match;
+async function lockingQueue(context: RecipeContext): Promise<void> {
+  const { zk } = context;
   const [from, to] = [new LockingQueue(zk, `${BASE}/to-node`), new LockingQueue(zk, `${BASE}/to-peer`)];
-  const putting = times(match, async (round) => {
+  const putting = times(context, async (round) => {
     await to.put(String(round));
   });
-  await times(match, async (round) => {
+  await times(context, async (round) => {
     const item = await from.take();
     expect(text(item.data)).toBe(String(round));
     expect(await item.consume()).toBe(true);
@@ -170,43 +172,43 @@ async function lockingQueue(match: Match): Promise<void> {
   await putting;
 }
 
-async function counter(match: Match, layout: Layout): Promise<void> {
-  const { zk } = match;
+async function counter(context: RecipeContext, layout: Layout): Promise<void> {
+  const { zk } = context;
   const shared = new Counter(zk, RECIPE, { layout });
-  await times(match, async () => {
+  await times(context, async () => {
     await shared.add(1);
   });
-  await match.peer;
-  expect(await shared.get()).toBe(2 * match.rounds);
+  await context.peer;
+  expect(await shared.get()).toBe(2 * context.rounds);
 }
 
-async function atomicLong(match: Match): Promise<void> {
-  const { zk } = match;
+async function atomicLong(context: RecipeContext): Promise<void> {
+  const { zk } = context;
   const shared = new AtomicLong(zk, RECIPE);
-  await times(match, async () => {
+  await times(context, async () => {
     await shared.increment();
   });
-  await match.peer;
-  expect(await shared.get()).toBe(BigInt(2 * match.rounds));
+  await context.peer;
+  expect(await shared.get()).toBe(BigInt(2 * context.rounds));
 }
 
-async function latch(match: Match): Promise<void> {
-  const { zk } = match;
-  await times(match, async (round) => {
+async function latch(context: RecipeContext): Promise<void> {
+  const { zk } = context;
+  await times(context, async (round) => {
     await using own = new LeaderLatch(zk, RECIPE, { id: "node" }).start();
     await own.lead();
-    await contended(match, round);
+    await contended(context, round);
   });
 }
 
-async function selector(match: Match, layout: Layout): Promise<void> {
-  const { zk } = match;
+async function selector(context: RecipeContext, layout: Layout): Promise<void> {
+  const { zk } = context;
   let round = 0;
   const own = new LeaderSelector(zk, RECIPE, { id: "node", layout });
-  await own.run(() => contended(match, round++), { terms: match.rounds });
+  await own.run(() => contended(context, round++), { terms: context.rounds });
 }
 
-async function party({ zk }: Match): Promise<void> {
+async function party({ zk }: RecipeContext): Promise<void> {
   await using _party = await new Party(zk, RECIPE, { identifier: "node" }).join();
   await using shallow = await new Party(zk, `${BASE}/shallow`, {
     identifier: "node",
@@ -218,7 +220,7 @@ async function party({ zk }: Match): Promise<void> {
   await zk.create(`${BASE}/goodbye`);
 }
 
-async function group({ zk }: Match): Promise<void> {
+async function group({ zk }: RecipeContext): Promise<void> {
   await using member = await new GroupMember(zk, RECIPE, "node", { payload: "N" }).start();
   await appears(zk, `${BASE}/seen`);
   expect(text(member.members().get("curator"))).toBe("C");
@@ -230,14 +232,14 @@ async function takeLease({ zk }: { readonly zk: Client }): Promise<void> {
   expect(await lease.obtain()).toBeGreaterThan(Date.now());
 }
 
-async function lease({ zk, peer }: Match): Promise<void> {
+async function lease({ zk, peer }: RecipeContext): Promise<void> {
   await peer;
   expect(
     await new Lease(zk, `${BASE}/other`, { holder: "node", durationMs: 600_000 }).obtain(),
   ).toBeUndefined();
 }
 
-async function partitioner({ zk }: Match): Promise<void> {
+async function partitioner({ zk }: RecipeContext): Promise<void> {
   const options = { items: ["a", "b", "c", "d"], identifier: "node", settleMs: 1000 };
   await using own = new SetPartitioner(zk, RECIPE, options).start();
   await appears(zk, `${BASE}/seen`);
@@ -251,11 +253,11 @@ async function partitioner({ zk }: Match): Promise<void> {
  */
 type Exclusive = "all" | "everySecond";
 
-const counted = (play: SharedRecipe["play"], exclusive: Exclusive = "all"): SharedRecipe["play"] => {
-  return async (match) => {
-    await Promise.all([play(match), match.peer]);
-    const seen = await tally(match.zk);
-    expect(seen).toHaveLength(2 * (exclusive === "all" ? match.rounds : Math.ceil(match.rounds / 2)));
+const counted = (run: SharedRecipe["run"], exclusive: Exclusive = "all"): SharedRecipe["run"] => {
+  return async (context) => {
+    await Promise.all([run(context), context.peer]);
+    const seen = await readHolders(context.zk);
+    expect(seen).toHaveLength(2 * (exclusive === "all" ? context.rounds : Math.ceil(context.rounds / 2)));
     // The sides really contended: they alternated in the critical section.
     const changes = [...seen].filter((who, i) => i > 0 && who !== seen[i - 1]).length;
     expect(changes).toBeGreaterThanOrEqual(CONTENDED_ROUNDS / 2);
@@ -264,44 +266,48 @@ const counted = (play: SharedRecipe["play"], exclusive: Exclusive = "all"): Shar
 
 /** The recipes shared with Curator's programs. */
 export const CURATOR: readonly SharedRecipe[] = [
-  { name: "lock", peer: "curator", play: counted((match) => lock(match, "curator")) },
+  { name: "lock", peer: "curator", run: counted((context) => lock(context, "curator")) },
   {
     name: "readWrite",
     peer: "curator",
-    play: counted((match) => readWrite(match, "curator"), "everySecond"),
+    run: counted((context) => readWrite(context, "curator"), "everySecond"),
   },
-  { name: "semaphore", peer: "curator", play: (match) => semaphore(match, "curator") },
-  { name: "selector", peer: "curator", play: counted((match) => selector(match, "curator")) },
-  { name: "latch", peer: "curator", play: counted(latch) },
-  { name: "barrier", peer: "curator", prepare: closeBarriers, play: barrier },
-  { name: "doubleBarrier", peer: "curator", play: (match) => doubleBarrier(match, "curator") },
-  { name: "simpleQueue", peer: "curator", play: (match) => queue(match, { layout: "zookeeper" }) },
-  { name: "queue", peer: "curator", play: (match) => queue(match, { layout: "curator" }) },
-  { name: "priorityQueue", peer: "curator", play: priorityQueue },
-  { name: "counter", peer: "curator", play: (match) => counter(match, "curator") },
-  { name: "atomicLong", peer: "curator", play: atomicLong },
-  { name: "group", peer: "curator", play: group },
+  { name: "semaphore", peer: "curator", run: (context) => semaphore(context, "curator") },
+  { name: "selector", peer: "curator", run: counted((context) => selector(context, "curator")) },
+  { name: "latch", peer: "curator", run: counted(latch) },
+  { name: "barrier", peer: "curator", prepare: closeBarriers, run: barrier },
+  { name: "doubleBarrier", peer: "curator", run: (context) => doubleBarrier(context, "curator") },
+  { name: "simpleQueue", peer: "curator", run: (context) => queue(context, { layout: "zookeeper" }) },
+  { name: "queue", peer: "curator", run: (context) => queue(context, { layout: "curator" }) },
+  { name: "priorityQueue", peer: "curator", run: priorityQueue },
+  { name: "counter", peer: "curator", run: (context) => counter(context, "curator") },
+  { name: "atomicLong", peer: "curator", run: atomicLong },
+  { name: "group", peer: "curator", run: group },
 ];
 
 /** The recipes shared with kazoo's programs. */
 export const KAZOO: readonly SharedRecipe[] = [
-  { name: "lock", peer: "kazoo", play: counted((match) => lock(match, "kazoo")) },
+  { name: "lock", peer: "kazoo", run: counted((context) => lock(context, "kazoo")) },
   {
     name: "lock_of_both",
     peer: "kazoo",
     prepare: ensureBase,
-    play: counted((match) => lock(match, "curator")),
+    run: counted((context) => lock(context, "curator")),
   },
-  { name: "read_write", peer: "kazoo", play: counted((match) => readWrite(match, "kazoo"), "everySecond") },
-  { name: "semaphore", peer: "kazoo", play: (match) => semaphore(match, "kazoo") },
-  { name: "election", peer: "kazoo", play: counted((match) => selector(match, "kazoo")) },
-  { name: "barrier", peer: "kazoo", prepare: closeBarriers, play: barrier },
-  { name: "double_barrier", peer: "kazoo", play: (match) => doubleBarrier(match, "kazoo") },
-  { name: "queue", peer: "kazoo", play: (match) => queue(match, { layout: "kazoo" }) },
-  { name: "locking_queue", peer: "kazoo", play: lockingQueue },
-  { name: "counter", peer: "kazoo", play: (match) => counter(match, "kazoo") },
-  { name: "counter_of_curator", peer: "kazoo", play: (match) => counter(match, "curator") },
-  { name: "party", peer: "kazoo", play: party },
-  { name: "lease", peer: "kazoo", prepare: takeLease, play: lease },
-  { name: "partitioner", peer: "kazoo", play: partitioner },
+  {
+    name: "read_write",
+    peer: "kazoo",
+    run: counted((context) => readWrite(context, "kazoo"), "everySecond"),
+  },
+  { name: "semaphore", peer: "kazoo", run: (context) => semaphore(context, "kazoo") },
+  { name: "election", peer: "kazoo", run: counted((context) => selector(context, "kazoo")) },
+  { name: "barrier", peer: "kazoo", prepare: closeBarriers, run: barrier },
+  { name: "double_barrier", peer: "kazoo", run: (context) => doubleBarrier(context, "kazoo") },
+  { name: "queue", peer: "kazoo", run: (context) => queue(context, { layout: "kazoo" }) },
+  { name: "locking_queue", peer: "kazoo", run: lockingQueue },
+  { name: "counter", peer: "kazoo", run: (context) => counter(context, "kazoo") },
+  { name: "counter_of_curator", peer: "kazoo", run: (context) => counter(context, "curator") },
+  { name: "party", peer: "kazoo", run: party },
+  { name: "lease", peer: "kazoo", prepare: takeLease, run: lease },
+  { name: "partitioner", peer: "kazoo", run: partitioner },
 ];

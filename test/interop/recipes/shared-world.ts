@@ -107,7 +107,7 @@ export async function section(zk: Client): Promise<void> {
 }
 
 /** The holders of the critical section, in order: `n` for us, `k` for kazoo, `c` for Curator. */
-export async function tally(zk: Client): Promise<string> {
+export async function readHolders(zk: Client): Promise<string> {
   return text((await zk.get(`${BASE}/count`)).data);
 }
 

@@ -22,11 +22,11 @@ const NOISE = /^yield:zookeeper_process returned an error: -4 /;
  * is paused meanwhile. Our server must serve every connection that it accepts, so its client keeps running.
  */
 async function restart(subject: Subject, client: ChildProcess, isCrash: boolean): Promise<void> {
-  const isForgetful = subject.kind !== "menagerie";
-  if (isForgetful) client.kill("SIGSTOP");
+  const ignoresEarlyConnections = subject.kind !== "menagerie";
+  if (ignoresEarlyConnections) client.kill("SIGSTOP");
   await (isCrash ? subject.kill() : subject.stop());
   await subject.start();
-  if (isForgetful) client.kill("SIGCONT");
+  if (ignoresEarlyConnections) client.kill("SIGCONT");
 }
 
 /**

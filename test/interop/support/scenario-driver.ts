@@ -29,7 +29,7 @@ export class ScenarioDriver {
     const connection = await RawConnection.open(port);
     connection.send(handshakeFrame({}));
     const answer = await connection.next();
-    if (typeof answer === "string") throw new Error(`handshake of the stagehand: ${answer}`);
+    if (typeof answer === "string") throw new Error(`handshake of the scenario driver: ${answer}`);
     const driver = new ScenarioDriver(connection);
     await driver.sendRequest(auth("digest", "super:secret"));
     return driver;
@@ -65,7 +65,7 @@ export class ScenarioDriver {
     await this.sendRequest(setAcl("/"));
   }
 
-  async setStage(): Promise<void> {
+  async prepare(): Promise<void> {
     await this.clear();
     const { err } = await this.sendRequest(create("/t", { data: "" }));
     if (err !== 0) throw new Error(`create /t: error ${err}`);

@@ -1,7 +1,7 @@
 import type { Subject } from "../../support/servers/apache.ts";
-import { Actor } from "./actor.ts";
 import { type HandshakeOptions, RawConnection } from "./raw-connection.ts";
 import { closeSession } from "./requests.ts";
+import { ScenarioClient } from "./scenario-client.ts";
 import { ScenarioDriver } from "./scenario-driver.ts";
 import { type Step, Transcript } from "./transcript.ts";
 
@@ -9,55 +9,55 @@ import { type Step, Transcript } from "./transcript.ts";
 export const SUPER_DIGEST = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";
 
 /** The context of a scenario: its own znode `/t`, and any number of clients. */
-export interface Stage {
+export interface ScenarioContext {
   readonly subject: Subject;
   readonly transcript: Transcript;
   /** A client with a fresh session. */
-  connect(name: string, options?: HandshakeOptions): Promise<Actor>;
+  connect(name: string, options?: HandshakeOptions): Promise<ScenarioClient>;
   /** A client whose handshake has not been sent yet. */
-  open(name: string): Promise<Actor>;
+  open(name: string): Promise<ScenarioClient>;
 }
 
 export interface Scenario {
   readonly name: string;
-  readonly play: (stage: Stage) => Promise<void>;
+  readonly run: (context: ScenarioContext) => Promise<void>;
 }
 
-export function scenario(name: string, play: (stage: Stage) => Promise<void>): Scenario {
-  return { name, play };
+export function scenario(name: string, run: (context: ScenarioContext) => Promise<void>): Scenario {
+  return { name, run };
 }
 
-async function endSession(actor: Actor): Promise<void> {
-  if (actor.sessionId === 0n || actor.isSessionClosed) {
-    actor.connection.destroy();
+async function endSession(client: ScenarioClient): Promise<void> {
+  if (client.sessionId === 0n || client.isSessionClosed) {
+    client.connection.destroy();
     return;
   }
-  if (actor.connection.isClosed) await actor.reconnect();
-  await actor.call(closeSession);
-  actor.connection.destroy();
+  if (client.connection.isClosed) await client.reconnect();
+  await client.call(closeSession);
+  client.connection.destroy();
 }
 
 /** Runs one scenario on one server, restores the server's state, and returns what its clients saw. */
-export async function play(each: Scenario, subject: Subject): Promise<readonly Step[]> {
+export async function runScenario(each: Scenario, subject: Subject): Promise<readonly Step[]> {
   const driver = await ScenarioDriver.enter(subject.port);
-  await driver.setStage();
+  await driver.prepare();
   const transcript = new Transcript(await driver.lastZxid());
-  const actors: Actor[] = [];
-  const open = async (name: string): Promise<Actor> => {
-    const actor = new Actor(name, transcript, subject.port, await RawConnection.open(subject.port));
-    actors.push(actor);
-    return actor;
+  const clients: ScenarioClient[] = [];
+  const open = async (name: string): Promise<ScenarioClient> => {
+    const client = new ScenarioClient(name, transcript, subject.port, await RawConnection.open(subject.port));
+    clients.push(client);
+    return client;
   };
-  const connect = async (name: string, options: HandshakeOptions = {}): Promise<Actor> => {
-    const actor = await open(name);
-    await actor.handshake(options);
-    return actor;
+  const connect = async (name: string, options: HandshakeOptions = {}): Promise<ScenarioClient> => {
+    const client = await open(name);
+    await client.handshake(options);
+    return client;
   };
   try {
-    await each.play({ subject, transcript, open, connect });
+    await each.run({ subject, transcript, open, connect });
     return [...transcript.steps];
   } finally {
-    for (const actor of actors) await endSession(actor);
+    for (const client of clients) await endSession(client);
     await driver.clear();
     await driver.leave();
   }

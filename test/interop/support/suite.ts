@@ -8,7 +8,7 @@ import {
 } from "../../support/servers/apache.ts";
 import { DIVERGENCES, GENERAL_DIVERGENCES } from "../client-visible/divergences.ts";
 import { Comparison, explain } from "./compare.ts";
-import { play, type Scenario, SUPER_DIGEST } from "./scenario.ts";
+import { runScenario, type Scenario, SUPER_DIGEST } from "./scenario.ts";
 
 /** The server under test. Another kind validates the suite itself (INTEROP_SUBJECT=apache-3.9). */
 export const SUBJECT: SubjectKind = (process.env.INTEROP_SUBJECT as SubjectKind | undefined) ?? "menagerie";
@@ -55,7 +55,7 @@ export function defineDifferentialSuite(
 
     for (const each of scenarios) {
       test(each.name, async () => {
-        const [ours, ...others] = await Promise.all(subjects.map((subject) => play(each, subject)));
+        const [ours, ...others] = await Promise.all(subjects.map((subject) => runScenario(each, subject)));
         expect(ours!.length).toBeGreaterThan(0);
         const problems: string[] = [];
         for (const [index, theirs] of others.entries()) {

@@ -1,4 +1,4 @@
-import type { Stage } from "../../../examples/stage.ts";
+import type { ExampleContext } from "../../../examples/example-context.ts";
 
 /** Every example, and the files that its page shows, in this order. */
 export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
@@ -22,7 +22,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
 /** Runs an example against a server, and resolves with its output. */
 export async function runExample(name: string, servers: string): Promise<string> {
   const example = (await import(`../../../examples/${name}.ts`)) as {
-    default: (stage: Stage) => Promise<void>;
+    default: (context: ExampleContext) => Promise<void>;
   };
   let output = "";
   const print = (line: string): void => {

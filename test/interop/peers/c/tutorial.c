@@ -10,7 +10,7 @@
 #include <zookeeper/zookeeper.h>
 #endif
 
-enum { PATIENCE_S = 30, EVENTS_MAX = 64 };
+enum { TIMEOUT_S = 30, EVENTS_MAX = 64 };
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
@@ -36,7 +36,7 @@ static void watcher(zhandle_t *zh, int type, int state, const char *path, void *
 static void wait_for(const int *counter, int count, const char *what) {
   struct timespec deadline;
   clock_gettime(CLOCK_REALTIME, &deadline);
-  deadline.tv_sec += PATIENCE_S;
+  deadline.tv_sec += TIMEOUT_S;
   pthread_mutex_lock(&mutex);
   while (*counter < count) {
     if (pthread_cond_timedwait(&changed, &mutex, &deadline) != 0) {

@@ -25,7 +25,7 @@ import org.apache.zookeeper.CreateMode;
 
 /** Apache Curator's framework and recipes: what they see, one fact per line. */
 public final class CuratorTour {
-    private static final int PATIENCE_S = 30;
+    private static final int TIMEOUT_S = 30;
     private final CuratorFramework one;
     private final CuratorFramework two;
 
@@ -52,7 +52,7 @@ public final class CuratorTour {
         tour.restart();
         tour.one.close();
         tour.two.close();
-        Say.line("done");
+        Output.line("done");
         System.exit(0);
     }
 
@@ -63,43 +63,43 @@ public final class CuratorTour {
     }
 
     private void framework() throws Exception {
-        Say.line("create", one.create().creatingParentsIfNeeded().forPath("/deep/er/node", "x".getBytes()));
-        Say.line("containers", one.create().creatingParentContainersIfNeeded().forPath("/cont/ainer/leaf"));
+        Output.line("create", one.create().creatingParentsIfNeeded().forPath("/deep/er/node", "x".getBytes()));
+        Output.line("containers", one.create().creatingParentContainersIfNeeded().forPath("/cont/ainer/leaf"));
         String guarded = one.create().withProtection().withMode(CreateMode.EPHEMERAL_SEQUENTIAL).forPath("/p");
-        Say.line("protected", guarded.matches("/_c_[0-9a-f-]+-p0{9}\\d"));
-        Say.line("ttl", one.create().withTtl(60_000).withMode(CreateMode.PERSISTENT_WITH_TTL).forPath("/ttl"));
-        Say.line("data", one.getData().forPath("/deep/er/node"));
+        Output.line("protected", guarded.matches("/_c_[0-9a-f-]+-p0{9}\\d"));
+        Output.line("ttl", one.create().withTtl(60_000).withMode(CreateMode.PERSISTENT_WITH_TTL).forPath("/ttl"));
+        Output.line("data", one.getData().forPath("/deep/er/node"));
         for (CuratorTransactionResult result : one.transaction().forOperations(
             one.transactionOp().create().forPath("/tx", "1".getBytes()),
             one.transactionOp().setData().forPath("/tx", "2".getBytes()),
             one.transactionOp().check().withVersion(1).forPath("/tx"))) {
-            Say.line("transaction", result.getType(), result.getForPath(), result.getError());
+            Output.line("transaction", result.getType(), result.getForPath(), result.getError());
         }
         one.delete().deletingChildrenIfNeeded().forPath("/deep");
-        Say.line("deleted", one.checkExists().forPath("/deep"));
+        Output.line("deleted", one.checkExists().forPath("/deep"));
     }
 
     private void locks() throws Exception {
         InterProcessMutex first = new InterProcessMutex(one, "/lock");
         InterProcessMutex second = new InterProcessMutex(two, "/lock");
         first.acquire();
-        Say.line("second must wait", second.acquire(100, TimeUnit.MILLISECONDS));
+        Output.line("second must wait", second.acquire(100, TimeUnit.MILLISECONDS));
         first.release();
-        Say.line("second gets it", second.acquire(PATIENCE_S, TimeUnit.SECONDS));
-        Say.line("participants", second.getParticipantNodes().size());
+        Output.line("second gets it", second.acquire(TIMEOUT_S, TimeUnit.SECONDS));
+        Output.line("participants", second.getParticipantNodes().size());
         second.release();
         InterProcessReadWriteLock shared = new InterProcessReadWriteLock(one, "/rw");
-        InterProcessReadWriteLock rival = new InterProcessReadWriteLock(two, "/rw");
+        InterProcessReadWriteLock contender = new InterProcessReadWriteLock(two, "/rw");
         shared.readLock().acquire();
-        Say.line("two readers", rival.readLock().acquire(PATIENCE_S, TimeUnit.SECONDS));
-        rival.readLock().release();
-        Say.line("no writer beside", rival.writeLock().acquire(100, TimeUnit.MILLISECONDS));
+        Output.line("two readers", contender.readLock().acquire(TIMEOUT_S, TimeUnit.SECONDS));
+        contender.readLock().release();
+        Output.line("no writer beside", contender.writeLock().acquire(100, TimeUnit.MILLISECONDS));
         shared.readLock().release();
-        Say.line("writer alone", rival.writeLock().acquire(PATIENCE_S, TimeUnit.SECONDS));
-        rival.writeLock().release();
+        Output.line("writer alone", contender.writeLock().acquire(TIMEOUT_S, TimeUnit.SECONDS));
+        contender.writeLock().release();
         InterProcessSemaphoreV2 semaphore = new InterProcessSemaphoreV2(one, "/semaphore", 2);
         var leases = semaphore.acquire(2);
-        Say.line("third lease", semaphore.acquire(100, TimeUnit.MILLISECONDS));
+        Output.line("third lease", semaphore.acquire(100, TimeUnit.MILLISECONDS));
         semaphore.returnAll(leases);
     }
 
@@ -107,53 +107,53 @@ public final class CuratorTour {
         LeaderLatch first = new LeaderLatch(one, "/leader", "one");
         LeaderLatch second = new LeaderLatch(two, "/leader", "two");
         first.start();
-        must(first.await(PATIENCE_S, TimeUnit.SECONDS), "first leads");
+        must(first.await(TIMEOUT_S, TimeUnit.SECONDS), "first leads");
         second.start();
-        Say.line("leader", second.getLeader().getId(), second.hasLeadership());
+        Output.line("leader", second.getLeader().getId(), second.hasLeadership());
         first.close();
-        must(second.await(PATIENCE_S, TimeUnit.SECONDS), "second leads");
-        Say.line("then", second.getLeader().getId());
+        must(second.await(TIMEOUT_S, TimeUnit.SECONDS), "second leads");
+        Output.line("then", second.getLeader().getId());
         second.close();
     }
 
     private void barriers() throws Exception {
         DistributedBarrier barrier = new DistributedBarrier(one, "/barrier");
         barrier.setBarrier();
-        Say.line("held", new DistributedBarrier(two, "/barrier").waitOnBarrier(100, TimeUnit.MILLISECONDS));
+        Output.line("held", new DistributedBarrier(two, "/barrier").waitOnBarrier(100, TimeUnit.MILLISECONDS));
         barrier.removeBarrier();
-        Say.line("free", new DistributedBarrier(two, "/barrier").waitOnBarrier(PATIENCE_S, TimeUnit.SECONDS));
+        Output.line("free", new DistributedBarrier(two, "/barrier").waitOnBarrier(TIMEOUT_S, TimeUnit.SECONDS));
         Thread peer = new Thread(() -> {
             try {
-                DistributedDoubleBarrier rival = new DistributedDoubleBarrier(two, "/double", 2);
-                rival.enter();
-                rival.leave();
+                DistributedDoubleBarrier contender = new DistributedDoubleBarrier(two, "/double", 2);
+                contender.enter();
+                contender.leave();
             } catch (Exception error) {
                 throw new IllegalStateException(error);
             }
         });
         peer.start();
         DistributedDoubleBarrier mine = new DistributedDoubleBarrier(one, "/double", 2);
-        Say.line("entered", mine.enter(PATIENCE_S, TimeUnit.SECONDS));
-        Say.line("left", mine.leave(PATIENCE_S, TimeUnit.SECONDS));
+        Output.line("entered", mine.enter(TIMEOUT_S, TimeUnit.SECONDS));
+        Output.line("left", mine.leave(TIMEOUT_S, TimeUnit.SECONDS));
         peer.join();
     }
 
     private void counters() throws Exception {
         DistributedAtomicLong total = new DistributedAtomicLong(one, "/total", new RetryNTimes(10, 10));
         total.add(40L);
-        Say.line("atomic", new DistributedAtomicLong(two, "/total", new RetryNTimes(10, 10)).add(2L).postValue());
+        Output.line("atomic", new DistributedAtomicLong(two, "/total", new RetryNTimes(10, 10)).add(2L).postValue());
         SharedCount count = new SharedCount(one, "/count", 7);
         count.start();
         count.setCount(8);
         SharedCount seen = new SharedCount(two, "/count", 0);
         seen.start();
-        Say.line("shared", seen.getCount());
+        Output.line("shared", seen.getCount());
         count.close();
         seen.close();
         SimpleDistributedQueue queue = new SimpleDistributedQueue(one, "/queue");
         queue.offer("a".getBytes());
         queue.offer("b".getBytes());
-        Say.line("queue", queue.take(), queue.poll(PATIENCE_S, TimeUnit.SECONDS), queue.poll());
+        Output.line("queue", queue.take(), queue.poll(TIMEOUT_S, TimeUnit.SECONDS), queue.poll());
     }
 
     @SuppressWarnings("deprecation")
@@ -162,10 +162,10 @@ public final class CuratorTour {
         BlockingQueue<String> changes = new LinkedBlockingQueue<>();
         NodeCache node = new NodeCache(two, "/cached");
         node.start(true);
-        node.getListenable().addListener(() -> changes.add(Say.show(
+        node.getListenable().addListener(() -> changes.add(Output.show(
             node.getCurrentData() == null ? null : node.getCurrentData().getData())));
         one.setData().forPath("/cached", "1".getBytes());
-        Say.line("node cache", changes.poll(PATIENCE_S, TimeUnit.SECONDS));
+        Output.line("node cache", changes.poll(TIMEOUT_S, TimeUnit.SECONDS));
         node.close();
         CountDownLatch ready = new CountDownLatch(1);
         BlockingQueue<String> events = new LinkedBlockingQueue<>();
@@ -178,14 +178,14 @@ public final class CuratorTour {
         cache.listenable().addListener(org.apache.curator.framework.recipes.cache.CuratorCacheListener.builder()
             .forInitialized(ready::countDown).build());
         cache.start();
-        must(ready.await(PATIENCE_S, TimeUnit.SECONDS), "cache ready");
+        must(ready.await(TIMEOUT_S, TimeUnit.SECONDS), "cache ready");
         // One after the other: the cache reads what an event names, so it may see two quick changes as one.
         one.create().forPath("/cached/a", "a".getBytes());
-        Say.line("cache", events.poll(PATIENCE_S, TimeUnit.SECONDS));
+        Output.line("cache", events.poll(TIMEOUT_S, TimeUnit.SECONDS));
         one.setData().forPath("/cached/a", "b".getBytes());
-        Say.line("cache", events.poll(PATIENCE_S, TimeUnit.SECONDS));
+        Output.line("cache", events.poll(TIMEOUT_S, TimeUnit.SECONDS));
         one.delete().forPath("/cached/a");
-        Say.line("cache", events.poll(PATIENCE_S, TimeUnit.SECONDS));
+        Output.line("cache", events.poll(TIMEOUT_S, TimeUnit.SECONDS));
         cache.close();
         TreeCache tree = new TreeCache(two, "/cached");
         CountDownLatch filled = new CountDownLatch(1);
@@ -195,25 +195,25 @@ public final class CuratorTour {
             }
         });
         tree.start();
-        must(filled.await(PATIENCE_S, TimeUnit.SECONDS), "tree cache filled");
-        Say.line("tree cache", tree.getCurrentData("/cached").getData());
+        must(filled.await(TIMEOUT_S, TimeUnit.SECONDS), "tree cache filled");
+        Output.line("tree cache", tree.getCurrentData("/cached").getData());
         tree.close();
     }
 
     private void restart() throws Exception {
         PersistentNode node = new PersistentNode(one, CreateMode.EPHEMERAL, false, "/alive", "yes".getBytes());
         node.start();
-        must(node.waitForInitialCreate(PATIENCE_S, TimeUnit.SECONDS), "persistent node");
+        must(node.waitForInitialCreate(TIMEOUT_S, TimeUnit.SECONDS), "persistent node");
         InterProcessMutex lock = new InterProcessMutex(one, "/kept-lock");
         lock.acquire();
-        Say.line("@restart");
+        Output.line("@restart");
         new BufferedReader(new InputStreamReader(System.in)).readLine();
-        Say.line("after restart", two.getData().forPath("/alive"), lock.isAcquiredInThisProcess());
-        InterProcessMutex rival = new InterProcessMutex(two, "/kept-lock");
-        Say.line("still locked", rival.acquire(100, TimeUnit.MILLISECONDS));
+        Output.line("after restart", two.getData().forPath("/alive"), lock.isAcquiredInThisProcess());
+        InterProcessMutex contender = new InterProcessMutex(two, "/kept-lock");
+        Output.line("still locked", contender.acquire(100, TimeUnit.MILLISECONDS));
         lock.release();
-        Say.line("then free", rival.acquire(PATIENCE_S, TimeUnit.SECONDS));
-        rival.release();
+        Output.line("then free", contender.acquire(TIMEOUT_S, TimeUnit.SECONDS));
+        contender.release();
         node.close();
     }
 }

@@ -25,12 +25,12 @@ public final class AsyncTour {
         new AsyncTour().everyCall(zk);
         new AsyncTour().manyWrites(zk);
         zk.close();
-        Say.line("done");
+        Output.line("done");
         System.exit(0);
     }
 
     private void note(String call, int rc, String path, Object value) {
-        answers.add(call + " " + Code.get(rc) + " " + path + " " + Say.show(value));
+        answers.add(call + " " + Code.get(rc) + " " + path + " " + Output.show(value));
         left.countDown();
     }
 
@@ -39,7 +39,7 @@ public final class AsyncTour {
             throw new IllegalStateException("answers missing after " + answers);
         }
         for (String answer : answers) {
-            Say.line(answer);
+            Output.line(answer);
         }
     }
 
@@ -48,7 +48,7 @@ public final class AsyncTour {
         zk.create("/a", new byte[] {65}, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT,
             (rc, path, ctx, name) -> note("create", rc, path, name), null);
         zk.create("/a/2", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT_SEQUENTIAL,
-            (rc, path, ctx, name, stat) -> note("create2", rc, path, name + " " + Say.stat(stat)), null);
+            (rc, path, ctx, name, stat) -> note("create2", rc, path, name + " " + Output.stat(stat)), null);
         zk.create("/a/ttl", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT_WITH_TTL,
             (rc, path, ctx, name, stat) -> note("createTTL", rc, path, name), null, 9999);
         zk.create("/a/c", null, Ids.OPEN_ACL_UNSAFE, CreateMode.CONTAINER,
@@ -61,11 +61,11 @@ public final class AsyncTour {
         zk.setData("/a", new byte[] {66}, 0, (rc, path, ctx, stat) -> note("setData", rc, path, stat), null);
         zk.setData("/a", new byte[] {66}, 0, (rc, path, ctx, stat) -> note("setData", rc, path, stat), null);
         zk.getData("/a", false, (rc, path, ctx, data, stat) -> note("getData", rc, path, data), null);
-        zk.getChildren("/a", false, (rc, path, ctx, names) -> note("getChildren", rc, path, Say.sorted(names)),
+        zk.getChildren("/a", false, (rc, path, ctx, names) -> note("getChildren", rc, path, Output.sorted(names)),
             null);
         zk.getChildren("/a", false,
-            (rc, path, ctx, names, stat) -> note("getChildren2", rc, path, Say.stat(stat)), null);
-        zk.getACL("/a", null, (rc, path, ctx, acl, stat) -> note("getACL", rc, path, Say.acls(acl)), null);
+            (rc, path, ctx, names, stat) -> note("getChildren2", rc, path, Output.stat(stat)), null);
+        zk.getACL("/a", null, (rc, path, ctx, acl, stat) -> note("getACL", rc, path, Output.acls(acl)), null);
         zk.setACL("/a", Ids.OPEN_ACL_UNSAFE, 0, (rc, path, ctx, stat) -> note("setACL", rc, path, stat), null);
         zk.sync("/a", (rc, path, ctx) -> note("sync", rc, path, ""), null);
         zk.getAllChildrenNumber("/a", (rc, path, ctx, number) -> note("getAllChildrenNumber", rc, path, number),
@@ -97,6 +97,6 @@ public final class AsyncTour {
             }, null);
         }
         report();
-        Say.line("version", zk.exists("/a", false).getVersion());
+        Output.line("version", zk.exists("/a", false).getVersion());
     }
 }

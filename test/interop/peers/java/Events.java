@@ -5,7 +5,7 @@ import org.apache.zookeeper.Watcher;
 
 /** Collects events and waits for them; the connection's own events are kept apart. */
 final class Events implements Watcher {
-    private static final long PATIENCE_MS = 30_000;
+    private static final long TIMEOUT_MS = 30_000;
     private final List<String> seen = new ArrayList<>();
     private final List<Event.KeeperState> states = new ArrayList<>();
 
@@ -21,7 +21,7 @@ final class Events implements Watcher {
 
     /** The events so far, once there are at least {@code count}; then the list starts anew. */
     synchronized List<String> take(int count) throws InterruptedException {
-        long deadline = System.currentTimeMillis() + PATIENCE_MS;
+        long deadline = System.currentTimeMillis() + TIMEOUT_MS;
         while (seen.size() < count) {
             long left = deadline - System.currentTimeMillis();
             if (left <= 0) {
@@ -35,7 +35,7 @@ final class Events implements Watcher {
     }
 
     synchronized void awaitState(Event.KeeperState wanted) throws InterruptedException {
-        long deadline = System.currentTimeMillis() + PATIENCE_MS;
+        long deadline = System.currentTimeMillis() + TIMEOUT_MS;
         while (!states.contains(wanted)) {
             long left = deadline - System.currentTimeMillis();
             if (left <= 0) {

@@ -25,16 +25,16 @@ from kazoo.recipe.watchers import ChildrenWatch, DataWatch
 from kazoo.security import ACL, Id, make_acl, make_digest_acl
 
 ADDRESS = sys.argv[1]
-PATIENCE = 30
+TIMEOUT_S = 30
 
 
-def say(*words):
+def report(*words):
     print(*words, flush=True)
 
 
 def client(**options):
     zk = KazooClient(hosts=ADDRESS, timeout=options.pop("timeout", 10), **options)
-    zk.start(timeout=PATIENCE)
+    zk.start(timeout=TIMEOUT_S)
     return zk
 
 
@@ -50,37 +50,37 @@ def stat_of(stat):
 
 
 def basics(zk):
-    say("create", zk.create("/app", b"hello"))
-    say("create makepath", zk.create("/app/a/b/c", b"deep", makepath=True))
-    say("create sequence", zk.create("/app/seq-", b"", sequence=True))
-    say("create ephemeral sequence", zk.create("/app/es-", b"", ephemeral=True, sequence=True))
+    report("create", zk.create("/app", b"hello"))
+    report("create makepath", zk.create("/app/a/b/c", b"deep", makepath=True))
+    report("create sequence", zk.create("/app/seq-", b"", sequence=True))
+    report("create ephemeral sequence", zk.create("/app/es-", b"", ephemeral=True, sequence=True))
     path, stat = zk.create("/app/with-stat", b"12345", include_data=True)
-    say("create2", path, stat_of(stat))
-    say("exists again", error_of(zk.create, "/app"))
-    say("no parent", error_of(zk.create, "/none/x"))
+    report("create2", path, stat_of(stat))
+    report("exists again", error_of(zk.create, "/app"))
+    report("no parent", error_of(zk.create, "/none/x"))
     zk.create("/app/eph", b"", ephemeral=True)
-    say("below ephemeral", error_of(zk.create, "/app/eph/x"))
+    report("below ephemeral", error_of(zk.create, "/app/eph/x"))
     data, stat = zk.get("/app")
-    say("get", data, stat_of(stat))
-    say("get missing", error_of(zk.get, "/none"))
-    say("set", stat_of(zk.set("/app", b"v1")))
-    say("set v1", stat_of(zk.set("/app", b"v2", version=1)))
-    say("set wrong version", error_of(zk.set, "/app", b"v3", version=1))
-    say("exists", stat_of(zk.exists("/app")), zk.exists("/none"))
-    say("children", sorted(zk.get_children("/app")))
+    report("get", data, stat_of(stat))
+    report("get missing", error_of(zk.get, "/none"))
+    report("set", stat_of(zk.set("/app", b"v1")))
+    report("set v1", stat_of(zk.set("/app", b"v2", version=1)))
+    report("set wrong version", error_of(zk.set, "/app", b"v3", version=1))
+    report("exists", stat_of(zk.exists("/app")), zk.exists("/none"))
+    report("children", sorted(zk.get_children("/app")))
     children, stat = zk.get_children("/app", include_data=True)
-    say("children2", len(children), stat_of(stat))
-    say("sync", zk.sync("/app"))
-    say("delete not empty", error_of(zk.delete, "/app"))
-    say("delete wrong version", error_of(zk.delete, "/app/with-stat", version=7))
+    report("children2", len(children), stat_of(stat))
+    report("sync", zk.sync("/app"))
+    report("delete not empty", error_of(zk.delete, "/app"))
+    report("delete wrong version", error_of(zk.delete, "/app/with-stat", version=7))
     zk.delete("/app/with-stat", version=0)
-    say("delete missing", error_of(zk.delete, "/app/with-stat"))
+    report("delete missing", error_of(zk.delete, "/app/with-stat"))
     zk.ensure_path("/app/x/y/z")
     zk.delete("/app/x", recursive=True)
-    say("deleted recursively", zk.exists("/app/x"))
+    report("deleted recursively", zk.exists("/app/x"))
     unicode_path = "/app/čšž"
     zk.create(unicode_path, "ž".encode())
-    say("unicode", zk.get(unicode_path)[0].decode(), unicode_path.split("/")[-1] in zk.get_children("/app"))
+    report("unicode", zk.get(unicode_path)[0].decode(), unicode_path.split("/")[-1] in zk.get_children("/app"))
 
 
 def watches(zk, other):
@@ -94,7 +94,7 @@ def watches(zk, other):
 
     def wait_for(count):
         with arrived:
-            if not arrived.wait_for(lambda: len(seen) >= count, PATIENCE):
+            if not arrived.wait_for(lambda: len(seen) >= count, TIMEOUT_S):
                 raise SystemExit(f"only {seen} of {count} events came")
 
     zk.exists("/w", watch=watcher)
@@ -112,7 +112,7 @@ def watches(zk, other):
     zk.get("/w", watch=watcher)
     other.delete("/w")
     wait_for(5)
-    say("events", seen)
+    report("events", seen)
     values = []
     done = threading.Event()
 
@@ -135,9 +135,9 @@ def watches(zk, other):
     other.create("/dw", b"first")
     other.set("/dw", b"last")
     other.create("/cw/done")
-    if not (done.wait(PATIENCE) and enough.wait(PATIENCE)):
+    if not (done.wait(TIMEOUT_S) and enough.wait(TIMEOUT_S)):
         raise SystemExit("the standing watches did not see the end")
-    say("DataWatch", values[0], values[-1], "ChildrenWatch", sets[0], sets[-1])
+    report("DataWatch", values[0], values[-1], "ChildrenWatch", sets[0], sets[-1])
 
 
 def transactions(zk):
@@ -148,27 +148,27 @@ def transactions(zk):
     t.create("/tx/s-", sequence=True)
     t.delete("/tx/s-0000000000")
     results = t.commit()
-    say("transaction", [r if isinstance(r, (str, bool)) else stat_of(r) for r in results])
+    report("transaction", [r if isinstance(r, (str, bool)) else stat_of(r) for r in results])
     t = zk.transaction()
     t.create("/tx/a")
     t.check("/tx", 99)
     t.delete("/tx")
     results = t.commit()
-    say("rolled back", [type(r).__name__ for r in results], zk.exists("/tx/a"))
-    say("classes", isinstance(results[0], RolledBackError), isinstance(results[1], BadVersionError))
+    report("rolled back", [type(r).__name__ for r in results], zk.exists("/tx/a"))
+    report("classes", isinstance(results[0], RolledBackError), isinstance(results[1], BadVersionError))
 
 
 def acls(zk, other):
     zk.add_auth("digest", "ann:pw")
     zk.create("/secret", b"s", acl=[make_digest_acl("ann", "pw", all=True), make_acl("world", "anyone", read=False)])
-    say("acl own", zk.get("/secret")[0])
-    say("acl other", error_of(other.get, "/secret"), error_of(other.set, "/secret", b""))
+    report("acl own", zk.get("/secret")[0])
+    report("acl other", error_of(other.get, "/secret"), error_of(other.set, "/secret", b""))
     own, stat = zk.get_acls("/secret")
-    say("get_acls", [(a.perms, a.id.scheme, a.id.id) for a in own], stat_of(stat))
-    say("bad acl", error_of(zk.create, "/bad", b"", acl=[ACL(31, Id("nope", "x"))]))
+    report("get_acls", [(a.perms, a.id.scheme, a.id.id) for a in own], stat_of(stat))
+    report("bad acl", error_of(zk.create, "/bad", b"", acl=[ACL(31, Id("nope", "x"))]))
     zk.set_acls("/secret", [make_acl("world", "anyone", all=True)])
-    say("set_acls", other.get("/secret")[0])
-    say("exceptions", [e.__name__ for e in (NoAuthError, InvalidACLError, NodeExistsError, NoNodeError, NotEmptyError, NoChildrenForEphemeralsError)])
+    report("set_acls", other.get("/secret")[0])
+    report("exceptions", [e.__name__ for e in (NoAuthError, InvalidACLError, NodeExistsError, NoNodeError, NotEmptyError, NoChildrenForEphemeralsError)])
 
 
 def recipes(zk, other):
@@ -186,34 +186,34 @@ def recipes(zk, other):
     thread.start()
     while len(lock.contenders()) < 2:
         pass
-    say("contenders", lock.contenders())
+    report("contenders", lock.contenders())
     order.append("first lets go")
     lock.release()
-    thread.join(PATIENCE)
-    say("lock", order)
+    thread.join(TIMEOUT_S)
+    report("lock", order)
     counter = zk.Counter("/counter")
     counter += 5
     counter -= 2
-    say("counter", counter.value)
+    report("counter", counter.value)
     queue = zk.LockingQueue("/queue")
     queue.put_all([b"1", b"2"])
-    first = queue.get(PATIENCE)
+    first = queue.get(TIMEOUT_S)
     queue.consume()
-    say("queue", first, len(queue))
+    report("queue", first, len(queue))
     election = zk.Election("/election", "me")
-    election.run(lambda: say("elected", election.contenders()))
+    election.run(lambda: report("elected", election.contenders()))
     barrier = zk.DoubleBarrier("/double", 2)
     peer = threading.Thread(target=lambda: (other.DoubleBarrier("/double", 2).enter(),))
     peer.start()
     barrier.enter()
-    peer.join(PATIENCE)
-    say("barrier entered", len(zk.get_children("/double")) > 1)
+    peer.join(TIMEOUT_S)
+    report("barrier entered", len(zk.get_children("/double")) > 1)
     party = zk.Party("/party", "me")
     party.join()
-    say("party", len(party))
+    report("party", len(party))
     semaphore = zk.Semaphore("/semaphore", max_leases=2)
     with semaphore:
-        say("semaphore", len(semaphore.lease_holders()))
+        report("semaphore", len(semaphore.lease_holders()))
 
 
 def expiry(zk):
@@ -233,8 +233,8 @@ def expiry(zk):
     stat = zk.exists("/dying", watch=lambda event: gone.set())
     os.kill(child.pid, signal.SIGKILL)
     child.wait()
-    say("right after the kill", stat is not None and not gone.is_set())
-    say("gone after expiry", gone.wait(PATIENCE), zk.exists("/dying"))
+    report("right after the kill", stat is not None and not gone.is_set())
+    report("gone after expiry", gone.wait(TIMEOUT_S), zk.exists("/dying"))
 
 
 def restart(zk):
@@ -251,20 +251,20 @@ def restart(zk):
     session = zk.client_id[0]
     zk.create("/kept", b"kept")
     zk.create("/kept-eph", b"", ephemeral=True)
-    say("@restart")
+    report("@restart")
     sys.stdin.readline()
-    if not back.wait(PATIENCE):
+    if not back.wait(TIMEOUT_S):
         raise SystemExit("no reconnection after the restart")
-    say("states", states, "same session", zk.client_id[0] == session)
+    report("states", states, "same session", zk.client_id[0] == session)
     retry = zk.retry
-    say("data after restart", retry(zk.get, "/kept")[0], retry(zk.exists, "/kept-eph") is not None)
-    say("deep data", retry(zk.get, "/app/a/b/c")[0], retry(zk.get, "/counter")[0])
+    report("data after restart", retry(zk.get, "/kept")[0], retry(zk.exists, "/kept-eph") is not None)
+    report("deep data", retry(zk.get, "/app/a/b/c")[0], retry(zk.get, "/counter")[0])
 
 
 def main():
     zk = client()
     other = client()
-    say("connected", zk.connected, zk.client_state)
+    report("connected", zk.connected, zk.client_state)
     basics(zk)
     watches(zk, other)
     transactions(zk)
@@ -272,14 +272,14 @@ def main():
     recipes(zk, other)
     expiry(zk)
     other.stop()
-    say("ephemeral before close", zk.exists("/app/eph") is not None)
+    report("ephemeral before close", zk.exists("/app/eph") is not None)
     restart(zk)
     zk.stop()
     late = client()
-    say("ephemerals after close", late.exists("/app/eph"), late.exists("/kept-eph"))
-    say("server version", late.server_version()[0] >= 3)
+    report("ephemerals after close", late.exists("/app/eph"), late.exists("/kept-eph"))
+    report("server version", late.server_version()[0] >= 3)
     late.stop()
-    say("done")
+    report("done")
 
 
 main()

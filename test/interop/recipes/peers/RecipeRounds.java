@@ -92,8 +92,8 @@ public final class RecipeRounds {
     /** Fails unless exclusive: it allows one holder, and updates a counter without a version check. */
     private void section() throws Exception {
         zk.create().withMode(CreateMode.EPHEMERAL).forPath(BASE + "/inside");
-        String tally = new String(zk.getData().forPath(BASE + "/count"), StandardCharsets.UTF_8);
-        zk.setData().forPath(BASE + "/count", bytes(tally + "c"));
+        String holders = new String(zk.getData().forPath(BASE + "/count"), StandardCharsets.UTF_8);
+        zk.setData().forPath(BASE + "/count", bytes(holders + "c"));
         zk.delete().forPath(BASE + "/inside");
     }
 

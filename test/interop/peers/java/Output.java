@@ -6,17 +6,17 @@ import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Stat;
 
 /** Facts, one per line, without numbers of this run. */
-final class Say {
-    private Say() {}
+final class Output {
+    private Output() {}
 
     interface Call {
         Object run() throws Exception;
     }
 
-    static synchronized void line(Object... words) {
+    static synchronized void line(Object... values) {
         StringBuilder text = new StringBuilder();
-        for (Object word : words) {
-            text.append(text.length() == 0 ? "" : " ").append(show(word));
+        for (Object value : values) {
+            text.append(text.length() == 0 ? "" : " ").append(show(value));
         }
         System.out.println(text);
         System.out.flush();

@@ -32,7 +32,7 @@ export interface CallOptions {
 }
 
 /** A client in a scenario: one connection whose exchanges are all recorded in the transcript. */
-export class Actor {
+export class ScenarioClient {
   readonly name: string;
   readonly #transcript: Transcript;
   readonly #port: number;

@@ -1,7 +1,7 @@
 import { connect } from "menagerie";
 
 /** The environment that an example receives from its runner, which is `npm run example -- NAME` or a test. */
-export interface Stage {
+export interface ExampleContext {
   /** The connect string. The runner starts its own server unless `--servers` is given. */
   readonly servers: string;
   readonly print: (line: string) => void;
