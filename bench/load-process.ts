@@ -16,7 +16,7 @@ import { bundled } from "./paths.ts";
 const RUN_IN_MS = 100;
 
 /** The target servers of a load. */
-export interface Target {
+export interface LoadTarget {
   readonly ports: readonly number[];
   readonly pids: readonly number[];
 }
@@ -58,7 +58,7 @@ export class LoadProcess implements Disposable {
 
   /** Measures a load for a fixed time. */
   async measure(
-    { ports, pids }: Target,
+    { ports, pids }: LoadTarget,
     load: Load,
     measureMs: number,
     warmupMs = RUN_IN_MS,
@@ -68,7 +68,7 @@ export class LoadProcess implements Disposable {
 
   /** Measures a load for as long as `work` takes. */
   async measureDuring(
-    { ports, pids }: Target,
+    { ports, pids }: LoadTarget,
     load: Load & { kind: "throughput" },
     work: () => Promise<void>,
   ): Promise<LoadResult> {

@@ -71,14 +71,14 @@ export function stealSeconds(): number {
   return Number(readFileSync("/proc/stat", "utf8").split(/\s+/)[8]) / TICKS_PER_SECOND;
 }
 
-export interface ProcessMemory {
+export interface ResidentMemory {
   /** The current resident set size, in bytes. */
   readonly rssBytes: number;
   /** The peak resident set size, in bytes. */
   readonly peakRssBytes: number;
 }
 
-export function processMemory(pid: number): ProcessMemory {
+export function processMemory(pid: number): ResidentMemory {
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
   return { rssBytes: kibOf(status, "VmRSS") * 1024, peakRssBytes: kibOf(status, "VmHWM") * 1024 };
 }

@@ -3,7 +3,7 @@ export const EPHEMERAL_SEQUENTIAL = 3;
 export const NO_DATA = Buffer.alloc(0);
 
 /** Makes one call. */
-export type Call = () => Promise<unknown>;
+export type LibraryCall = () => Promise<unknown>;
 
 /** The operations that are measured, as promises. */
 export interface Library {
@@ -12,5 +12,5 @@ export interface Library {
   create(path: string, data: Buffer): Promise<unknown>;
   list(path: string): Promise<unknown>;
   /** Returns a function that takes the lock at `path` and releases it. */
-  locker(path: string): Call | Promise<Call>;
+  locker(path: string): LibraryCall | Promise<LibraryCall>;
 }

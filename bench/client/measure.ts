@@ -2,7 +2,7 @@
 // IN-FLIGHT MS CALLS-MAX` with `measured CALLS-PER-SECOND CPU-µS-PER-CALL`.
 import { createInterface } from "node:readline";
 import { openLibrary } from "./libraries.ts";
-import type { Call, Library } from "./library.ts";
+import type { Library, LibraryCall } from "./library.ts";
 
 const [name, base] = process.argv.slice(2) as [string, string];
 const connected = new Map<string, Library>();
@@ -12,7 +12,9 @@ let made = 0;
 let count = 0;
 
 /** Each returns the call for one of the concurrent loops. */
-const OPERATIONS: Readonly<Record<string, (library: Library, loop: number) => Call | Promise<Call>>> = {
+const OPERATIONS: Readonly<
+  Record<string, (library: Library, loop: number) => LibraryCall | Promise<LibraryCall>>
+> = {
   get: (library) => () => library.get(base),
   set: (library) => () => library.set(base, data),
   list: (library) => () => library.list(`${base}/list`),
@@ -21,7 +23,7 @@ const OPERATIONS: Readonly<Record<string, (library: Library, loop: number) => Ca
 };
 
 /** Not a closure inside `slice`, because V8 may recompile a new closure during the measurement. */
-async function repeat(call: Call, untilMs: number, callsMax: number): Promise<void> {
+async function repeat(call: LibraryCall, untilMs: number, callsMax: number): Promise<void> {
   while (performance.now() < untilMs && count < callsMax) {
     count++;
     await call();
@@ -29,7 +31,7 @@ async function repeat(call: Call, untilMs: number, callsMax: number): Promise<vo
 }
 
 /** Repeats each call in its own loop until the time or call limit is reached. */
-async function slice(calls: readonly Call[], ms: number, callsMax: number): Promise<void> {
+async function slice(calls: readonly LibraryCall[], ms: number, callsMax: number): Promise<void> {
   const startedAt = performance.now();
   const cpuBefore = process.cpuUsage();
   count = 0;

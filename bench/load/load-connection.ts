@@ -23,7 +23,7 @@ export interface LoadListener {
 }
 
 /** When requests are due: every `everyMs`, the first `offsetMs` after the start. */
-export interface Pace {
+export interface RequestSchedule {
   readonly everyMs: number;
   readonly offsetMs: number;
 }
@@ -49,7 +49,7 @@ export class LoadConnection implements FrameSink {
   #zxidHigh = 0;
   #zxidLow = 0;
   #turnAt = 0;
-  readonly #pace: Pace | undefined;
+  readonly #pace: RequestSchedule | undefined;
   #nextDueAt = 0;
   #isStopping = false;
   #isClosed = false;
@@ -62,7 +62,7 @@ export class LoadConnection implements FrameSink {
     counters: LoadCounters,
     listener: LoadListener,
     unit = 1,
-    pace?: Pace,
+    pace?: RequestSchedule,
   ) {
     this.#templates = templates;
     this.#unit = unit;

@@ -11,13 +11,13 @@ import {
 import { encodeFrame, existsFrame, XID_AT } from "./templates.ts";
 import { type FrameSink, WireConnection } from "./wire-connection.ts";
 
-export interface Reply {
+export interface SetupReply {
   readonly err: number;
   readonly body: Buffer;
 }
 
 interface Waiter {
-  readonly resolve: (reply: Reply) => void;
+  readonly resolve: (reply: SetupReply) => void;
   readonly reject: (error: Error) => void;
 }
 
@@ -42,7 +42,7 @@ export class SetupClient implements FrameSink {
   }
 
   /** Sends a frame (its xid is set here) and resolves with the reply, whatever its err. */
-  request(frame: Buffer): Promise<Reply> {
+  request(frame: Buffer): Promise<SetupReply> {
     frame.writeInt32BE(++this.#xid, XID_AT);
     this.#connection.writeSoon(Buffer.from(frame));
     return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));

@@ -2,7 +2,7 @@ import { churn, sumOfVersions } from "./bench-tree.ts";
 import { Interval, wait } from "./interval.ts";
 import type { LoadResult, ThroughputJob } from "./jobs.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";
-import { LoadConnection, type LoadCounters, PACER_MS, type Pace } from "./load-connection.ts";
+import { LoadConnection, type LoadCounters, PACER_MS, type RequestSchedule } from "./load-connection.ts";
 import { planTemplates } from "./plans.ts";
 
 /** Resolves when `count` calls of `one` have been made; rejects with the first `fail`. */
@@ -84,7 +84,7 @@ export async function runThroughput(
 }
 
 /** Stagger the connections, so that the offered load is even. */
-function paceOf({ rate, connections }: ThroughputJob, index: number): Pace | undefined {
+function paceOf({ rate, connections }: ThroughputJob, index: number): RequestSchedule | undefined {
   if (rate === undefined) return undefined;
   return { everyMs: (1000 * connections) / rate, offsetMs: (1000 * index) / rate };
 }

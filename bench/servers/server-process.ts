@@ -4,7 +4,7 @@ import { closeSync, existsSync, openSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { bundled } from "../paths.ts";
-import { type ProcessMemory, processCpuSeconds, processMemory } from "../proc.ts";
+import { processCpuSeconds, processMemory, type ResidentMemory } from "../proc.ts";
 
 const STOP_TIMEOUT_MS = 60_000;
 /** A server is idle if it uses less CPU time than this (one clock tick) in 100 ms. */
@@ -72,7 +72,7 @@ export class ServerProcess {
     return `${this.#command.join(" ")}\n${tail}`;
   }
 
-  memory(): ProcessMemory {
+  memory(): ResidentMemory {
     return processMemory(this.pid);
   }
 

@@ -6,7 +6,7 @@ import { timeOfDay } from "../values/format.ts";
 import { Card } from "./layout.tsx";
 
 /** A line of a chart. Its values belong to the chart's times; undefined is bridged and null is a gap. */
-export interface Line {
+export interface ChartLine {
   readonly name: string;
   readonly values: (number | null | undefined)[];
 }
@@ -15,7 +15,7 @@ interface ChartProps {
   title: string;
   note: string;
   times: number[];
-  lines: readonly Line[];
+  lines: readonly ChartLine[];
   marks: readonly ChartMark[];
   isBytes: boolean;
   format(value: number | null | undefined): string;

@@ -3,17 +3,17 @@ import { indentJson, indentXml, isJson, isXml } from "./indent.ts";
 import { isJavaStream, javaStrings } from "./java-strings.ts";
 
 /** One way to read a znode's data. */
-export interface View {
+export interface DataFormat {
   readonly name: "JSON" | "XML" | "Java" | "Text" | "Number" | "Hex";
   text(): string;
 }
 
 /** The views that make sense for these bytes, the most likely first. */
-export function viewsOf(bytes: Uint8Array): View[] {
+export function viewsOf(bytes: Uint8Array): DataFormat[] {
   const text = utf8Of(bytes);
   const isText = text !== undefined && !bytes.some((byte) => byte < 7);
-  const asText: View = { name: "Text", text: () => text ?? new TextDecoder().decode(bytes) };
-  const candidates: (View | false)[] = [
+  const asText: DataFormat = { name: "Text", text: () => text ?? new TextDecoder().decode(bytes) };
+  const candidates: (DataFormat | false)[] = [
     isJavaStream(bytes) && { name: "Java", text: () => javaStrings(bytes) },
     isText && isJson(text) && { name: "JSON", text: () => indentJson(text) },
     isText && isXml(text) && { name: "XML", text: () => indentXml(text) },

@@ -1,6 +1,6 @@
 import { count, plural } from "../values/format.ts";
 import { childOf, parentOf } from "../values/paths.ts";
-import { type Cell, first, type Viewer } from "./viewer.ts";
+import { type Cell, first, type ZnodeViewer } from "./viewer.ts";
 
 const TABLE_FIELDS = ["is_active", "log_pointer", "is_lost", "queue"];
 /** A Replicated database has the same folders as a table. Its replicas point at the last entry that they have run. */
@@ -12,7 +12,7 @@ const isTable = (children: readonly string[]): boolean =>
 /**
  * A ReplicatedMergeTree table has a shared `log`. Each of its `replicas` points at the next entry that it will copy.
  */
-export const clickHouseReplicas: Viewer = {
+export const clickHouseReplicas: ZnodeViewer = {
   title: "ClickHouse replicas",
   matches: ({ path, children }) => isTable(children) || path.endsWith("/replicas"),
   async load(place, reader) {

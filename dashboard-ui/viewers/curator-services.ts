@@ -1,11 +1,11 @@
 import { plural } from "../values/format.ts";
-import { first, type Viewer, type ViewerZnode } from "./viewer.ts";
+import { first, type ViewerZnode, type ZnodeViewer } from "./viewer.ts";
 
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 const isInstance = ({ json }: ViewerZnode): boolean => "serviceType" in json && "registrationTimeUTC" in json;
 
 /** Curator's service discovery, which Spring Cloud also uses, stores each instance as JSON at `BASE/SERVICE/ID`. */
-export const curatorServices: Viewer = {
+export const curatorServices: ZnodeViewer = {
   title: "Service instances",
   matches: ({ path, children }) =>
     UUID.test(children[0] ?? "") || /\/(services?|discovery)\/[^/]+$/.test(path),

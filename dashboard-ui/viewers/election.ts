@@ -1,9 +1,9 @@
 import { contenderOf } from "../../src/monitor/sessions/contenders.ts";
 import { plural } from "../values/format.ts";
-import { first, type Viewer } from "./viewer.ts";
+import { first, type ZnodeViewer } from "./viewer.ts";
 
 /** Curator's LeaderLatch, Apache's election recipe and Solr's elections. The lowest sequence number leads. */
-export const election: Viewer = {
+export const election: ZnodeViewer = {
   title: "Election",
   matches: ({ children }) => first(children).some((name) => contenderOf(name)?.kind === "candidate"),
   async load({ path, children }, reader) {

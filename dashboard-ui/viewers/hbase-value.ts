@@ -1,9 +1,9 @@
 import { hbaseFields, isHbasePath } from "../../src/monitor/applications/hbase-values.ts";
 import { nameOf, parentOf } from "../values/paths.ts";
-import { first, type Viewer } from "./viewer.ts";
+import { first, type ZnodeViewer } from "./viewer.ts";
 
 /** The fields of the protobuf message in one of HBase's znodes. */
-export const hbaseValue: Viewer = {
+export const hbaseValue: ZnodeViewer = {
   title: "HBase value",
   matches: ({ path }) => isHbasePath(path) || /^\/hbase[^/]*\/./.test(path),
   async load({ path }, reader) {

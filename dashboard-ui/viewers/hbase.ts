@@ -1,7 +1,7 @@
 import { hbaseFields } from "../../src/monitor/applications/hbase-values.ts";
 import { plural } from "../values/format.ts";
 import { childOf, parentOf } from "../values/paths.ts";
-import { type Cell, first, type Viewer, type ViewerZnode } from "./viewer.ts";
+import { type Cell, first, type ViewerZnode, type ZnodeViewer } from "./viewer.ts";
 
 const isRoot = (children: readonly string[]): boolean =>
   children.includes("hbaseid") && children.includes("rs");
@@ -9,7 +9,7 @@ const isRoot = (children: readonly string[]): boolean =>
 /**
  * HBase names region servers and backup masters `host,port,startTime`. The active master is in the data of `master`.
  */
-export const hbase: Viewer = {
+export const hbase: ZnodeViewer = {
   title: "HBase",
   matches: ({ path, children }) => isRoot(children) || /\/(rs|backup-masters)$/.test(path),
   async load(place, reader) {

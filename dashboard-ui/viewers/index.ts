@@ -7,10 +7,10 @@ import { kafkaBrokers } from "./kafka-brokers.ts";
 import { kafkaTopics } from "./kafka-topics.ts";
 import { lock } from "./lock.ts";
 import { solrCollections } from "./solr-collections.ts";
-import type { Viewer } from "./viewer.ts";
+import type { ZnodeViewer } from "./viewer.ts";
 
 /** All viewers. A znode shows each one that matches it. */
-export const VIEWERS: readonly Viewer[] = [
+export const VIEWERS: readonly ZnodeViewer[] = [
   lock,
   election,
   kafkaBrokers,

@@ -1,17 +1,17 @@
 import { plural } from "../values/format.ts";
-import { first, type Place, type Viewer } from "./viewer.ts";
+import { first, type ViewedZnode, type ZnodeViewer } from "./viewer.ts";
 
 const PLACE = /\/brokers(\/ids)?$/;
 
 /** Whether this is `/` or the chroot of a Kafka cluster. */
-export function isKafkaRoot({ children }: Place): boolean {
+export function isKafkaRoot({ children }: ViewedZnode): boolean {
   return (
     children.includes("brokers") && (children.includes("controller_epoch") || children.includes("controller"))
   );
 }
 
 /** Kafka registers each running broker at `/brokers/ids/ID`, and its controller at `/controller`. */
-export const kafkaBrokers: Viewer = {
+export const kafkaBrokers: ZnodeViewer = {
   title: "Kafka brokers",
   matches: (place) => PLACE.test(place.path) || isKafkaRoot(place),
   async load({ path }, reader) {

@@ -1,7 +1,14 @@
 import { PATHS_MAX } from "../../src/dashboard/shared/api.ts";
 import { count, plural } from "../values/format.ts";
 import { isKafkaRoot } from "./kafka-brokers.ts";
-import { type Cell, first, type Reader, type Viewer, type ViewerTable, type ViewerZnode } from "./viewer.ts";
+import {
+  type Cell,
+  first,
+  type Reader,
+  type ViewerTable,
+  type ViewerZnode,
+  type ZnodeViewer,
+} from "./viewer.ts";
 
 const PLACE = /\/brokers(?:\/topics(?:\/([^/]+))?)?$/;
 /** Each topic and each partition costs a read, so the rest of a larger cluster is reported as not checked. */
@@ -27,7 +34,7 @@ interface Topic {
 }
 
 /** Kafka keeps a topic's replicas at `/brokers/topics/NAME`, and each partition's leader below it. */
-export const kafkaTopics: Viewer = {
+export const kafkaTopics: ZnodeViewer = {
   title: "Kafka topics",
   intervalMs: 10_000,
   matches: (place) => PLACE.test(place.path) || isKafkaRoot(place),

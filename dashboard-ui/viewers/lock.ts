@@ -1,9 +1,9 @@
 import { contenderOf, splitQueue } from "../../src/monitor/sessions/contenders.ts";
 import { count } from "../values/format.ts";
-import { first, type Viewer } from "./viewer.ts";
+import { first, type ZnodeViewer } from "./viewer.ts";
 
 /** Locks and read-write locks of Curator, kazoo, Apache's recipes and ours. */
-export const lock: Viewer = {
+export const lock: ZnodeViewer = {
   title: "Lock",
   matches: ({ children }) =>
     first(children).some((name) => (contenderOf(name)?.kind ?? "candidate") !== "candidate"),

@@ -1,5 +1,5 @@
 import { plural } from "../values/format.ts";
-import { type Cell, first, type Viewer } from "./viewer.ts";
+import { type Cell, first, type ZnodeViewer } from "./viewer.ts";
 
 const PLACE = /\/collections(?:\/([^/]+))?$/;
 
@@ -10,7 +10,7 @@ interface Shard {
 }
 
 /** SolrCloud describes a collection in `/collections/NAME/state.json`, and lists running nodes in `/live_nodes`. */
-export const solrCollections: Viewer = {
+export const solrCollections: ZnodeViewer = {
   title: "Solr collections",
   matches: ({ path }) => PLACE.test(path),
   async load({ path, children }, reader) {

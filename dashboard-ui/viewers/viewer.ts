@@ -14,7 +14,7 @@ export interface ViewerZnode {
 }
 
 /** The znode that is being looked at. */
-export interface Place {
+export interface ViewedZnode {
   readonly path: string;
   readonly children: readonly string[];
 }
@@ -44,14 +44,14 @@ export interface ViewerTable {
 }
 
 /** A read-only view of znodes whose layout is known. To add one, write a file like lock.ts and list it in index.ts. */
-export interface Viewer {
+export interface ZnodeViewer {
   readonly title: string;
   /** Decides from names alone whether the viewer may apply. */
-  matches(place: Place): boolean;
+  matches(place: ViewedZnode): boolean;
   /** The time between two loads, if that is not 4 s. */
   readonly intervalMs?: number;
   /** Runs again every few seconds. A table without rows is not shown. */
-  load(place: Place, reader: Reader): Promise<ViewerTable>;
+  load(place: ViewedZnode, reader: Reader): Promise<ViewerTable>;
 }
 
 /** The most rows for which a viewer should read znodes. */

@@ -1,7 +1,7 @@
 import type { RecordedStep } from "./run-stream.ts";
 
 /** The lines of both implementations at one position in a stream. */
-export interface Difference {
+export interface StreamDifference {
   /** Counted from 1. Numbers beyond the stream belong to the final inspection and the closing of sessions. */
   readonly step: number;
   readonly action: RecordedStep["action"];
@@ -10,10 +10,10 @@ export interface Difference {
 }
 
 /** A deliberate difference that streams provoke, and the exact form that it may take. */
-export interface Allowance {
+export interface AllowedDifference {
   /** The `id` of its row in src/tools/differences/rows/. */
   readonly row: string;
-  explains(difference: Difference): boolean;
+  explains(difference: StreamDifference): boolean;
 }
 
 /** Sorts adjacent digest entries that have the same permissions, which is what one `auth` entry expands to. */
@@ -24,7 +24,7 @@ function sortExpandedEntries(line: string): string {
 }
 
 /** Every difference that the comparison accepts. */
-export const ALLOWANCES: readonly Allowance[] = [
+export const ALLOWANCES: readonly AllowedDifference[] = [
   {
     row: "undecodable-write",
     explains: ({ action, ours, theirs }) =>

@@ -4,7 +4,7 @@ import * as wire from "../../test/interop/support/requests.ts";
 import { SUPER_DIGEST } from "../../test/interop/support/scenario.ts";
 import { EnsembleProcesses } from "../../test/support/ensemble/ensemble.ts";
 import { type SubjectKind, type SubjectOptions, startSubject } from "../../test/support/servers/apache.ts";
-import { Link, SESSION_TIMEOUT_MS, TIMEOUT_MS } from "./link.ts";
+import { RecordingConnection, SESSION_TIMEOUT_MS, TIMEOUT_MS } from "./recording-connection.ts";
 
 /** The tick is short so that sessions expire quickly. The limits are long so that a busy machine causes no election. */
 const CONFIG = {
@@ -34,7 +34,7 @@ const systemProperties = {
 export class Deployment {
   /** The client ports, starting with the leader's. */
   readonly ports: number[] = [];
-  readonly #admins: Link[] = [];
+  readonly #admins: RecordingConnection[] = [];
   #processes: { dispose(): Promise<void> } | undefined;
 
   /** Starts the servers. Call {@link dispose} afterwards, even if this fails. */
@@ -52,7 +52,7 @@ export class Deployment {
       const leaderFirst = new Set([await ensemble.leader(), ...ensemble.members]);
       for (const { clientPort } of leaderFirst) this.ports.push(clientPort);
     }
-    for (const port of this.ports) this.#admins.push(await Link.open(port));
+    for (const port of this.ports) this.#admins.push(await RecordingConnection.open(port));
     await this.sendAll([wire.auth("digest", "super:secret")]);
   }
 

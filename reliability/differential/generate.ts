@@ -1,6 +1,6 @@
 import { RandomRequests } from "./random-requests.ts";
 import { SeededRandom } from "./seeded-random.ts";
-import type { Action, Request, Step, Stream } from "./stream.ts";
+import type { Stream, StreamAction, StreamRequest, StreamStep } from "./stream.ts";
 
 /** Generates the steps of one stream. It pipelines requests only where their results do not depend on timing. */
 class RandomSteps {
@@ -26,11 +26,16 @@ class RandomSteps {
     return this.#quotas === "hard" ? 400 : 20 * this.#pipelineMax;
   }
 
-  next(): Step {
+  next(): StreamStep {
     const requests = this.#requests;
     const client = this.#rng.rng.below(this.#clients);
     const server = this.#rng.rng.below(this.#servers);
-    const step = (action: Action, ...list: Request[]): Step => ({ client, server, action, requests: list });
+    const step = (action: StreamAction, ...list: StreamRequest[]): StreamStep => ({
+      client,
+      server,
+      action,
+      requests: list,
+    });
     return this.#rng.weighted(
       [this.#quotas === "hard" ? 400 : 200, () => step("sends", ...this.#pipeline())],
       // A login overtakes queued requests, so it is sent alone.
@@ -51,7 +56,7 @@ class RandomSteps {
   }
 
   /** Apache checks ACLs and quotas against what it has applied so far. A write that changes them must come last. */
-  #pipeline(): Request[] {
+  #pipeline(): StreamRequest[] {
     const requests = this.#requests;
     const isHard = this.#quotas === "hard";
     const first = this.#rng.upTo(isHard ? 3 : this.#pipelineMax, () =>
@@ -74,7 +79,7 @@ class RandomSteps {
 /** The stream of a seed, for that number of servers. */
 export function generateStream(seed: number, servers: number): Stream {
   const steps = new RandomSteps(seed, servers);
-  const stream: Step[] = [];
+  const stream: StreamStep[] = [];
   for (let count = 0; count < steps.requestsMin; count += stream.at(-1)!.requests.length)
     stream.push(steps.next());
   return stream;

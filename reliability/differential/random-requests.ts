@@ -1,18 +1,22 @@
 import * as wire from "../../test/interop/support/requests.ts";
 import { RandomValues } from "./random-values.ts";
 import type { SeededRandom } from "./seeded-random.ts";
-import type { Request } from "./stream.ts";
+import type { StreamRequest } from "./stream.ts";
 
 const DAY_MS = 86_400_000n;
 const QUOTAS = ["/zookeeper/quota/t", "/zookeeper/quota/t/a", "/zookeeper/quota/t/b"] as const;
 
 /** A multi (opcode 14) or multiRead (opcode 22) whose operations the shrinker may remove. */
-export function multiOf(op: number, parts: readonly Request[]): Request {
+export function multiOf(op: number, parts: readonly StreamRequest[]): StreamRequest {
   return { ...(op === 14 ? wire.multi : wire.multiRead)(...parts), parts };
 }
 
 /** Adds data and ACL to the label, so that a printed stream can be repeated by hand. */
-function detailed(request: Request, data?: Uint8Array | string | null, acls = wire.OPEN): Request {
+function detailed(
+  request: StreamRequest,
+  data?: Uint8Array | string | null,
+  acls = wire.OPEN,
+): StreamRequest {
   let { label } = request;
   if (data instanceof Uint8Array) label += ` data=(${data.length} bytes)`;
   else if (data !== undefined) label += ` data=${JSON.stringify(data)}`;
@@ -30,13 +34,13 @@ export class RandomRequests {
     this.#values = new RandomValues(rng);
   }
 
-  #createAt(path: string, options: wire.CreateOptions): Request {
+  #createAt(path: string, options: wire.CreateFields): StreamRequest {
     const data = this.#values.data();
     const acl = this.#values.acls();
     return detailed(wire.create(path, { ...options, data, acl }), data, acl);
   }
 
-  #create(): Request {
+  #create(): StreamRequest {
     // A "box" never gets children. Otherwise the servers would delete it at a time that the stream does not control.
     if (this.#rng.oneIn(15)) return this.#createAt(this.#values.child("box"), { op: 19, flags: 4 });
     const flags = this.#rng.pick([0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 2, 3, 5, 5, 6]);
@@ -44,9 +48,9 @@ export class RandomRequests {
     return this.#createAt(this.#values.newPath([2, 3, 6].includes(flags)), { op, flags, ttl: DAY_MS });
   }
 
-  #change(): Request {
+  #change(): StreamRequest {
     const values = this.#values;
-    const setData = (data = values.data()): Request =>
+    const setData = (data = values.data()): StreamRequest =>
       detailed(wire.setData(values.path(), data, values.version()), data);
     return this.#rng.weighted(
       [4, () => this.#create()],
@@ -56,15 +60,15 @@ export class RandomRequests {
   }
 
   /** A write that may be pipelined. */
-  write(): Request {
+  write(): StreamRequest {
     if (!this.#rng.oneIn(5)) return this.#change();
-    const part = (): Request =>
+    const part = (): StreamRequest =>
       this.#rng.oneIn(5) ? wire.check(this.#values.path(), this.#values.version()) : this.#change();
     return multiOf(14, this.#rng.oneIn(5) ? this.#dependentParts() : this.#rng.upTo(4, part));
   }
 
   /** Operations that each depend on the effect of the earlier ones. */
-  #dependentParts(): Request[] {
+  #dependentParts(): StreamRequest[] {
     const path = this.#values.child("multi");
     return [
       this.#createAt(path, { op: 15 }),
@@ -76,13 +80,13 @@ export class RandomRequests {
     ];
   }
 
-  setAcl(): Request {
+  setAcl(): StreamRequest {
     const acls = this.#values.acls();
     return detailed(wire.setAcl(this.#values.path(), acls, this.#values.version()), undefined, acls);
   }
 
   /** A write that can be decoded, but that no client library would send. */
-  oddWrite(): Request {
+  oddWrite(): StreamRequest {
     const rng = this.#rng;
     const box = this.#values.child("box");
     const special = rng.pick(["", "/", "/zookeeper", "/zookeeper/config", "/zookeeper/quota", null]);
@@ -106,11 +110,12 @@ export class RandomRequests {
     return this.#rng.oneIn(8) ? "/t" : this.#values.path();
   }
 
-  read(): Request {
+  read(): StreamRequest {
     const rng = this.#rng;
     const path = this.#values.isMistake() && rng.oneIn(4) ? null : this.#readPath();
-    const part = (): Request => rng.pick([wire.getData, wire.getChildren])(this.#readPath(), rng.oneIn(4));
-    const request = rng.weighted<Request>(
+    const part = (): StreamRequest =>
+      rng.pick([wire.getData, wire.getChildren])(this.#readPath(), rng.oneIn(4));
+    const request = rng.weighted<StreamRequest>(
       [
         12,
         () => rng.pick([wire.getData, wire.exists, wire.getChildren, wire.getChildren2])(path, rng.oneIn(2)),
@@ -123,12 +128,12 @@ export class RandomRequests {
   }
 
   /** The request with the end of its body missing. */
-  truncated({ op, label, body }: Request): Request {
+  truncated({ op, label, body }: StreamRequest): StreamRequest {
     const length = this.#rng.rng.below(body.length);
     return wire.request(op, `${label}, cut to ${length} bytes`, body.subarray(0, length));
   }
 
-  watch(): Request {
+  watch(): StreamRequest {
     const rng = this.#rng;
     const path = rng.oneIn(20) ? "/" : this.#readPath();
     const wrong = this.#values.isMistake() ? rng.pick([-1, 6]) : undefined;
@@ -140,7 +145,7 @@ export class RandomRequests {
   }
 
   /** The zxid in this request counts back from the latest one. The runner replaces it with the real value. */
-  setWatches(): Request {
+  setWatches(): StreamRequest {
     const paths = (): string[] => this.#rng.upTo(2, () => this.#readPath());
     const lasting = this.#rng.oneIn(2) ? { persistent: paths(), recursive: paths() } : {};
     const age = this.#rng.rng.below(this.#rng.pick([3, 50]));
@@ -153,14 +158,14 @@ export class RandomRequests {
     return { ...request, label: `${request.label} as of ${age} txns ago` };
   }
 
-  login(): Request {
+  login(): StreamRequest {
     return this.#rng.oneIn(8)
       ? this.#rng.pick([wire.auth("ip", "ignored"), wire.sasl("x")])
       : wire.auth("digest", this.#rng.pick(["ann:pw", "ann:pw", "ann:wrong", "bob:pw", "super:secret"]));
   }
 
   /** A request that makes the server close the connection. */
-  fatal(): Request {
+  fatal(): StreamRequest {
     const op = this.#rng.pick([0, 10, 23, 99, -2]);
     return this.#rng.pick([
       wire.request(op, `unknownOpcode ${op}`),
@@ -171,7 +176,7 @@ export class RandomRequests {
   }
 
   /** Creates a znode with a TTL of 1 ms, or a container that has lost its last child. */
-  shortLived(): Request {
+  shortLived(): StreamRequest {
     const path = this.#values.child("brief");
     if (this.#rng.oneIn(2)) return wire.multi(this.#createAt(path, { op: 21, flags: 5, ttl: 1n }));
     return wire.multi(
@@ -182,7 +187,7 @@ export class RandomRequests {
   }
 
   /** Sets, changes or removes a quota with the requests that a shell uses. */
-  quotaChange(isHard: boolean): Request[] {
+  quotaChange(isHard: boolean): StreamRequest[] {
     const quota = this.#rng.pick(QUOTAS);
     const [limits, stats] = [`${quota}/zookeeper_limits`, `${quota}/zookeeper_stats`];
     if (this.#rng.oneIn(5)) return [wire.remove(limits), wire.remove(stats)];
@@ -199,7 +204,7 @@ export class RandomRequests {
     ];
   }
 
-  quotaUsage(): Request {
+  quotaUsage(): StreamRequest {
     return wire.getData(`${this.#rng.pick(QUOTAS)}/zookeeper_stats`, this.#rng.oneIn(2));
   }
 }

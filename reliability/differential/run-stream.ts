@@ -2,12 +2,17 @@ import type { HandshakeOptions } from "../../test/interop/support/raw-connection
 import * as wire from "../../test/interop/support/requests.ts";
 import { until } from "../../test/support/until.ts";
 import type { Deployment } from "./deployment.ts";
-import { Link, type Received, type Session, TIMEOUT_MS } from "./link.ts";
-import type { Action, Request, Step, Stream } from "./stream.ts";
+import {
+  type Received,
+  RecordingConnection,
+  type SessionCredentials,
+  TIMEOUT_MS,
+} from "./recording-connection.ts";
+import type { Stream, StreamAction, StreamRequest, StreamStep } from "./stream.ts";
 
 /** What happened during one step, or during the preparation or the final inspection. */
 export interface RecordedStep {
-  readonly action: Action | "prepares" | "inspects";
+  readonly action: StreamAction | "prepares" | "inspects";
   readonly received: Received[];
   readonly startMs: number;
   readonly endMs: number;
@@ -15,7 +20,7 @@ export interface RecordedStep {
 }
 
 /** The preparation, the steps of the stream, the inspection of the tree, and the end of each remaining session. */
-export type Recording = readonly RecordedStep[];
+export type StreamRecording = readonly RecordedStep[];
 
 const SET_WATCHES = [101, 105];
 const EXPIRY_RETRY_MS = 500;
@@ -27,7 +32,7 @@ const DELETION_ZXIDS = 128;
 class StreamRunner {
   readonly #deployment: Deployment;
   readonly #recording: RecordedStep[] = [];
-  readonly #links = new Map<number, Link>();
+  readonly #links = new Map<number, RecordingConnection>();
   #received: Received[] = [];
   #lastZxid = 0n;
   /** Menagerie reads its clock once per event-loop turn. A step's first turn starts after the ping before that step. */
@@ -37,12 +42,12 @@ class StreamRunner {
     this.#deployment = deployment;
   }
 
-  async run(stream: Stream): Promise<Recording> {
+  async run(stream: Stream): Promise<StreamRecording> {
     await this.#record("prepares", () => this.#deployment.reset());
     for (const step of stream) await this.#record(step.action, () => this.#perform(step));
     await this.#record("inspects", () => this.#inspect());
     for (const client of [...this.#links.keys()]) {
-      const step: Step = { client, server: 0, action: "closes its session", requests: [] };
+      const step: StreamStep = { client, server: 0, action: "closes its session", requests: [] };
       await this.#record(step.action, () => this.#perform(step));
     }
     return this.#recording;
@@ -68,19 +73,21 @@ class StreamRunner {
     });
   }
 
-  #open({ server }: Step, options?: HandshakeOptions): Promise<Link> {
-    return Link.open(this.#deployment.ports[server]!, options, (received) => this.#received.push(received));
+  #open({ server }: StreamStep, options?: HandshakeOptions): Promise<RecordingConnection> {
+    return RecordingConnection.open(this.#deployment.ports[server]!, options, (received) =>
+      this.#received.push(received),
+    );
   }
 
   /** Opens a connection for the client's session, or for a new session if it has none. */
-  async #connect(step: Step): Promise<Link> {
+  async #connect(step: StreamStep): Promise<RecordingConnection> {
     const link = await this.#open(step, this.#links.get(step.client)?.session);
     this.#links.set(step.client, link);
     this.#lastZxid = await this.#deployment.settle();
     return link;
   }
 
-  async #perform(step: Step): Promise<unknown> {
+  async #perform(step: StreamStep): Promise<unknown> {
     const known = this.#links.get(step.client);
     const link = known?.isOpen ? known : await this.#connect(step);
     const requests = step.requests.map((request) => this.#withRealZxid(request));
@@ -119,7 +126,7 @@ class StreamRunner {
     }
   }
 
-  #withRealZxid(request: Request): Request {
+  #withRealZxid(request: StreamRequest): StreamRequest {
     if (!SET_WATCHES.includes(request.op)) return request;
     const body = Buffer.from(request.body);
     body.writeBigInt64BE(this.#lastZxid - body.readBigInt64BE());
@@ -127,7 +134,7 @@ class StreamRunner {
   }
 
   /** Apache uses no zxid for a write that it cannot decode. A failing write compensates, so that later zxids match. */
-  async #garble(link: Link, requests: readonly Request[]): Promise<void> {
+  async #garble(link: RecordingConnection, requests: readonly StreamRequest[]): Promise<void> {
     await link.exchange(requests);
     await this.#padTo(1);
   }
@@ -138,7 +145,7 @@ class StreamRunner {
     await this.#deployment.sendAll(Array.from({ length: count - used }, () => FAILING_WRITE));
   }
 
-  async #outlive(link: Link, requests: readonly Request[]): Promise<void> {
+  async #outlive(link: RecordingConnection, requests: readonly StreamRequest[]): Promise<void> {
     await link.exchange(requests);
     await this.#deployment.settle();
     const isGone = async (): Promise<boolean> =>
@@ -153,12 +160,14 @@ class StreamRunner {
    * Resumes the session with a timeout of 1 ms, and waits for the txn that ends it. A follower may still report the old
    * timeout to the leader, so this is repeated until it works.
    */
-  async #expire({ server }: Step, session: Session): Promise<void> {
+  async #expire({ server }: StreamStep, session: SessionCredentials): Promise<void> {
     let retryAt = 0;
     const hasExpired = async (): Promise<boolean> => {
       if ((await this.#deployment.settle()) > this.#lastZxid) return true;
       if (performance.now() < retryAt) return false;
-      await (await Link.open(this.#deployment.ports[server]!, { ...session, timeoutMs: 1 })).hangUp();
+      await (
+        await RecordingConnection.open(this.#deployment.ports[server]!, { ...session, timeoutMs: 1 })
+      ).hangUp();
       retryAt = performance.now() + EXPIRY_RETRY_MS;
       return false;
     };
@@ -180,6 +189,6 @@ class StreamRunner {
 }
 
 /** Runs a stream on a cleared tree, and records everything that its clients receive. */
-export function runStream(stream: Stream, deployment: Deployment): Promise<Recording> {
+export function runStream(stream: Stream, deployment: Deployment): Promise<StreamRecording> {
   return new StreamRunner(deployment).run(stream);
 }

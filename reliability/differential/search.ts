@@ -1,4 +1,4 @@
-import type { Difference } from "./allowed.ts";
+import type { StreamDifference } from "./allowed.ts";
 import { type Deployments, evaluate, formatDifference } from "./compare.ts";
 import { generateStream } from "./generate.ts";
 import { shrink } from "./shrink.ts";
@@ -9,14 +9,14 @@ import { StreamStats } from "./stream-stats.ts";
 export const PLANTED_SETTING = { skipACL: "yes" } as const;
 
 /** A difference and the shortest stream found that shows it. */
-export interface Finding {
+export interface ShrunkDifference {
   readonly stream: Stream;
-  readonly difference: Difference;
+  readonly difference: StreamDifference;
 }
 
 const PROGRESS_EVERY_STREAMS = 50;
 
-async function shrinkFinding(first: Finding, deployments: Deployments): Promise<Finding> {
+async function shrinkFinding(first: ShrunkDifference, deployments: Deployments): Promise<ShrunkDifference> {
   let shortest = first;
   const fails = async (stream: Stream): Promise<boolean> => {
     const { difference } = await evaluate(stream, deployments);
@@ -33,7 +33,7 @@ export async function search(
   deployments: Deployments,
   options: { readonly seed: number; readonly requests: number },
   log: (text: string) => void,
-): Promise<{ stats: StreamStats; finding?: Finding }> {
+): Promise<{ stats: StreamStats; finding?: ShrunkDifference }> {
   const stats = new StreamStats();
   for (let seed = options.seed; stats.requests < options.requests; seed++) {
     const stream = generateStream(seed, deployments.ours.ports.length);

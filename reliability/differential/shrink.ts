@@ -1,5 +1,5 @@
 import { multiOf } from "./random-requests.ts";
-import type { Request, Step, Stream } from "./stream.ts";
+import type { Stream, StreamRequest, StreamStep } from "./stream.ts";
 
 type Fails<T> = (candidate: T) => Promise<boolean>;
 
@@ -23,7 +23,7 @@ async function shrinkList<T>(
   return kept;
 }
 
-async function shrinkRequest(request: Request, fails: Fails<Request>): Promise<Request> {
+async function shrinkRequest(request: StreamRequest, fails: Fails<StreamRequest>): Promise<StreamRequest> {
   if (request.parts === undefined) return request;
   const parts = await shrinkList(
     request.parts,
@@ -33,7 +33,7 @@ async function shrinkRequest(request: Request, fails: Fails<Request>): Promise<R
   return parts === request.parts ? request : multiOf(request.op, parts);
 }
 
-async function shrinkStep(step: Step, fails: Fails<Step>): Promise<Step> {
+async function shrinkStep(step: StreamStep, fails: Fails<StreamStep>): Promise<StreamStep> {
   // Without its request, this step would wait for a disconnection that never comes.
   if (step.action === "is disconnected for") return step;
   const requests = await shrinkList(

@@ -1,4 +1,4 @@
-import type { Verdict } from "./compare.ts";
+import type { StreamVerdict } from "./compare.ts";
 import type { Stream } from "./stream.ts";
 
 /** Counts what the streams have exercised, so that a generator that reaches too little is noticed. */
@@ -11,7 +11,7 @@ export class StreamStats {
     this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
   }
 
-  add(stream: Stream, { recording, allowed, superseded }: Verdict): void {
+  add(stream: Stream, { recording, allowed, superseded }: StreamVerdict): void {
     this.#count("streams");
     if (superseded.length > 0) this.#count("streams that were rerun on Apache");
     for (const row of allowed) this.#count(`allowed: ${row}`);

@@ -1,12 +1,12 @@
 import type { WireRequest } from "../../test/interop/support/requests.ts";
 
 /** A request. A multi keeps its operations, so that the shrinker can remove them one by one. */
-export interface Request extends WireRequest {
+export interface StreamRequest extends WireRequest {
   readonly parts?: readonly WireRequest[];
 }
 
 /** What a client can do in one step. */
-export type Action =
+export type StreamAction =
   /** Sends the requests without waiting between them, then reads all replies. */
   | "sends"
   /** Sends a request after which the server closes the connection. */
@@ -24,16 +24,16 @@ export type Action =
   | "lets its session expire";
 
 /** One step of a stream. A client connects when it needs to, so any selection of steps is a valid stream. */
-export interface Step {
+export interface StreamStep {
   readonly client: number;
   /** Where the client connects if this step needs a new connection. Server 0 is the leader. */
   readonly server: number;
-  readonly action: Action;
-  readonly requests: readonly Request[];
+  readonly action: StreamAction;
+  readonly requests: readonly StreamRequest[];
 }
 
 /** Steps that run one after another, starting with no sessions and an empty znode `/t`. */
-export type Stream = readonly Step[];
+export type Stream = readonly StreamStep[];
 
 /** Prints a stream with one line for each step and each request. */
 export function formatStream(stream: Stream): string {

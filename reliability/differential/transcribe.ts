@@ -4,18 +4,18 @@ import {
   describeHandshake,
   type Names,
 } from "../../test/interop/support/replies.ts";
-import type { Received } from "./link.ts";
-import type { RecordedStep, Recording } from "./run-stream.ts";
+import type { Received } from "./recording-connection.ts";
+import type { RecordedStep, StreamRecording } from "./run-stream.ts";
 
 /**
  * Symbolic names for the zxids, times and session ids of one recording. They are equal on servers that behave alike.
  */
 class RecordingNames implements Names {
-  readonly #recording: Recording;
+  readonly #recording: StreamRecording;
   readonly #times = new Map<bigint, bigint>();
   readonly #sessions: bigint[];
 
-  constructor(recording: Recording) {
+  constructor(recording: StreamRecording) {
     this.#recording = recording;
     this.#sessions = recording.flatMap(({ received }) =>
       received.flatMap((each) => (each.kind === "handshake" ? [each.frame.readBigInt64BE(8)] : [])),
@@ -80,7 +80,7 @@ function transcribeStep({ received, lastZxid }: RecordedStep, names: RecordingNa
 }
 
 /** Turns a recording into lines of text, grouped by step, that can be compared between servers. */
-export function transcribe(recording: Recording): string[][] {
+export function transcribe(recording: StreamRecording): string[][] {
   const names = new RecordingNames(recording);
   return recording.map((step) => transcribeStep(step, names));
 }

@@ -5,16 +5,16 @@ import { OperationRecorder } from "../../sim/objects/operation-recorder.ts";
 import type { Rng } from "../../src/base/ports.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import { findingsByCheck } from "../../test/support/consistency/consistency-checker.ts";
-import { Workload } from "../../test/support/consistency/workload.ts";
+import { RecordedWorkload } from "../../test/support/consistency/recorded-workload.ts";
 import type { ProcessMember } from "../../test/support/ensemble/ensemble.ts";
 import { gatherEvidence } from "../../test/support/ensemble/ensemble-verdict.ts";
 import { until } from "../../test/support/until.ts";
 import { useObjects } from "../linearizability/object-clients.ts";
 import { saveJson } from "../reports/files.ts";
-import { type Fault, faultContextOf } from "./faults.ts";
+import { faultContextOf, type InjectableFault } from "./faults.ts";
 import { HerdThread } from "./herd-thread.ts";
 import { probe } from "./probe.ts";
-import type { Recording, RunOptions } from "./recording.ts";
+import type { FaultRunOptions, Recording } from "./recording.ts";
 import type { Testbed } from "./testbed.ts";
 
 const STALL_MS = 500;
@@ -31,7 +31,7 @@ export class FaultRun {
   readonly #ending = new AbortController();
   #startMs = 0;
 
-  constructor(testbed: Testbed, options: RunOptions, folder: string) {
+  constructor(testbed: Testbed, options: FaultRunOptions, folder: string) {
     this.#testbed = testbed;
     this.#folder = folder;
     this.#rng = createPrng(options.seed);
@@ -52,7 +52,7 @@ export class FaultRun {
   }
 
   /** Stores the histories and the servers' logs even if the run aborts. */
-  async run(faults: readonly Fault[]): Promise<void> {
+  async run(faults: readonly InjectableFault[]): Promise<void> {
     try {
       await this.#testbed.heal();
       await this.#underLoad(faults);
@@ -67,12 +67,12 @@ export class FaultRun {
     }
   }
 
-  async #underLoad(faults: readonly Fault[]): Promise<void> {
+  async #underLoad(faults: readonly InjectableFault[]): Promise<void> {
     const { ensemble } = this.#testbed;
     const { beatMs: intervalMs, seed } = this.#recording.options;
     const servers = ensemble.members.map(({ address }) => address);
     await this.#herd.join();
-    const workload = await Workload.start({
+    const workload = await RecordedWorkload.start({
       servers,
       depth: 1,
       pauseMs: intervalMs,
@@ -113,7 +113,7 @@ export class FaultRun {
   }
 
   /** Yields rounds of all faults, each round in a new random order. */
-  *#schedule(faults: readonly Fault[]): Generator<Fault> {
+  *#schedule(faults: readonly InjectableFault[]): Generator<InjectableFault> {
     for (let round = 0; ; round++) {
       for (const left = [...faults]; left.length > 0; ) {
         if (round > 0 && this.#now() > this.#recording.options.minutes * 60_000) return;
@@ -122,7 +122,7 @@ export class FaultRun {
     }
   }
 
-  async #apply({ kind, name, ends, inject }: Fault): Promise<void> {
+  async #apply({ kind, name, ends, inject }: InjectableFault): Promise<void> {
     const testbed = this.#testbed;
     const { findings, faults } = this.#recording;
     const faultContext = await faultContextOf(testbed, this.#rng);
@@ -156,7 +156,7 @@ export class FaultRun {
     }
   }
 
-  async #check(workload: Workload): Promise<void> {
+  async #check(workload: RecordedWorkload): Promise<void> {
     const { findings } = this.#recording;
     // An empty history would pass every check of it.
     if (workload.history.totals.acknowledged === 0)

@@ -26,7 +26,7 @@ export async function faultContextOf(testbed: Testbed, rng: Rng): Promise<FaultC
 export const KINDS = ["kill", "pause", "partition", "full-disk", "slow-disk", "clock", "upgrade"] as const;
 
 /** A fault lasts until the testbed is healed. `inject` throws if the fault does not have its expected effect. */
-export interface Fault {
+export interface InjectableFault {
   readonly kind: (typeof KINDS)[number];
   readonly name: string;
   /** The server that stays down during the fault. Any other server that exits has crashed. */
@@ -116,10 +116,14 @@ async function rollTo(testbed: Testbed, kind: SubjectKind): Promise<void> {
   }
 }
 
-const fault = (kind: Fault["kind"], name: string, inject: Fault["inject"]): Fault => ({ kind, name, inject });
+const fault = (
+  kind: InjectableFault["kind"],
+  name: string,
+  inject: InjectableFault["inject"],
+): InjectableFault => ({ kind, name, inject });
 
 /** Every fault of a run. */
-export const FAULTS: readonly Fault[] = [
+export const FAULTS: readonly InjectableFault[] = [
   ...(["leader", "follower"] as const).flatMap((role) => [
     { ...fault("kill", `${role} killed`, (faultContext) => faultContext[role].kill()), ends: role },
     fault("pause", `${role} paused`, (faultContext) => faultContext[role].pause()),

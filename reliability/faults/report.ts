@@ -2,7 +2,7 @@ import { median } from "../../bench/statistics.ts";
 import { linearizability } from "../linearizability/checker.ts";
 import { loadJson, saveText } from "../reports/files.ts";
 import { count, table, writeReport } from "../reports/report.ts";
-import { type Span, timeChart } from "../reports/time-chart.ts";
+import { type TimeInterval, timeChart } from "../reports/time-chart.ts";
 import { FAULTS, KINDS } from "./faults.ts";
 import type { Recording } from "./recording.ts";
 import { overlap, throughput, windowsWithoutService } from "./service.ts";
@@ -26,9 +26,10 @@ const CHECKS = {
   reads: "a session reads what was written, and never goes back",
 };
 
-const lengthOf = ({ fromMs, toMs }: Span): number => toMs - fromMs;
+const lengthOf = ({ fromMs, toMs }: TimeInterval): number => toMs - fromMs;
 const seconds = (ms: number): string => (ms === 0 ? "–" : `${(ms / 1000).toFixed(1)} s`);
-const total = (spans: readonly Span[]): number => spans.reduce((sum, span) => sum + lengthOf(span), 0);
+const total = (spans: readonly TimeInterval[]): number =>
+  spans.reduce((sum, span) => sum + lengthOf(span), 0);
 
 /** Checks the stored history of the objects and writes the report and the chart. Returns the exit code. */
 export function reportFaults(folder: string): number {
@@ -63,7 +64,7 @@ function summary({ durationMs, faults, options, network }: Recording): string {
   return `3 servers, ${length}, a herd of ${count(options.clients)} clients, partitions by ${network}`;
 }
 
-function chart(run: Recording, windows: readonly Span[]): string {
+function chart(run: Recording, windows: readonly TimeInterval[]): string {
   const lanes = KINDS.map((kind) => [kind, run.faults.filter((fault) => fault.kind === kind)]);
   return timeChart({
     title: "Throughput of a paced load under faults",
@@ -80,7 +81,7 @@ function chart(run: Recording, windows: readonly Span[]): string {
   });
 }
 
-function faultTable({ faults }: Recording, windows: readonly Span[]): string {
+function faultTable({ faults }: Recording, windows: readonly TimeInterval[]): string {
   const rows = FAULTS.map(({ name }) => {
     const outages = faults
       .filter((fault) => fault.name === name)
@@ -91,7 +92,7 @@ function faultTable({ faults }: Recording, windows: readonly Span[]): string {
   return table(["fault", "times", "without service, median", "worst"], rows);
 }
 
-function windowTable({ faults, stalls }: Recording, windows: readonly Span[]): string {
+function windowTable({ faults, stalls }: Recording, windows: readonly TimeInterval[]): string {
   const rows = windows.map((window) => [
     `${count(window.fromMs / 1000)} s`,
     seconds(lengthOf(window)),

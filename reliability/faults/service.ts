@@ -1,4 +1,4 @@
-import type { Span } from "../reports/time-chart.ts";
+import type { TimeInterval } from "../reports/time-chart.ts";
 
 const POINTS_MAX = 700;
 
@@ -7,7 +7,7 @@ export function windowsWithoutService(
   acknowledgedAtMs: readonly number[],
   durationMs: number,
   gapMs: number,
-): Span[] {
+): TimeInterval[] {
   const times = [0, ...acknowledgedAtMs.filter((atMs) => atMs < durationMs), durationMs];
   return times.slice(1).flatMap((toMs, i) => (toMs - times[i]! > gapMs ? [{ fromMs: times[i]!, toMs }] : []));
 }
@@ -29,6 +29,6 @@ export function throughput(
 }
 
 /** Whether two spans overlap. */
-export function overlap(a: Span, b: Span): boolean {
+export function overlap(a: TimeInterval, b: TimeInterval): boolean {
   return a.fromMs < b.toMs && b.fromMs < a.toMs;
 }

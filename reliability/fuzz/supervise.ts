@@ -30,16 +30,16 @@ export interface WorkerJob extends Job {
 }
 
 /** A problem with the input that caused it. */
-export type Finding = Problem & { readonly input: Uint8Array };
+export type FuzzFinding = Problem & { readonly input: Uint8Array };
 
 /** What the thread reports. */
-export type Message = { finding: Finding } | { kept: Uint8Array } | { inputs: number };
+export type Message = { finding: FuzzFinding } | { kept: Uint8Array } | { inputs: number };
 
 /** `inputs` counts the distinct inputs that were generated and parsed. `kept` has those that reached new code. */
 export interface Result {
   inputs: number;
   readonly kept: Uint8Array[];
-  readonly findings: Finding[];
+  readonly findings: FuzzFinding[];
 }
 
 const HEAP_MIB_MAX = 512;

@@ -4,7 +4,7 @@ import { FRAME_BYTES_MAX } from "../../src/protocol/frame.ts";
 import { frame, WireClient } from "../../test/support/clients/wire-client.ts";
 import { count, MIB } from "../reports/report.ts";
 import { startHelper } from "./helpers.ts";
-import { BASELINE_SESSIONS, type Target, type Trial } from "./trial.ts";
+import { BASELINE_SESSIONS, type OverloadTrial, type TrialContext } from "./trial.ts";
 import { LONG_MS, openSessions, reads, SHORT_MS } from "./wire-sessions.ts";
 
 const EPHEMERAL = 1;
@@ -13,7 +13,7 @@ const REJECTION_MS_MAX = 5_000;
 
 /** While the connections are open, the server must start new logs and snapshots, which needs file descriptors. */
 async function staySilent(
-  { port, client, logs }: Target,
+  { port, client, logs }: TrialContext,
   connections: number,
   rejection?: RegExp,
 ): Promise<string> {
@@ -31,7 +31,7 @@ async function staySilent(
   return `${count(closed)} silent connections closed within ${count(slowest("slowestCloseMs") / 1000)} s${rejected}`;
 }
 
-async function halfFrames({ port, size, logs }: Target): Promise<string> {
+async function halfFrames({ port, size, logs }: TrialContext): Promise<string> {
   const largest = frame(Buffer.alloc(FRAME_BYTES_MAX));
   // Most stop inside the length or just after it. Every tenth sends half a megabyte.
   const part = (i: number): Buffer => largest.subarray(0, i % 10 === 0 ? largest.length / 2 : i % 10);
@@ -48,7 +48,7 @@ async function halfFrames({ port, size, logs }: Target): Promise<string> {
   return `${count(connections.length)} connections with part of a 1 MiB frame, all closed by the server`;
 }
 
-async function stalledReaders({ port, client, size, reaches }: Target): Promise<string> {
+async function stalledReaders({ port, client, size, reaches }: TrialContext): Promise<string> {
   await client.create("/large", { data: Buffer.alloc(1_000_000) });
   const requests = reads("/large", false, 10_000);
   const sessions = await openSessions(port, size(200), SHORT_MS, ({ socket }) => socket.pause());
@@ -61,7 +61,7 @@ async function stalledReaders({ port, client, size, reaches }: Target): Promise<
 }
 
 /** No timeout helps here, because the sessions are long. Only the limit on the total bounds the server's memory. */
-async function stuckHerd({ port, client, size, logs }: Target): Promise<string> {
+async function stuckHerd({ port, client, size, logs }: TrialContext): Promise<string> {
   await client.create("/large", { data: Buffer.alloc(1_000_000) });
   const requests = [reads("/large", false, 100), frame(Buffer.alloc(FRAME_BYTES_MAX)).subarray(0, -1)];
   const sessions = await openSessions(port, Math.max(100, size(1_000)), LONG_MS, ({ socket }) =>
@@ -84,7 +84,7 @@ async function stuckHerd({ port, client, size, logs }: Target): Promise<string> 
   return `${count(sessions.length)} clients each leave a megabyte or more unread or unfinished; the oldest are closed`;
 }
 
-async function sessionFlood({ port, size }: Target): Promise<string> {
+async function sessionFlood({ port, size }: TrialContext): Promise<string> {
   const sessions = size(50_000);
   await inParallel(sessions, 500, async (i) => {
     const session = await WireClient.connect(port, { timeoutMs: 2 * SHORT_MS });
@@ -94,7 +94,7 @@ async function sessionFlood({ port, size }: Target): Promise<string> {
   return `${count(sessions)} sessions, 500 at a time, create an ephemeral znode and vanish; all expire`;
 }
 
-async function neverPings({ port, size, reaches }: Target): Promise<string> {
+async function neverPings({ port, size, reaches }: TrialContext): Promise<string> {
   const lifetimes: Promise<number>[] = [];
   const [first] = await openSessions(port, size(1_000), SHORT_MS, async (session, i) => {
     const start = performance.now();
@@ -113,7 +113,7 @@ async function neverPings({ port, size, reaches }: Target): Promise<string> {
 }
 
 /** Clients that hold connections or sessions without using them properly. */
-export const CONNECTION_TRIALS: readonly Trial[] = [
+export const CONNECTION_TRIALS: readonly OverloadTrial[] = [
   {
     name: "silent",
     config: { snapCount: SNAP_COUNT },

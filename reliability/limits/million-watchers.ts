@@ -5,7 +5,7 @@ import { OpCode, Xid } from "../../src/protocol/opcode.ts";
 import { ExistsRequest, SetDataRequest } from "../../src/protocol/records/proto.ts";
 import { requestBytes } from "../../test/support/clients/wire-client.ts";
 import { CoreHarness } from "../../test/support/core/core-harness.ts";
-import { count, type Verdict } from "../reports/report.ts";
+import { type CheckVerdict, count } from "../reports/report.ts";
 
 /** The name of this trial for `--only`. */
 export const MILLION_WATCHERS = "million-watchers";
@@ -31,7 +31,7 @@ function isOneEvent({ bytes }: ConnectionOutput): boolean {
  * A million watches on one znode need a million connections, which few machines allow. So this trial drives the
  * server's state machine without sockets.
  */
-export function manyWatchers(watchers: number): Verdict {
+export function manyWatchers(watchers: number): CheckVerdict {
   const { machine, now } = new CoreHarness();
   const send = (connection: number, bytes: Uint8Array): readonly ConnectionOutput[] => {
     machine.step({ kind: "frame", connection, bytes }, now);

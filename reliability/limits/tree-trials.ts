@@ -3,7 +3,7 @@ import { type Client, connect, op, type WriteOp } from "../../src/client/index.t
 import { FRAME_BYTES_MAX } from "../../src/protocol/frame.ts";
 import { frame, WireClient } from "../../test/support/clients/wire-client.ts";
 import { count } from "../reports/report.ts";
-import type { Target, Trial } from "./trial.ts";
+import type { OverloadTrial, TrialContext } from "./trial.ts";
 import { SHORT_MS } from "./wire-sessions.ts";
 
 /** This many creates fill 99 % of a request of `jute.maxbuffer` bytes. */
@@ -17,7 +17,7 @@ async function inMultis(client: Client, total: number, operation: (index: number
   }
 }
 
-async function giantMultis({ port, client, size, logs }: Target): Promise<string> {
+async function giantMultis({ port, client, size, logs }: TrialContext): Promise<string> {
   const paths = Array.from({ length: MULTI_CREATES }, (_, i) => `/m${i}`);
   const creates = paths.map((path) => op.create(path));
   const before = await client.countDescendants("/");
@@ -38,7 +38,7 @@ async function giantMultis({ port, client, size, logs }: Target): Promise<string
   return `${3 * size(10)} multis of ${count(MULTI_CREATES)} operations; a larger request is refused by its length`;
 }
 
-async function giantRead({ client }: Target): Promise<string> {
+async function giantRead({ client }: TrialContext): Promise<string> {
   await client.create("/large", { data: Buffer.alloc(1_000_000) });
   const gets = Array.from({ length: 40_000 }, () => op.get("/large"));
   await assert.rejects(client.multiRead(gets), { code: "MARSHALLINGERROR" });
@@ -47,7 +47,7 @@ async function giantRead({ client }: Target): Promise<string> {
 }
 
 /** Reads that wait between two writes must all run when the second one commits, whether the client reads or not. */
-async function readsBetweenWrites({ port, client, logs }: Target): Promise<string> {
+async function readsBetweenWrites({ port, client, logs }: TrialContext): Promise<string> {
   await client.create("/large", { data: Buffer.alloc(1_000_000) });
   const greedy = await connect(`127.0.0.1:${port}`);
   const gets = Array.from({ length: 60 }, () => op.get("/large"));
@@ -62,7 +62,7 @@ async function readsBetweenWrites({ port, client, logs }: Target): Promise<strin
   return "reads of 2.4 GB between two writes close the connection; the writes and the session stay";
 }
 
-async function deepTree({ client, size }: Target): Promise<string> {
+async function deepTree({ client, size }: TrialContext): Promise<string> {
   const depth = size(10_000);
   await inMultis(client, depth, (i) => op.create("/d".repeat(i + 1)));
   assert.equal(await client.countDescendants("/d"), depth - 1);
@@ -70,7 +70,7 @@ async function deepTree({ client, size }: Target): Promise<string> {
   return `a chain of ${count(depth)} znodes is created, counted and deleted`;
 }
 
-async function wideTree({ client, size }: Target): Promise<string> {
+async function wideTree({ client, size }: TrialContext): Promise<string> {
   const width = size(1_000_000);
   await client.create("/wide");
   await inMultis(client, width, (i) => op.create(`/wide/n${i}`));
@@ -81,7 +81,7 @@ async function wideTree({ client, size }: Target): Promise<string> {
 }
 
 /** Requests and trees of extreme shapes. A low `snapCount` makes the server write snapshots of the trees. */
-export const TREE_TRIALS: readonly Trial[] = [
+export const TREE_TRIALS: readonly OverloadTrial[] = [
   { name: "giant-multis", run: giantMultis },
   { name: "giant-read", run: giantRead },
   { name: "reads-between-writes", run: readsBetweenWrites },

@@ -11,11 +11,11 @@ import {
 } from "../../test/support/servers/apache.ts";
 import { until } from "../../test/support/until.ts";
 import { saveText } from "../reports/files.ts";
-import { count, MIB, type Verdict } from "../reports/report.ts";
+import { type CheckVerdict, count, MIB } from "../reports/report.ts";
 import { startHelper } from "./helpers.ts";
 
 /** The context of a trial. */
-export interface Target {
+export interface TrialContext {
   readonly port: number;
   readonly client: Client;
   /** Scales a full size down for a quick run. */
@@ -27,11 +27,11 @@ export interface Target {
 }
 
 /** One way to overload a server. `run` cleans up after itself, throws on a wrong reply, and returns a summary. */
-export interface Trial extends Pick<SubjectOptions, "config" | "systemProperties" | "launcher"> {
+export interface OverloadTrial extends Pick<SubjectOptions, "config" | "systemProperties" | "launcher"> {
   readonly name: string;
   /** The limit on the server's peak resident memory. */
   readonly peakMibMax?: number;
-  run(target: Target): Promise<string>;
+  run(target: TrialContext): Promise<string>;
 }
 
 /** The memory that a server may retain: 12 MiB of pooled output buffers, the log's buffers, and compiled code. */
@@ -51,10 +51,10 @@ export const COLUMNS = [
 
 /** Runs a trial on a new server process while a bystander uses it, and measures the memory before and after. */
 export async function runTrial(
-  trial: Trial,
+  trial: OverloadTrial,
   scale: number,
   folder: string,
-): Promise<Verdict & { row: string[] }> {
+): Promise<CheckVerdict & { row: string[] }> {
   const server = await startSubject("menagerie", {
     config: { maxClientCnxns: 0, maxSessionTimeout: TRIAL_DEADLINE_MS, preAllocSize: 1024, ...trial.config },
     systemProperties: {
@@ -100,7 +100,10 @@ export async function runTrial(
   }
 }
 
-async function attempt(trial: Trial, target: Target): Promise<{ scope: string; findings: string[] }> {
+async function attempt(
+  trial: OverloadTrial,
+  target: TrialContext,
+): Promise<{ scope: string; findings: string[] }> {
   const deadline = sleep(TRIAL_DEADLINE_MS).then(() => Promise.reject(new Error("the trial does not end")));
   try {
     const scope = await Promise.race([trial.run(target), deadline]);
@@ -114,7 +117,7 @@ async function attempt(trial: Trial, target: Target): Promise<{ scope: string; f
   }
 }
 
-function targetOf(server: Subject, client: Client, scale: number): Target {
+function targetOf(server: Subject, client: Client, scale: number): TrialContext {
   const hasValue = async (metric: string, expected: number): Promise<true> => {
     const value = new RegExp(`^zk_${metric}\\t(\\d+)`, "m").exec(
       await fourLetterWord(server.port, "mntr"),

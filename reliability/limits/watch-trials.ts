@@ -4,13 +4,13 @@ import { OpCode } from "../../src/protocol/opcode.ts";
 import { AddWatchRequest, ExistsRequest } from "../../src/protocol/records/proto.ts";
 import { frame, requestBytes, WireClient } from "../../test/support/clients/wire-client.ts";
 import { count } from "../reports/report.ts";
-import type { Target, Trial } from "./trial.ts";
+import type { OverloadTrial, TrialContext } from "./trial.ts";
 import { LONG_MS, openSessions, reads } from "./wire-sessions.ts";
 
 const RECURSIVE = 1;
 
 /** A server keeps one watch per connection and znode, however often the connection sets it. */
-async function oneZnode({ port, client, size, reaches }: Target): Promise<string> {
+async function oneZnode({ port, client, size, reaches }: TrialContext): Promise<string> {
   await client.create("/hot");
   const requests = reads("/hot", true, 100);
   const sessions = await openSessions(port, size(10_000), LONG_MS, (session) => {
@@ -28,7 +28,7 @@ async function oneZnode({ port, client, size, reaches }: Target): Promise<string
   return `${count(sessions.length * 100)} watch requests of ${count(sessions.length)} connections; each gets one event`;
 }
 
-async function oneConnection({ port, client, size, reaches }: Target): Promise<string> {
+async function oneConnection({ port, client, size, reaches }: TrialContext): Promise<string> {
   const watches = size(1_000) * 1_000;
   const session = await WireClient.connect(port, { timeoutMs: LONG_MS });
   const watch = (i: number): Buffer =>
@@ -45,7 +45,7 @@ async function oneConnection({ port, client, size, reaches }: Target): Promise<s
 }
 
 /** Events are not replies, so the server cannot stop them by pausing its reads from the client. */
-async function stalledWatcher({ port, client, logs, reaches }: Target): Promise<string> {
+async function stalledWatcher({ port, client, logs, reaches }: TrialContext): Promise<string> {
   const { path } = await client.create(`/${"x".repeat(100_000)}`);
   const session = await WireClient.connect(port, { timeoutMs: LONG_MS });
   await session.request(OpCode.addWatch, AddWatchRequest, { path: "/", mode: RECURSIVE });
@@ -61,7 +61,7 @@ async function stalledWatcher({ port, client, logs, reaches }: Target): Promise<
 }
 
 /** Very many watches, and events that nobody reads. */
-export const WATCH_TRIALS: readonly Trial[] = [
+export const WATCH_TRIALS: readonly OverloadTrial[] = [
   { name: "watched-znode", run: oneZnode },
   { name: "watched-paths", run: oneConnection },
   { name: "deaf-watcher", run: stalledWatcher },

@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync } from "node:fs";
 import { resolve } from "node:path";
 import { MODELS, type ObjectOperation } from "../../sim/objects/operation-recorder.ts";
-import { count, type Verdict } from "../reports/report.ts";
+import { type CheckVerdict, count } from "../reports/report.ts";
 
 const PROGRAM = resolve(".cache/reliability/porcupine");
 let isBuilt = false;
@@ -43,7 +43,7 @@ export function linearizability(
   title: string,
   operations: readonly ObjectOperation[],
   folder: string,
-): Verdict[] {
+): CheckVerdict[] {
   return MODELS.map((model) => {
     const own = operations.filter((operation) => operation.model === model);
     const verdicts = Object.entries(checkObjects(own, folder));

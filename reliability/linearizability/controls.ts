@@ -1,9 +1,9 @@
 import { MODELS, type ObjectOperation } from "../../sim/objects/operation-recorder.ts";
-import type { Verdict } from "../reports/report.ts";
+import type { CheckVerdict } from "../reports/report.ts";
 import { checkObjects } from "./checker.ts";
 
 /** Passes if the checker rejects at least one history of every model. */
-export function mustReject(what: string, operations: readonly ObjectOperation[]): Verdict {
+export function mustReject(what: string, operations: readonly ObjectOperation[]): CheckVerdict {
   const verdicts = checkObjects(operations);
   const rejected = operations.filter(({ object }) => verdicts[object] === "Illegal");
   const unnoticed = MODELS.filter((model) => !rejected.some((operation) => operation.model === model));
@@ -18,7 +18,7 @@ export function mustReject(what: string, operations: readonly ObjectOperation[])
  * Verifies that recorded histories are tight enough to show one stale read. In each, the first read that sees a change
  * gets the result of the read before it. That stays legal only if the change may have happened later.
  */
-export function checkFalsified(operations: readonly ObjectOperation[]): Verdict {
+export function checkFalsified(operations: readonly ObjectOperation[]): CheckVerdict {
   const firstResults = new Map<string, string>();
   const falsified = new Set<string>();
   const changed = operations.map((operation) => {

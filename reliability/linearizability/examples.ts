@@ -1,5 +1,5 @@
 import type { Model, ObjectOperation } from "../../sim/objects/operation-recorder.ts";
-import type { Verdict } from "../reports/report.ts";
+import type { CheckVerdict } from "../reports/report.ts";
 import { checkObjects } from "./checker.ts";
 
 /** In a history, ";" separates sequential operations and "|" concurrent ones. "=" gives the result. */
@@ -59,7 +59,7 @@ function parse(model: Model, object: string, history: string): ObjectOperation[]
 }
 
 /** Verifies that the checker rejects each known anomaly and accepts its legal counterpart. */
-export function checkExamples(): Verdict {
+export function checkExamples(): CheckVerdict {
   const findings = EXAMPLES.flatMap(([model, anomaly, illegal, legal]) => {
     const verdicts = checkObjects([...parse(model, "illegal", illegal), ...parse(model, "legal", legal)]);
     const isRight = verdicts.illegal === "Illegal" && verdicts.legal === "Ok";

@@ -2,16 +2,16 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { ReadMode } from "../../sim/objects/object-session.ts";
 import { type ObjectOperation, OperationRecorder } from "../../sim/objects/operation-recorder.ts";
 import { createPrng } from "../../src/base/prng.ts";
-import { FAULTS, type Fault, faultContextOf } from "../faults/faults.ts";
+import { FAULTS, faultContextOf, type InjectableFault } from "../faults/faults.ts";
 import { createTestbed } from "../faults/testbed.ts";
 import { saveJson } from "../reports/files.ts";
-import type { Verdict } from "../reports/report.ts";
+import type { CheckVerdict } from "../reports/report.ts";
 import { linearizability } from "./checker.ts";
 import { mustReject } from "./controls.ts";
 import { useObjects } from "./object-clients.ts";
 
 /** Restarted followers elect a leader immediately, while the old one keeps serving until its syncLimit expires. */
-const DEPOSED: Fault = {
+const DEPOSED: InjectableFault = {
   kind: "partition",
   name: "leader replaced before it notices",
   async inject({ testbed, leader }) {
@@ -34,7 +34,7 @@ const CONTROL_ROUNDS_MAX = 10;
 const HOLD_MS = 1_500;
 
 /** Checks the history of busy clients on three server processes that suffer `count` kills, pauses and partitions. */
-export async function checkProcesses(count: number, seed: number, folder: string): Promise<Verdict[]> {
+export async function checkProcesses(count: number, seed: number, folder: string): Promise<CheckVerdict[]> {
   const faults = Array.from({ length: count }, (_, i) => USED[i % USED.length]!);
   const operations = await record(faults, seed, "synced");
   saveJson(folder, "objects", operations);
@@ -44,7 +44,7 @@ export async function checkProcesses(count: number, seed: number, folder: string
 /**
  * An isolated follower serves stale data to plain reads until it detects the partition. The checker must catch that.
  */
-export async function checkStaleReads(seed: number): Promise<Verdict> {
+export async function checkStaleReads(seed: number): Promise<CheckVerdict> {
   const isolation = FAULTS.find(({ name }) => name === "follower isolated")!;
   const operations: ObjectOperation[] = [];
   // A stale value can equal the current one, as in an empty queue, so one round may not be enough.
@@ -56,7 +56,11 @@ export async function checkStaleReads(seed: number): Promise<Verdict> {
   }
 }
 
-async function record(faults: readonly Fault[], seed: number, reads: ReadMode): Promise<ObjectOperation[]> {
+async function record(
+  faults: readonly InjectableFault[],
+  seed: number,
+  reads: ReadMode,
+): Promise<ObjectOperation[]> {
   const testbed = await createTestbed();
   const recorder = new OperationRecorder();
   const ending = new AbortController();

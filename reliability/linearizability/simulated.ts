@@ -1,7 +1,7 @@
 import { PLANTED_BUGS } from "../../sim/bugs/planted-bugs.ts";
 import { runWithObjects } from "../../sim/objects/object-run.ts";
 import type { ObjectOperation } from "../../sim/objects/operation-recorder.ts";
-import { count, type Verdict } from "../reports/report.ts";
+import { type CheckVerdict, count } from "../reports/report.ts";
 import { checkObjects, linearizability } from "./checker.ts";
 import { checkFalsified } from "./controls.ts";
 
@@ -11,7 +11,7 @@ const CONTROL_SEEDS_MIN = 10;
 const STALE_SYNC_SEEDS_MAX = 100;
 
 /** Injects a bug: the leader answers a sync without a quorum, as Apache's does. Porcupine alone must detect it. */
-export async function checkUnconfirmedSync(firstSeed: number): Promise<Verdict> {
+export async function checkUnconfirmedSync(firstSeed: number): Promise<CheckVerdict> {
   const check = "the checker rejects a sync that no quorum has confirmed";
   const bug = PLANTED_BUGS.get("sync-without-quorum")!;
   for (let seed = firstSeed; seed < firstSeed + STALE_SYNC_SEEDS_MAX; seed++) {
@@ -27,7 +27,11 @@ export async function checkUnconfirmedSync(firstSeed: number): Promise<Verdict> 
 }
 
 /** Checks the histories of `seeds` simulated runs. The simulator's own checkers run too. */
-export async function checkSimulated(firstSeed: number, seeds: number, folder: string): Promise<Verdict[]> {
+export async function checkSimulated(
+  firstSeed: number,
+  seeds: number,
+  folder: string,
+): Promise<CheckVerdict[]> {
   const operations: ObjectOperation[] = [];
   const findings: string[] = [];
   let faults = 0;

@@ -1,10 +1,10 @@
 // Runs mutants against the tests that cover them, the nearest and cheapest first.
 import type { Mutant } from "./mutants.ts";
-import type { Coverage } from "./reach.ts";
+import type { TestFileCoverage } from "./reach.ts";
 import { notice, type Trial, type TrialRunner } from "./trial.ts";
 
 /** What is known so far about the mutants of a run. */
-export interface Progress {
+export interface CampaignProgress {
   /** By mutant: the test that killed it. */
   readonly noticed: Record<string, string>;
   /** By mutant: the batches that passed with it. */
@@ -14,9 +14,9 @@ export interface Progress {
 }
 
 /** The context of a campaign. */
-export interface Campaign {
+export interface CampaignContext {
   readonly runner: TrialRunner;
-  readonly progress: Progress;
+  readonly progress: CampaignProgress;
   /** The CPU time budget of one mutant in one tier of test files. */
   readonly budgetMs: number;
   save(): void;
@@ -33,7 +33,7 @@ const BATCH_MS = 300;
 const HANG_FACTOR = 10;
 const HANG_MARGIN_MS = 4000;
 
-function batchesOf(mutant: Mutant, { file, version, passed }: Coverage): Batch[] {
+function batchesOf(mutant: Mutant, { file, version, passed }: TestFileCoverage): Batch[] {
   const left = passed.filter(({ reached }) => reached.includes(mutant.id)).sort((a, b) => a.cpuMs - b.cpuMs);
   const batches: Batch[] = [];
   while (left.length > 0) {
@@ -64,7 +64,7 @@ function rankOf(mutant: Mutant, { trial, cpuMs }: Batch): number {
   return (cpuMs + 50) / 3 ** shared.size;
 }
 
-async function tryMutant(campaign: Campaign, mutant: Mutant, batches: Batch[]): Promise<void> {
+async function tryMutant(campaign: CampaignContext, mutant: Mutant, batches: Batch[]): Promise<void> {
   const tried = (campaign.progress.tried[mutant.id] ??= []);
   let spentMs = 0;
   for (const batch of batches.sort((a, b) => rankOf(mutant, a) - rankOf(mutant, b))) {
@@ -82,9 +82,9 @@ async function tryMutant(campaign: Campaign, mutant: Mutant, batches: Batch[]): 
 
 /** Tries `mutants` against the test files of `coverages`, and adds the outcomes to the campaign's progress. */
 export async function tryTestGroup(
-  campaign: Campaign,
+  campaign: CampaignContext,
   mutants: readonly Mutant[],
-  coverages: readonly Coverage[],
+  coverages: readonly TestFileCoverage[],
 ): Promise<void> {
   const { noticed } = campaign.progress;
   for (const mutant of mutants) {

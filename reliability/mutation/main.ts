@@ -2,9 +2,9 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { Command, InvalidArgumentError } from "commander";
 import { seconds, wholeNumber } from "../reports/command.ts";
-import { type Progress, tryTestGroup } from "./campaign.ts";
+import { type CampaignProgress, tryTestGroup } from "./campaign.ts";
 import { drawMutants, hashOf, type Mutant } from "./mutants.ts";
-import { type Coverage, coverageOf } from "./reach.ts";
+import { coverageOf, type TestFileCoverage } from "./reach.ts";
 import { report, reportUnreached } from "./report.ts";
 import { filesUnder, possibleMutants, TEST_GROUPS } from "./scope.ts";
 import { makeScratchCopy } from "./scratch-copy.ts";
@@ -66,8 +66,8 @@ function chosenGroups(): string[][] {
   return (only === undefined ? TEST_GROUPS : [only]).map((group) => files.filter((file) => group.test(file)));
 }
 
-async function coveragesOf(files: readonly string[]): Promise<Coverage[]> {
-  const coverages: Coverage[] = [];
+async function coveragesOf(files: readonly string[]): Promise<TestFileCoverage[]> {
+  const coverages: TestFileCoverage[] = [];
   for (const file of files)
     coverages.push(await coverageOf({ runner, tree, directory: reachDirectory }, file));
   return coverages;
@@ -78,7 +78,9 @@ async function tryMutants(): Promise<boolean> {
     options.all === undefined ? `seed-${options.seed}-${mutants.length}` : hashOf(options.all.source);
   const path = `${cache}/${name}.json`;
   const isResumed = options.resume && existsSync(path);
-  const progress: Progress = isResumed ? JSON.parse(readFileSync(path, "utf8")) : { noticed: {}, tried: {} };
+  const progress: CampaignProgress = isResumed
+    ? JSON.parse(readFileSync(path, "utf8"))
+    : { noticed: {}, tried: {} };
   const save = (): void => writeFileSync(path, JSON.stringify(progress));
   const campaign = { runner, progress, budgetMs: options.budget * 1000, save };
   for (const files of groups) {

@@ -4,7 +4,7 @@ import { hashOf } from "./mutants.ts";
 import type { PassedTest, TrialRunner } from "./trial.ts";
 
 /** The tests of one file that pass with all switches off. */
-export interface Coverage {
+export interface TestFileCoverage {
   readonly file: string;
   /** Changes with the text of the file, so that a changed file is recorded and tried again. */
   readonly version: string;
@@ -23,7 +23,10 @@ export interface Recorder {
 }
 
 /** Returns the cached coverage of the test file, or runs the file to record it. */
-export async function coverageOf({ runner, tree, directory }: Recorder, file: string): Promise<Coverage> {
+export async function coverageOf(
+  { runner, tree, directory }: Recorder,
+  file: string,
+): Promise<TestFileCoverage> {
   const version = hashOf(file + readFileSync(`${tree}/${file}`, "utf8"));
   const path = `${directory}/${version}.json`;
   if (existsSync(path)) return JSON.parse(readFileSync(path, "utf8"));

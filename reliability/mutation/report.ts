@@ -1,12 +1,12 @@
-import type { Progress } from "./campaign.ts";
+import type { CampaignProgress } from "./campaign.ts";
 import type { Mutant } from "./mutants.ts";
 import { OPERATORS } from "./operators.ts";
-import type { Coverage } from "./reach.ts";
+import type { TestFileCoverage } from "./reach.ts";
 
 const SCORE_MIN = 0.95;
 
 /** Formats the score of some mutants. The first pass is named if tests that came later have improved on it. */
-function scoreOf(mutants: readonly Mutant[], { noticed, firstPass }: Progress): string {
+function scoreOf(mutants: readonly Mutant[], { noticed, firstPass }: CampaignProgress): string {
   const found = mutants.filter(({ id }) => id in noticed);
   const atFirst = found.filter(({ id }) => firstPass?.includes(id)).length;
   const hangs = found.filter(({ id }) => /: (hang: |the test process crashed)/.test(noticed[id]!)).length;
@@ -19,7 +19,7 @@ function scoreOf(mutants: readonly Mutant[], { noticed, firstPass }: Progress): 
 }
 
 /** Prints the mutation sites that no recorded test covers. */
-export function reportUnreached(places: readonly Mutant[], coverages: readonly Coverage[]): void {
+export function reportUnreached(places: readonly Mutant[], coverages: readonly TestFileCoverage[]): void {
   const reached = new Set(coverages.flatMap(({ passed }) => passed.flatMap((test) => test.reached)));
   const unreached = places.filter(({ id }) => !reached.has(id));
   for (const { file, line, original } of unreached) console.log(`${file}:${line}  ${original}`);
@@ -32,7 +32,7 @@ export function reportUnreached(places: readonly Mutant[], coverages: readonly C
  */
 export function report(
   mutants: readonly Mutant[],
-  progress: Progress,
+  progress: CampaignProgress,
   reasons: Readonly<Record<string, string>>,
 ): boolean {
   const { noticed } = progress;

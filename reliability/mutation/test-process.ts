@@ -3,7 +3,7 @@ import { createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { cpuMsOf } from "./cpu-time.ts";
-import type { Outcome, Trial, TrialRunner } from "./trial.ts";
+import type { Trial, TrialOutcome, TrialRunner } from "./trial.ts";
 
 const VITEST = ["node_modules/vitest/vitest.mjs", "run", "--config", "reliability/mutation/vitest.config.ts"];
 
@@ -49,7 +49,7 @@ export class TestProcess implements TrialRunner {
     this.#tree = tree;
   }
 
-  async run(trial: Trial): Promise<Outcome> {
+  async run(trial: Trial): Promise<TrialOutcome> {
     const worker = (this.#worker ??= await startWorker(this.#tree));
     // Modules are loaded with all mutants off, so that no mutant affects their state or is charged for the load time.
     if (trial.tests !== undefined && !worker.loadedFiles.has(trial.file))
@@ -58,7 +58,7 @@ export class TestProcess implements TrialRunner {
     return this.#sendRequest(worker, trial);
   }
 
-  async #sendRequest({ pid, socket, lines }: Worker, trial: Trial): Promise<Outcome> {
+  async #sendRequest({ pid, socket, lines }: Worker, trial: Trial): Promise<TrialOutcome> {
     const limitMs = cpuMsOf(pid) + trial.cpuMsMax;
     let text = "the test process crashed";
     const watch = setInterval(() => {

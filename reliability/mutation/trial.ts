@@ -20,24 +20,24 @@ export interface PassedTest {
 }
 
 /** A failed test. `id` is missing if the file failed outside a test or the process had to be killed. */
-export interface Failure {
+export interface FailedTest {
   readonly id?: string | undefined;
   readonly text: string;
 }
 
 /** The result of a trial. */
-export interface Outcome {
+export interface TrialOutcome {
   readonly passed: readonly PassedTest[];
-  readonly failure?: Failure | undefined;
+  readonly failure?: FailedTest | undefined;
 }
 
 /** Runs trials. After `stop`, the next trial starts in a new process. */
 export interface TrialRunner {
-  run(trial: Trial): Promise<Outcome>;
+  run(trial: Trial): Promise<TrialOutcome>;
   stop(): void;
 }
 
-const counts = (failure: Failure | undefined): failure is Failure =>
+const counts = (failure: FailedTest | undefined): failure is FailedTest =>
   failure !== undefined && !/(Test|Hook) timed out/.test(failure.text);
 
 /**
@@ -45,7 +45,7 @@ const counts = (failure: Failure | undefined): failure is Failure =>
  * with it again. This guards against flaky tests, tests that fail on every second run, and the leftovers of other
  * mutants. A Vitest timeout never counts.
  */
-export async function notice(runner: TrialRunner, trial: Trial): Promise<Failure | undefined> {
+export async function notice(runner: TrialRunner, trial: Trial): Promise<FailedTest | undefined> {
   const { failure } = await runner.run(trial);
   if (!counts(failure)) return undefined;
   const again = { ...trial, tests: failure.id === undefined ? trial.tests : [failure.id] };

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { saveText } from "./files.ts";
 
 /** The result of one check. It has passed if it has no findings. */
-export interface Verdict {
+export interface CheckVerdict {
   readonly check: string;
   /** What the check requires, or how much it examined. */
   readonly scope: string;
@@ -25,7 +25,7 @@ export function writeReport(
   folder: string,
   title: string,
   paragraphs: readonly string[],
-  verdicts: readonly Verdict[],
+  verdicts: readonly CheckVerdict[],
 ): number {
   const rows = verdicts.map(({ check, scope, findings: { length } }) => [
     check,

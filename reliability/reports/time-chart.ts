@@ -2,7 +2,7 @@ import { STYLE, text } from "../../bench/stored/chart.ts";
 import { count } from "./report.ts";
 
 /** A time interval, relative to the start of the load. */
-export interface Span {
+export interface TimeInterval {
   readonly fromMs: number;
   readonly toMs: number;
 }
@@ -13,7 +13,7 @@ export interface TimeChart {
   readonly subtitle: string;
   readonly durationMs: number;
   readonly curves: Readonly<Record<string, readonly (readonly [atMs: number, value: number])[]>>;
-  readonly lanes?: Readonly<Record<string, readonly Span[]>>;
+  readonly lanes?: Readonly<Record<string, readonly TimeInterval[]>>;
 }
 
 const WIDTH = 960;
@@ -38,7 +38,7 @@ function timeAxis(durationMs: number, x: (ms: number) => number, bottom: number)
     ]);
 }
 
-function lane(name: string, spans: readonly Span[], x: (ms: number) => number, y: number): string {
+function lane(name: string, spans: readonly TimeInterval[], x: (ms: number) => number, y: number): string {
   const bars = spans.map(({ fromMs, toMs }) => `M${x(fromMs)} ${y}H${Math.max(x(toMs), x(fromMs) + 1)}`);
   const label = text(PLOT.left - 8, y + 4, name, "end");
   return `${label}<path class="apache" stroke="currentColor" stroke-width="10" d="${bars.join("")}"/>`;

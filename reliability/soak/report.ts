@@ -1,5 +1,5 @@
 import { loadJson, saveText } from "../reports/files.ts";
-import { count, MIB, type Verdict, writeReport } from "../reports/report.ts";
+import { type CheckVerdict, count, MIB, writeReport } from "../reports/report.ts";
 import { timeChart } from "../reports/time-chart.ts";
 import { earlyAndLate, isFlat } from "./growth.ts";
 import type { Soak } from "./soak-run.ts";
@@ -23,7 +23,7 @@ export function reportSoak(folder: string): number {
     timeChart({ title: "Resident memory in MiB", subtitle, durationMs: atMs, curves }),
   );
   const paragraphs = [`${subtitle}.`, "![Resident memory over time](soak.svg)"];
-  const verdicts: Verdict[] = [
+  const verdicts: CheckVerdict[] = [
     { check: "requests", scope: "every request gets the expected answer", findings: findings.requests },
     { check: "leftovers", scope: "no znode, watch or session remains", findings: findings.leftovers },
     {
@@ -54,7 +54,7 @@ export function reportSoak(folder: string): number {
   return writeReport(folder, "Soak", paragraphs, verdicts);
 }
 
-function flat(check: string, values: readonly number[], share: number): Verdict {
+function flat(check: string, values: readonly number[], share: number): CheckVerdict {
   const [early, late] = earlyAndLate(values).map((value) => Number(value.toFixed(1)));
   const findings = isFlat(values, share) ? [] : [`grew by more than ${share * 100} %`];
   return { check, scope: `${early} in the second quarter, ${late} in the last`, findings };

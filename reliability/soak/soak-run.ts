@@ -9,7 +9,7 @@ import { saveJson, saveText } from "../reports/files.ts";
 import { visit } from "./churn.ts";
 
 /** The state of the servers at one point in time. */
-export interface Sample {
+export interface SoakSample {
   readonly atMs: number;
   /** The requests completed since the start. */
   readonly requests: number;
@@ -18,7 +18,7 @@ export interface Sample {
 
 /** What a soak measured. It is stored as run.json. */
 export interface Soak {
-  readonly samples: Sample[];
+  readonly samples: SoakSample[];
   readonly findings: Record<"requests" | "leftovers" | "equalTrees", string[]>;
   visits: number;
 }
@@ -84,7 +84,7 @@ async function churn(
   await resident.close();
 }
 
-async function measure(member: ProcessMember): Promise<Sample["servers"][number]> {
+async function measure(member: ProcessMember): Promise<SoakSample["servers"][number]> {
   // A monitoring system would scrape too, so a leak in the metrics counts.
   await member.sendCommand("mntr", 60_000);
   return {

@@ -1,7 +1,7 @@
 import { DISK_STATES, type DiskStateName } from "./disk-states.ts";
 
 /** One action of the operator. Members are given by their position in the case. */
-export type Step =
+export type OperatorStep =
   | { readonly start: readonly number[]; readonly stop?: number }
   /** A client writes if any server is serving, and then all running members are killed and restarted. */
   | "write-and-restart";
@@ -24,7 +24,7 @@ export const SCHEDULES = {
    * one.
    */
   manual: [{ start: [0] }, { start: [1] }, { start: [2] }, "write-and-restart"],
-} as const satisfies Record<string, readonly Step[]>;
+} as const satisfies Record<string, readonly OperatorStep[]>;
 
 export interface RecoveryCase {
   readonly states: readonly DiskStateName[];

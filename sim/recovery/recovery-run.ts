@@ -4,7 +4,7 @@ import { DATA_DIRECTORY } from "../observe/durable-view.ts";
 import type { Checker } from "../observe/observation.ts";
 import { CONFIG_FILE } from "../virtual/virtual-config.ts";
 import type { VirtualMember } from "../virtual/virtual-member.ts";
-import { parseCase, SCHEDULES, type Step } from "./cases.ts";
+import { type OperatorStep, parseCase, SCHEDULES } from "./cases.ts";
 import { buildDisk } from "./disk-states.ts";
 import type { Phase, RecoveryObservations, Service, StartingDisk } from "./observations.ts";
 import { findFailures, type RuleFailure } from "./rules.ts";
@@ -115,7 +115,7 @@ class Operator {
     this.#oldWrites = oldWrites;
   }
 
-  async perform(step: Step): Promise<Phase> {
+  async perform(step: OperatorStep): Promise<Phase> {
     if (step === "write-and-restart") {
       await this.#write();
       for (const member of this.#running) member.kill();

@@ -4,7 +4,7 @@ import { JuteWriter } from "../../src/protocol/jute-writer.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { ustring, vector } from "../../src/protocol/record.ts";
 import { zk } from "../support/core/core-client.ts";
-import { type Client, CoreHarness, connectPayload } from "../support/core/core-harness.ts";
+import { CoreHarness, connectPayload, type HarnessClient } from "../support/core/core-harness.ts";
 import { type CapturedExchange, clientExchanges } from "../support/data/vectors.ts";
 
 /**
@@ -41,7 +41,7 @@ function sortChildren(frame: Buffer): Buffer {
   return writer.take(0);
 }
 
-function replay(client: Client, id: string, difference: Difference = {}): void {
+function replay(client: HarnessClient, id: string, difference: Difference = {}): void {
   const { frames, isClosedByServer } = exchange(id);
   for (const frame of frames) if (frame.from === "client") client.send(frame.payload);
   let expected: Buffer[] = frames

@@ -10,7 +10,7 @@ import {
   encodeInitialMessage,
 } from "../../src/protocol/election-wire.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
-import { ElectionWorld, type StoredHistory } from "../support/core/election-world.ts";
+import { type DiskState, ElectionWorld } from "../support/core/election-world.ts";
 import { membershipOf } from "../support/core/membership.ts";
 
 const sids = [1, 2, 3, 4, 5];
@@ -20,7 +20,7 @@ const holdings = fc.record({
 });
 
 /** Epoch, zxid and id: the fields by which votes are ordered. */
-function rank(sid: number, { currentEpoch = 0, lastZxid = 0 }: StoredHistory): number {
+function rank(sid: number, { currentEpoch = 0, lastZxid = 0 }: DiskState): number {
   return (currentEpoch * 100 + lastZxid) * 100 + sid;
 }
 

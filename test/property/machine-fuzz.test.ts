@@ -7,7 +7,7 @@ import { int, ustring } from "../../src/protocol/record.ts";
 import type { ACL } from "../../src/protocol/records/data.ts";
 import { ANY_STAT, bulkMulti, createOp } from "../support/core/bulk-requests.ts";
 import { bytes, text, zk } from "../support/core/core-client.ts";
-import { type Client, CoreHarness, connectPayload, encode } from "../support/core/core-harness.ts";
+import { CoreHarness, connectPayload, encode, type HarnessClient } from "../support/core/core-harness.ts";
 import { clientExchanges } from "../support/data/vectors.ts";
 
 /**
@@ -122,8 +122,8 @@ class Attack {
       hasKeeperDiscovery: true,
     },
   });
-  readonly bystander: Client;
-  readonly attackers: (Client | undefined)[] = [];
+  readonly bystander: HarnessClient;
+  readonly attackers: (HarnessClient | undefined)[] = [];
 
   constructor() {
     this.bystander = this.harness.connect(10_000_000);

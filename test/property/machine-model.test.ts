@@ -12,7 +12,12 @@ import {
   SetDataRequest,
 } from "../../src/protocol/records/proto.ts";
 import { bytes, text, zk } from "../support/core/core-client.ts";
-import { type Client, CoreHarness, type HarnessReply, OPEN_ACL } from "../support/core/core-harness.ts";
+import {
+  CoreHarness,
+  type HarnessClient,
+  type HarnessReply,
+  OPEN_ACL,
+} from "../support/core/core-harness.ts";
 import {
   applyClose,
   applyMulti,
@@ -115,7 +120,7 @@ type Expected =
     };
 
 class ModelSession {
-  client: Client;
+  client: HarnessClient;
   readonly expected: Expected[] = [];
   /** Zxid of the session's newest write. */
   lastWriteZxid = 0;
@@ -127,7 +132,7 @@ class ModelSession {
   lastReplyZxid = 0;
   xid = 100;
 
-  constructor(client: Client) {
+  constructor(client: HarnessClient) {
     this.client = client;
   }
 }

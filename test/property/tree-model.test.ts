@@ -4,6 +4,7 @@ import type { ChangeSink } from "../../src/core/tree/tree-types.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import type { ACL } from "../../src/protocol/records/data.ts";
 import type { TxnBody } from "../../src/protocol/txn.ts";
+import { ReferenceTree } from "../support/data/reference-tree.ts";
 import {
   containerBody,
   createBody,
@@ -17,7 +18,6 @@ import {
   setDataBody,
   ttlBody,
 } from "../support/data/tree.ts";
-import { TreeModel } from "../support/data/tree-model.ts";
 
 /**
  * Applies arbitrary txns in any order, including ones that no leader would create. The tree must agree with the naive
@@ -108,7 +108,7 @@ describe("DataTree and the naive model", () => {
     fc.assert(
       fc.property(fc.array(txn, { maxLength: 60 }), (txns) => {
         const tree = newTree();
-        const model = new TreeModel();
+        const model = new ReferenceTree();
         const events: string[] = [];
         const sink: ChangeSink = {
           created: (p) => events.push(`created ${p}`),
@@ -134,7 +134,7 @@ describe("DataTree and the naive model", () => {
 });
 
 /** Checks the counters and indexes that the tree maintains. */
-function checkSums(tree: ReturnType<typeof newTree>, model: TreeModel): void {
+function checkSums(tree: ReturnType<typeof newTree>, model: ReferenceTree): void {
   const paths = [...model.nodes.keys()];
   expect(tree.nodeCount).toBe(paths.length);
   const lengths = paths.reduce((sum, p) => sum + p.length + (model.nodes.get(p)!.data?.length ?? 0), 0);

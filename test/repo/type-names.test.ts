@@ -15,6 +15,26 @@ test("no two files in src/ export types of the same name", () => {
   expect(sharedNames(sourceFiles("src"))).toEqual({});
 });
 
+/** Names that mean the same in each of the files that declare them. */
+const SAME_MEANING = [
+  "CommandResult",
+  "GroupCommit",
+  "Herd",
+  "ServerProcess",
+  "SessionKey",
+  "Settings",
+  "SyncMode",
+  "TcpHandle",
+  "Variables",
+];
+
+test("outside src/, a type name is used again only with the same meaning", () => {
+  const shared = sharedNames(
+    sourceFiles("src", "sim", "test", "bench", "reliability", "dashboard-ui", "examples"),
+  );
+  expect(shared).toEqual(Object.fromEntries(SAME_MEANING.map((name) => [name, expect.any(Array)])));
+});
+
 test("the check finds a second declaration, but not a re-export", () => {
   const files = [
     parseSource("src/a.ts", "export class A {}\nexport type B = 1;"),

@@ -9,7 +9,7 @@ import { type Bytes, fromBase64 } from "../../values/bytes.ts";
 import { compressionOf, decompress } from "../../values/decompress.ts";
 import { bytes, count } from "../../values/format.ts";
 import { nameOf } from "../../values/paths.ts";
-import { type View, viewsOf } from "../../values/views.ts";
+import { type DataFormat, viewsOf } from "../../values/views.ts";
 import { visible } from "../../values/visible.ts";
 
 /** Laying out a megabyte of text takes a browser about a second, so at first only this many characters are shown. */
@@ -68,7 +68,7 @@ function useUnpacked(stored: Bytes): { content: Bytes; problem?: string } {
   return value?.stored === stored ? value : { content: stored };
 }
 
-function Content({ view }: { view: View }) {
+function Content({ view }: { view: DataFormat }) {
   const limit = useSignal(FIRST_CHARACTERS);
   const text = useMemo(view.text, [view]);
   const shown = useMemo(() => coloured(visible(text.slice(0, limit.value)), view.name), [text, limit.value]);
@@ -89,9 +89,12 @@ function Content({ view }: { view: View }) {
   );
 }
 
-const TOKENS: Partial<Record<View["name"], RegExp>> = { JSON: /("(?:[^"\\\n]|\\.)*"?:?)/, XML: /(<[^<>]*>)/ };
+const TOKENS: Partial<Record<DataFormat["name"], RegExp>> = {
+  JSON: /("(?:[^"\\\n]|\\.)*"?:?)/,
+  XML: /(<[^<>]*>)/,
+};
 
-function coloured(text: string, name: View["name"]): ComponentChildren {
+function coloured(text: string, name: DataFormat["name"]): ComponentChildren {
   const token = TOKENS[name];
   if (token === undefined || text.length > 2 * FIRST_CHARACTERS) return text;
   return text.split(token).map((part, index) =>

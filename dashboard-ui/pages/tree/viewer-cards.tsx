@@ -9,7 +9,7 @@ import { useAddresses } from "../../state/use-addresses.ts";
 import { usePoll } from "../../state/use-poll.ts";
 import { DASH, duration } from "../../values/format.ts";
 import { VIEWERS } from "../../viewers/index.ts";
-import type { Cell, Place, Viewer } from "../../viewers/viewer.ts";
+import type { Cell, ViewedZnode, ZnodeViewer } from "../../viewers/viewer.ts";
 import { viewerReader } from "./viewer-reader.ts";
 
 /** A card for each viewer that recognises this znode. */
@@ -25,7 +25,7 @@ export function ViewerCards({ path, names }: { path: string; names: readonly str
   );
 }
 
-function ViewerCard({ viewer, place }: { viewer: Viewer; place: Place }) {
+function ViewerCard({ viewer, place }: { viewer: ZnodeViewer; place: ViewedZnode }) {
   const { value: table, failure } = usePoll(
     async () => viewer.load(place, viewerReader),
     viewer.intervalMs ?? 4000,

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { compare } from "../../../reliability/differential/compare.ts";
 import { Deployment } from "../../../reliability/differential/deployment.ts";
-import type { Received } from "../../../reliability/differential/link.ts";
-import { type Recording, runStream } from "../../../reliability/differential/run-stream.ts";
+import type { Received } from "../../../reliability/differential/recording-connection.ts";
+import { runStream, type StreamRecording } from "../../../reliability/differential/run-stream.ts";
 import { PLANTED_SETTING, search } from "../../../reliability/differential/search.ts";
 import { formatStream, type Stream } from "../../../reliability/differential/stream.ts";
 import { addWatch, create, getData, multi, setData } from "../support/requests.ts";
@@ -81,7 +81,7 @@ describe("a standalone server", () => {
   });
 });
 
-function matches(ours: Recording, theirs: Recording): boolean {
+function matches(ours: StreamRecording, theirs: StreamRecording): boolean {
   try {
     return compare(ours, theirs).difference === undefined;
   } catch (error) {

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { memberAt } from "../../../src/monitor/remote-member.ts";
 import type { Examination } from "../../../src/tools/doctor/check.ts";
 import { examineServers, observeServers } from "../../../src/tools/doctor/live/examine-servers.ts";
-import { Workload } from "../../support/consistency/workload.ts";
+import { RecordedWorkload } from "../../support/consistency/recorded-workload.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
 import { freePort } from "../../support/free-port.ts";
@@ -19,7 +19,7 @@ const OF_THE_MACHINE =
 const APACHE = ["apache-3.9", "apache-3.8", "apache-3.9"] as const;
 
 let ensemble: EnsembleProcesses;
-let workload: Workload;
+let workload: RecordedWorkload;
 let admin: string;
 let planDirectory: string;
 let lastChild: ChildProcess;
@@ -89,7 +89,7 @@ beforeAll(async () => {
     config: { initLimit: 120, syncLimit: 60 },
   });
   planDirectory = join(ensemble.member(1).directory, "migration");
-  workload = await Workload.start({
+  workload = await RecordedWorkload.start({
     servers: ensemble.members.map(({ address }) => address),
     sessions: 3,
     depth: 2,

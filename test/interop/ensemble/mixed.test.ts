@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Workload } from "../../support/consistency/workload.ts";
+import { RecordedWorkload } from "../../support/consistency/recorded-workload.ts";
 import { EnsembleProcesses, type MemberOptions } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
 import type { SubjectKind } from "../../support/servers/apache.ts";
@@ -41,7 +41,9 @@ const MIXES: readonly Mix[] = [
 async function lifeOf(members: readonly (SubjectKind | MemberOptions)[]): Promise<void> {
   const last = members.findLastIndex((member) => typeof member === "string");
   await using ensemble = await EnsembleProcesses.start({ members }, last + 1);
-  await using workload = await Workload.start({ servers: ensemble.members.map(({ address }) => address) });
+  await using workload = await RecordedWorkload.start({
+    servers: ensemble.members.map(({ address }) => address),
+  });
   await workload.acknowledged(200);
   const first = await ensemble.leader();
   await first.kill();

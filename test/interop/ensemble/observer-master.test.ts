@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Workload } from "../../support/consistency/workload.ts";
+import { RecordedWorkload } from "../../support/consistency/recorded-workload.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
 import { freePort } from "../../support/free-port.ts";
@@ -44,7 +44,9 @@ describe.each(MIXES)("$master is the observer master, $leader leads", ({ master,
     await areFed();
     await until("the leader feeds none", async () => (await fed(3)) === "0", 20_000);
 
-    await using workload = await Workload.start({ servers: ensemble.members.map(({ address }) => address) });
+    await using workload = await RecordedWorkload.start({
+      servers: ensemble.members.map(({ address }) => address),
+    });
     await workload.acknowledged(200);
     await ensemble.kill(1);
     await workload.acknowledged(100);

@@ -1,7 +1,7 @@
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { Workload } from "../../support/consistency/workload.ts";
+import { RecordedWorkload } from "../../support/consistency/recorded-workload.ts";
 import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
 import type { SubjectKind } from "../../support/servers/apache.ts";
@@ -20,7 +20,7 @@ function setOracle(member: ProcessMember, value: 0 | 1): void {
 /** Kills the other server, lets `survivor` run alone, and restarts the other, as docs/guides/ensemble.md describes. */
 async function workAlone(
   ensemble: EnsembleProcesses,
-  workload: Workload,
+  workload: RecordedWorkload,
   survivor: ProcessMember,
 ): Promise<void> {
   await ensemble.kill(3 - survivor.sid);
@@ -46,7 +46,7 @@ it.each<SubjectKind>([SUBJECT, "apache-3.9"])(
       member.configure({ oraclePath: oracleOf(member) });
     }
     await ensemble.startAll();
-    await using workload = await Workload.start({
+    await using workload = await RecordedWorkload.start({
       servers: ensemble.members.map(({ address }) => address),
       sessionTimeoutMs: 40_000,
     });

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { Workload } from "../../support/consistency/workload.ts";
+import { RecordedWorkload } from "../../support/consistency/recorded-workload.ts";
 import {
   EnsembleProcesses,
   type EnsembleProcessesOptions,
@@ -63,15 +63,15 @@ function tlsAndDigest(): Security {
   return { ...login, config: { ...login.config, ...tls().config } };
 }
 
-function load(ensemble: EnsembleProcesses): Promise<Workload> {
-  return Workload.start({
+function load(ensemble: EnsembleProcesses): Promise<RecordedWorkload> {
+  return RecordedWorkload.start({
     servers: ensemble.members.map(({ address }) => address),
     sessionTimeoutMs: 40_000,
     pauseMs: 50,
   });
 }
 
-async function expectNothingLost(ensemble: EnsembleProcesses, workload: Workload): Promise<void> {
+async function expectNothingLost(ensemble: EnsembleProcesses, workload: RecordedWorkload): Promise<void> {
   expect(workload.expired.map(({ id }) => id)).toEqual([]);
   expect((await verdict(ensemble, workload)).slice(0, 20)).toEqual([]);
 }

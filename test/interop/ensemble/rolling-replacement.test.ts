@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Workload } from "../../support/consistency/workload.ts";
+import { RecordedWorkload } from "../../support/consistency/recorded-workload.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
 import type { SubjectKind } from "../../support/servers/apache.ts";
@@ -9,7 +9,11 @@ import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
 const BETWEEN = 100;
 
 /** Replaces the servers one by one, the leader last, each on its own data directory, until all are of this kind. */
-async function replaceAll(ensemble: EnsembleProcesses, workload: Workload, kind: SubjectKind): Promise<void> {
+async function replaceAll(
+  ensemble: EnsembleProcesses,
+  workload: RecordedWorkload,
+  kind: SubjectKind,
+): Promise<void> {
   const leader = await ensemble.leader();
   const followers = ensemble.members.filter((member) => member !== leader);
   for (const { sid } of [...followers, leader]) {
@@ -22,7 +26,7 @@ describe("three servers are replaced one by one under load, and back (C12)", () 
   it.each(APACHE_KINDS)("from %s and back: no write is lost, no session expires", async (apache) => {
     await using ensemble = await EnsembleProcesses.start({ members: [apache, apache, apache] });
     const servers = ensemble.members.map(({ address }) => address);
-    await using workload = await Workload.start({ servers, sessions: 6 });
+    await using workload = await RecordedWorkload.start({ servers, sessions: 6 });
     await workload.acknowledged(BETWEEN);
     await replaceAll(ensemble, workload, SUBJECT);
     await workload.acknowledged(BETWEEN);

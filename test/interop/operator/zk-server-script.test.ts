@@ -5,16 +5,16 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { freePort } from "../../support/servers/apache.ts";
-import { Checkout, type CommandResult } from "../support/checkout.ts";
+import { type CommandResult, WorkingTreeCopy } from "../support/working-tree-copy.ts";
 import { type CliStep, ZkCli, zkCliScript } from "../support/zk-cli.ts";
 
 /** The steps of every ZooKeeper tutorial, word for word, in a fresh checkout, with Apache's zkCli as the client. */
 describe("zkServer.sh as used in tutorials", () => {
-  let checkout: Checkout;
+  let checkout: WorkingTreeCopy;
   let port: number;
 
   beforeAll(async () => {
-    checkout = new Checkout();
+    checkout = new WorkingTreeCopy();
     const installed = await checkout.run("npm", ["install"], { CI: "true" });
     expect(installed.exitCode, installed.stderr).toBe(0);
     port = await freePort();

@@ -19,7 +19,7 @@ import {
   Semaphore,
   SetPartitioner,
 } from "../../../src/recipes/index.ts";
-import { appears, BASE, type Peer, readHolders, section, text } from "./shared-world.ts";
+import { appears, BASE, type PeerLibrary, readHolders, section, text } from "./shared-world.ts";
 
 const RECIPE = `${BASE}/recipe`;
 
@@ -36,7 +36,7 @@ export interface RecipeContext {
 export interface SharedRecipe {
   /** Its name in the peer's program. */
   readonly name: string;
-  readonly peer: Peer;
+  readonly peer: PeerLibrary;
   /** Runs before the peer starts. */
   readonly prepare?: (context: Omit<RecipeContext, "peer">) => Promise<void>;
   readonly run: (context: RecipeContext) => Promise<void>;

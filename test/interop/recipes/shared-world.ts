@@ -37,9 +37,9 @@ function javaClasses(): string {
 }
 
 /** `discovery`: Curator's x-discovery. */
-export type Peer = "kazoo" | "curator" | "discovery";
+export type PeerLibrary = "kazoo" | "curator" | "discovery";
 
-function commandOf(peer: Peer, args: readonly string[]): string[] {
+function commandOf(peer: PeerLibrary, args: readonly string[]): string[] {
   if (peer === "kazoo") return ["python3", join(PROGRAMS, "recipe_rounds.py"), ...args];
   const options = ["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"];
   const program = peer === "curator" ? "RecipeRounds" : "Discovery";
@@ -47,7 +47,7 @@ function commandOf(peer: Peer, args: readonly string[]): string[] {
 }
 
 /** Runs a real peer in its own process. Resolves when it reports completion, and rejects with its error output. */
-export function runPeer(peer: Peer, address: string, recipe: string, rounds: number): Promise<void> {
+export function runPeer(peer: PeerLibrary, address: string, recipe: string, rounds: number): Promise<void> {
   const [program, ...args] = commandOf(peer, [address, recipe, String(rounds)]);
   const env = { ...process.env, PYTHONPATH: peers().pythonPath };
   const child = spawn(program!, args, { env, stdio: ["ignore", "pipe", "pipe"] });

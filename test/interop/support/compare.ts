@@ -1,5 +1,5 @@
 import type { SubjectKind } from "../../support/servers/apache.ts";
-import type { Step } from "./transcript.ts";
+import type { TranscriptStep } from "./transcript.ts";
 
 /**
  * One expected difference between two servers: a deliberate one of ours, or one between Apache's versions where we
@@ -55,7 +55,7 @@ export class Comparison {
     this.#rules = general.filter((rule) => rule.peer === peer);
   }
 
-  run(ours: readonly Step[], theirs: readonly Step[]): this {
+  run(ours: readonly TranscriptStep[], theirs: readonly TranscriptStep[]): this {
     for (let i = 0; i < Math.max(ours.length, theirs.length); i++) {
       const mine = ours[i]?.step ?? "(none)";
       const other = theirs[i]?.step ?? "(none)";

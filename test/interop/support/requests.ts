@@ -41,7 +41,7 @@ function createBody(path: string | null, data: Data, list: AclList, flags: numbe
   return packAcl(new Packer().buffer(path).buffer(data), list).int(flags);
 }
 
-export interface CreateOptions {
+export interface CreateFields {
   readonly data?: Data;
   readonly acl?: AclList;
   readonly flags?: number;
@@ -52,7 +52,7 @@ export interface CreateOptions {
 
 const CREATE_NAMES = { 1: "create", 15: "create2", 19: "createContainer", 21: "createTTL" };
 
-export function create(path: string | null, options: CreateOptions = {}): WireRequest {
+export function create(path: string | null, options: CreateFields = {}): WireRequest {
   const op = options.op ?? 1;
   const flags = options.flags ?? 0;
   const data = options.data === undefined ? "x" : options.data;

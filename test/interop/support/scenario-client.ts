@@ -20,7 +20,7 @@ export function frameOf(request: WireRequest, xid: number): Buffer {
   return frame(new Packer().int(xid).int(request.op).raw(request.body).done());
 }
 
-export interface CallOptions {
+export interface ExchangeOptions {
   /** Default: this connection's next xid. */
   readonly xid?: number;
   /** Sorts adjacent events, for cases where ZooKeeper does not specify their order. */
@@ -105,7 +105,7 @@ export class ScenarioClient {
   }
 
   /** Sends a request and records all frames up to and including its reply, or until the connection closes. */
-  async call(request: WireRequest, options: CallOptions = {}): Promise<string> {
+  async call(request: WireRequest, options: ExchangeOptions = {}): Promise<string> {
     const isWrite = WRITES.has(request.op);
     const done = isWrite ? this.#transcript.beginWrite() : undefined;
     const xid = options.xid ?? ++this.#xid;
@@ -135,7 +135,7 @@ export class ScenarioClient {
   }
 
   /** Sends all requests in one segment, then records frames until the last reply. */
-  async pipeline(requests: readonly WireRequest[], options: CallOptions = {}): Promise<string> {
+  async pipeline(requests: readonly WireRequest[], options: ExchangeOptions = {}): Promise<string> {
     const done = this.#transcript.beginWrite();
     const frames = requests.map((request) => this.#prepare(request));
     const last = requests.at(-1)!.op === ping.op ? -2 : this.#xid;
@@ -165,7 +165,7 @@ export class ScenarioClient {
   }
 
   /** Sends raw bytes followed by a ping, and records what arrives before the ping's reply. */
-  async sendThenPing(bytes: Uint8Array, as: string, options: CallOptions = {}): Promise<void> {
+  async sendThenPing(bytes: Uint8Array, as: string, options: ExchangeOptions = {}): Promise<void> {
     this.connection.send(bytes);
     await this.call(ping, { as, ...options });
   }
@@ -182,7 +182,7 @@ export class ScenarioClient {
   }
 
   /** Records the next `count` unsolicited frames. */
-  async receive(count: number, as = "receives", options: CallOptions = {}): Promise<void> {
+  async receive(count: number, as = "receives", options: ExchangeOptions = {}): Promise<void> {
     const seen: string[] = [];
     for (let i = 0; i < count; i++) seen.push(this.#describe(await this.connection.next()));
     const args = options.areEventsUnordered === true ? sortEvents(seen) : seen;
@@ -190,7 +190,7 @@ export class ScenarioClient {
   }
 
   /** Sends a ping, whose reply follows every event that is already in flight. */
-  settle(options: CallOptions = {}): Promise<string> {
+  settle(options: ExchangeOptions = {}): Promise<string> {
     return this.call(ping, { as: "settle", ...options });
   }
 }

@@ -3,7 +3,7 @@ import { type HandshakeOptions, RawConnection } from "./raw-connection.ts";
 import { closeSession } from "./requests.ts";
 import { ScenarioClient } from "./scenario-client.ts";
 import { ScenarioDriver } from "./scenario-driver.ts";
-import { type Step, Transcript } from "./transcript.ts";
+import { Transcript, type TranscriptStep } from "./transcript.ts";
 
 /** `super:secret` of the digest scheme: every subject of the differential suite knows it. */
 export const SUPER_DIGEST = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";
@@ -38,7 +38,7 @@ async function endSession(client: ScenarioClient): Promise<void> {
 }
 
 /** Runs one scenario on one server, restores the server's state, and returns what its clients saw. */
-export async function runScenario(each: Scenario, subject: Subject): Promise<readonly Step[]> {
+export async function runScenario(each: Scenario, subject: Subject): Promise<readonly TranscriptStep[]> {
   const driver = await ScenarioDriver.enter(subject.port);
   await driver.prepare();
   const transcript = new Transcript(await driver.lastZxid());

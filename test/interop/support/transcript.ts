@@ -1,7 +1,7 @@
 import type { Names } from "./replies.ts";
 
 /** One action and all its observed effects. */
-export interface Step {
+export interface TranscriptStep {
   /** Unique within the scenario: who did what, with `#2`, `#3` … for repetitions. */
   readonly step: string;
   readonly seen: string;
@@ -17,7 +17,7 @@ function awaitLaterThan(time: number): void {
  * the scenario's start, a time is the number of the write in progress, and sessions are named after their owner.
  */
 export class Transcript implements Names {
-  readonly steps: Step[] = [];
+  readonly steps: TranscriptStep[] = [];
   readonly #base: bigint;
   readonly #writes: { readonly start: number; end: number }[] = [];
   readonly #sessions = new Map<bigint, string>();

@@ -15,15 +15,15 @@ type Rule =
   /** Each line passes with this text replaced. */
   | { readonly kind: "replacement"; readonly from: string; readonly to: string };
 
-export type Exception = Place & Rule & { readonly reason: string };
+export type ReleaseException = Place & Rule & { readonly reason: string };
 
 const first = (file: string, ...lines: number[]): Place => ({ commit: "89656238", file, lines });
 const second = (file: string, ...lines: number[]): Place => ({ commit: "1b53b295", file, lines });
-const except = (reason: string, rule: Rule, places: readonly Place[]): Exception[] =>
+const except = (reason: string, rule: Rule, places: readonly Place[]): ReleaseException[] =>
   places.map((place) => ({ ...place, ...rule, reason }));
 
 /** Everything in the released tests that does not hold today. Anything else that fails is a broken promise. */
-export const EXCEPTIONS: readonly Exception[] = [
+export const EXCEPTIONS: readonly ReleaseException[] = [
   ...except(
     "The wording of messages is not promised.",
     {

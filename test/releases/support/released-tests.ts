@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Release } from "../../support/release/releases.ts";
-import { EXCEPTIONS, type Exception } from "./exceptions.ts";
+import { EXCEPTIONS, type ReleaseException } from "./exceptions.ts";
 
 export const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 
@@ -89,7 +89,7 @@ function markExceptions(commit: string, directory: string): void {
 }
 
 /** The text to replace in an excepted line, and its replacement. excepted.ts provides `expectExcepted`. */
-function editOf(exception: Exception, id: string): readonly [string, string] {
+function editOf(exception: ReleaseException, id: string): readonly [string, string] {
   if (exception.kind === "assertion") return ["expect(", `expectExcepted(${id})(`];
   return exception.kind === "test" ? ["it(", "it.fails("] : [exception.from, exception.to];
 }

@@ -10,7 +10,7 @@ import {
   type ReadRecord,
   type WriteRecord,
 } from "../../support/consistency/operation-log.ts";
-import { Workload } from "../../support/consistency/workload.ts";
+import { RecordedWorkload } from "../../support/consistency/recorded-workload.ts";
 import { readServerTree, type TreeNode } from "../../support/data/server-tree.ts";
 
 /** Evidence that a test may tamper with. */
@@ -28,7 +28,7 @@ let ended = "";
 /** Runs every workload operation against one correct server. */
 beforeAll(async () => {
   await using server = await startTestServer();
-  const workload = await Workload.start({
+  const workload = await RecordedWorkload.start({
     servers: [server.connectString],
     sessions: 4,
     depth: 6,

@@ -10,7 +10,7 @@ export interface Recorded {
   readonly exitCode?: number;
 }
 
-export interface Transcript {
+export interface ShellTranscript {
   /** What was printed before anything was typed. */
   readonly banner: Recorded;
   readonly commands: readonly Recorded[];
@@ -19,7 +19,7 @@ export interface Transcript {
 }
 
 /** Parses the notation of command-line.md: `1|` stdout, `2|` stderr, `>` or `$ zkCli.sh` input, `rc` the exit code. */
-export function readTranscript(file: URL): Transcript {
+export function readTranscript(file: URL): ShellTranscript {
   const commands: (Recorded & { out: string[]; err: string[]; exitCode?: number })[] = [];
   let current = { typed: "", out: [] as string[], err: [] as string[] } as (typeof commands)[number];
   const banner = current;

@@ -68,7 +68,7 @@ export class CoreHarness {
   #now: Instant;
   #persistedCount = 0;
   #connections = 0;
-  readonly #clients = new Map<number, Client>();
+  readonly #clients = new Map<number, HarnessClient>();
 
   constructor(options: HarnessOptions = {}) {
     this.#now = options.startedAt ?? START;
@@ -102,8 +102,8 @@ export class CoreHarness {
   }
 
   /** A connection that has not sent anything. */
-  open(peer: Partial<ConnectionOpened> = {}): Client {
-    const client = new Client(this, ++this.#connections);
+  open(peer: Partial<ConnectionOpened> = {}): HarnessClient {
+    const client = new HarnessClient(this, ++this.#connections);
     this.#clients.set(client.id, client);
     this.machine.step(
       {
@@ -121,7 +121,7 @@ export class CoreHarness {
   }
 
   /** A connection with a new session. */
-  connect(timeoutMs = 30_000, peer: Partial<ConnectionOpened> = {}): Client {
+  connect(timeoutMs = 30_000, peer: Partial<ConnectionOpened> = {}): HarnessClient {
     const client = this.open(peer);
     client.connect(timeoutMs);
     return client;
@@ -253,7 +253,7 @@ export class CoreHarness {
 }
 
 /** The client's end of a connection. It holds the received frames; the harness handles the sent ones. */
-export class Client {
+export class HarnessClient {
   readonly harness: CoreHarness;
   readonly id: number;
   /** The received payloads that are not consumed yet, in order. */

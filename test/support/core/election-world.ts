@@ -16,7 +16,7 @@ export interface ElectionFaults {
 }
 
 /** The disk state of a simulated server. */
-export interface StoredHistory {
+export interface DiskState {
   readonly lastZxid?: number;
   readonly currentEpoch?: number;
 }
@@ -86,7 +86,7 @@ export class ElectionWorld {
   /** Starts or restarts a server with empty memory. */
   start(
     sid: number,
-    { lastZxid = 0, currentEpoch = 0 }: StoredHistory = {},
+    { lastZxid = 0, currentEpoch = 0 }: DiskState = {},
     committed = this.membership,
   ): ElectionServer {
     const machine = new FastLeaderElection({

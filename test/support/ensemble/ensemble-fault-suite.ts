@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { Workload } from "../consistency/workload.ts";
+import { RecordedWorkload } from "../consistency/recorded-workload.ts";
 import type { SubjectKind } from "../servers/apache.ts";
 import { EnsembleProcesses, type EnsembleProcessesOptions } from "./ensemble.ts";
 import type { FaultScript } from "./ensemble-faults.ts";
@@ -24,7 +24,7 @@ export function defineFaultSuite(title: string, options: FaultSuiteOptions): voi
   const { kinds, faults, timeoutMs = 60_000 } = options;
   describe(title, () => {
     let ensemble: EnsembleProcesses;
-    let workload: Workload;
+    let workload: RecordedWorkload;
 
     beforeAll(async () => {
       const program = await options.program?.();
@@ -34,7 +34,7 @@ export function defineFaultSuite(title: string, options: FaultSuiteOptions): voi
         ...(options.config === undefined ? {} : { config: options.config }),
         ...(program === undefined ? {} : { program }),
       });
-      workload = await Workload.start({ servers: ensemble.members.map(({ address }) => address) });
+      workload = await RecordedWorkload.start({ servers: ensemble.members.map(({ address }) => address) });
       await workload.acknowledged(50);
     }, timeoutMs);
 

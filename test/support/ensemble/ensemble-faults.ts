@@ -1,4 +1,4 @@
-import type { Workload } from "../consistency/workload.ts";
+import type { RecordedWorkload } from "../consistency/recorded-workload.ts";
 import { until } from "../until.ts";
 import type { EnsembleProcesses, ProcessMember } from "./ensemble.ts";
 
@@ -11,7 +11,7 @@ const LEFT_TIMEOUT_MS = 4_000;
 /** A fault of an ensemble under load. The ensemble has recovered when it resolves. */
 export interface FaultScript {
   readonly name: string;
-  readonly run: (ensemble: EnsembleProcesses, workload: Workload) => Promise<void>;
+  readonly run: (ensemble: EnsembleProcesses, workload: RecordedWorkload) => Promise<void>;
 }
 
 async function aFollower(ensemble: EnsembleProcesses): Promise<ProcessMember> {
@@ -22,7 +22,7 @@ async function aFollower(ensemble: EnsembleProcesses): Promise<ProcessMember> {
 /** Resolves when the others have elected a leader other than `before`, and acknowledge writes. */
 async function failover(
   ensemble: EnsembleProcesses,
-  workload: Workload,
+  workload: RecordedWorkload,
   before: ProcessMember,
 ): Promise<void> {
   await ensemble.leaderOtherThan(before.sid);
@@ -41,7 +41,7 @@ async function dropped(ensemble: EnsembleProcesses): Promise<void> {
 }
 
 /** Clears every fault, and resolves when all servers are serving and writes are acknowledged. */
-async function recovered(ensemble: EnsembleProcesses, workload: Workload): Promise<void> {
+async function recovered(ensemble: EnsembleProcesses, workload: RecordedWorkload): Promise<void> {
   await ensemble.heal();
   await workload.acknowledged(SERVICE);
 }

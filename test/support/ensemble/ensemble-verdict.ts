@@ -1,6 +1,6 @@
 import { equalTrees } from "../consistency/checks-servers.ts";
 import { checkHistory, type Evidence } from "../consistency/consistency-checker.ts";
-import type { Workload } from "../consistency/workload.ts";
+import type { RecordedWorkload } from "../consistency/recorded-workload.ts";
 import { readServerTree, type ServerTree } from "../data/server-tree.ts";
 import { until } from "../until.ts";
 import type { EnsembleProcesses } from "./ensemble.ts";
@@ -13,7 +13,7 @@ const READ_DEADLINE_MS = 30_000;
  * Stops the load, reads every server's tree, and returns the violations of ZooKeeper's guarantees. All servers must be
  * serving. The workload's sessions stay open.
  */
-export async function verdict(ensemble: EnsembleProcesses, workload: Workload): Promise<string[]> {
+export async function verdict(ensemble: EnsembleProcesses, workload: RecordedWorkload): Promise<string[]> {
   const { evidence, mismatches } = await gatherEvidence(ensemble, workload);
   return [...checkHistory(evidence), ...mismatches];
 }
@@ -21,7 +21,7 @@ export async function verdict(ensemble: EnsembleProcesses, workload: Workload): 
 /** Stops the load and reads every server. Returns the input of the history checks, and where the digests differ. */
 export async function gatherEvidence(
   ensemble: EnsembleProcesses,
-  workload: Workload,
+  workload: RecordedWorkload,
 ): Promise<{ evidence: Evidence; mismatches: string[] }> {
   await workload.stop();
   const living = new Set(

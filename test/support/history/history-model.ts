@@ -10,8 +10,8 @@ import type { HistoricalZnodeJson, HistoryLine, HistoryQuery } from "../../../sr
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { decodeTxn, type LoggedTxn } from "../../../src/protocol/txn.ts";
 import { logNames } from "../../../src/storage/directory/file-names.ts";
+import { ReferenceTree } from "../data/reference-tree.ts";
 import { scanLog } from "../data/storage.ts";
-import { TreeModel } from "../data/tree-model.ts";
 
 const USAGE = "/zookeeper/quota/a/zookeeper_stats";
 /** Servers write this znode without a txn, so no model knows it. */
@@ -48,7 +48,7 @@ export class HistoryModel {
     [];
 
   constructor(txns: readonly LoggedTxn[]) {
-    const tree = new TreeModel();
+    const tree = new ReferenceTree();
     let view = viewOf(tree);
     this.#views.set(0, view);
     for (const { header, body } of txns) {
@@ -177,7 +177,7 @@ function applyStep(
   else now!.content.acl = plainOf(after!).content.acl;
 }
 
-function viewOf(tree: TreeModel): View {
+function viewOf(tree: ReferenceTree): View {
   const view: View = {};
   for (const [path, { data, acl, stat }] of Object.entries(tree.view())) {
     const { ephemeralOwner, ...numbers } = stat;

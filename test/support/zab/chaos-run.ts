@@ -8,7 +8,7 @@ import { ExistsRequest, ReconfigRequest, ReplyHeader } from "../../../src/protoc
 import type { SessionId } from "../../../src/protocol/session-id.ts";
 import { epochOf, type Zxid } from "../../../src/protocol/zxid.ts";
 import { zk } from "../core/core-client.ts";
-import { type Client, connectPayload } from "../core/core-harness.ts";
+import { connectPayload, type HarnessClient } from "../core/core-harness.ts";
 import { membershipOf } from "./ensemble-defaults.ts";
 import { Invariants } from "./invariants.ts";
 import { type ClusterOptions, PeerCluster } from "./peer-cluster.ts";
@@ -25,7 +25,7 @@ const ERR_SESSIONEXPIRED = -112;
 
 /** A client that moves between servers, and keeps its session if it can. */
 class ChaosClient {
-  client: Client | undefined;
+  client: HarnessClient | undefined;
   sid = 0;
   session: SessionId = Int64.ZERO;
   password: Uint8Array = new Uint8Array(16);

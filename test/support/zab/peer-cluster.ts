@@ -9,10 +9,11 @@ import type { PeerInput, PeerReady } from "../../../src/core/zab/peer-io.ts";
 import type { EnsembleOptions } from "../../../src/core/zab/peer-options.ts";
 import type { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
 import { epochOf, type Zxid } from "../../../src/protocol/zxid.ts";
-import { Client, type CoreHarness } from "../core/core-harness.ts";
+import { type CoreHarness, HarnessClient } from "../core/core-harness.ts";
 import { changed, type DeepPartial, serverOptions } from "../core/server-options.ts";
 import { ENSEMBLE_OPTIONS, TICK_MS, WALL_MS } from "./ensemble-defaults.ts";
 import type { FakePeer } from "./fake-peer.ts";
+import { IoSchedule } from "./io-schedule.ts";
 import { PeerDisks } from "./peer-disks.ts";
 import { PeerNetwork } from "./peer-network.ts";
 import {
@@ -23,7 +24,6 @@ import {
   type PeerWorld,
   type ServerStep,
 } from "./peer-node.ts";
-import { Schedule } from "./schedule.ts";
 
 export interface ClusterOptions {
   readonly ensemble?: Partial<EnsembleOptions>;
@@ -62,10 +62,10 @@ export class PeerCluster {
   readonly #membership: Membership;
   readonly #options: ClusterOptions;
   readonly #server: ServerOptions;
-  readonly schedule: Schedule;
+  readonly schedule: IoSchedule;
   readonly network: PeerNetwork;
   readonly disks: PeerDisks;
-  readonly #clients = new Map<number, { readonly client: Client; readonly sid: number }>();
+  readonly #clients = new Map<number, { readonly client: HarnessClient; readonly sid: number }>();
   #elapsedMs = 1000;
   #stalled: number | undefined;
   /** The inputs queued for the stalled server. */
@@ -75,7 +75,7 @@ export class PeerCluster {
     this.#membership = membership;
     this.#options = options;
     this.#server = serverOptions({ tickTimeMs: TICK_MS, ...options.server });
-    this.schedule = new Schedule(options.rng);
+    this.schedule = new IoSchedule(options.rng);
     const world: PeerWorld = {
       nodes: this.nodes,
       createDatabase: (sid) => this.#createDatabase(sid),
@@ -187,11 +187,11 @@ export class PeerCluster {
   // Clients
 
   /** A connection to the server that has not sent anything. */
-  open(sid: number): Client {
+  open(sid: number): HarnessClient {
     const id = this.#clients.size + 1;
     const frame = (connection: number, payload: Uint8Array): void =>
       this.step(sid, { kind: "frame", connection, bytes: Uint8Array.from(payload) });
-    const client = new Client({ frame } as unknown as CoreHarness, id);
+    const client = new HarnessClient({ frame } as unknown as CoreHarness, id);
     this.#clients.set(id, { client, sid });
     const peer = { peerAddress: "127.0.0.1", peerPort: id, isSecure: false };
     this.step(sid, { kind: "connectionOpened", connection: id, ...peer });
@@ -199,14 +199,14 @@ export class PeerCluster {
   }
 
   /** A client with a session. */
-  connect(sid: number, timeoutMs = 30_000): Client {
+  connect(sid: number, timeoutMs = 30_000): HarnessClient {
     const client = this.open(sid);
     client.connect(timeoutMs);
     return client;
   }
 
   /** The client's connection breaks. */
-  drop(client: Client): void {
+  drop(client: HarnessClient): void {
     for (const sid of this.nodes.keys()) this.step(sid, { kind: "connectionClosed", connection: client.id });
   }
 

@@ -6,7 +6,7 @@ interface LinkEnd {
   readonly id: LinkId;
 }
 
-export interface Link {
+export interface PeerLink {
   readonly ends: readonly [LinkEnd, LinkEnd];
   isOpen: boolean;
 }
@@ -14,7 +14,7 @@ export interface Link {
 /** The learner links between our servers, and the faults that a test injects into them. */
 export class PeerLinks {
   readonly #world: PeerWorld;
-  readonly #links: Link[] = [];
+  readonly #links: PeerLink[] = [];
   readonly #cuts = new Set<string>();
   readonly #muted = new Set<number>();
   /** The directions in which packets are held until {@link release}. */
@@ -24,28 +24,28 @@ export class PeerLinks {
     this.#world = world;
   }
 
-  open(...ends: Link["ends"]): void {
+  open(...ends: PeerLink["ends"]): void {
     this.#links.push({ ends, isOpen: true });
   }
 
-  get all(): readonly Link[] {
+  get all(): readonly PeerLink[] {
     return this.#links.filter(({ isOpen }) => isOpen);
   }
 
   /** In a random order, the link silently carries nothing. */
-  stall(link: Link): void {
+  stall(link: PeerLink): void {
     for (const { sid } of link.ends) this.#world.schedule.stalled.add(queueOf(link, sid));
   }
 
   /** The open link that the server knows by this number. */
-  find(sid: number, id: LinkId): Link | undefined {
+  find(sid: number, id: LinkId): PeerLink | undefined {
     return this.#links.find(
       ({ ends, isOpen }) => isOpen && ends.some((end) => end.sid === sid && end.id === id),
     );
   }
 
   /** Notifies both ends, except the one that closed it. */
-  break(link: Link, reason: string, by?: number): void {
+  break(link: PeerLink, reason: string, by?: number): void {
     if (!link.isOpen) return;
     link.isOpen = false;
     for (const { sid, id } of link.ends) {
@@ -103,7 +103,7 @@ export class PeerLinks {
   }
 
   /** Delivers one end's action to the other, now or when that direction is released. */
-  underWay(from: number, link: Link, arrives: () => void): void {
+  underWay(from: number, link: PeerLink, arrives: () => void): void {
     const held = this.#held.get(`${from}-${otherEnd(link, from)?.sid}`);
     if (held === undefined) this.#world.schedule.add(arrives, queueOf(link, from));
     else held.push(arrives);
@@ -111,10 +111,10 @@ export class PeerLinks {
 }
 
 /** Each direction of a link keeps its order. The accepting end's id is unique in the cluster. */
-export function queueOf({ ends: [, accepted] }: Link, from: number): string {
+export function queueOf({ ends: [, accepted] }: PeerLink, from: number): string {
   return `link ${accepted.id} from ${from}`;
 }
 
-export function otherEnd(link: Link | undefined, sid: number): LinkEnd | undefined {
+export function otherEnd(link: PeerLink | undefined, sid: number): LinkEnd | undefined {
   return link?.ends.find((end) => end.sid !== sid);
 }

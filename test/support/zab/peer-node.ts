@@ -6,7 +6,7 @@ import type { PeerInput, PeerReady } from "../../../src/core/zab/peer-io.ts";
 import { JuteReader } from "../../../src/protocol/jute-reader.ts";
 import { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
 import { counterOf, epochOf, type Zxid } from "../../../src/protocol/zxid.ts";
-import type { Schedule } from "./schedule.ts";
+import type { IoSchedule } from "./io-schedule.ts";
 
 /** What a server has on disk. */
 export interface PeerStore {
@@ -60,7 +60,7 @@ export interface PeerWorld {
   readonly nodes: ReadonlyMap<number, PeerNode>;
   /** An empty tree as this server has it. */
   createDatabase(sid: number): Database;
-  readonly schedule: Schedule;
+  readonly schedule: IoSchedule;
   /** Queues an input for the server's current process. */
   inputLater(node: PeerNode, input: PeerInput): void;
   /** Delivers an input to the server, if it is running, and performs its requests. */

@@ -3,12 +3,12 @@ import { clickHouseReplicas } from "../../../dashboard-ui/viewers/clickhouse-rep
 import { curatorServices } from "../../../dashboard-ui/viewers/curator-services.ts";
 import { kafkaTopics } from "../../../dashboard-ui/viewers/kafka-topics.ts";
 import { solrCollections } from "../../../dashboard-ui/viewers/solr-collections.ts";
-import type { Reader, Viewer, ViewerZnode } from "../../../dashboard-ui/viewers/viewer.ts";
+import type { Reader, ViewerZnode, ZnodeViewer } from "../../../dashboard-ui/viewers/viewer.ts";
 import type { ZnodeStat } from "../../../src/dashboard/shared/api.ts";
 
 /** The rows that a viewer shows at `path`, each as one line of text. `tree` holds text or JSON by path. */
 async function rowsOf(
-  viewer: Viewer,
+  viewer: ZnodeViewer,
   path: string,
   tree: Record<string, string | object>,
 ): Promise<string[]> {

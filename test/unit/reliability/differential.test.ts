@@ -2,13 +2,17 @@ import { expect, test } from "vitest";
 import {
   ALLOWANCES,
   AVOIDED_ROWS,
-  type Difference,
   NORMALIZED_ROWS,
+  type StreamDifference,
 } from "../../../reliability/differential/allowed.ts";
 import { generateStream } from "../../../reliability/differential/generate.ts";
 import { multiOf } from "../../../reliability/differential/random-requests.ts";
 import { shrink } from "../../../reliability/differential/shrink.ts";
-import { formatStream, type Request, type Step } from "../../../reliability/differential/stream.ts";
+import {
+  formatStream,
+  type StreamRequest,
+  type StreamStep,
+} from "../../../reliability/differential/stream.ts";
 import { DIFFERENCES } from "../../../src/tools/differences/table.ts";
 import { check, sync } from "../../interop/support/requests.ts";
 
@@ -18,7 +22,7 @@ test("everything that the differential proof accepts, normalizes or avoids has o
   expect(rows.filter((row) => ids.filter((id) => id === row).length !== 1)).toEqual([]);
 });
 
-test.each<[Difference["action"], string, string, boolean]>([
+test.each<[StreamDifference["action"], string, string, boolean]>([
   ["garbles", "zxid=+8 err=-5", "zxid=+7 err=-5", true],
   ["sends", "zxid=+8 err=-5", "zxid=+7 err=-5", false],
   ["garbles", "zxid=+9 err=-5", "zxid=+7 err=-5", false],
@@ -37,7 +41,12 @@ test("the seed determines the stream", () => {
 });
 
 test("shrinking keeps only the steps, requests and operations that the failure needs", async () => {
-  const sends = (...requests: Request[]): Step => ({ client: 0, server: 0, action: "sends", requests });
+  const sends = (...requests: StreamRequest[]): StreamStep => ({
+    client: 0,
+    server: 0,
+    action: "sends",
+    requests,
+  });
   const noise = generateStream(1, 1);
   const cause = sends(sync("/a"), multiOf(14, [check("/a"), check("/cause"), check("/b")]));
   const stream = [...noise, cause, ...noise, sends(sync("/effect"), sync("/b"))];

@@ -27,8 +27,8 @@ import {
 import { ANY_STAT, bulkMulti, createOp, removeOp } from "../../../support/core/bulk-requests.ts";
 import { bytes, text, zk } from "../../../support/core/core-client.ts";
 import {
-  type Client,
   CoreHarness,
+  type HarnessClient,
   type HarnessOptions,
   OPEN_ACL,
 } from "../../../support/core/core-harness.ts";
@@ -46,13 +46,13 @@ function start(paths: readonly string[] = [], options: HarnessOptions = {}) {
   return { server, client };
 }
 
-const remove = (client: Client, path: string, limit = 1000) =>
+const remove = (client: HarnessClient, path: string, limit = 1000) =>
   client.callRecord(OpCode.removeRecursive, SubtreeRequest, { path, limit }).err;
-const createIfNotExists = (client: Client, path: string, options = {}) =>
+const createIfNotExists = (client: HarnessClient, path: string, options = {}) =>
   zk.create(client, path, { ...options, opcode: OpCode.createIfNotExists });
 
 /** Returns the header of each result, as `type:err`. */
-function multi(client: Client, ...ops: Parameters<typeof bulkMulti>[0]): string[] {
+function multi(client: HarnessClient, ...ops: Parameters<typeof bulkMulti>[0]): string[] {
   const { err, body } = client.call(OpCode.multi, bulkMulti(ops));
   expect(err).toBe(OK);
   const results: string[] = [];
@@ -308,7 +308,7 @@ describe("a multi with Keeper's operations", () => {
 });
 
 describe("lists", () => {
-  const listWithData = (client: Client, path: string, withStat = true, withData = true) =>
+  const listWithData = (client: HarnessClient, path: string, withStat = true, withData = true) =>
     client.callRecord(OpCode.listWithData, ListWithDataRequest, {
       path,
       watch: true,
@@ -380,7 +380,7 @@ describe("lists", () => {
 });
 
 describe("pages of children", () => {
-  function pages(client: Client, maxReturned: number, watch = false): (string | null)[][] {
+  function pages(client: HarnessClient, maxReturned: number, watch = false): (string | null)[][] {
     const all: (string | null)[][] = [];
     for (let minCzxid = 0, czxidOffset = 0; minCzxid !== -1; ) {
       if (watch) expect(zk.checkWatches(client, "/a", 1)).toBe(ErrorCode.NOWATCHER);

@@ -3,7 +3,7 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { int, ustring } from "../../../../src/protocol/record.ts";
 import type { ACL } from "../../../../src/protocol/records/data.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
-import { type Client, CoreHarness, encode, OPEN_ACL } from "../../../support/core/core-harness.ts";
+import { CoreHarness, encode, type HarnessClient, OPEN_ACL } from "../../../support/core/core-harness.ts";
 
 /**
  * The order of the checks in client-protocol 4.3. Each row violates one more rule than the row below it. The first
@@ -14,7 +14,7 @@ const closed: readonly ACL[] = [{ perms: 0, id: { scheme: "world", id: "anyone" 
 const badAcl: readonly ACL[] = [{ perms: 31, id: { scheme: "digest", id: "abc" } }];
 
 let harness: CoreHarness;
-let client: Client;
+let client: HarnessClient;
 
 beforeEach(() => {
   harness = new CoreHarness({ server: { enforcesQuota: true } });

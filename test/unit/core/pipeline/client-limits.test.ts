@@ -4,7 +4,7 @@ import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { OpCode, Xid } from "../../../../src/protocol/opcode.ts";
 import { AuthPacket, GetDataRequest, SetWatches } from "../../../../src/protocol/records/proto.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
-import { type Client, CoreHarness, OPEN_ACL } from "../../../support/core/core-harness.ts";
+import { CoreHarness, type HarnessClient, OPEN_ACL } from "../../../support/core/core-harness.ts";
 
 const { OK, NONODE, THROTTLEDOP } = ErrorCode;
 const TIMEOUT_MS = 30_000;
@@ -23,14 +23,15 @@ function start(rules: string) {
   return { harness, from, limit };
 }
 
-function read(client: Client, path: string, count = 1, watch = false): void {
+function read(client: HarnessClient, path: string, count = 1, watch = false): void {
   for (let i = 0; i < count; i++) client.request(OpCode.getData, GetDataRequest.encode({ path, watch }));
 }
-const watch = (client: Client, path: string) =>
+const watch = (client: HarnessClient, path: string) =>
   client.request(OpCode.exists, GetDataRequest.encode({ path, watch: true }));
-const createEphemeral = (client: Client, path: string) =>
+const createEphemeral = (client: HarnessClient, path: string) =>
   client.request(OpCode.create, zk.createBody(path, EPHEMERAL));
-const errors = (client: Client) => Array.from({ length: client.frames.length }, () => client.reply().err);
+const errors = (client: HarnessClient) =>
+  Array.from({ length: client.frames.length }, () => client.reply().err);
 
 describe("a rate limit", () => {
   it("slows a client down without an error, in order, and stops reading from it meanwhile", () => {

@@ -3,7 +3,7 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { boolean, int, long, ustring, vector } from "../../../../src/protocol/record.ts";
 import type { ACL, Stat } from "../../../../src/protocol/records/data.ts";
 import { bytes, text, zk } from "../../../support/core/core-client.ts";
-import { type Client, CoreHarness, encode, OPEN_ACL } from "../../../support/core/core-harness.ts";
+import { CoreHarness, encode, type HarnessClient, OPEN_ACL } from "../../../support/core/core-harness.ts";
 
 /** The numbered cases of client-protocol 12 that are about znodes, multi and watches. */
 
@@ -11,11 +11,11 @@ const acl = (perms: number, scheme = "world", id = "anyone"): readonly ACL[] => 
   { perms, id: { scheme, id } },
 ];
 const ALL_BUT = (bit: number): number => 31 & ~bit;
-const digestAuth = (client: Client, user: string) =>
+const digestAuth = (client: HarnessClient, user: string) =>
   client.call(OpCode.auth, encode(int, 0, ustring, "digest", ustring, user), -4).err;
 const paths = vector(ustring);
 
-function setup(server = {}): { harness: CoreHarness; client: Client } {
+function setup(server = {}): { harness: CoreHarness; client: HarnessClient } {
   const harness = new CoreHarness({ server });
   return { harness, client: harness.connect() };
 }
@@ -580,7 +580,7 @@ describe("edge cases (client-protocol 12): watches", () => {
         zk.created(owner, path);
         zk.setAcl(owner, path, acl(31, "auth", ""));
       }
-      const restore = (client: Client) => {
+      const restore = (client: HarnessClient) => {
         const lists = [paths, ["/closed", "/gone"], paths, ["/closed/kid"], paths, ["/closed"]] as const;
         const persistent = type === OpCode.setWatches2 ? [encode(paths, [], paths, [])] : [];
         client.request(type, Buffer.concat([encode(long, 0, ...lists), ...persistent]), -8);
@@ -628,7 +628,7 @@ describe("edge cases (client-protocol 12): watches", () => {
   });
 });
 
-function zkMulti(client: Client, ops: Parameters<typeof zk.multi>[1]) {
+function zkMulti(client: HarnessClient, ops: Parameters<typeof zk.multi>[1]) {
   const results = zk.multi(client, ops);
   if (typeof results === "number") throw new Error(`multi: error ${results}`);
   const failed = results.find((result) => result.type === -1);

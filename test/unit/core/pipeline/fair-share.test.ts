@@ -4,7 +4,7 @@ import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { OpCode, Xid } from "../../../../src/protocol/opcode.ts";
 import { GetDataRequest, GetDataResponse, SetDataRequest } from "../../../../src/protocol/records/proto.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import { type Client, CoreHarness } from "../../../support/core/core-harness.ts";
+import { CoreHarness, type HarnessClient } from "../../../support/core/core-harness.ts";
 
 /** A read of /large costs a little more than one slice. */
 const LARGE_BYTES = 20_480;
@@ -21,7 +21,7 @@ function start(sliceMicros = SLICE) {
   zk.create(setup, "/huge", { data: new Uint8Array(5 * LARGE_BYTES) });
   harness.autoTake = false;
   /** Delivers requests without ending the turn. */
-  const send = (client: Client, type: number, body: Uint8Array, count = 1, xid = 1) => {
+  const send = (client: HarnessClient, type: number, body: Uint8Array, count = 1, xid = 1) => {
     const frame = new JuteWriter();
     frame.writeInt(xid);
     frame.writeInt(type);
@@ -39,7 +39,7 @@ function start(sliceMicros = SLICE) {
   return { harness, send, endTurn };
 }
 
-const counts = (clients: readonly Client[]) => clients.map(({ frames }) => frames.length);
+const counts = (clients: readonly HarnessClient[]) => clients.map(({ frames }) => frames.length);
 
 describe("fair scheduling", () => {
   it("replies to a small read in the same turn in which another client pipelines large ones", () => {

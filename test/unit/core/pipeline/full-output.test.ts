@@ -4,7 +4,7 @@ import type { Request } from "../../../../src/core/pipeline/connections/connecti
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { buffer, int, ustring } from "../../../../src/protocol/record.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import { type Client, CoreHarness, encode } from "../../../support/core/core-harness.ts";
+import { CoreHarness, encode, type HarnessClient } from "../../../support/core/core-harness.ts";
 
 const DATA_BYTES = 400_000;
 /** Replies with the data until the output is full. */
@@ -15,7 +15,7 @@ const set = (byte: number) => encode(ustring, "/", buffer, new Uint8Array(DATA_B
 /** A harness whose clients read no output, with data on "/" and one client. */
 function start(server: { limits?: object; sessionlessCnxnTimeoutMs?: number } = {}): {
   harness: CoreHarness;
-  client: Client;
+  client: HarnessClient;
 } {
   // Fair scheduling is off, because it would make the reads wait before their output is full.
   const harness = new CoreHarness({ server: { ...server, limits: { sliceMicros: 0, ...server.limits } } });
@@ -27,7 +27,7 @@ function start(server: { limits?: object; sessionlessCnxnTimeoutMs?: number } = 
 }
 
 /** The first data byte of each received reply; -1 for a reply without data. */
-function taken(client: Client): number[] {
+function taken(client: HarnessClient): number[] {
   return client.frames.splice(0).map((frame) => (frame.length > DATA_BYTES ? frame[20]! : -1));
 }
 
@@ -95,7 +95,11 @@ describe("a client that does not read its replies blocks no other client", () =>
   const small = encode(ustring, "/small", buffer, new Uint8Array(150), int, -1);
 
   /** A client with reads after an applied write. The first reads have filled its output. */
-  function withSilentReader(limits: object): { harness: CoreHarness; silent: Client; other: Client } {
+  function withSilentReader(limits: object): {
+    harness: CoreHarness;
+    silent: HarnessClient;
+    other: HarnessClient;
+  } {
     const { harness, client: silent } = start({ limits });
     harness.autoPersist = true;
     const other = harness.connect(10_000);

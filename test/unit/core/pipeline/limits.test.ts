@@ -5,12 +5,17 @@ import { ConnectionThrottle } from "../../../../src/core/pipeline/connections/co
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { buffer, int, ustring } from "../../../../src/protocol/record.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
-import { type Client, CoreHarness, connectPayload, encode } from "../../../support/core/core-harness.ts";
+import {
+  CoreHarness,
+  connectPayload,
+  encode,
+  type HarnessClient,
+} from "../../../support/core/core-harness.ts";
 import { serverOptions } from "../../../support/core/server-options.ts";
 
 const get = (path: string) => encode(ustring, path, int, 0);
 const set = (path: string, value: string) => encode(ustring, path, ustring, value, int, -1);
-const errors = (client: Client) =>
+const errors = (client: HarnessClient) =>
   client.frames.splice(0).map((frame) => [frame.readInt32BE(0), frame.readInt32BE(12)]);
 
 describe("globalOutstandingLimit", () => {
@@ -165,7 +170,7 @@ describe("the request throttler", () => {
   });
 });
 
-function zkData(harness: CoreHarness, client: Client): string | null {
+function zkData(harness: CoreHarness, client: HarnessClient): string | null {
   harness.autoPersist = true;
   client.flush();
   return client.call(OpCode.getData, get("/")).body.readString();

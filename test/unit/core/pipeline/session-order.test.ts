@@ -2,11 +2,11 @@ import { describe, expect, it } from "vitest";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { boolean, int, ustring } from "../../../../src/protocol/record.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
-import { type Client, CoreHarness, encode } from "../../../support/core/core-harness.ts";
+import { CoreHarness, encode, type HarnessClient } from "../../../support/core/core-harness.ts";
 
 /** Order within and between sessions (client-protocol 8.1, 5.5), with a log whose durability the test controls. */
 
-function setup(): { harness: CoreHarness; a: Client; b: Client } {
+function setup(): { harness: CoreHarness; a: HarnessClient; b: HarnessClient } {
   const harness = new CoreHarness();
   const a = harness.connect();
   const b = harness.connect();
@@ -17,7 +17,8 @@ function setup(): { harness: CoreHarness; a: Client; b: Client } {
 
 const get = (path: string, watch = 0) => encode(ustring, path, int, watch);
 const set = (path: string, value: string) => encode(ustring, path, ustring, value, int, -1);
-const xids = (client: Client): number[] => client.frames.splice(0).map((frame) => frame.readInt32BE(0));
+const xids = (client: HarnessClient): number[] =>
+  client.frames.splice(0).map((frame) => frame.readInt32BE(0));
 
 describe("order within a session", () => {
   it("reads and pings wait for the session's own pending write, but other sessions do not", () => {

@@ -10,7 +10,7 @@ import { OpCode, Xid } from "../../../../src/protocol/opcode.ts";
 import { GetDataRequest, SetDataRequest, SetWatches2 } from "../../../../src/protocol/records/proto.ts";
 import { bulkMulti } from "../../../support/core/bulk-requests.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import { type Client, CoreHarness } from "../../../support/core/core-harness.ts";
+import { CoreHarness, type HarnessClient } from "../../../support/core/core-harness.ts";
 import { servingCluster, untilServing } from "../../../support/zab/cluster-fixtures.ts";
 
 const SLICES = 4;
@@ -72,7 +72,7 @@ const write = fc.record({
   path: fc.constantFrom(...USED, "/other"),
 });
 
-function perform(writer: Client, owner: Client, kind: string, path: string): void {
+function perform(writer: HarnessClient, owner: HarnessClient, kind: string, path: string): void {
   if (kind === "set") zk.setData(writer, path, Buffer.from("new"));
   else if (kind === "create") zk.create(writer, path);
   else if (kind === "delete") zk.delete(writer, path);

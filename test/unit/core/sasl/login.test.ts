@@ -7,7 +7,12 @@ import { buffer } from "../../../../src/protocol/record.ts";
 import { digestSecret } from "../../../../src/protocol/sasl/digest-md5.ts";
 import { DigestMd5Acceptor } from "../../../../src/protocol/sasl/digest-md5-acceptor.ts";
 import { createDigestMd5Initiator } from "../../../../src/protocol/sasl/digest-md5-initiator.ts";
-import { type Client, CoreHarness, encode, type HarnessOptions } from "../../../support/core/core-harness.ts";
+import {
+  CoreHarness,
+  encode,
+  type HarnessClient,
+  type HarnessOptions,
+} from "../../../support/core/core-harness.ts";
 
 const REALM = "zk-sasl-md5";
 const md5 = (bytes: Uint8Array): Uint8Array => createHash("md5").update(bytes).digest();
@@ -31,7 +36,7 @@ const server = (auth: AuthOptions = {}): CoreHarness =>
 
 /** Sends one client token and returns the reply. */
 function sendBytes(
-  client: Client,
+  client: HarnessClient,
   token: Uint8Array,
   xid: number,
 ): { err: number; token: Uint8Array | null } {
@@ -41,7 +46,7 @@ function sendBytes(
 }
 
 /** Runs the whole exchange and returns its last reply. */
-function logIn(client: Client, username: string, password = `${username}-secret`) {
+function logIn(client: HarnessClient, username: string, password = `${username}-secret`) {
   const sasl = createDigestMd5Initiator({ digestUri: `zookeeper/${REALM}`, username, password, md5, rng });
   const challenge = sendBytes(client, sasl.initial, 1);
   expect(challenge.err).toBe(0);
@@ -50,7 +55,7 @@ function logIn(client: Client, username: string, password = `${username}-secret`
   return end;
 }
 
-const idsOf = (harness: CoreHarness, client: Client): string[] =>
+const idsOf = (harness: CoreHarness, client: HarnessClient): string[] =>
   harness.machine.connections.get(client.id)!.ids.map(({ scheme, id }) => `${scheme}:${id}`);
 
 describe("SASL at the client port", () => {

@@ -12,12 +12,12 @@ import { SubtreeRequest } from "../../../../src/protocol/operations/bulk/reads.t
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { bulkMulti, createOp, removeOp } from "../../../support/core/bulk-requests.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import type { Client } from "../../../support/core/core-harness.ts";
+import type { HarnessClient } from "../../../support/core/core-harness.ts";
 import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
 import { elect, endSync, followFakeLeader, lead } from "../../../support/zab/fake-leader.ts";
 import { APACHE, int, OURS } from "../../../support/zab/foreign-messages.ts";
 
-const offerOf = (client: Client): number[] => [
+const offerOf = (client: HarnessClient): number[] => [
   ...decodeOffer(zk.data(client, `${OFFER_PATH_PREFIX}4096`).data),
 ];
 

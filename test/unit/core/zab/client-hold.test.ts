@@ -14,30 +14,31 @@ import {
   SyncRequest,
 } from "../../../../src/protocol/records/proto.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import type { Client } from "../../../support/core/core-harness.ts";
+import type { HarnessClient } from "../../../support/core/core-harness.ts";
 import { servingCluster, untilServing } from "../../../support/zab/cluster-fixtures.ts";
 import { expectAgreement, hasNode } from "../../../support/zab/findings.ts";
 import type { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 // In every cluster the last voter leads, and the one before it wins the next election unless it lags.
 
-const set = (client: Client, text: string): number =>
+const set = (client: HarnessClient, text: string): number =>
   client.request(OpCode.setData, SetDataRequest.encode({ path: "/n", data: Buffer.from(text), version: -1 }));
-const get = (client: Client): number =>
+const get = (client: HarnessClient): number =>
   client.request(OpCode.getData, GetDataRequest.encode({ path: "/n", watch: false }));
-const sync = (client: Client): number => client.request(OpCode.sync, SyncRequest.encode({ path: "/" }));
+const sync = (client: HarnessClient): number =>
+  client.request(OpCode.sync, SyncRequest.encode({ path: "/" }));
 
-function bodyOf(client: Client, xid: number) {
+function bodyOf(client: HarnessClient, xid: number) {
   const reply = client.reply();
   expect({ xid: reply.xid, err: reply.err }).toEqual({ xid, err: ErrorCode.OK });
   return reply.body;
 }
-const versionSet = (client: Client, xid: number): number => Stat.read(bodyOf(client, xid)).version;
-const versionRead = (client: Client, xid: number): number =>
+const versionSet = (client: HarnessClient, xid: number): number => Stat.read(bodyOf(client, xid)).version;
+const versionRead = (client: HarnessClient, xid: number): number =>
   GetDataResponse.read(bodyOf(client, xid)).stat.version;
 
 /** A client of server `sid` that has created /n. */
-function writerAt(cluster: PeerCluster, sid: number, timeoutMs?: number): Client {
+function writerAt(cluster: PeerCluster, sid: number, timeoutMs?: number): HarnessClient {
   const client = cluster.connect(sid, timeoutMs);
   expect(zk.create(client, "/n")).toBe(0);
   return client;
@@ -356,7 +357,7 @@ describe("the connection is closed", () => {
   });
 
   test.each([
-    ["written", (client: Client) => client.request(OpCode.create, zk.createBody("/moved"), 100)],
+    ["written", (client: HarnessClient) => client.request(OpCode.create, zk.createBody("/moved"), 100)],
     ["synced", sync],
   ])("if its client has moved to another server and has %s there", (_name, act) => {
     const cluster = servingCluster(3);

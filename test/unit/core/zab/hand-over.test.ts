@@ -3,7 +3,7 @@ import { DRAIN_MAX_MS, OFFER_MAX_MS } from "../../../../src/core/zab/leader/hand
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
-import type { Client } from "../../../support/core/core-harness.ts";
+import type { HarnessClient } from "../../../support/core/core-harness.ts";
 import { servingCluster, untilServing, write } from "../../../support/zab/cluster-fixtures.ts";
 import { TICK_MS } from "../../../support/zab/ensemble-defaults.ts";
 import { expectAgreement, hasNode } from "../../../support/zab/findings.ts";
@@ -27,7 +27,7 @@ function searches(cluster: PeerCluster): number {
     .length;
 }
 
-function create(client: Client, path: string): Client {
+function create(client: HarnessClient, path: string): HarnessClient {
   client.request(OpCode.create, zk.createBody(path));
   return client;
 }
@@ -60,7 +60,7 @@ describe("a hand-over", () => {
   });
 
   /** Server 1 has replied to the offer, but its disk delays a write of server 2's client. */
-  function draining(): { cluster: PeerCluster; clients: Client[] } {
+  function draining(): { cluster: PeerCluster; clients: HarnessClient[] } {
     const cluster = servingCluster(3, 0, HOLDING);
     const clients = [2, 3].map((sid) => cluster.connect(sid));
     cluster.hold(1, 3);

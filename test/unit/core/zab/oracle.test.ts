@@ -3,7 +3,7 @@ import { createPrng } from "../../../../src/base/prng.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import type { Client } from "../../../support/core/core-harness.ts";
+import type { HarnessClient } from "../../../support/core/core-harness.ts";
 import {
   serving,
   servingCluster,
@@ -36,7 +36,7 @@ function leaveAlone(cluster: PeerCluster, sid: number): PeerCluster {
 }
 
 /** Sends a create. Its reply, if there is one, appears in `frames`. */
-function create(client: Client, path: string): Client {
+function create(client: HarnessClient, path: string): HarnessClient {
   client.request(OpCode.create, zk.createBody(path));
   return client;
 }
@@ -224,7 +224,7 @@ describe("an oracle that grants the wrong server", () => {
 /** Random faults, with a failure detector that follows the rule of docs/guides/ensemble.md. */
 class FaultRun {
   readonly cluster = pair({ ensemble: { counterMax: 20 } });
-  readonly #writes = new Map<string, Client>();
+  readonly #writes = new Map<string, HarnessClient>();
   /** The server that may have writes which the other lacks. */
   #holder: number | undefined;
 
@@ -242,7 +242,7 @@ class FaultRun {
   ];
 
   get acknowledged(): string[] {
-    const isSuccess = ({ frames }: Client) => frames[0]?.readInt32BE(12) === 0;
+    const isSuccess = ({ frames }: HarnessClient) => frames[0]?.readInt32BE(12) === 0;
     return [...this.#writes].filter(([, client]) => isSuccess(client)).map(([path]) => path);
   }
 

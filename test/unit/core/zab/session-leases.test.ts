@@ -5,7 +5,7 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { QuorumPacket } from "../../../../src/protocol/records/quorum.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import { type Client, connectPayload } from "../../../support/core/core-harness.ts";
+import { connectPayload, type HarnessClient } from "../../../support/core/core-harness.ts";
 import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
 import { hasNode, notices } from "../../../support/zab/findings.ts";
 import { joinAs } from "../../../support/zab/foreign-messages.ts";
@@ -35,7 +35,7 @@ function clusterOf({
   });
 }
 
-function holderAt(cluster: PeerCluster, sid: number, timeoutMs: number): Client {
+function holderAt(cluster: PeerCluster, sid: number, timeoutMs: number): HarnessClient {
   const client = cluster.connect(sid, timeoutMs);
   expect(client.timeoutMs).toBe(timeoutMs);
   expect(zk.create(client, `/lock-${sid}`, { flags: 1 })).toBe(0);
@@ -45,7 +45,7 @@ function holderAt(cluster: PeerCluster, sid: number, timeoutMs: number): Client 
 /** Advances by `steps` thirtieths of the timeout. The clients ping at every `pingEvery`th step. */
 function run(
   cluster: PeerCluster,
-  clients: readonly Client[],
+  clients: readonly HarnessClient[],
   steps: number,
   pingEvery: number,
   each = (_step: number): void => {},

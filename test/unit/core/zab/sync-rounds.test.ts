@@ -4,13 +4,13 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { ExistsRequest } from "../../../../src/protocol/records/proto.ts";
 import { epochOf } from "../../../../src/protocol/zxid.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
-import type { Client } from "../../../support/core/core-harness.ts";
+import type { HarnessClient } from "../../../support/core/core-harness.ts";
 import { servingCluster, untilServing, write } from "../../../support/zab/cluster-fixtures.ts";
 import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/zab/ensemble-defaults.ts";
 import type { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 import { RECONFIG_OPEN, reconfig } from "../../../support/zab/reconfiguring.ts";
 
-function sync(client: Client): Client {
+function sync(client: HarnessClient): HarnessClient {
   client.request(OpCode.sync, Uint8Array.from([0, 0, 0, 1, ...bytes("/")]));
   return client;
 }

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { bytes, zk } from "../../../../support/core/core-client.ts";
-import type { Client } from "../../../../support/core/core-harness.ts";
+import type { HarnessClient } from "../../../../support/core/core-harness.ts";
 import {
   dividedCluster,
   serving,
@@ -107,7 +107,7 @@ const SCENARIOS: readonly Scenario[] = [
 
 /** The learner joins, and its clients send every kind of request that needs the leader. The results are ignored. */
 function live(cluster: PeerCluster, { learner, leader, withinMs = SOON_MS }: Scenario): void {
-  const sendRequest = (client: Client, type: number, body: Uint8Array): void => {
+  const sendRequest = (client: HarnessClient, type: number, body: Uint8Array): void => {
     if (cluster.nodes.get(learner)!.peer?.isServing && !client.isClosed) client.request(type, body);
   };
   cluster.start(learner);

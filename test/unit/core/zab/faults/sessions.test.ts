@@ -8,7 +8,7 @@ import type { SessionId } from "../../../../../src/protocol/session-id.ts";
 import { decodeTxn, encodeTxn, type TxnBody } from "../../../../../src/protocol/txn.ts";
 import { makeZxid, type Zxid } from "../../../../../src/protocol/zxid.ts";
 import { zk } from "../../../../support/core/core-client.ts";
-import { type Client, connectPayload, OPEN_ACL } from "../../../../support/core/core-harness.ts";
+import { connectPayload, type HarnessClient, OPEN_ACL } from "../../../../support/core/core-harness.ts";
 import { servingCluster, startServing, untilServing } from "../../../../support/zab/cluster-fixtures.ts";
 import { endSync, followFakeLeader, lead } from "../../../../support/zab/fake-leader.ts";
 import { expectAgreement, hasNode } from "../../../../support/zab/findings.ts";
@@ -24,17 +24,17 @@ const CREATE = {
   parentCVersion: 1,
 } as const;
 
-type Session = Pick<Client, "sessionId" | "password">;
+type Session = Pick<HarnessClient, "sessionId" | "password">;
 
 /** Sends the handshake for a session that was created elsewhere. The response may be delayed. */
-function reconnect(cluster: PeerCluster, sid: number, { sessionId, password }: Session): Client {
+function reconnect(cluster: PeerCluster, sid: number, { sessionId, password }: Session): HarnessClient {
   const client = cluster.open(sid);
   client.send(connectPayload({ timeoutMs: TIMEOUT_MS, session: sessionId, password }));
   return client;
 }
 
 /** The timeout in the handshake response: 0 if the session has expired, undefined until there is a response. */
-function timeoutIn(client: Client): number | undefined {
+function timeoutIn(client: HarnessClient): number | undefined {
   return client.frames[0]?.readInt32BE(4);
 }
 
@@ -53,7 +53,7 @@ function txnsOf(cluster: PeerCluster, sid: number) {
 describe("fault scenarios (quorum-protocol 8.3): sessions while servers fail and rejoin", () => {
   describe("F41: a session expires at the leader while its client reconnects to another follower", () => {
     /** A session with an ephemeral and no connection. It expires within the next two ticks. */
-    function expiring(): { cluster: PeerCluster; client: Client } {
+    function expiring(): { cluster: PeerCluster; client: HarnessClient } {
       const cluster = servingCluster(3);
       const client = cluster.connect(1, TIMEOUT_MS);
       expect(zk.create(client, "/e", { flags: EPHEMERAL })).toBe(0);

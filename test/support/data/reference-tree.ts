@@ -46,7 +46,7 @@ function blank(): ModelNode {
   };
 }
 
-export class TreeModel {
+export class ReferenceTree {
   readonly nodes = new Map<string, ModelNode>();
   readonly events: string[] = [];
 

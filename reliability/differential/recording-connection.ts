@@ -18,15 +18,15 @@ export type Received =
   | { readonly kind: "reply"; readonly frame: Buffer; readonly request: WireRequest };
 
 /** What a client needs to resume its session. */
-export type Session = Required<Pick<HandshakeOptions, "sessionId" | "password">>;
+export type SessionCredentials = Required<Pick<HandshakeOptions, "sessionId" | "password">>;
 
 /** A client connection that reports everything it receives, in order. */
-export class Link {
+export class RecordingConnection {
   readonly #connection: RawConnection;
   readonly #report: (received: Received) => void;
   #xid = 0;
   /** Set once the server has accepted the handshake. */
-  session: Session | undefined;
+  session: SessionCredentials | undefined;
   isOpen = true;
 
   private constructor(connection: RawConnection, report: (received: Received) => void) {
@@ -39,8 +39,8 @@ export class Link {
     port: number,
     options: HandshakeOptions = {},
     report: (received: Received) => void = () => undefined,
-  ): Promise<Link> {
-    const link = new Link(await RawConnection.open(port), report);
+  ): Promise<RecordingConnection> {
+    const link = new RecordingConnection(await RawConnection.open(port), report);
     link.#connection.send(handshakeFrame({ timeoutMs: SESSION_TIMEOUT_MS, ...options }));
     const frame = await link.#next("the handshake");
     if (frame === undefined) return link;

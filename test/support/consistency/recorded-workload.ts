@@ -20,7 +20,7 @@ export interface WorkloadOptions {
 }
 
 /** Clients that write and read continuously, and record their replies. */
-export class Workload implements AsyncDisposable {
+export class RecordedWorkload implements AsyncDisposable {
   readonly history = new OperationLog();
   readonly #options: WorkloadOptions;
   readonly #rng: Rng;
@@ -32,8 +32,8 @@ export class Workload implements AsyncDisposable {
   }
 
   /** Connects and starts the load. */
-  static async start(options: WorkloadOptions): Promise<Workload> {
-    const workload = new Workload(options);
+  static async start(options: WorkloadOptions): Promise<RecordedWorkload> {
+    const workload = new RecordedWorkload(options);
     const client = await workload.#connect(0);
     await client.ensurePath(QUEUE);
     for (let i = 0; i < COUNTERS; i++) await client.create(counterPath(i));

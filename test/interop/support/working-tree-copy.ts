@@ -11,7 +11,7 @@ export interface CommandResult {
 }
 
 /** A copy of the working tree's tracked and unignored files, like a fresh clone. */
-export class Checkout {
+export class WorkingTreeCopy {
   readonly directory: string = mkdtempSync(join(tmpdir(), "interop-checkout-"));
 
   constructor() {

@@ -4,7 +4,7 @@ import type { Rng } from "../../../src/base/ports.ts";
  * The pending I/O of a cluster. Without a random generator, tasks run in the order in which they were added. With one,
  * only the tasks of the same queue stay in order.
  */
-export class Schedule {
+export class IoSchedule {
   /** Queues that make no progress in a random order. */
   readonly stalled = new Set<string>();
   readonly rng: Rng | undefined;
