@@ -18,7 +18,7 @@ import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 
-/** The client probe that uses Apache's client, or Curator with the argument `curator`. client-probe.ts describes the commands. */
+/** The probe of Apache's client, or of Curator with the argument `curator`. client-probe.ts describes the commands. */
 public class ClientProbe extends Thread {
   private static final int WRITES = 4, REST_MS = 5, EVENT_TIMEOUT_MS = 5000, SESSION_MS = 30_000;
   private static final int PAUSE_US = 0, DISCONNECTS = 1, SUSPENDED = 2, LATCH = 3, FAILED = 4, WRONG = 5, MISSED = 6;

@@ -1,9 +1,10 @@
-// A client probe uses one client library and counts what its sessions observe. This one uses ours; ClientProbe.java and
-// client_probe.py do the same. Each command on standard input gets a one-line reply:
+// A client probe uses one client library and counts what its sessions observe. This one uses ours;
+// ClientProbe.java and client_probe.py do the same. Each command on standard input gets a one-line reply:
 //
 //   open PATH SERVERS   opens a session that keeps writing to the new znode PATH
 //   report              waits until each session works, and prints `PATH PAUSE-MS COUNT...` for each, separated by
-//                       semicolons. The figures cover the time since the last report; client-probes.ts names the counts
+//                       semicolons. The figures cover the time since the last report; client-probes.ts names
+//                       the counts
 //   close               closes all sessions
 import { join } from "node:path";
 import { createInterface } from "node:readline";

@@ -6,7 +6,14 @@ import { SUITES } from "../suites/index.ts";
 import { growthChart } from "./chart.ts";
 import { headlineTable } from "./headline.ts";
 import { isCompared, readStored, type StoredResult } from "./stored-results.ts";
-import { ceilingRow, clientRow, type Layout, resultTable, rowPerMetric, rowPerWorkload } from "./tables.ts";
+import {
+  ceilingRow,
+  clientRow,
+  type ReportLayout,
+  resultTable,
+  rowPerMetric,
+  rowPerWorkload,
+} from "./tables.ts";
 
 const PAGE = "docs/reference/performance.md";
 const METHOD_PAGE = "docs/internals/benchmarks.md";
@@ -25,7 +32,7 @@ const TAIL = rowPerWorkload(
 );
 
 /** The layout of each generated section. Any other section has a row for each metric. */
-const LAYOUTS: Record<string, Layout> = {
+const LAYOUTS: Record<string, ReportLayout> = {
   standalone: THROUGHPUT,
   "standalone latency": LATENCY,
   "standalone tail": TAIL,

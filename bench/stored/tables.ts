@@ -14,7 +14,7 @@ import type { StoredResult } from "./stored-results.ts";
 /** Cells by column heading. The first one names the row. */
 type Row = Record<string, string>;
 /** Turns a result into its rows of a table. */
-export type Layout = (result: StoredResult) => Row[];
+export type ReportLayout = (result: StoredResult) => Row[];
 
 const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 const metricOf = ({ metrics }: StoredResult, name: string): MetricReport | undefined =>
@@ -39,7 +39,7 @@ function ratioOf(metric: MetricReport | undefined): string {
  * @param headings the metrics to show, by name
  * @param sharedPrefix the start of every title, which the page states once
  */
-export function rowPerWorkload(headings: Record<string, string>, sharedPrefix = /^/): Layout {
+export function rowPerWorkload(headings: Record<string, string>, sharedPrefix = /^/): ReportLayout {
   return (result) => {
     const [first, ...others] = Object.entries(headings).map(
       ([name, heading]) => [heading, metricOf(result, name)] as const,
@@ -56,7 +56,7 @@ export function rowPerWorkload(headings: Record<string, string>, sharedPrefix = 
 }
 
 /** One row for each metric, for workloads that have few metrics in common. */
-export const rowPerMetric: Layout = (result) =>
+export const rowPerMetric: ReportLayout = (result) =>
   result.metrics
     .filter(({ name }) => !name.endsWith(" growth"))
     .map((metric, i) => ({
@@ -69,7 +69,7 @@ export const rowPerMetric: Layout = (result) =>
     }));
 
 /** One row with the figures of all four client libraries. */
-export const clientRow: Layout = (result) => {
+export const clientRow: ReportLayout = (result) => {
   const rate = metricOf(result, "on Menagerie: rate");
   const metric = rate ?? result.metrics[0]!;
   return [
@@ -87,7 +87,7 @@ export const clientRow: Layout = (result) => {
 };
 
 /** One row with the upper bounds of a workload's first metric, and the share of each that Menagerie reaches. */
-export const ceilingRow: Layout = (result) => {
+export const ceilingRow: ReportLayout = (result) => {
   const metric = metricOf(result, "on Menagerie: rate") ?? result.metrics[0]!;
   const bound = (side: "ceiling" | "disk"): string =>
     metric[side] === undefined ? "" : `${figure(metric, side)} (${ceilingShare(metric, side)})`;
@@ -101,7 +101,7 @@ export const ceilingRow: Layout = (result) => {
 };
 
 /** Renders a table without its empty columns. The caveats of a measurement become a numbered note below it. */
-export function resultTable(results: readonly StoredResult[], layout: Layout): string {
+export function resultTable(results: readonly StoredResult[], layout: ReportLayout): string {
   const notes = [...new Set(results.map(notesOf))].filter((note) => note !== "");
   const rows = results.flatMap((result) => {
     const number = notes.indexOf(notesOf(result)) + 1;

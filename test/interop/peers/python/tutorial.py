@@ -28,8 +28,8 @@ ADDRESS = sys.argv[1]
 TIMEOUT_S = 30
 
 
-def report(*words):
-    print(*words, flush=True)
+def report(*values):
+    print(*values, flush=True)
 
 
 def client(**options):
