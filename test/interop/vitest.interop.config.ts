@@ -1,11 +1,13 @@
 import { defineConfig } from "vitest/config";
 import { PACKAGE_NAMES } from "../support/package-names.ts";
 import { LongestFirst } from "../support/suites/longest-first.ts";
+import { NATIVE_SOURCES } from "../support/suites/native-sources.ts";
 import { filesOf, MODULE_CACHE, WORKERS } from "../support/suites/suites.ts";
 
 /** Real peers: servers, JVMs and native clients. Files run in parallel, so none may use a fixed port or path. */
 export default defineConfig({
   resolve: { alias: PACKAGE_NAMES },
+  plugins: NATIVE_SOURCES,
   test: {
     root: new URL("../..", import.meta.url).pathname,
     ...filesOf("interop"),

@@ -33,6 +33,6 @@ it.each(["EINVAL", "EPERM"])(
 );
 
 it("a real I/O error while syncing a directory still fails the start", async () => {
-  rejection.code = "EIO";
+  rejectDirectorySyncs("EIO");
   await expect(startInProcessServer()).rejects.toThrow("EIO");
 });
