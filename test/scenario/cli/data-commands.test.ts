@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { gzipSync } from "node:zlib";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { runZkCli } from "../../../src/cli/shell/run-zk-cli.ts";
 import type { Client } from "../../../src/client/index.ts";
 import { configFromEntries, startServer } from "../../../src/server/index.ts";
@@ -86,6 +86,15 @@ describe("import", () => {
   const acl = [{ id: "anyone", scheme: "world", permissions: ["read", "create", "admin"] }];
   const tree = (path: string, data: string, t: object[] = []) => ({ h: { acl, path, data }, t });
   const acls = [{ perms: 21, id: { scheme: "world", id: "anyone" } }];
+
+  test("prints no warning when many reads wait for the connection", async () => {
+    const warn = vi.spyOn(process, "emitWarning");
+    onTestFinished(() => warn.mockRestore());
+    const children = Array.from({ length: 50 }, (_, at) => tree(`/app/${at}`, ""));
+    const file = gzipSync(JSON.stringify([tree("/app", "", children)]));
+    expect(await run("import - /many --dry-run", file)).toMatchObject({ code: 0 });
+    expect(warn).not.toHaveBeenCalled();
+  });
 
   test.each([
     ["ZooNavigator", gzipSync(JSON.stringify([tree("/app", "", [tree("/app/a", "/wA=")])]))],

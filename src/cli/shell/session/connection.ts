@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import type { Log } from "../../../base/ports.ts";
 import type { WatchMode } from "../../../client/call-options.ts";
 import { parseConnectTarget } from "../../../client/connect-string.ts";
@@ -151,6 +152,8 @@ export class ShellConnection {
   }
 
   #change(timeoutMs: number, signal?: AbortSignal): Promise<void> {
+    // Each of a command's concurrent calls adds a listener, and Node would warn of a leak at the eleventh.
+    if (signal !== undefined) setMaxListeners(0, signal);
     return new Promise((resolve) => {
       const wake = (): void => {
         clearTimeout(timer);
