@@ -8,8 +8,11 @@ function withDurations(type: ValueType<number>, bareUnitMs: number, msSuffix: st
     ...type,
     parse(text, syntax) {
       const parsed = type.parse(text, syntax);
-      const ms = parsed.ok ? undefined : parseDuration(text, bareUnitMs);
-      return ms === undefined ? parsed : type.parse(`${Math.round(ms)}${msSuffix}`, syntax);
+      if (parsed.ok) return parsed;
+      const ms = parseDuration(text, bareUnitMs);
+      // The advice of the narrower type would contradict the range.
+      if (ms === undefined) return { ok: false, reason: parsed.reason };
+      return type.parse(`${Math.round(ms)}${msSuffix}`, syntax);
     },
   };
 }

@@ -41,6 +41,12 @@ it("a number without a unit keeps the unit of its option", () => {
   expect([requests.slowRequestThresholdMs, seconds("2")]).toEqual([2, 2]);
 });
 
+it("the error for a malformed duration does not demand digits", () => {
+  const load = () => configWith({ slowRequestThresholdMs: "soon" });
+  expect(load).toThrow("with a unit");
+  expect(load).not.toThrow("digits");
+});
+
 it("history.keep warns that m means minutes", () => {
   expect(keepLimits.parse("6m,1GiB", "property")).toHaveProperty("correction");
   expect(keepLimits.parse("6min,1MB", "property")).not.toHaveProperty("correction");
