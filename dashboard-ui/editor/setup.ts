@@ -40,12 +40,22 @@ const THEME = EditorView.theme({
 /** When typing replaces highlighted text, Chromium copies its colour into an inline style, which our CSP forbids. */
 const REPLACE_SELECTION = EditorView.domEventHandlers({
   beforeinput({ inputType, data, isComposing }, view) {
-    if (inputType !== "insertText" || data === null || isComposing || view.state.selection.main.empty)
-      return false;
+    if (inputType !== "insertText" || data === null || isComposing) return false;
+    if (view.state.selection.main.empty) readSelection(view);
+    if (view.state.selection.main.empty) return false;
     view.dispatch(view.state.replaceSelection(data), { userEvent: "input.type", scrollIntoView: true });
     return true;
   },
 });
+
+/** Takes over a selection that the browser has not reported yet. Only Chromium's shadow roots have `getSelection`. */
+function readSelection(view: EditorView): void {
+  const selection = (view.root as Partial<Document>).getSelection?.();
+  if (!selection?.anchorNode || !selection.focusNode) return;
+  const anchor = view.posAtDOM(selection.anchorNode, selection.anchorOffset);
+  const head = view.posAtDOM(selection.focusNode, selection.focusOffset);
+  if (anchor !== head) view.dispatch({ selection: { anchor, head } });
+}
 
 /** What every editor has. Tab is not bound, so that it leaves the editor. */
 export const BASICS: Extension = [

@@ -72,6 +72,22 @@ test("a newcomer edits JSON with the keyboard and without a password", async () 
   expect(await stored("/app")).toBe('{\r\n  "id": 9007199254740993,\r\n  "pool": 100\r\n}\r\n');
 });
 
+test("typing replaces highlighted text even if the editor has not yet seen the selection", async () => {
+  await zk.create("/typed", { data: "a=1\nb=1\n" });
+  await tab.go("tree/typed");
+  await tab.page.getByRole("heading", { name: "typed" }).waitFor();
+  await tab.press("Edit");
+  await tab.see("Valid properties");
+  // The browser reports a new selection in a later task, which input can overtake.
+  await tab.page.evaluate(`window.hide = (event) => event.stopPropagation();
+    addEventListener("selectionchange", hide, true)`);
+  await tab.answer("Review", { Data: "a=mine\nb=1\n" });
+  await tab.page.evaluate(`removeEventListener("selectionchange", hide, true)`);
+  await tab.answer("Save");
+  await closed();
+  expect(await stored("/typed")).toBe("a=mine\nb=1\n");
+});
+
 test.each([
   ["YAML", `a:\n      b:   010 # ${HTML}\n`, `a:\n  b: 010 # ${HTML}\n`],
   ["XML", "<a><b> \u202e\u00a0</b></a>", "<a>\n  <b> \u202e\u00a0</b>\n</a>"],
