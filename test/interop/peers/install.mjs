@@ -212,15 +212,16 @@ export function installPeers(cache) {
   const discovery = installMavenJars(cache, "maven-discovery", "discovery-pom.xml");
   const npm = installNpmClients(cache);
   const apache39 = join(maven, "*");
+  const withDiscovery = `${apache39}:${join(discovery, "*")}`;
   const peers = {
     apache38ClassPath: APACHE_38_JARS,
     apache39ClassPath: apache39,
-    discoveryClassPath: join(discovery, "*"),
     zkCliClassPath: unpackBareCli(cache),
     pythonPath: python,
     npmDirectory: npm,
     javaPrograms38: `${compileJava(cache, "java-3.8", ["java"], APACHE_38_JARS)}:${APACHE_38_JARS}`,
     javaPrograms39: `${compileJava(cache, "java-3.9", ["java", "curator"], apache39)}:${apache39}`,
+    recipePrograms: `${compileJava(cache, "java-recipes", ["../recipes/peers"], withDiscovery)}:${withDiscovery}`,
     cProgram: compileC(cache),
     secureC: compileSecureC(cache, npm),
   };

@@ -1,6 +1,4 @@
-import { execFileSync, spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
@@ -21,21 +19,6 @@ const PROGRAMS = join(import.meta.dirname, "peers");
 /** A peer that takes longer is considered hung. */
 export const TIMEOUT_MS = 240_000;
 
-let classes: string | undefined;
-
-/** Compiled once for all tests of the process, and removed with it. */
-function javaClasses(): string {
-  if (classes !== undefined) return classes;
-  const directory = mkdtempSync(join(tmpdir(), "recipe-rounds-"));
-  process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
-  const { apache39ClassPath, discoveryClassPath } = peers();
-  const path = `${apache39ClassPath}:${discoveryClassPath}`;
-  const sources = ["RecipeRounds.java", "Discovery.java"].map((name) => join(PROGRAMS, name));
-  execFileSync("javac", ["-nowarn", "-d", directory, "-cp", path, ...sources]);
-  classes = `${directory}:${path}`;
-  return classes;
-}
-
 /** `discovery`: Curator's x-discovery. */
 export type PeerLibrary = "kazoo" | "curator" | "discovery";
 
@@ -43,7 +26,7 @@ function commandOf(peer: PeerLibrary, args: readonly string[]): string[] {
   if (peer === "kazoo") return ["python3", join(PROGRAMS, "recipe_rounds.py"), ...args];
   const options = ["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"];
   const program = peer === "curator" ? "RecipeRounds" : "Discovery";
-  return ["java", ...options, "-cp", javaClasses(), program, ...args];
+  return ["java", ...options, "-cp", peers().recipePrograms, program, ...args];
 }
 
 /** Runs a real peer in its own process. Resolves when it reports completion, and rejects with its error output. */

@@ -5,14 +5,14 @@ import { join, resolve } from "node:path";
 export interface Peers {
   readonly apache38ClassPath: string;
   readonly apache39ClassPath: string;
-  /** Curator's service discovery, without what `apache39ClassPath` has. */
-  readonly discoveryClassPath: string;
   /** Apache 3.8's classes without the line editor, for transcripts of zkCli. */
   readonly zkCliClassPath: string;
   readonly pythonPath: string;
   readonly npmDirectory: string;
   readonly javaPrograms38: string;
   readonly javaPrograms39: string;
+  /** The class path of the Java programs in recipes/peers/, with Curator's service discovery. */
+  readonly recipePrograms: string;
   readonly cProgram: string;
   /** The C client with TLS: `include/`, `generated/`, `libzookeeper.a`. */
   readonly secureC: string;
