@@ -113,13 +113,18 @@ export class ReferenceTree {
 
   view(): Record<string, ZnodeView> {
     const out: Record<string, ZnodeView> = {};
+    const childCounts = new Map<string, number>();
+    for (const path of this.nodes.keys()) {
+      const parent = path.slice(0, path.lastIndexOf("/")) || "/";
+      if (path !== "/") childCounts.set(parent, (childCounts.get(parent) ?? 0) + 1);
+    }
     for (const path of [...this.nodes.keys()].sort()) {
       const { data, acl, owner, ...stat } = this.nodes.get(path)!;
-      const numChildren = this.childrenOf(path).length;
+      const numChildren = childCounts.get(path) ?? 0;
       const isSession = owner !== 0n && owner !== CONTAINER && owner >> 56n !== 0xffn;
       out[path] = {
         data,
-        acl: structuredClone(acl) as ACL[],
+        acl: acl.map(({ perms, id }) => ({ perms, id: { ...id } })),
         stat: {
           ...stat,
           cversion: (2 * stat.cversion - numChildren) | 0,
