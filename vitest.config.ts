@@ -1,4 +1,5 @@
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
+import { NO_EXTRA_CAS } from "./test/support/environment.ts";
 import { PACKAGE_NAMES } from "./test/support/package-names.ts";
 import { LongestFirst } from "./test/support/suites/longest-first.ts";
 import { NATIVE_SOURCES } from "./test/support/suites/native-sources.ts";
@@ -17,6 +18,7 @@ function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlin
       // Timeouts only end tests that hang. No test judges speed.
       testTimeout: 60_000,
       hookTimeout: 60_000,
+      env: NO_EXTRA_CAS,
       setupFiles: ["test/support/secret-watch.ts"],
       experimental: MODULE_CACHE,
       ...test,

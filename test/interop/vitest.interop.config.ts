@@ -11,6 +11,7 @@ export default defineConfig({
   test: {
     root: new URL("../..", import.meta.url).pathname,
     ...filesOf("interop"),
+    globalSetup: ["test/interop/support/class-archives.ts"],
     setupFiles: ["test/support/secret-watch.ts"],
     // Each file runs several servers, so memory sets a limit where cores do not.
     maxWorkers: Math.min(WORKERS, 6),

@@ -1,10 +1,11 @@
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
+import { NO_EXTRA_CAS } from "../support/environment.ts";
 import { RELEASES } from "../support/release/releases.ts";
 import { filesOf, WORKERS } from "../support/suites/suites.ts";
 import { extractTests, INCLUDED, ROOT } from "./support/released-tests.ts";
 
-const TIMEOUTS = { testTimeout: 60_000, hookTimeout: 60_000 };
+const COMMON = { testTimeout: 60_000, hookTimeout: 60_000, env: NO_EXTRA_CAS };
 
 /** The tests and the stored files of the released commits, against today's build. */
 export default defineConfig({
@@ -20,7 +21,7 @@ export default defineConfig({
           ],
         },
         test: {
-          ...TIMEOUTS,
+          ...COMMON,
           name: `release-${release.commit}`,
           // Vitest lists the test files before any global setup runs, so they are extracted here.
           root: extractTests(release),
@@ -32,7 +33,7 @@ export default defineConfig({
           server: { deps: { external: [/\/dist\//] } },
         },
       })),
-      { test: { ...TIMEOUTS, name: "stored", root: ROOT, ...filesOf("releases") } },
+      { test: { ...COMMON, name: "stored", root: ROOT, ...filesOf("releases") } },
     ],
   },
 });

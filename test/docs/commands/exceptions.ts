@@ -232,6 +232,6 @@ export const EXCEPTIONS: readonly Exception[] = [
     command: "npm run bench -- ensemble set-50x1 --subject menagerie --cpu-prof /tmp/profiles",
     why: "takes a minute",
     instead:
-      "npm run bench -- ensemble set-50x1 --subject menagerie --cpu-prof /tmp/profiles --seconds 1 --warmup 1 --rounds 1",
+      "npm run bench -- ensemble set-50x1 --subject menagerie --cpu-prof /tmp/profiles --seconds 1 --warmup 1 --rounds 1 --no-build",
   },
 ];

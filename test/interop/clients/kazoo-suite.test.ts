@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { NO_EXTRA_CAS } from "../../support/environment.ts";
 import { freeBasePort } from "../../support/free-port.ts";
 import { searchForSecrets } from "../../support/security/secret-search.ts";
 import { type Kdc, startKdc } from "../support/kdc.ts";
@@ -36,6 +37,7 @@ async function runShard(servers: number, shard: number): Promise<{ code: number 
     cwd: logs,
     env: {
       ...process.env,
+      ...NO_EXTRA_CAS,
       ...kdc.env,
       KRB5_TEST_ENV: kdc.directory,
       KRB5CCNAME: join(logs, "tickets"),

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, wri
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { NO_EXTRA_CAS } from "../environment.ts";
 import { freePort } from "../free-port.ts";
 import { REPOSITORY } from "../repository/root.ts";
 import { searchForSecrets } from "../security/secret-search.ts";
@@ -61,12 +62,18 @@ export function classPath(kind: "apache-3.8" | "apache-3.9"): string {
   return installed;
 }
 
+/** Where the interop suite keeps the JVM's archive of that server's classes. A JVM ignores an outdated one. */
+export function classArchive(kind: "apache-3.8" | "apache-3.9"): string {
+  return join(REPOSITORY, `.cache/interop/${kind}.jsa`);
+}
+
 function javaCommand(kind: "apache-3.8" | "apache-3.9", configFile: string, flags: string[]): string[] {
   const options = [
     "-Xmx512m",
     "-XX:+UseSerialGC",
     "-XX:TieredStopAtLevel=1",
     "-Djava.net.preferIPv4Stack=true",
+    ...(existsSync(classArchive(kind)) ? [`-XX:SharedArchiveFile=${classArchive(kind)}`] : []),
   ];
   const main = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
   return ["java", ...options, ...flags, "-cp", classPath(kind), main, configFile];
@@ -171,7 +178,13 @@ export class Subject {
     const args = [...WITH_ITS_PARENT, ...(this.#options.launcher ?? []), ...command];
     const child = spawn(args[0]!, args.slice(1), {
       cwd: this.#directory,
-      env: { ...process.env, ZOO_LOG_DIR: this.#directory, SERVER_JVMFLAGS: flags.join(" "), JVMFLAGS: "" },
+      env: {
+        ...process.env,
+        ...NO_EXTRA_CAS,
+        ZOO_LOG_DIR: this.#directory,
+        SERVER_JVMFLAGS: flags.join(" "),
+        JVMFLAGS: "",
+      },
       stdio: ["ignore", log, log],
     });
     this.#process = child;
