@@ -1,7 +1,7 @@
 const POLL_MS = 20;
 
 /**
- * Polls `probe` every 20 ms, and resolves with its first value that is neither undefined nor false. An error from `probe`
+ * Polls `probe`, and resolves with its first value that is neither undefined nor false. An error from `probe`
  * counts as "not yet".
  *
  * @throws Error with `what` and the last poll's error after `deadlineMs`
@@ -10,6 +10,7 @@ export async function until<T>(
   what: string,
   probe: () => Promise<T | undefined | false> | T | undefined | false,
   deadlineMs: number,
+  pollMs = POLL_MS,
 ): Promise<T> {
   const deadline = performance.now() + deadlineMs;
   for (;;) {
@@ -22,6 +23,6 @@ export async function until<T>(
     }
     if (performance.now() > deadline)
       throw new Error(`${what}: not within ${deadlineMs} ms`, { cause: reason });
-    await new Promise((next) => setTimeout(next, POLL_MS));
+    await new Promise((next) => setTimeout(next, pollMs));
   }
 }

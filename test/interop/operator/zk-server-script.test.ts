@@ -15,7 +15,7 @@ describe("zkServer.sh as used in tutorials", () => {
 
   beforeAll(async () => {
     checkout = new WorkingTreeCopy();
-    const installed = await checkout.run("npm", ["install"], { CI: "true" });
+    const installed = await checkout.run("npm", ["install", "--prefer-offline"], { CI: "true" });
     expect(installed.exitCode, installed.stderr).toBe(0);
     port = await freePort();
   }, 300_000);

@@ -16,6 +16,8 @@ export function environment({ node = process.execPath, env = {} }: Omit<Place, "
     ...Object.fromEntries(own),
     PATH: `${dirname(node)}${delimiter}${process.env.PATH}`,
     NO_COLOR: "1",
+    // The installation of this checkout has just cached every version in the lock file.
+    npm_config_prefer_offline: "true",
     ...env,
   };
 }

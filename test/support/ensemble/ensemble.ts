@@ -59,6 +59,8 @@ const CONFIG = {
 const SERVING_DEADLINE_MS = 40_000;
 /** The timeout of one status poll, which is retried. */
 const PROBE_TIMEOUT_MS = 1000;
+/** Each poll connects to every member, which competes with their startup for the CPU. */
+const POLL_MS = 80;
 
 /** One server of an ensemble; its kind may change, its sid, ports and directories stay. */
 export class ProcessMember {
@@ -340,7 +342,7 @@ export class EnsembleProcesses implements AsyncDisposable {
     probe: () => Promise<T | undefined | false>,
   ): Promise<T> {
     try {
-      return await until(what, probe, deadlineMs);
+      return await until(what, probe, deadlineMs, POLL_MS);
     } catch (error) {
       throw new Error(`${(error as Error).message}\n${await this.describe()}`, { cause: error });
     }
