@@ -3,8 +3,9 @@ import { FeedConnection } from "../../../src/client/feed/feed-connection.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { type Client, CREATOR_ACL } from "../../../src/client/index.ts";
 import { decodeQuery, encodeQuery } from "../../../src/protocol/history.ts";
-import * as wire from "../../../src/protocol/history-wire.ts";
+import { HISTORY_OPCODE, HistoryAction } from "../../../src/protocol/history-wire.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
+import { SocketLink } from "../../../src/transport/socket-link.ts";
 
 /** Its changes fill several pages. */
 const DATA = "ü".repeat(70_000);
@@ -45,15 +46,19 @@ test("a query uses the history request and not the change feed", async () => {
 
 test("a client falls back to the feed, with its identities, once a server has rejected the opcode", async () => {
   const { zk } = await setUp();
-  const { encodeHistoryRequest } = wire;
-  const requests = vi.spyOn(wire, "encodeHistoryRequest").mockImplementation((request) => {
-    const frame = Buffer.from(encodeHistoryRequest(request));
-    frame.writeInt32BE(wire.HISTORY_OPCODE + 1, 8);
-    return frame;
+  const { write } = SocketLink.prototype;
+  let requests = 0;
+  vi.spyOn(SocketLink.prototype, "write").mockImplementation(function (this: SocketLink, bytes) {
+    const frame = Buffer.from(bytes);
+    if (frame.length >= 12 && frame.readInt32BE(8) === HISTORY_OPCODE) {
+      requests++;
+      frame.writeInt32BE(HISTORY_OPCODE + 1, 8);
+    }
+    write.call(this, frame);
   });
   expect(await values(zk)).toEqual([DATA, "short"]);
   expect(await values(zk)).toEqual([DATA, "short"]);
-  expect(requests).toHaveBeenCalledTimes(1);
+  expect(requests).toBe(1);
 });
 
 test("a result that loses its connection after the first page is reported as incomplete", async () => {
@@ -64,7 +69,7 @@ test("a result that loses its connection after the first page is reported as inc
     request,
     signal,
   ) {
-    if (request.action === wire.HistoryAction.next) this.moveOn("the test ends the connection");
+    if (request.action === HistoryAction.next) this.moveOn("the test ends the connection");
     return requestHistory.call(this, request, signal);
   });
   await expect(values(zk)).rejects.toMatchObject({ code: "UNAVAILABLE" });
