@@ -4,15 +4,27 @@
 //
 // `vi.mock` and spies on a module's exports do not reach these modules. Spies on objects and prototypes do.
 
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { hash } from "node:crypto";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
-import { build } from "esbuild";
+import { type BuildOptions, build, version } from "esbuild";
 import type { Plugin } from "vitest/config";
 import { REPOSITORY } from "../repository/root.ts";
 
 const FOLDERS = ["src", "sim"];
 const OUT = join(REPOSITORY, ".cache/native");
 const RELATIVE_IMPORT = /\b((?:from |import |import\()"\.[^"]*)\.ts"/g;
+const OPTIONS: BuildOptions = {
+  absWorkingDir: REPOSITORY,
+  outbase: REPOSITORY,
+  outdir: OUT,
+  format: "esm",
+  target: "node20",
+  sourcemap: "linked",
+  sourcesContent: false,
+};
+/** What an output depends on, apart from its source. */
+const SETTINGS = JSON.stringify([version, OPTIONS, readFileSync(join(REPOSITORY, "tsconfig.json"), "utf8")]);
 
 let transpiled: Promise<void> | undefined;
 
@@ -36,29 +48,36 @@ function redirect(): Plugin {
       if (importer === undefined || !id.endsWith(".ts")) return undefined;
       const path = relative(REPOSITORY, resolve(dirname(importer), id));
       if (!FOLDERS.includes(path.split(sep)[0]!) || !existsSync(join(REPOSITORY, path))) return undefined;
-      return join(OUT, path.replace(/\.ts$/, ".js")).replaceAll(sep, "/");
+      return outputOf(path).replaceAll(sep, "/");
     },
   };
 }
 
-async function transpile(): Promise<void> {
-  const { outputFiles } = await build({
-    entryPoints: FOLDERS.map((folder) => `${folder}/**/*.ts`),
-    absWorkingDir: REPOSITORY,
-    outbase: REPOSITORY,
-    outdir: OUT,
-    format: "esm",
-    target: "node20",
-    sourcemap: "linked",
-    sourcesContent: false,
-    write: false,
-  });
-  for (const { path, text } of outputFiles) update(path, text.replace(RELATIVE_IMPORT, '$1.js"'));
+function outputOf(source: string): string {
+  return join(OUT, source.replace(/\.ts$/, ".js"));
 }
 
-/** Replaces a changed file atomically, because another suite may be loading it. */
-function update(path: string, text: string): void {
-  if (existsSync(path) && readFileSync(path, "utf8") === text) return;
+/** Transpiles the sources that have changed. Each output ends with a hash of what it was made from. */
+async function transpile(): Promise<void> {
+  const stamps = new Map<string, string>();
+  const entryPoints = FOLDERS.flatMap((folder) =>
+    readdirSync(join(REPOSITORY, folder), { recursive: true, encoding: "utf8" })
+      .filter((name) => name.endsWith(".ts"))
+      .map((name) => join(folder, name)),
+  ).filter((source) => {
+    const output = outputOf(source);
+    const stamp = `// ${hash("sha1", SETTINGS + readFileSync(join(REPOSITORY, source), "utf8"))}\n`;
+    stamps.set(output, stamp);
+    return !existsSync(output) || !readFileSync(output, "utf8").endsWith(stamp);
+  });
+  if (entryPoints.length === 0) return;
+  const { outputFiles } = await build({ ...OPTIONS, entryPoints, write: false });
+  for (const { path, text } of outputFiles)
+    replace(path, text.replace(RELATIVE_IMPORT, '$1.js"') + (stamps.get(path) ?? ""));
+}
+
+/** Writes atomically, because another suite may be loading the file. */
+function replace(path: string, text: string): void {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(`${path}.${process.pid}`, text);
   renameSync(`${path}.${process.pid}`, path);
