@@ -19,7 +19,7 @@ const suite = (script, after, ...args) => ({
 /** Skips a suite's `pre` script, which would repeat the build that `npm ci` ran. */
 const prebuilt = (step) => ({ ...step, command: step.command.toSpliced(2, 0, "--ignore-scripts") });
 
-/** For suites that run alongside the interop tests, using the CPU while those wait. */
+/** For suites that run alongside another, using the CPU while that one waits. */
 const HALF_THE_CORES = `--maxWorkers=${Math.ceil(availableParallelism() / 2)}`;
 
 export const STEPS = {
@@ -39,7 +39,7 @@ export const STEPS = {
     needs: ["install", "peers"],
     after: ["newest"],
   },
-  simulation: suite("test:simulation", ["newest"], HALF_THE_CORES),
-  package: suite("test:package", ["simulation"], HALF_THE_CORES),
+  simulation: suite("test:simulation", ["processes"], HALF_THE_CORES),
+  package: suite("test:package", ["simulation", "newest"], HALF_THE_CORES),
   site: suite("test:site", ["package"], HALF_THE_CORES),
 };
