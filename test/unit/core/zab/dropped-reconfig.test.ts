@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { createPrng } from "../../../../src/base/prng.ts";
 import { encodeNotification } from "../../../../src/core/election/notification.ts";
 import type { ServerOptions } from "../../../../src/core/pipeline/server-options.ts";
 import { formatMembership } from "../../../../src/core/quorum/membership-text.ts";
@@ -7,13 +6,14 @@ import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { Peer } from "../../../../src/core/zab/peer.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { SetDataRequest } from "../../../../src/protocol/records/proto.ts";
-import { makeZxid, ZXID_ZERO, type Zxid } from "../../../../src/protocol/zxid.ts";
+import { makeZxid, type Zxid } from "../../../../src/protocol/zxid.ts";
 import { bytes } from "../../../support/core/core-client.ts";
-import { type DeepPartial, serverOptions } from "../../../support/core/server-options.ts";
+import type { DeepPartial } from "../../../support/core/server-options.ts";
 import { startServing, untilServing } from "../../../support/zab/cluster-fixtures.ts";
-import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
 import type { FakePeer } from "../../../support/zab/fake-peer.ts";
 import { errorTxn, int, OURS, reconfigTxn } from "../../../support/zab/foreign-messages.ts";
+import { lonePeerOptions } from "../../../support/zab/lone-peer.ts";
 import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 import { RECONFIG_OPEN } from "../../../support/zab/reconfiguring.ts";
 
@@ -130,23 +130,10 @@ describe("no server completes a reconfig that is no longer, or never was, in the
   });
 
   test("its leftover file is older than the committed configuration", () => {
-    const cluster = new PeerCluster(membershipOf(3), { server: RECONFIG_OPEN });
     const { servers, hierarchy } = membershipOf(3);
     const at = (version: number) => ({ servers, hierarchy, version: makeZxid(1, version) });
     const view = (lastSeen: number) =>
-      new Peer({
-        server: serverOptions(),
-        ensemble: { ...ENSEMBLE_OPTIONS, sid: 1 },
-        view: { committed: at(5), lastSeen: at(lastSeen) },
-        database: cluster.databaseAt(0),
-        createDatabase: () => cluster.databaseAt(0),
-        mayVote: true,
-        acceptedEpoch: 1,
-        currentEpoch: 1,
-        lastZxid: ZXID_ZERO,
-        rng: createPrng(1),
-        startedAt: cluster.now,
-      }).view;
+      new Peer(lonePeerOptions(1, { committed: at(5), lastSeen: at(lastSeen) })).view;
     expect(view(4).lastSeen).toBeNull();
     expect(view(5).lastSeen).toBeNull();
     expect(view(6).lastSeen).toMatchObject(at(6));
