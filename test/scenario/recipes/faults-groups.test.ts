@@ -43,23 +43,27 @@ describe.each(["curator", "kazoo"] as const)("double barrier in the layout of %s
     const clients = await threeClients(world);
     let rounds = 0;
     let isLast = false;
-    await storm(world, async (isOver) => {
-      for (; !isLast; rounds++) {
-        isLast = isOver();
-        let [entered, left] = [0, 0];
-        await Promise.all(
-          clients.slice(0, 2).map(async (zk) => {
-            const member = new DoubleBarrier(zk, `/b${rounds}`, { members: 2, layout });
-            entered++;
-            await member.enter();
-            expect(entered).toBe(2);
-            left++;
-            await member.leave();
-            expect(left).toBe(2);
-          }),
-        );
-      }
-    });
+    await storm(
+      world,
+      async (isOver) => {
+        for (; !isLast; rounds++) {
+          isLast = isOver();
+          let [entered, left] = [0, 0];
+          await Promise.all(
+            clients.slice(0, 2).map(async (zk) => {
+              const member = new DoubleBarrier(zk, `/b${rounds}`, { members: 2, layout });
+              entered++;
+              await member.enter();
+              expect(entered).toBe(2);
+              left++;
+              await member.leave();
+              expect(left).toBe(2);
+            }),
+          );
+        }
+      },
+      { progress: () => rounds },
+    );
     expect(rounds).toBeGreaterThan(3);
   });
 
@@ -80,19 +84,23 @@ it("a queue of members starts when all have joined, despite cuts, delays, drops 
   await using world = await RecipeWorld.start();
   const clients = await threeClients(world);
   let rounds = 0;
-  await storm(world, async (isOver) => {
-    for (; !isOver(); rounds++) {
-      let joined = 0;
-      await Promise.all(
-        clients.map(async (zk) => {
-          joined++;
-          const member = await new MemberQueue(zk, `/g${rounds}`, { members: 3 }).join();
-          expect(joined).toBe(3);
-          await member.leave();
-        }),
-      );
-    }
-  });
+  await storm(
+    world,
+    async (isOver) => {
+      for (; !isOver(); rounds++) {
+        let joined = 0;
+        await Promise.all(
+          clients.map(async (zk) => {
+            joined++;
+            const member = await new MemberQueue(zk, `/g${rounds}`, { members: 3 }).join();
+            expect(joined).toBe(3);
+            await member.leave();
+          }),
+        );
+      }
+    },
+    { progress: () => rounds },
+  );
   expect(rounds).toBeGreaterThan(3);
 });
 

@@ -39,10 +39,13 @@ describe.each(["curator", "kazoo"] as const)(
           inside[kind]--;
         }
       };
-      await storm(world, (isOver) =>
-        Promise.all(
-          clients.flatMap((zk) => (["read", "write"] as const).map((kind) => worker(zk, kind, isOver))),
-        ),
+      await storm(
+        world,
+        (isOver) =>
+          Promise.all(
+            clients.flatMap((zk) => (["read", "write"] as const).map((kind) => worker(zk, kind, isOver))),
+          ),
+        { progress: () => Math.min(rounds.read, rounds.write) },
       );
       expect(rounds.read).toBeGreaterThan(3);
       expect(rounds.write).toBeGreaterThan(3);
@@ -99,7 +102,9 @@ describe("multi-lock under faults", () => {
         }
       }
     };
-    await storm(world, (isOver) => Promise.all(clients.map((zk, i) => worker(zk, i, isOver))));
+    await storm(world, (isOver) => Promise.all(clients.map((zk, i) => worker(zk, i, isOver))), {
+      progress: () => rounds,
+    });
     expect(rounds).toBeGreaterThan(6);
     for (const path of ["/a", "/b", "/c"]) expect(await childCount(clients[2], path)).toBe(0);
   });
@@ -175,7 +180,9 @@ it("one leader latch leads at a time, despite cuts, delays, drops and restarts",
       terms++;
     }
   };
-  await storm(world, (isOver) => Promise.all(clients.map((zk) => candidate(zk, isOver))));
+  await storm(world, (isOver) => Promise.all(clients.map((zk) => candidate(zk, isOver))), {
+    progress: () => terms,
+  });
   expect(terms).toBeGreaterThan(6);
   await eventually(async () => (await childCount(clients[2], "/latch")) === 0);
 });
@@ -191,19 +198,23 @@ describe.each(["curator", "kazoo"] as const)(
       const selectors = clients.map(
         (zk, i) => new LeaderSelector(zk, "/s", { id: `s${i}`, layout, ...keep }),
       );
-      await storm(world, async (isOver) => {
-        const runs = selectors.map((selector, i) =>
-          selector.run(async () => {
-            expect(++leading).toBe(1);
-            await linger(clients[2]);
-            expect(leading--).toBe(1);
-            terms[i]!++;
-          }),
-        );
-        await Promise.race([...runs, eventually(isOver)]);
-        await Promise.all(selectors.map((selector) => selector.close()));
-        await Promise.all(runs);
-      });
+      await storm(
+        world,
+        async (isOver) => {
+          const runs = selectors.map((selector, i) =>
+            selector.run(async () => {
+              expect(++leading).toBe(1);
+              await linger(clients[2]);
+              expect(leading--).toBe(1);
+              terms[i]!++;
+            }),
+          );
+          await Promise.race([...runs, eventually(isOver)]);
+          await Promise.all(selectors.map((selector) => selector.close()));
+          await Promise.all(runs);
+        },
+        { progress: () => Math.min(...terms) },
+      );
       expect(Math.min(...terms)).toBeGreaterThan(0);
       // A selector that was waiting when it was closed deletes its znode in the background.
       await eventually(async () => (await childCount(clients[2], "/s")) === 0);

@@ -163,7 +163,7 @@ describe("discovery under faults", () => {
       async (isOver) => {
         while (!isOver()) await web.update({ port: ++port });
       },
-      { expiring: [one, two] },
+      { expiring: [one, two], progress: () => port },
     );
     expect(port).toBeGreaterThan(5);
     await eventually(() => asking.pick("web")?.port === port);

@@ -221,7 +221,7 @@ it("a two-phase commit has one outcome for all, despite lost sessions and restar
         expect(outcomes).toEqual([vote, vote, vote]);
       }
     },
-    { expiring: [faulty, second] },
+    { expiring: [faulty, second], progress: () => rounds },
   );
   expect(rounds).toBeGreaterThan(3);
 });
@@ -282,10 +282,11 @@ describe("lease under faults", () => {
         if (toMs !== undefined) terms.push({ holder, fromMs: toMs - 5_000, toMs });
       }
     };
+    const handovers = (): number => terms.filter(({ holder }, i) => holder !== terms[i - 1]?.holder).length;
     await storm(
       world,
       (isOver) => Promise.all([faulty, second, zk].map((client, i) => worker(client, `h${i}`, isOver))),
-      { expiring: [faulty, second] },
+      { expiring: [faulty, second], progress: handovers },
     );
     const inOrder = terms.toSorted((a, b) => a.fromMs - b.fromMs);
     for (const [i, term] of inOrder.entries()) {

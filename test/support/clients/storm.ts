@@ -4,6 +4,8 @@ import { eventually, type RecipeWorld } from "../servers/recipe-world.ts";
 export interface StormOptions {
   /** Proxied clients whose sessions are also expired, one at a time. For recipes that do not depend on a session. */
   readonly expiring?: readonly Client[] | undefined;
+  /** Counts the work done so far. The count must grow after every fault, before the next one is injected. */
+  readonly progress?: (() => number) | undefined;
 }
 
 /** How many times each kind of fault is injected. */
@@ -19,7 +21,7 @@ const QUIET_CALLS = 30;
 export async function storm<T>(
   world: RecipeWorld,
   work: (isOver: () => boolean) => Promise<T>,
-  { expiring = [] }: StormOptions = {},
+  { expiring = [], progress }: StormOptions = {},
 ): Promise<T> {
   const observer = await world.client();
   let isOver = false;
@@ -42,12 +44,13 @@ export async function storm<T>(
   ];
   const injectFaults = async (): Promise<void> => {
     for (let at = 0; at < CYCLES * faults.length && !isDone; at++) {
-      const connections = proxy.connectionCount;
       await faults[at % faults.length]!();
       await calls(observer, FAULT_CALLS);
-      proxy.heal();
-      proxy.cut();
-      await eventually(() => isDone || proxy.connectionCount >= connections);
+      await world.reconnect();
+      if (progress !== undefined) {
+        const before = progress();
+        await eventually(() => isDone || progress() > before);
+      }
       await calls(observer, QUIET_CALLS);
     }
     isOver = true;

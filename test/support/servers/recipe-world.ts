@@ -11,6 +11,7 @@ export class RecipeWorld implements AsyncDisposable {
   readonly server: TestServer;
   readonly proxy: FaultProxy;
   readonly #clients: Client[] = [];
+  readonly #proxied: Client[] = [];
 
   private constructor(server: TestServer, proxy: FaultProxy) {
     this.server = server;
@@ -28,8 +29,10 @@ export class RecipeWorld implements AsyncDisposable {
   }
 
   /** A client that is connected through the proxy. */
-  faulty(options: ConnectOptions = {}): Promise<Client> {
-    return this.#open(this.proxy.connectString, options);
+  async faulty(options: ConnectOptions = {}): Promise<Client> {
+    const client = await this.#open(this.proxy.connectString, options);
+    this.#proxied.push(client);
+    return client;
   }
 
   async #open(address: string, options: ConnectOptions): Promise<Client> {
@@ -37,6 +40,17 @@ export class RecipeWorld implements AsyncDisposable {
     const client = await connect(address, { sessionTimeoutMs: 10_000, backoff, ...options });
     this.#clients.push(client);
     return client;
+  }
+
+  /** Removes the proxy's faults, cuts its connections, and resolves when its clients have connected again. */
+  async reconnect(): Promise<void> {
+    // A client's state alone does not tell, because it stays "connected" until the client notices the cut.
+    const accepted = this.proxy.acceptedCount + this.#proxied.length;
+    this.proxy.heal();
+    this.proxy.cut();
+    await eventually(
+      () => this.proxy.acceptedCount >= accepted && this.#proxied.every(({ state }) => state === "connected"),
+    );
   }
 
   async expire(client: Client): Promise<void> {
