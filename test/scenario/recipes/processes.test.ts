@@ -2,7 +2,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import { type FaultProxy, startFaultProxy } from "../../../src/testing/index.ts";
 import { ChangeNotifier } from "../../support/data/changes.ts";
 import type { HolderEvent } from "../../support/processes/holder.ts";
@@ -25,25 +25,26 @@ const directory = mkdtempSync(join(tmpdir(), "menagerie-processes-"));
 const running = new Set<ChildProcess>();
 
 beforeAll(() => bundle([new URL("../../support/processes/holder.ts", import.meta.url).pathname], directory));
-afterEach(() => {
+afterAll(() => {
   for (const child of running) child.kill("SIGKILL");
-  running.clear();
+  rmSync(directory, { recursive: true, force: true });
 });
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 /** A process that competes for every kind of hold, behind its own proxy. */
 class Holder {
   readonly proxy: FaultProxy;
   readonly child: ChildProcess;
   readonly #changes = new ChangeNotifier();
-  delivered: HolderEvent[] = [];
+  /** Since the start or the last pause. */
+  #delivered: HolderEvent[] = [];
 
   private constructor(proxy: FaultProxy, name: string) {
     this.proxy = proxy;
     this.child = fork(join(directory, "holder.mjs"), [proxy.connectString, name]);
     running.add(this.child);
-    this.child.on("message", (delivered) => {
-      this.delivered.push(delivered as HolderEvent);
+    this.child.on("message", (event: HolderEvent) => {
+      if (event.event === "resumed") this.#delivered = [];
+      this.#delivered.push(event);
       this.#changes.note();
     });
   }
@@ -54,46 +55,61 @@ class Holder {
 
   /** The kinds that have reported this event. */
   of(event: HolderEvent["event"]): string[] {
-    return this.delivered.flatMap((delivered) => (delivered.event === event ? [delivered.what] : []));
+    return this.#delivered.flatMap((delivered) => (delivered.event === event ? [delivered.what] : []));
+  }
+
+  /** What any kind has reported after its own loss. */
+  afterLoss(): HolderEvent[] {
+    return KINDS.flatMap((kind) => {
+      const events = this.#delivered.filter(({ what }) => what === kind);
+      const lostAt = events.findIndex(({ event }) => event === "lost");
+      return lostAt < 0 ? [] : events.slice(lostAt + 1);
+    });
   }
 
   /** Resolves when every kind has reported this event. */
   async all(event: HolderEvent["event"]): Promise<void> {
     await this.#changes.until(() => KINDS.every((kind) => this.of(event).includes(kind)));
   }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.child.kill("SIGKILL");
+    await this.proxy.close();
+  }
 }
 
 const FAULTS: Readonly<Record<string, (holder: Holder) => void>> = {
   "is killed": ({ child }) => child.kill("SIGKILL"),
-  "is paused": ({ child }) => child.kill("SIGSTOP"),
+  "is paused": ({ child }) => child.send("pause"),
   "is paused, with its network gone": ({ child, proxy }) => {
     proxy.drop("both");
-    child.kill("SIGSTOP");
+    child.send("pause");
   },
   "is cut off": ({ proxy }) => proxy.drop("both"),
 };
 
-it.each(Object.entries(FAULTS))(
+// Concurrent, because each case spends most of its time waiting for a session to expire.
+it.concurrent.each(Object.entries(FAULTS))(
   "a holder that %s is replaced by the next, and does no more work",
   async (name, fault) => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
     await zk.createAll("/queue/entries/entry-100-", { mode: "persistent-sequential" });
-    const first = await Holder.start(world, "first");
+    await using first = await Holder.start(world, "first");
     await first.all("works");
-    const second = await Holder.start(world, "second");
+    await using second = await Holder.start(world, "second");
     fault(first);
     await second.all("held");
 
-    // Unless it is still running, all its reports so far precede the next holder's acquisition.
-    if (!name.startsWith("is paused"))
+    if (name.startsWith("is paused")) {
+      first.child.kill("SIGCONT");
+      await first.all("lost");
+      expect(first.of("resumed")).toHaveLength(1);
+      expect(first.of("works")).toEqual([]);
+    } else {
+      // All its reports so far precede the next holder's acquisition.
       expect(first.of("lost").sort()).toEqual(name === "is killed" ? [] : [...KINDS].sort());
-    first.delivered = [];
-    if (name === "is killed") return;
-    first.child.kill("SIGCONT");
-    if (name.startsWith("is paused")) await first.all("lost");
-    expect(first.of("works")).toEqual([]);
-    await first.proxy.close();
-    await second.proxy.close();
+      expect(first.afterLoss()).toEqual([]);
+    }
   },
 );

@@ -18,14 +18,22 @@ import { until } from "../until.ts";
 /** The common interface of the recipes' holds. */
 type Held = Pick<Hold, "signal">;
 
-/** `works`: it was just held, and an action that only the holder may perform was done. */
+/**
+ * `works`: it was just held, and an action that only the holder may perform was done.
+ * `resumed`: the process continues after a pause that the parent requested.
+ */
 export interface HolderEvent {
   readonly what: string;
-  readonly event: "held" | "works" | "lost";
+  readonly event: "held" | "works" | "lost" | "resumed";
 }
 
 const [servers, name] = process.argv.slice(2) as [string, string];
-const zk = await connect(servers, { sessionTimeoutMs: 1000, backoff: { initialMs: 5, maxMs: 50 } });
+// Long enough that a busy machine does not end a hold before the test's fault does.
+const SESSION_TIMEOUT_MS = 5_000;
+const zk = await connect(servers, {
+  sessionTimeoutMs: SESSION_TIMEOUT_MS,
+  backoff: { initialMs: 5, maxMs: 50 },
+});
 
 const recipes: Readonly<Record<string, () => Promise<Held>>> = {
   lock: () => new Lock(zk, "/lock").acquire(),
@@ -64,13 +72,19 @@ const recipes: Readonly<Record<string, () => Promise<Held>>> = {
 const report = (what: string, event: HolderEvent["event"]): void =>
   void process.send!({ what, event } satisfies HolderEvent);
 
+// A signal from outside could land between a check and its step, a gap that only fencing tokens close.
+process.on("message", () => {
+  process.kill(process.pid, "SIGSTOP");
+  report("process", "resumed");
+});
+
 for (const [what, get] of Object.entries(recipes)) {
   void get().then(({ signal }) => {
     report(what, "held");
     const work = setInterval(() => {
       // Check before each step, as the manual advises.
       if (!signal.aborted) report(what, "works");
-    }, 5);
+    }, 20);
     const stop = (): void => {
       clearInterval(work);
       report(what, "lost");
