@@ -15,6 +15,9 @@ import { otherPrograms, ownPrograms } from "./programs.ts";
  */
 const SERVES = /^(npm install && )?(npm start|menagerie (server|ensemble)|zkServer start-foreground)\b/;
 
+/** What to wait for if the page shows no output of a server. Its first line precedes the opening of its ports. */
+const SERVING = "serving clients";
+
 /** A line in which `menagerie ensemble` reports a server's new role. */
 const EVENT_OF_A_SERVER = /^\d\d:\d\d:\d\d server \d+: /;
 
@@ -138,15 +141,16 @@ export class PageRunner implements AsyncDisposable {
 
   async #untilShown(step: CommandStep, output: string, pid: number): Promise<void> {
     const messages = (): string => (existsSync(output) ? readFileSync(output, "utf8") : "");
-    const isShown = (): boolean => messages() !== "" && this.#firstMissing(step, messages()) === undefined;
+    const missing = (): string | undefined => {
+      if (step.shown.length > 0) return this.#firstMissing(step, messages());
+      return messages().includes(SERVING) ? undefined : SERVING;
+    };
     const hasEnded = async (): Promise<boolean> =>
       (await this.#runInShell(`kill -0 ${pid} 2>/dev/null; echo $?`)) !== "0";
     // The error below is more informative than a timeout.
-    await until("the output", () => isShown() || hasEnded(), TIMEOUT_MS).catch(() => {});
-    if (!isShown())
-      throw new Error(
-        `${step.command}\ndoes not print: ${this.#firstMissing(step, messages())}\nbut:\n${messages()}`,
-      );
+    await until("the output", () => missing() === undefined || hasEnded(), TIMEOUT_MS).catch(() => {});
+    if (missing() !== undefined)
+      throw new Error(`${step.command}\ndoes not print: ${missing()}\nbut:\n${messages()}`);
   }
 
   /** The first expected line that is missing, in the page's order. Extra output is allowed. */
