@@ -23,6 +23,12 @@ export const EXCEPTIONS: readonly Exception[] = [
     why: "is what runs this test",
   },
   {
+    page: "README.md",
+    command: "menagerie doctor",
+    why: "ends with 1 if the machine is slow",
+    instead: "menagerie doctor --ignore fsync-slow,writes-slow,reads-slow",
+  },
+  {
     page: "docs/guides/dashboard.md",
     command: "menagerie dashboard zk1:2181,zk2:2181,zk3:2181",
     why: "runs until Ctrl-C and needs those servers; test/interop/dashboard runs it",
@@ -206,9 +212,9 @@ export const EXCEPTIONS: readonly Exception[] = [
   {
     page: "docs/internals/benchmarks.md",
     command: "npm run bench -- set-8x32 --subject menagerie --cpu-prof /tmp/profiles",
-    why: "takes a minute",
+    why: "takes a minute, and replaces dist/ while other suites use it",
     instead:
-      "npm run bench -- set-8x32 --subject menagerie --cpu-prof /tmp/profiles --seconds 1 --warmup 1 --rounds 1",
+      "npm run bench -- set-8x32 --subject menagerie --cpu-prof /tmp/profiles --seconds 1 --warmup 1 --rounds 1 --no-build",
   },
   { page: "docs/internals/benchmarks.md", command: "npm run bench -- ensemble", why: APACHE },
   { page: "docs/internals/benchmarks.md", command: "npm run bench -- ensemble leader", why: APACHE },
