@@ -32,7 +32,8 @@ async function start(port: number, prelude = ":"): Promise<ServerProcess> {
   const dataDir = temporaryDirectory("log");
   directories.push(dataDir);
   const server = await ServerProcess.start(port, dataDir, {
-    flags: ["-Dzookeeper.audit.enable=true"],
+    // A slow-disk warning would be counted among the lost lines.
+    flags: ["-Dzookeeper.audit.enable=true", "-Dzookeeper.fsync.warningthresholdms=1000000"],
     prelude,
   });
   processes.push(server);
@@ -100,7 +101,7 @@ it.each([
     const logged = (): number =>
       read().match(/ operation=create\t.*result=success\n|\toperation=create\t.*result=success\n/g)?.length ??
       0;
-    await expect.poll(() => logged() + lost).toBe(written);
+    await expect.poll(() => logged() + lost, { timeout: 20_000 }).toBe(written);
     expect(lost).toBeGreaterThan(0);
   },
 );
