@@ -5,6 +5,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
 import { Checkout, freePort } from "../../support/repository/checkout.ts";
+import { until } from "../../support/until.ts";
 
 let checkout: Checkout;
 const processes: ChildProcess[] = [];
@@ -83,9 +84,9 @@ For the menagerie commands, set MENAGERIE_SERVER=127.0.0.1:${port}
   });
 
   test("if port 8080 is in use, the AdminServer gets another one", async () => {
-    // If another program has the port, it is in use too.
-    const other = createServer().listen(8080, "127.0.0.1");
-    await Promise.race([once(other, "listening"), once(other, "error").catch(() => {})]);
+    // Every quickstart server binds the port briefly to probe it. If another program keeps it, it is in use too.
+    const other = createServer();
+    await until("port 8080", () => once(other.listen(8080, "127.0.0.1"), "listening"), 5000).catch(() => {});
     try {
       const child = menagerie("server", "--quickstart", "--port", "0");
       const [, adminPort] = /look at http:\/\/127\.0\.0\.1:(\d+)\//.exec(await firstLines(child, 1)) ?? [];
