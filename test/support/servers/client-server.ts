@@ -4,8 +4,9 @@ import { join } from "node:path";
 import { configFromEntries } from "../../../src/config/load.ts";
 import type { RunningServer } from "../../../src/server/running-server.ts";
 import { startServer } from "../../../src/server/start-server.ts";
+import { freePort } from "../free-port.ts";
 
-/** One of our servers in this process, on an ephemeral port that a restart keeps. */
+/** One of our servers in this process, on a reserved port, so that nobody takes it during a restart. */
 export class ClientTestServer {
   readonly #directory = mkdtempSync(join(tmpdir(), "client-test-"));
   readonly #entries: Readonly<Record<string, string>>;
@@ -27,6 +28,7 @@ export class ClientTestServer {
   }
 
   async start(): Promise<this> {
+    this.#port ||= await freePort();
     const config = configFromEntries(
       {
         tickTime: "500",
@@ -40,7 +42,6 @@ export class ClientTestServer {
       this.#flags,
     );
     this.#server = await startServer(config);
-    this.#port = this.#server.clientPort!;
     return this;
   }
 
