@@ -71,11 +71,10 @@ function misplacedOption(options: ServerFlags): string | undefined {
 /** Runs a server for experiments. By default it accepts only local connections and keeps its data in `./data`. */
 async function quickstart(options: ServerFlags, flags: readonly string[], output: Output): Promise<number> {
   const { port = "2181", address = "localhost", data = "./data", adminPort } = options;
-  const isAdminPortFree = port !== ADMIN_PORT && (await isFree(Number(ADMIN_PORT)));
   const defaults: Readonly<Record<string, string>> = {
     "admin.enableServer": "true",
     "admin.serverAddress": "127.0.0.1",
-    "admin.serverPort": adminPort ?? (isAdminPortFree ? ADMIN_PORT : "0"),
+    "admin.serverPort": adminPort ?? (await defaultAdminPort(port)),
     "log.threshold": "WARN",
     ...(/^(localhost|127(\.\d+){3}|::1)$/.test(address) && LOCAL_SETTINGS),
     answerOversizeRequests: "true",
@@ -110,6 +109,10 @@ async function quickstart(options: ServerFlags, flags: readonly string[], output
     output.err(`${new ConfigError(problems).message}\n`);
     return ExitCode.invalidInvocation;
   }
+}
+
+async function defaultAdminPort(clientPort: string): Promise<string> {
+  return clientPort !== ADMIN_PORT && (await isFree(Number(ADMIN_PORT))) ? ADMIN_PORT : "0";
 }
 
 function greeting({ clients, admin, files }: Config, { clientPort, adminPort }: RunningServer): string {

@@ -84,7 +84,7 @@ For the menagerie commands, set MENAGERIE_SERVER=127.0.0.1:${port}
   });
 
   test("if port 8080 is in use, the AdminServer gets another one", async () => {
-    // Every quickstart server binds the port briefly to probe it. If another program keeps it, it is in use too.
+    // Other quickstart servers bind the port briefly to probe it. If another program keeps it, it is in use too.
     const other = createServer();
     await until("port 8080", () => once(other.listen(8080, "127.0.0.1"), "listening"), 5000).catch(() => {});
     try {
