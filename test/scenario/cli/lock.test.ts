@@ -64,13 +64,14 @@ test("a lost lock stops the command and its children, even if they ignore SIGTER
 });
 
 test("a signal reaches the command", async () => {
+  // The subshell prints, because until it has reset the inherited trap it would survive the signal.
   const { child, closed } = await start(
     "lock",
     "/signal",
     "--",
     "sh",
     "-c",
-    "trap 'exit 9' HUP; sleep 600 & echo held; wait",
+    "trap 'exit 9' HUP; (echo held; exec sleep 600) & wait",
   );
   child.kill("SIGHUP");
   expect(await closed).toBe(9);
