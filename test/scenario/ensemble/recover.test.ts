@@ -2,7 +2,9 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { basename, join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
-import { range } from "../../support/data/storage.ts";
+import { recordedCommit } from "../../../src/storage/directory/safety-record.ts";
+import { createNodeDisk } from "../../../src/storage/node-disk.ts";
+import { range, scanLog } from "../../support/data/storage.ts";
 import {
   EnsembleProcesses,
   type EnsembleProcessesOptions,
@@ -67,6 +69,21 @@ async function write(server: { readonly address: string }, prefix: string, count
   return names;
 }
 
+/** Waits until the member's files hold all that it has applied. A follower replies without waiting for its own disk. */
+async function untilStored(member: ProcessMember): Promise<void> {
+  const zxid = Number(await member.zxid());
+  const directory = filesOf(member);
+  const isLogged = (): boolean =>
+    readdirSync(directory)
+      .filter((name) => name.startsWith("log."))
+      .some((name) =>
+        scanLog(readFileSync(join(directory, name))).records.some((each) => each.zxid === zxid),
+      );
+  const isStored = async (): Promise<boolean> =>
+    isLogged() && (await recordedCommit(createNodeDisk(), directory)) === zxid;
+  await until(`server ${member.sid} has stored its txns`, isStored, 30_000);
+}
+
 async function expectServed(
   servers: readonly { readonly address: string }[],
   names: readonly string[],
@@ -120,6 +137,7 @@ it("chooses between diverged histories, one machine at a time", async () => {
   await using ensemble = await startEnsemble();
   const [one, two, three] = ensemble.members as [ProcessMember, ProcessMember, ProcessMember];
   const names = await write(one, "a");
+  await untilStored(one);
   await ensemble.kill(1, 2, 3);
   for (const member of [two, three]) loseDisk(member);
   await ensemble.startMembers(2, 3);
@@ -142,6 +160,7 @@ it("restores a copy with a hole, whichever members start first", async () => {
   await using ensemble = await startEnsemble();
   const [one] = ensemble.members as [ProcessMember];
   const names = await writeAroundHole(one);
+  await untilStored(one);
   const copy = join(one.directory, "copy");
   cpSync(filesOf(one), copy, { recursive: true });
   zeroAfter(copy, "a20");
@@ -160,6 +179,7 @@ it("continues alone after a lost quorum, and grows again with a seed", async () 
   await using ensemble = await startEnsemble();
   const [one, two, three] = ensemble.members as [ProcessMember, ProcessMember, ProcessMember];
   const names = await write(one, "a");
+  await untilStored(one);
   await ensemble.kill(1, 2, 3);
   for (const member of [two, three]) loseDisk(member);
   const threeServers = readFileSync(cfg(one));
@@ -183,6 +203,7 @@ it("continues alone with a dynamic configuration, and grows again by reconfig", 
     });
   await withClient(one, (zk) => zk.reconfig({ joining: three.serverLine() }));
   const names = await write(one, "a");
+  await untilStored(one);
   await ensemble.kill(1, 2, 3);
   await recover(cfg(one), "--keep", "1", "--force-new-cluster", "--yes");
   await ensemble.startMembers(1);
