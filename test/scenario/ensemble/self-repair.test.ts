@@ -67,6 +67,13 @@ function untilLogged(member: ProcessMember, text: string): Promise<unknown> {
   return until(`server ${member.sid} logs "${text}"`, () => member.log().includes(text), 30_000);
 }
 
+async function launchUntilLooking(member: ProcessMember): Promise<void> {
+  const searches = (): number => member.log().split("LOOKING").length;
+  const before = searches();
+  member.launch();
+  await until(`server ${member.sid} looks for a leader`, () => searches() > before, 30_000);
+}
+
 /** Server 2 has only batch a. Servers 1 and 3 have acknowledged batch b too, and server 1 has a torn write after it. */
 async function tornLaggingAndWiped(): Promise<EnsembleProcesses> {
   const ensemble = await startEnsemble();
@@ -106,14 +113,15 @@ it("empty members do not outvote a directory that was copied from a running serv
   for (const path of pathsOf(first, "safety.")) rmSync(path);
   wipe(second);
   wipe(third);
-  const startsBefore = first.log().split("LOOKING").length;
-  first.launch();
-  await until(
-    "server 1 looks for a leader",
-    () => first.log().split("LOOKING").length > startsBefore,
-    30_000,
-  );
-  await ensemble.startMembers(2, 3);
+  // Empty members that have not heard from server 1 rightly elect each other, so server 2 is held back until then.
+  await launchUntilLooking(second);
+  second.pause();
+  await launchUntilLooking(first);
+  await launchUntilLooking(third);
+  // Each reply shows that the server has handled its part of the link: connect, handshake, server 1's notification.
+  for (const member of [third, first, third, first, third]) await member.sendCommand("srvr");
+  second.resume();
+  await ensemble.awaitServing();
   await expectServed(ensemble.members, "a");
 });
 
