@@ -155,7 +155,10 @@ describe("the consistency checker", () => {
       "a refused write is there",
       /is there after/,
       (e) => {
-        const record = e.writes.find(({ outcome }) => outcome.kind === "refused")!;
+        // The first refused write can also be an increment that lost a race, and its znode exists anyway.
+        const record = e.writes.find(
+          ({ outcome, actions }) => outcome.kind === "refused" && actions[0]!.kind === "create",
+        )!;
         put(e, pathIn(record), dataOf(record.id), {});
       },
     ],
