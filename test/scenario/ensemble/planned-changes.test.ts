@@ -89,7 +89,7 @@ test("a transfer under load needs no election and fails no call on any server", 
     text: `Done: server ${leader.sid} handed leadership over to server ${successor.sid}.\n`,
   });
   for (const load of all) await load.progress();
-  expect([await successor.serverMode(), searches(ensemble.members)]).toEqual(["leader", before]);
+  expect([(await ensemble.leader()).sid, searches(ensemble.members)]).toEqual([successor.sid, before]);
   for (const load of all) await load.verify(successor);
   expect(all.flatMap(({ failures }) => failures)).toEqual([]);
 });
