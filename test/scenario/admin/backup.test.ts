@@ -31,7 +31,9 @@ describe("snapshot", () => {
       snapshot_size: `${bytes.length}`,
     });
     expect(bytes.equals(disk.get("/data/version-2/snapshot.3")!)).toBe(true);
-    expect((await command("timeline")).events.at(-1).text).toContain("snapshot 0x3");
+    // A busy machine can add a pause at any time.
+    const { events } = await command("timeline");
+    expect(events.findLast(({ kind }: { kind: string }) => kind !== "pause").text).toContain("snapshot 0x3");
     const again = await http("/commands/snap", { headers: AS_SUPER });
     expect([again.status, again.headers.has("retry-after")]).toEqual([429, true]);
     expect(await command("monitor")).toMatchObject({ snapshot_rate_limited_count: 1 });
