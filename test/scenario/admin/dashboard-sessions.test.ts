@@ -11,6 +11,7 @@ import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
 import { createSampler } from "../../../src/tools/top/sampler.ts";
 import { screenOf } from "../../../src/tools/top/screen.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
+import { until } from "../../support/until.ts";
 
 const ANN = { user: "ann", password: "ann-s3cr3t" };
 const AS_ANN = { auth: [{ scheme: "digest", auth: "ann:ann-s3cr3t" }] };
@@ -50,6 +51,8 @@ async function start() {
 
 test("the dashboard names a session only after znodes that the visitor may read", async () => {
   const { api, ids } = await start();
+  // A page waits only briefly for the first reading of a server, and lists no ephemerals without it.
+  await until("the server is read", async () => (await api.call("overview")).members[0]!.zxid, 30_000);
   const names = async (filter: string) =>
     (await api.call("sessions", { filter, order: "name", direction: "descending" })).sessions.flatMap(
       ({ name }) => name ?? [],
