@@ -27,7 +27,8 @@ class Observed {
       role: at < 3 ? ("participant" as const) : ("observer" as const),
       config: { "admin.enableServer": true, "admin.serverPort": port },
     }));
-    const ensemble = await EnsembleProcesses.start({ members }, 3);
+    // The tests compare members by role, so a stall must not cause an election.
+    const ensemble = await EnsembleProcesses.start({ members, config: { syncLimit: 40 } }, 3);
     const observed = new Observed(ensemble, adminPorts);
     await until(
       `every AdminServer of ${kind} answers`,

@@ -59,6 +59,7 @@ const CONFIG = {
 const SERVING_DEADLINE_MS = 40_000;
 /** The timeout of one status poll, which is retried. */
 const PROBE_TIMEOUT_MS = 1000;
+const STALL_DEADLINE_MS = 10_000;
 /** Each poll connects to every member, which competes with their startup for the CPU. */
 const POLL_MS = 80;
 
@@ -172,9 +173,15 @@ export class ProcessMember {
     return fourLetterWord(this.clientPort, word, timeoutMs, this.#line.host);
   }
 
-  async serverMode(): Promise<ServerMode> {
+  /**
+   * Its role. A silent server is asked again until `deadlineMs`, because it may only be stalled. A longer timeout would
+   * not do, because Apache never responds on a connection that arrives during startup.
+   */
+  async serverMode(deadlineMs = STALL_DEADLINE_MS): Promise<ServerMode> {
     if (!this.isRunning || this.isPaused) return "none";
-    const answer = await this.sendCommand("srvr", PROBE_TIMEOUT_MS).catch(() => "");
+    // A refused or reset connection has an error code, and a timeout has none.
+    const ask = () => this.sendCommand("srvr", PROBE_TIMEOUT_MS).catch(({ code }) => (code ? "" : undefined));
+    const answer = await until<string>("srvr is answered", ask, deadlineMs).catch(() => "");
     return (/^Mode: (\S+)/m.exec(answer)?.[1] as ServerMode | undefined) ?? "none";
   }
 
@@ -296,9 +303,9 @@ export class EnsembleProcesses implements AsyncDisposable {
     await this.startMembers(sid);
   }
 
-  /** Each member's reported role, by sid. */
+  /** Each member's reported role, by sid. Each is asked once, so that a silent member does not delay a poll. */
   async roles(): Promise<Map<number, ServerMode>> {
-    const modes = this.members.map(async (each) => [each.sid, await each.serverMode()] as const);
+    const modes = this.members.map(async (each) => [each.sid, await each.serverMode(0)] as const);
     return new Map(await Promise.all(modes));
   }
 
