@@ -6,6 +6,7 @@ import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/en
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
+import { untilLogsAreEqual } from "./equal-logs.ts";
 
 const MARK = "proposed and never committed";
 
@@ -21,7 +22,7 @@ async function leaveFirstUncommitted(ensemble: EnsembleProcesses): Promise<void>
   const followers = [1, 2].map((sid) => ensemble.member(sid));
   const client = await connect(leader.address, { sessionTimeoutMs: 60_000 });
   await client.create("/committed", { data: "before" });
-  await until("both followers log it", () => followers.every((each) => logHolds(each, "/committed")), 10_000);
+  await untilLogsAreEqual(ensemble);
   await ensemble.kill(1, 2, 3);
   await ensemble.startAll(3);
   // The session is resumed without a txn.

@@ -3,6 +3,7 @@ import { connect, op } from "../../../src/client/index.ts";
 import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import { APACHE_KINDS } from "../support/suite.ts";
+import { untilLogsAreEqual } from "./equal-logs.ts";
 
 /** Uses the bulk calls through `member`, and returns how many txns the recursive delete took. */
 async function exercise({ address }: ProcessMember, base: string): Promise<number> {
@@ -22,6 +23,7 @@ describe.each(APACHE_KINDS)("bulk operations in an ensemble with %s", (apache) =
     await using ensemble = await EnsembleProcesses.start({ members: ["menagerie", apache, "menagerie"] }, 3);
     expect(await exercise(ensemble.member(1), "/under-ours")).toBe(1);
     expect(await treeErrors(ensemble)).toEqual([]);
+    await untilLogsAreEqual(ensemble);
     await ensemble.kill(1, 2, 3);
     // With equal logs the higher id wins, so Apache leads with what it has recovered.
     await ensemble.startMembers(1, 2);

@@ -7,6 +7,7 @@ import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import type { SubjectKind } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
+import { untilLogsAreEqual } from "./equal-logs.ts";
 import { syncModeOf } from "./sync-mode.ts";
 
 /** More than the committed log of any server holds (`commitLogCount`, 500). */
@@ -103,6 +104,7 @@ describe.each(DIRECTIONS)(
       expect(await syncModeOf(learner, joins), "a server that missed too much").toBe("SNAP");
       expect(await treeErrors(ensemble)).toEqual([]);
 
+      await untilLogsAreEqual(ensemble);
       await ensemble.stop(1, 2, 3);
       await ensemble.startAll(3);
       await leaveUncommitted(ensemble);
