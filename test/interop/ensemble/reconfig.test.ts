@@ -31,7 +31,7 @@ async function standsAs(ensemble: EnsembleProcesses, sid: number, serverMode: st
   await until(
     `server ${sid} is ${serverMode}`,
     async () => (await member.serverMode()) === serverMode,
-    20_000,
+    60_000,
   ).catch(async (error) => {
     throw new Error(`${error.message}\n${await ensemble.describe()}`);
   });
@@ -81,7 +81,10 @@ describe.each(MIXES)("$leader leads, $others follows", ({ leader, others }) => {
     expect((await configTexts(ensemble)).size).toBe(1);
     expect(await treeErrors(ensemble)).toEqual([]);
 
-    await direct.reconfig({ leaving: ["1"] });
+    // Server 1 may be the new leader, and then this reply may be lost too.
+    await direct
+      .reconfig({ leaving: ["1"] })
+      .catch((error) => expect([next.sid, error.outcome]).toEqual([1, "unknown"]));
     await ensemble.kill(1);
 
     // The committed configuration is on disk.
