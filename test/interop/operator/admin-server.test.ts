@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { COMMAND_NAMES } from "../../../src/admin/http/command-table.ts";
 import { OMITTED_METRICS } from "../../../src/metrics/omitted-metrics.ts";
 import { freePort, type Subject, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
+import { until } from "../../support/until.ts";
 import { type AdminReply, getCommand, shape } from "../support/admin-answers.ts";
 import { RawConnection } from "../support/raw-connection.ts";
 import { create, exists, getData } from "../support/requests.ts";
@@ -24,6 +25,8 @@ describe("AdminServer: the GET commands respond as in Apache 3.9", () => {
         startSubject(kind, { config: { "admin.enableServer": true, "admin.serverPort": ports[i]! } }),
       ),
     );
+    // Our AdminServer starts after the client port.
+    for (const port of ports) await until("the AdminServer answers", () => getCommand(port, "/ruok"), 60_000);
     for (const subject of subjects) {
       const client = new ScenarioClient(
         "a",

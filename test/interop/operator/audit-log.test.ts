@@ -36,6 +36,9 @@ beforeAll(async () => {
   subjects = await Promise.all(
     [SUBJECT, PEER].map((kind) => startSubject(kind, { config, systemProperties })),
   );
+  // Apache serves clients before it logs its start, so a request could overtake that line.
+  const hasLoggedStart = (subject: Subject) => subject.log().includes("operation=serverStart");
+  await until("the start in the audit log", () => subjects.every(hasLoggedStart), 30_000);
 });
 afterAll(async () => {
   await Promise.all(subjects.map((subject) => subject.dispose()));
