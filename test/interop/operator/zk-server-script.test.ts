@@ -132,7 +132,7 @@ describe("zkServer.sh as used in tutorials", () => {
     const address = `127.0.0.1:${quick}`;
     let server = await npmStart(quick);
     try {
-      const cli = await ZkCli.start(address, ["-timeout", "4000"]);
+      const cli = await ZkCli.start(address, ["-timeout", "6000"]);
       const printed: string[] = [];
       const steps: CliStep[] = [
         "create /app first",
@@ -151,11 +151,16 @@ describe("zkServer.sh as used in tutorials", () => {
       expect(printed).toContain("Created /app/worker-0000000001");
       expect(printed).toContain("version No is not valid : /app");
       expect(printed).toContain("dataVersion = 1");
+      // This JVM starts before the crash, because its start can take longer than the first session's timeout.
+      const after = await ZkCli.start(address);
       process.kill(-server.pid!, "SIGKILL");
       await once(server, "close");
       cli.kill();
       server = await npmStart(quick);
-      const after = await ZkCli.start(address);
+      expect((await after.type(["version", 2])).events).toEqual([
+        "WatchedEvent state:Disconnected type:None path:null",
+        "WatchedEvent state:SyncConnected type:None path:null",
+      ]);
       expect((await after.type("get /app")).printed).toEqual(["second"]);
       // Nobody renews the ephemeral's session, so it expires, and the watch reports the deletion.
       expect((await after.type("get -w /app/worker-0000000001")).printed).toEqual(["me"]);
