@@ -8,6 +8,7 @@ import {
   type SubjectKind,
   startSubject,
 } from "../../support/servers/apache.ts";
+import { until } from "../../support/until.ts";
 import { type LoggedRecord, loggedTxns, snapshotDigest, snapshotNames } from "../support/apache-files.ts";
 import { COMMON_CONFIG, SUBJECT } from "../support/suite.ts";
 import { type WalkedNode, walkTree } from "../support/tree-walk.ts";
@@ -92,6 +93,10 @@ class Relay {
       this.#session = { home, key: await writeEverything(subject.port, home) };
       this.#tree = await walkTree(subject.port);
       this.#writer = leg.kind;
+      // Snapshots are written in the background, and the checks below and in the next leg need a finished one.
+      const isFinished = (name: string) =>
+        !(isDigesting && isReadable) || snapshotDigest(this.#dataDir, name) !== undefined;
+      await until("a second snapshot", () => snapshotNames(this.#dataDir).slice(1).some(isFinished), 60_000);
       await (leg.ending === "stop" ? subject.stop() : subject.kill());
       const logged = loggedTxns(this.#dataDir);
       const zxids = logged.map((txn) => txn.zxid);
