@@ -30,7 +30,8 @@ async function startEnsemble() {
     kind: "menagerie" as const,
     config: { ...EXPORTER, "metricsProvider.httpPort": port },
   }));
-  const ensemble = await EnsembleProcesses.start({ members }, 2);
+  // Server 2 must keep leading, and a paused follower must stay in the quorum.
+  const ensemble = await EnsembleProcesses.start({ members, config: { syncLimit: 40 } }, 2);
   onTestFinished(() => ensemble.dispose());
   return { ensemble, ports };
 }
@@ -49,14 +50,15 @@ function setQuota(address: string, ...args: string[]): void {
 
 async function watchAlerts(ports: readonly number[]) {
   const { count } = await startPrometheus(ports);
-  const isFiring = async (name: string) => (await count(`ALERTS{alertname="Menagerie${name}"}`)) > 0;
+  const isFiring = async (name: string, filter = "") =>
+    (await count(`ALERTS{alertname="Menagerie${name}"} ${filter}`)) > 0;
   return {
     isFiring,
-    /** The alert is quiet before the fault, and fires after it. */
-    async fires(name: string, fault: () => unknown): Promise<void> {
-      await until(`${name} is quiet`, async () => !(await isFiring(name)), 10_000);
+    /** The alert is quiet before the fault, and fires after it. `filters` holds PromQL that narrows each check. */
+    async fires(name: string, fault: () => unknown, filters = { before: "", after: "" }): Promise<void> {
+      await until(`${name} is quiet`, async () => !(await isFiring(name, filters.before)), 10_000);
       await fault();
-      await until(`${name} fires`, () => isFiring(name), 30_000);
+      await until(`${name} fires`, () => isFiring(name, filters.after), 30_000);
       fired.add(name);
     },
     /** Resolves when Prometheus has tried four more scrapes, which takes it more than a second. */
@@ -101,10 +103,16 @@ it("a leader has Apache's series, and every Grafana panel has data", async () =>
 it("alerts fire for the faults of an ensemble", async () => {
   const { ensemble, ports } = await startEnsemble();
   const { fires, isFiring, scrapes } = await watchAlerts(ports);
-  await fires("Paused", async () => {
+  const pause = async () => {
     ensemble.member(1).pause();
     await scrapes();
     ensemble.member(1).resume();
+  };
+  // On a busy machine a server can really pause before the fault, and its alert then fires for five minutes.
+  const lag = "menagerie_event_loop_lag_seconds";
+  await fires("Paused", pause, {
+    before: `unless on (instance) (${lag}_count > ignoring (le) ${lag}_bucket{le="0.5"})`,
+    after: `and on (instance) up{instance="127.0.0.1:${ports[0]}"}`,
   });
   await fires("QuotaAlmostUsed", async () => {
     const zk = await connect(ensemble.connectString);
