@@ -74,7 +74,8 @@ async function networksAreSlow({ startFaultProxy }, connect, zk) {
 
 /** @type {(testing: Testing) => Promise<void>} */
 async function ensemblesElect({ startTestEnsemble }) {
-  const zk = await startTestEnsemble({ size: 3, storage: "disk" });
+  // With the default syncLimit of 500 ms, one slow fsync causes an election.
+  const zk = await startTestEnsemble({ size: 3, storage: "disk", settings: { syncLimit: "100" } });
   try {
     const client = await zk.connect({ sessionTimeoutMs: 5_000 });
     await client.create("/mine", { mode: "ephemeral" });

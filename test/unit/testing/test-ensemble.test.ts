@@ -6,7 +6,8 @@ describe.each<TestEnsembleOptions>([{ storage: "memory" }, { storage: "disk" }])
   "a test ensemble: $storage",
   (options) => {
     it("serves clients, and survives its leader", async () => {
-      await using zk = await startTestEnsemble(options);
+      // With the default syncLimit of 500 ms, one slow fsync causes an election.
+      await using zk = await startTestEnsemble({ ...options, settings: { syncLimit: 100 } });
       expect(zk.sids).toEqual([1, 2, 3]);
       const leader = await zk.leader();
       const client = await zk.connect();
