@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, type StatsFs } from "node:fs";
+import { mkdirSync, rmSync, type StatsFs } from "node:fs";
 import { join } from "node:path";
 import { afterAll } from "vitest";
 import type { CheckText, Examination } from "../../../src/tools/doctor/check.ts";
@@ -9,7 +9,13 @@ import { temporaryDirectory } from "../../support/servers/test-server.ts";
 export function directories(): () => string {
   const root = temporaryDirectory("doctor");
   afterAll(() => rmSync(root, { recursive: true, force: true }));
-  return () => mkdtempSync(join(root, "case-"));
+  let count = 0;
+  return () => {
+    // Findings quote their paths, and tests reject "NaN" in them, which a random name can contain.
+    const directory = join(root, `case-${count++}`);
+    mkdirSync(directory, { mode: 0o700 });
+    return directory;
+  };
 }
 
 /** This machine with a large ext4 disk and without DNS, so that no verdict depends on where the tests run. */
