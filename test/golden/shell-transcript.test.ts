@@ -6,8 +6,10 @@ import { tokenize } from "../../src/cli/shell/parsing/tokenize.ts";
 import { runZkCli } from "../../src/cli/shell/run-zk-cli.ts";
 import { Shell } from "../../src/cli/shell/shell.ts";
 import { connectLazily } from "../../src/client/connect.ts";
+import { UnknownNames } from "../support/clients/unknown-names.ts";
 import { type Comparable, comparable, readTranscript } from "../support/clients/zk-cli-transcript.ts";
 import { ChangeNotifier } from "../support/data/changes.ts";
+import { freePort } from "../support/free-port.ts";
 import { ClientTestServer } from "../support/servers/client-server.ts";
 import { DIFFERENCES, type ShellDifference } from "./shell-differences.ts";
 
@@ -16,10 +18,13 @@ const FILES = (name: string): URL => new URL(`vectors/zk-cli-3.8.0/${name}.txt`,
 const SETTINGS = {
   enforceQuota: "true",
   extendedTypesEnabled: "true",
+  // One recorded command has only two seconds to open its session.
+  forceSync: "no",
   "DigestAuthenticationProvider.superDigest": "super:lK75jTNcA+U9vtVEw5vB51mj/w4=",
 };
-/** How long a command waits for its server. */
-const TIMEOUT_MS = 3_000;
+const NO_LISTENER = `127.0.0.1:${await freePort()}`;
+/** How long a command waits for a server that neither answers nor refuses. */
+const TIMEOUT_MS = 20_000;
 /** How long this test waits for an event. */
 const EVENT_DEADLINE_MS = 20_000;
 
@@ -75,7 +80,7 @@ function differenceOf(name: string, typed: string, nth: number): ShellDifference
 
 /** Maps recorded addresses to the server's address, or to one with no listener. */
 function addressed(typed: string, address: string): string {
-  return typed.replaceAll("localhost:22200", address).replaceAll("localhost:22299", "127.0.0.1:1");
+  return typed.replaceAll("localhost:22200", address).replaceAll("localhost:22299", NO_LISTENER);
 }
 
 async function replay(name: string, address: string): Promise<{ ours: unknown[]; recorded: unknown[] }> {
@@ -144,6 +149,8 @@ describe("the recorded transcript of Apache's zkCli 3.8.0", () => {
   });
 
   it("T6, one command at a time", async () => {
+    // One command gives an unknown name two seconds to fail, and two name the default port of localhost.
+    using _names = new UnknownNames();
     const ours: unknown[] = [];
     const recorded: unknown[] = [];
     for (const command of readTranscript(FILES("T6")).commands) {
