@@ -12,13 +12,9 @@ import os
 import re
 import socket
 import subprocess
-import threading
 import time
 import types
 
-import pytest
-from kazoo.client import KazooClient
-from kazoo.protocol.connection import ConnectionHandler
 from kazoo.testing import KazooTestCase, KazooTestHarness, common
 
 LOOPBACK_KEYS = ("clientPortAddress", "secureClientPortAddress", "admin.serverAddress")
@@ -26,7 +22,7 @@ LOOPBACK_KEYS = ("clientPortAddress", "secureClientPortAddress", "admin.serverAd
 # These stop one server and continue on another, or change the members of the ensemble.
 NEED_AN_ENSEMBLE = ("::test_update_host_list", "::TestReadOnlyMode::", "::TestReconfig::")
 
-EXPECT_SASL_FAILURE = ("test_invalid_sasl_auth", "test_invalid_gssapi_auth")
+pytest_plugins = ["kazoo_races"]
 
 
 def start_server(args):
@@ -66,33 +62,6 @@ def pytest_collection_modifyitems(items):
     shard, count = map(int, os.environ["KAZOO_SHARD"].split("/"))
     # Consecutive tests stay together, because the harness restarts its servers when a test needs other settings.
     items[:] = [item for at, item in enumerate(tests) if at // 8 % count == shard]
-
-
-@pytest.fixture(autouse=True)
-def authenticate_after_first_request(request, monkeypatch):
-    """Orders two of kazoo's threads, which race in the tests that expect `start()` to raise AuthFailedError.
-
-    kazoo reports a connection before it authenticates. `start()` raises that error only from its first request, and
-    reports a timeout instead if the server's rejection arrives before it has made the request.
-    """
-    if request.node.name not in EXPECT_SASL_FAILURE:
-        return
-    requested = threading.Event()
-    call = KazooClient._call
-    authenticate = ConnectionHandler._authenticate_with_sasl
-
-    def call_and_signal(client, *args):
-        result = call(client, *args)
-        if client._connection.sasl_options is not None:
-            requested.set()
-        return result
-
-    def wait_and_authenticate(connection, *args):
-        requested.wait()
-        authenticate(connection, *args)
-
-    monkeypatch.setattr(KazooClient, "_call", call_and_signal)
-    monkeypatch.setattr(ConnectionHandler, "_authenticate_with_sasl", wait_and_authenticate)
 
 
 def tear_down_class(cls, restart=KazooTestCase.tearDownClass):
