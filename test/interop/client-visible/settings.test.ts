@@ -1,6 +1,7 @@
 import { Packer } from "../support/jute.ts";
 import {
   acl,
+  addWatch,
   auth,
   closeSession,
   create,
@@ -35,18 +36,22 @@ defineDifferentialSuite("extended types off", { config: { extendedTypesEnabled: 
   }),
 ]);
 
-const NARROW = { tickTime: 500, minSessionTimeout: 1500, maxSessionTimeout: 6000 };
+const NARROW = { tickTime: 500, minSessionTimeout: 1500, maxSessionTimeout: 25_000 };
 defineDifferentialSuite("session limits of the configuration", { config: NARROW }, [
   scenario("the timeout is clamped to the configured range", async (t) => {
-    for (const timeoutMs of [0, 1499, 1500, 5999, 6001]) await t.connect(`asks ${timeoutMs}`, { timeoutMs });
+    for (const timeoutMs of [0, 1499, 1500, 24_999, 25_001])
+      await t.connect(`asks ${timeoutMs}`, { timeoutMs });
   }),
   scenario("expiry of a silent session", async (t) => {
+    const b = await t.connect("b");
+    await b.call(addWatch("/t/e", 0));
     const a = await t.connect("a", { timeoutMs: 1500 });
     await a.call(create("/t/e", { flags: 1 }));
     await a.untilClosed("falls silent");
+    // A silent connection may be closed shortly before its session expires, and reconnecting would renew the session.
+    await b.receive(2, "receives the creation and the deletion");
     await a.reconnect();
     a.isSessionClosed = true;
-    const b = await t.connect("b");
     await b.call(exists("/t/e"));
   }),
 ]);
@@ -169,13 +174,14 @@ defineDifferentialSuite("scheme key", { config: KEY_PROVIDER }, [
   }),
 ]);
 
-const SHORT_TIMEOUT = { "zookeeper.nio.sessionlessCnxnTimeout": "500" };
+/** The scenario driver's handshake, the first on a cold JVM, must arrive within this time too. */
+const SHORT_TIMEOUT = { "zookeeper.nio.sessionlessCnxnTimeout": "2000" };
 defineDifferentialSuite("connections without a session", { systemProperties: SHORT_TIMEOUT }, [
   scenario("one that never says anything is closed", async (t) => {
     const silent = await t.open("silent");
-    await silent.untilClosed("says nothing");
     const half = await t.open("half");
     await half.sendAndWatchEnd(Buffer.from("0000002d0000", "hex"), "says half a ConnectRequest");
+    await silent.untilClosed("says nothing");
   }),
 ]);
 

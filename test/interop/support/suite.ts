@@ -21,6 +21,9 @@ export const COMMON_CONFIG = {
   "DigestAuthenticationProvider.superDigest": SUPER_DIGEST,
 };
 
+/** Otherwise each server deletes containers and TTL znodes once a minute, during whichever scenario runs then. */
+const NO_CLEANUP = { "znode.container.checkIntervalMs": "86400000" };
+
 /**
  * With INTEROP_RECORD=FILE, every mismatch is appended there as a line of JSON, as input for the table of divergences.
  */
@@ -42,11 +45,13 @@ export function defineDifferentialSuite(
   const met = new Set<string>();
   describe(title, () => {
     const config = { ...COMMON_CONFIG, ...options.config };
+    const systemProperties = { ...NO_CLEANUP, ...options.systemProperties };
     const subjects: Subject[] = [];
 
     beforeAll(async () => {
       const kinds = [SUBJECT, ...peers.filter((peer) => peer !== SUBJECT)];
-      subjects.push(...(await Promise.all(kinds.map((kind) => startSubject(kind, { ...options, config })))));
+      const start = (kind: SubjectKind) => startSubject(kind, { ...options, config, systemProperties });
+      subjects.push(...(await Promise.all(kinds.map(start))));
     }, 60_000);
 
     afterAll(async () => {
