@@ -2,11 +2,13 @@ import { copyFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { CREATOR_ACL, connect } from "../../../src/client/index.ts";
 import { hashed } from "../../../src/config/resolve/resolve-login.ts";
+import { startFaultProxy } from "../../../src/testing/index.ts";
 import { type Subject, startSubject } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import { type Kdc, shiftedClock, startKdc } from "../support/kdc.ts";
 import {
   enterRealm,
+  expectApacheShellRejected,
   expectLogged,
   logIn,
   loginFlags,
@@ -74,11 +76,15 @@ describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("our client lo
   });
 
   it("again after a restart, before the queued request", async () => {
-    const client = await logIn(server, { keyTab }, { sessionTimeoutMs: 20_000 });
+    const proxy = await startFaultProxy({ target: server.address });
+    onTestFinished(() => proxy.close());
+    const client = await logIn({ address: proxy.connectString }, { keyTab }, { sessionTimeoutMs: 20_000 });
+    // Apache may never answer a connection that arrives while it starts, which would use up the session timeout.
+    if (!isOurs) proxy.refuse();
     await server.kill();
     await client.when("suspended");
     // The server would close a connection whose first request came before the login.
-    const [name] = await Promise.all([saslName(client), server.start()]);
+    const [name] = await Promise.all([saslName(client), server.start().then(() => proxy.heal())]);
     expect(name).toBe(ALICE);
   });
 });
@@ -123,14 +129,14 @@ describe("our server", () => {
 
   it("rejects Java's client from the wrong realm", async () => {
     const server = await serve("menagerie", saslServer(kdc));
-    expect(await shellWhoAmI("apache", server, aliceFlags(foreign))).toContain("state:AuthFailed");
+    await expectApacheShellRejected(server, aliceFlags(foreign));
     await expectLogged(server, /wrong realm.*FOREIGN\.TEST/);
   });
 
   it("reports clock skew on both sides", async () => {
     const server = await serve("menagerie", saslServer(kdc), shiftedClock("+1h"));
     await expect(logIn(server, { keyTab })).rejects.toThrow(/refused.*the clocks differ too much/);
-    expect(await shellWhoAmI("apache", server, aliceFlags(kdc))).toContain("state:AuthFailed");
+    await expectApacheShellRejected(server, aliceFlags(kdc));
     await expectLogged(server, /the clocks differ too much/, 2);
   });
 
@@ -160,7 +166,7 @@ describe("our server", () => {
       );
     expect(await saslName(await logIn(server, { keyTab }))).toBe(ALICE);
     expect(await shellWhoAmI("apache", server, flags("right-s3cr3t"))).toContain("sasl: bob");
-    expect(await shellWhoAmI("apache", server, flags("wrong-s3cr3t"))).toContain("state:AuthFailed");
+    await expectApacheShellRejected(server, flags("wrong-s3cr3t"));
     expect(await shellWhoAmI("ours", server, flags("wrong-s3cr3t"))).toContain("wrong password");
     await expectLogged(server, /wrong password for user \\?"bob/, 2);
   });

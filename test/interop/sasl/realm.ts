@@ -1,4 +1,4 @@
-import { execFile } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { join } from "node:path";
 import { onTestFinished, vi } from "vitest";
 import {
@@ -7,6 +7,7 @@ import {
   connect,
   type KerberosOptions,
 } from "../../../src/client/index.ts";
+import { GrowingText } from "../../support/growing-text.ts";
 import {
   type Subject,
   type SubjectKind,
@@ -106,6 +107,26 @@ export async function expectLogged(server: Subject, pattern: RegExp, count = 1):
   });
 }
 
+function apacheShell(flags: readonly string[]): string[] {
+  return [...JAVA, ...flags, "-cp", peers().zkCliClassPath, "org.apache.zookeeper.ZooKeeperMain"];
+}
+
+/**
+ * Waits until Apache's zkCli reports a failed login. It gets no command, because it would exit after that without
+ * waiting for the thread that prints the event.
+ */
+export async function expectApacheShellRejected(server: Subject, flags: readonly string[]): Promise<void> {
+  const [program, ...args] = apacheShell(flags);
+  const shell = spawn(program!, [...args, "-server", server.address], { stdio: ["pipe", "pipe", "ignore"] });
+  const output = new GrowingText();
+  shell.stdout.setEncoding("utf8").on("data", output.add);
+  try {
+    await output.sees("state:AuthFailed", 90_000);
+  } finally {
+    shell.kill("SIGKILL");
+  }
+}
+
 /** Runs `whoami` in our zkCli or in Apache's, and returns all that it printed. */
 export function shellWhoAmI(
   whose: "ours" | "apache",
@@ -113,9 +134,7 @@ export function shellWhoAmI(
   flags: readonly string[],
 ): Promise<string> {
   const [program, ...args] =
-    whose === "ours"
-      ? [process.execPath, join(REPOSITORY, "dist/bin/zk-cli.cjs")]
-      : [...JAVA, ...flags, "-cp", peers().zkCliClassPath, "org.apache.zookeeper.ZooKeeperMain"];
+    whose === "ours" ? [process.execPath, join(REPOSITORY, "dist/bin/zk-cli.cjs")] : apacheShell(flags);
   const options = { env: { ...process.env, CLIENT_JVMFLAGS: flags.join(" ") }, timeout: 90_000 };
   return new Promise((resolve) => {
     execFile(program!, [...args, "-server", server.address, "whoami"], options, (_error, out, err) =>

@@ -69,7 +69,9 @@ export class ZkCli {
       stdio: ["pipe", "pipe", "inherit"],
     });
     const cli = new ZkCli(child, createInterface({ input: child.stdout }));
-    await cli.#until((lines) => lines.some((line) => /state:(SyncConnected|ConnectedReadOnly)/.test(line)));
+    // Different threads print the banner and the event, in either order.
+    for (const wanted of [/JLine support is/, /state:(SyncConnected|ConnectedReadOnly)/])
+      await cli.#until((lines) => lines.some((line) => wanted.test(line)));
     cli.#lines.length = 0;
     return cli;
   }
@@ -133,8 +135,10 @@ export function zkCliScript(address: string, args: readonly string[]): Promise<O
     const env = { ...process.env, CLIENT_JVMFLAGS: "-XX:TieredStopAtLevel=1" };
     execFile("sh", shellArgs, { env, timeout: TIMEOUT_MS }, (error, stdout) => {
       if (error !== null && typeof error.code !== "number") return reject(error);
-      const lines = stdout.split("\n").map(maskCli);
-      const isNoise = /^(SLF4J|log4j|WATCHER::|WatchedEvent .*type:None|$)/;
+      // Another thread prints the connection's event, sometimes in the middle of a line.
+      const text = stdout.replace(/\n(WATCHER::|WatchedEvent .*type:None.*)\n/g, "");
+      const lines = text.split("\n").map(maskCli);
+      const isNoise = /^(SLF4J|log4j|$)/;
       resolve({ printed: lines.filter((line) => !isNoise.test(line)), exitCode: Number(error?.code ?? 0) });
     });
   });
