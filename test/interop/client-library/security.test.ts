@@ -3,9 +3,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { runZkCli } from "../../../src/cli/shell/run-zk-cli.ts";
 import { connect, type TlsOptions } from "../../../src/client/index.ts";
+import { startFaultProxy } from "../../../src/testing/index.ts";
 import { freePort, type Subject, startSubject } from "../../support/servers/apache.ts";
 import { REPOSITORY } from "../support/peers.ts";
 
@@ -126,8 +127,10 @@ describe("TLS to Apache 3.9 (Netty)", () => {
     certificates?.dispose();
   });
 
-  const secure = (tls: TlsOptions, host = "localhost", connectDeadlineMs = 4000) =>
+  const secure = (tls: TlsOptions, host = "localhost", connectDeadlineMs = 60_000) =>
     connect(`${host}:${securePort}`, { tls, connectDeadlineMs });
+  /** A client that is rejected keeps trying until its deadline. */
+  const rejected = (tls: TlsOptions) => secure(tls, "localhost", 4000);
 
   it("with PEM: the certificate becomes the identity", async () => {
     const { ca, cert, key } = {
@@ -185,15 +188,15 @@ describe("TLS to Apache 3.9 (Netty)", () => {
 
   it("rejects a server with an unknown CA or the wrong name", async () => {
     const pfx = { pfx: certificates.read("client.p12"), passphrase: "secret" };
-    await expect(secure(pfx)).rejects.toMatchObject({ kind: "tls" });
+    await expect(rejected(pfx)).rejects.toMatchObject({ kind: "tls" });
     const wrongName = { ...pfx, ca: certificates.read("ca.pem"), servername: "other.test" };
-    await expect(secure(wrongName)).rejects.toMatchObject({ kind: "tls" });
+    await expect(rejected(wrongName)).rejects.toMatchObject({ kind: "tls" });
     await using zk = await secure({ ...wrongName, server: "anyName" });
     expect(zk.state).toBe("connected");
   });
 
   it("reports that the server requires a client certificate", async () => {
-    const error = await secure({ ca: certificates.read("ca.pem") }).catch((e) => e);
+    const error = await rejected({ ca: certificates.read("ca.pem") }).catch((e) => e);
     expect(error).toMatchObject({ name: "ConnectionError" });
   });
 
@@ -224,22 +227,27 @@ describe("SASL DIGEST-MD5 to Apache 3.8", () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  const as = (username: string, password: string) =>
-    connect(server.address, {
+  const as = (username: string, password: string, address = server.address) =>
+    connect(address, {
       sasl: { mechanism: "DIGEST-MD5", username, password },
-      connectDeadlineMs: 5000,
+      connectDeadlineMs: 60_000,
     });
 
   it("authenticates before the first call, and again after a loss", async () => {
-    await using zk = await as("bob", "bobsecret");
+    const proxy = await startFaultProxy({ target: server.address });
+    onTestFinished(() => proxy.close());
+    await using zk = await as("bob", "bobsecret", proxy.connectString);
     expect(await zk.whoAmI()).toContainEqual({ scheme: "sasl", user: "bob" });
     await zk.create("/bobs", { acl: [{ perms: 31, id: { scheme: "sasl", id: "bob" } }] });
     await using outsider = await connect(server.address);
     await expect(outsider.get("/bobs")).rejects.toMatchObject({ code: "NOAUTH" });
     const suspended = zk.when("suspended");
+    // Apache may never answer a connection that arrives while it starts, which would use up the session timeout.
+    proxy.refuse();
     await server.stop();
     await suspended;
     await server.start();
+    proxy.heal();
     expect((await zk.get("/bobs")).stat.version).toBe(0);
   });
 

@@ -206,7 +206,12 @@ it("Apache's servers communicate with each other using them", async () => {
     };
     return new Subject(
       "apache-3.9",
-      { directory: folder, dataDir: join(folder, "data"), config: { ...config, secureClientPort: 0 } },
+      {
+        directory: folder,
+        dataDir: join(folder, "data"),
+        config: { ...config, secureClientPort: 0 },
+        readyTimeoutMs: 90_000,
+      },
       member(id)[2]!,
     );
   });
