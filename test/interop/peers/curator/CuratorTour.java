@@ -35,8 +35,9 @@ public final class CuratorTour {
     }
 
     private static CuratorFramework start(String address) {
+        // The 3.9 client gives up its session after 4/3 of the timeout, which must cover the restart of a server.
         CuratorFramework client = CuratorFrameworkFactory.builder().connectString(address).namespace("tour")
-            .sessionTimeoutMs(10_000).connectionTimeoutMs(10_000).retryPolicy(new RetryNTimes(200, 50)).build();
+            .sessionTimeoutMs(40_000).connectionTimeoutMs(10_000).retryPolicy(new RetryNTimes(200, 50)).build();
         client.start();
         return client;
     }

@@ -1,6 +1,8 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.net.InetSocketAddress;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import org.apache.zookeeper.AddWatchMode;
@@ -14,6 +16,9 @@ import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooDefs.Perms;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.admin.ZooKeeperAdmin;
+import org.apache.zookeeper.client.ConnectStringParser;
+import org.apache.zookeeper.client.HostProvider;
+import org.apache.zookeeper.client.StaticHostProvider;
 import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Id;
 import org.apache.zookeeper.data.Stat;
@@ -24,10 +29,41 @@ public final class ClientTour {
     private final ZooKeeper zk;
     private final ZooKeeper other;
     private final Events events = new Events();
+    private final Hosts hosts;
+
+    /** The usual list of servers, except that its client cannot reconnect while another thread holds the monitor. */
+    private static final class Hosts implements HostProvider {
+        private final HostProvider usual;
+
+        Hosts(String address) {
+            usual = new StaticHostProvider(new ConnectStringParser(address).getServerAddresses());
+        }
+
+        @Override
+        public synchronized InetSocketAddress next(long spinDelay) {
+            return usual.next(spinDelay);
+        }
+
+        @Override
+        public int size() {
+            return usual.size();
+        }
+
+        @Override
+        public void onConnected() {
+            usual.onConnected();
+        }
+
+        @Override
+        public boolean updateServerList(Collection<InetSocketAddress> servers, InetSocketAddress current) {
+            return usual.updateServerList(servers, current);
+        }
+    }
 
     private ClientTour(String address) throws Exception {
         this.address = address;
-        zk = new ZooKeeper(address, 20_000, events);
+        hosts = new Hosts(address);
+        zk = new ZooKeeper(address, 20_000, events, false, hosts);
         events.awaitState(KeeperState.SyncConnected);
         Events ignored = new Events();
         other = new ZooKeeper(address + "/tour", 20_000, ignored);
@@ -220,10 +256,13 @@ public final class ClientTour {
         long id = zk.getSessionId();
         byte[] password = zk.getSessionPasswd();
         Events second = new Events();
-        ZooKeeper resumed = new ZooKeeper(address, 20_000, second, id, password);
-        second.awaitState(KeeperState.SyncConnected);
-        Output.line("second client has the session", resumed.getSessionId() == id, resumed.exists("/tour/ephemeral-", false) != null);
-        resumed.close();
+        // Otherwise the first client takes its session back after a second.
+        synchronized (hosts) {
+            ZooKeeper resumed = new ZooKeeper(address, 20_000, second, id, password);
+            second.awaitState(KeeperState.SyncConnected);
+            Output.line("second client has the session", resumed.getSessionId() == id, resumed.exists("/tour/ephemeral-", false) != null);
+            resumed.close();
+        }
         events.awaitState(KeeperState.Expired);
         Output.line("the first is expired", zk.getState());
         Events third = new Events();

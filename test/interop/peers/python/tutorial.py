@@ -33,7 +33,9 @@ def report(*values):
 
 
 def client(**options):
-    zk = KazooClient(hosts=ADDRESS, timeout=options.pop("timeout", 10), **options)
+    # Without a limit, the delay between attempts can outgrow the session timeout during a slow restart.
+    retry = {"max_tries": -1, "max_delay": 1}
+    zk = KazooClient(hosts=ADDRESS, timeout=options.pop("timeout", 10), connection_retry=retry, **options)
     zk.start(timeout=TIMEOUT_S)
     return zk
 
