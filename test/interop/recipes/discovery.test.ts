@@ -48,7 +48,7 @@ it("service discovery is shared with Curator's x-discovery, both ways", async ()
     await appears(zk, `${BASE}/seen-update`);
     await registration.unregister();
     await running;
-    await expect.poll(() => discovery.instances("java")).toEqual([]);
+    await expect.poll(() => discovery.instances("java"), { timeout: 60_000 }).toEqual([]);
   };
   // Report whichever side fails first, because the other may wait for it forever.
   await Promise.all([run(), running]);

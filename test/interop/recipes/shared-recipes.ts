@@ -223,7 +223,8 @@ async function party({ zk }: RecipeContext): Promise<void> {
 async function group({ zk }: RecipeContext): Promise<void> {
   await using member = await new GroupMember(zk, RECIPE, "node", { payload: "N" }).start();
   await appears(zk, `${BASE}/seen`);
-  expect(text(member.members().get("curator"))).toBe("C");
+  // Curator lists itself before its znode exists, and our cache needs another read after that.
+  await expect.poll(() => text(member.members().get("curator")), { timeout: 60_000 }).toBe("C");
   await zk.create(`${BASE}/goodbye`);
 }
 
