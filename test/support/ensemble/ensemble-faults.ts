@@ -31,11 +31,11 @@ async function failover(
 
 /** Resolves when the leader has one follower fewer. */
 async function dropped(ensemble: EnsembleProcesses): Promise<void> {
-  const leader = await ensemble.leader();
   const left = ensemble.participants.length - 2;
   await until(
     "the leader drops the follower",
-    async () => Number(await leader.monitored("zk_synced_followers")) === left,
+    // A stall can move the leadership meanwhile.
+    async () => Number(await (await ensemble.leader()).monitored("zk_synced_followers")) === left,
     20_000,
   );
 }
