@@ -6,7 +6,7 @@ import { nodeClock } from "../server/node-ports.ts";
 import type { SessionIdLike } from "./argument-schemas.ts";
 import { type Duration, durationMs } from "./duration.ts";
 import { endSession } from "./end-session.ts";
-import { freePorts } from "./free-ports.ts";
+import { reservePorts } from "./free-ports.ts";
 import { Lifetime } from "./lifetime.ts";
 import { MemoryNetwork } from "./memory-network.ts";
 import { sessionIdOf } from "./session-id-of.ts";
@@ -46,7 +46,7 @@ export class TestEnsemble implements AsyncDisposable {
   readonly #members = new Map<number, TestMember>();
   readonly #life = new Lifetime("test ensemble", "startTestEnsemble");
   readonly #clients = new TestClients(this.#life);
-  readonly #removeData: () => Promise<void>;
+  readonly #cleanUp: () => Promise<void>;
   readonly #advances = new Turns();
   #groups: readonly (readonly number[])[] = [];
 
@@ -55,12 +55,12 @@ export class TestEnsemble implements AsyncDisposable {
     options: TestEnsembleOptions,
     ports: ReadonlyMap<number, number>,
     root: string,
-    removeData: () => Promise<void>,
+    cleanUp: () => Promise<void>,
   ) {
     this.#options = options;
     this.#time = new TestTime(nodeClock, tickMsOf(options) / 2);
     this.#network = new MemoryNetwork(this.#time);
-    this.#removeData = removeData;
+    this.#cleanUp = cleanUp;
     const environment: MemberEnvironment = {
       options,
       time: this.#time,
@@ -201,7 +201,7 @@ export class TestEnsemble implements AsyncDisposable {
       await this.#clients.close();
       // Kill the servers, because a graceful stop cannot finish pending requests once the quorum is gone.
       await Promise.all([...this.#members.values()].map((member) => member.kill()));
-      await this.#removeData();
+      await this.#cleanUp();
     });
   }
 
@@ -318,11 +318,14 @@ export class TestEnsemble implements AsyncDisposable {
 export async function startTestEnsemble(options?: TestEnsembleOptions): Promise<TestEnsemble> {
   const complete = TEST_ENSEMBLE.read(options, "startTestEnsemble");
   const { size, observers, storage } = complete;
-  const ports = await freePorts(size + observers);
-  const bySid = new Map(ports.map((port, at) => [at + 1, port]));
   const { path, remove } =
     storage === "disk" ? await temporaryDirectory() : { path: "/data", remove: async () => {} };
-  const ensemble = new TestEnsemble(complete, bySid, path, remove);
+  const { ports, release } = await reservePorts(size + observers).catch(async (error) => {
+    await remove();
+    throw error;
+  });
+  const bySid = new Map(ports.map((port, at) => [at + 1, port]));
+  const ensemble = new TestEnsemble(complete, bySid, path, () => release().then(remove));
   try {
     await ensemble.start();
   } catch (error) {

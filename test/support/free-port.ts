@@ -10,7 +10,7 @@ import { createServer } from "node:net";
 
 /** Both ranges lie outside the ephemeral ports, so no outgoing connection takes a port while its server is down. */
 const LOW = { first: 10_100, last: 32_767 };
-/** Preferred where the system leaves it free, because `startTestEnsemble` picks from the low range without a lock. */
+/** Preferred where the system leaves it free, because `startTestEnsemble` picks from the low range with another lock. */
 const HIGH = { first: 61_000, last: 65_500 };
 const EPHEMERAL_RANGE = "/proc/sys/net/ipv4/ip_local_port_range";
 const HIGH_ATTEMPTS = 200;

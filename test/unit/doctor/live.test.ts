@@ -49,11 +49,12 @@ let readOnly: TestEnsemble;
 
 beforeAll(async () => {
   const start = (more: Settings = {}) => startTestEnsemble({ settings: { ...SETTINGS, ...more } });
-  // One at a time: an ensemble picks its ports before it binds them, so two that start together may pick the same.
-  healthy = await start();
-  weakened = await start();
-  lost = await start();
-  readOnly = await start({ "readonlymode.enabled": "true" });
+  [healthy, weakened, lost, readOnly] = await Promise.all([
+    start(),
+    start(),
+    start(),
+    start({ "readonlymode.enabled": "true" }),
+  ]);
   await (await healthy.connect()).close();
   await weakened.stop(sidsOf(weakened, "follower")[0]!);
   // A leader that is stopped would hand over, and the last server might be its successor.
