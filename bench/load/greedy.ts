@@ -1,9 +1,9 @@
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { GetChildrenRequest } from "../../src/protocol/records/proto.ts";
+import { forEachIndex } from "./for-each-index.ts";
 import { Interval, wait } from "./interval.ts";
 import type { GreedyJob, LoadResult } from "./jobs.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";
-import { inParallel } from "./populate.ts";
 import { SetupClient } from "./setup-client.ts";
 import {
   createTemplate,
@@ -50,7 +50,7 @@ export async function runGreedy(job: GreedyJob): Promise<LoadResult> {
 async function lister(setup: SetupClient, port: number): Promise<Repeater> {
   if ((await setup.exists(PARENT)) === undefined) {
     await setup.demand(createTemplate(PARENT, NO_DATA).frame, `create ${PARENT}`);
-    await inParallel(LISTED_CHILDREN, 500, (i) =>
+    await forEachIndex(LISTED_CHILDREN, 500, (i) =>
       setup.demand(createTemplate(childPath(i), NO_DATA).frame, "create"),
     );
   }

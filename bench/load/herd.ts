@@ -1,6 +1,6 @@
 import { OpCode, Xid } from "../../src/protocol/opcode.ts";
+import { forEachIndex } from "./for-each-index.ts";
 import type { GrowHerdJob } from "./jobs.ts";
-import { inParallel } from "./populate.ts";
 import { encodeFrame, XID_AT } from "./templates.ts";
 import { type SessionKey, WireConnection } from "./wire-connection.ts";
 
@@ -72,7 +72,7 @@ export class Herd {
 
   grow({ ports, sessions }: GrowHerdJob): Promise<void> {
     this.#pinger ??= setInterval(() => this.#pingSome(), PING_TICK_MS);
-    return inParallel(sessions - this.#clients.length, HANDSHAKES_MAX, (i) => {
+    return forEachIndex(sessions - this.#clients.length, HANDSHAKES_MAX, (i) => {
       const client = new IdleClient(ports[i % ports.length]!);
       this.#clients.push(client);
       return client.connect();
@@ -82,12 +82,12 @@ export class Herd {
   /** Resets all connections at once, as a failing load balancer would, and resumes every session. */
   reconnect(): Promise<void> {
     for (const client of this.#clients) client.drop();
-    return inParallel(this.#clients.length, HANDSHAKES_MAX, (i) => this.#clients[i]!.connect());
+    return forEachIndex(this.#clients.length, HANDSHAKES_MAX, (i) => this.#clients[i]!.connect());
   }
 
   /** Throws unless every client gets a reply to a ping. */
   pingAll(): Promise<void> {
-    return inParallel(this.#clients.length, PING_GROUPS, async (i) => {
+    return forEachIndex(this.#clients.length, PING_GROUPS, async (i) => {
       if (!(await this.#clients[i]!.isAlive()))
         throw new Error("the server closed an idle client's connection");
     });

@@ -1,5 +1,6 @@
 import { writeMultiRequest } from "../../src/protocol/multi.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
+import { forEachIndex } from "./for-each-index.ts";
 import type { TreeJob } from "./jobs.ts";
 import { SetupClient } from "./setup-client.ts";
 import { createTemplate, encodeFrame, OPEN_ACL, taggedData } from "./templates.ts";
@@ -38,19 +39,6 @@ export function* treeZnodes(znodes: number): Generator<{ path: string; data: Buf
   }
 }
 
-/** Calls `work` for every index, with a fixed concurrency. */
-export async function inParallel(
-  count: number,
-  width: number,
-  work: (index: number) => Promise<unknown>,
-): Promise<void> {
-  let next = 0;
-  const lane = async (): Promise<void> => {
-    while (next < count) await work(next++);
-  };
-  await Promise.all(Array.from({ length: width }, lane));
-}
-
 export async function populate(job: TreeJob): Promise<void> {
   const clients = await Promise.all(Array.from({ length: CONNECTIONS }, () => SetupClient.connect(job.port)));
   const create = (path: string, data: Buffer, index: number): Promise<unknown> =>
@@ -58,10 +46,10 @@ export async function populate(job: TreeJob): Promise<void> {
   const leaves = leavesOf(job.znodes);
   const directories = Math.ceil(leaves / CHILDREN_PER_DIRECTORY);
   await create(TREE_ROOT, Buffer.alloc(0), 0);
-  await inParallel(directories, IN_FLIGHT, (i) =>
+  await forEachIndex(directories, IN_FLIGHT, (i) =>
     create(directoryPath(i), taggedData(i, TREE_DATA_BYTES), i),
   );
-  await inParallel(leaves, CONNECTIONS * IN_FLIGHT, (i) =>
+  await forEachIndex(leaves, CONNECTIONS * IN_FLIGHT, (i) =>
     create(treePath(i), taggedData(i, TREE_DATA_BYTES), i),
   );
   await Promise.all(clients.map((client) => client.close()));
@@ -71,7 +59,7 @@ export async function populate(job: TreeJob): Promise<void> {
 export async function fillInMultis(port: number, znodes: number): Promise<void> {
   const client = await SetupClient.connect(port);
   const remaining = treeZnodes(znodes);
-  await inParallel(Math.ceil(znodes / CHILDREN_PER_DIRECTORY) + 1, CONNECTIONS, () => {
+  await forEachIndex(Math.ceil(znodes / CHILDREN_PER_DIRECTORY) + 1, CONNECTIONS, () => {
     const ops = Array.from({ length: CHILDREN_PER_DIRECTORY }, () => remaining.next().value).flatMap(
       (znode) =>
         znode ? { type: OpCode.create, path: znode.path, data: znode.data, acl: OPEN_ACL, flags: 0 } : [],

@@ -3,7 +3,8 @@ import { type MultiOp, readMultiResponse, writeMultiRequest } from "../../src/pr
 import { OpCode, Xid } from "../../src/protocol/opcode.ts";
 import { GetChildrenRequest, SetDataRequest, SetWatches } from "../../src/protocol/records/proto.ts";
 import type { BenchContext } from "../bench-context.ts";
-import { inParallel, leavesOf, treePath } from "../load/populate.ts";
+import { forEachIndex } from "../load/for-each-index.ts";
+import { leavesOf, treePath } from "../load/populate.ts";
 import { SetupClient } from "../load/setup-client.ts";
 import { createTemplate, encodeFrame, existsFrame, OPEN_ACL } from "../load/templates.ts";
 import { WireConnection } from "../load/wire-connection.ts";
@@ -135,7 +136,7 @@ const LONG_WORK: Readonly<Record<string, LongWork>> = {
     let onLast = (): void => {};
     const notified = new Promise<void>((resolve) => (onLast = resolve));
     const watchers: WireConnection[] = [];
-    await inParallel(sessions, SESSIONS_OPENING, async () => {
+    await forEachIndex(sessions, SESSIONS_OPENING, async () => {
       watchers.push(await openWatcher(port, path, () => --left === 0 && onLast()));
     });
     const frame = encodeFrame(OpCode.setData, (w) =>

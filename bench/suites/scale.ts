@@ -4,7 +4,8 @@ import { setTimeout as wait } from "node:timers/promises";
 import { freePort } from "../../test/support/free-port.ts";
 import { fourLetterWord } from "../../test/support/servers/apache.ts";
 import type { BenchContext } from "../bench-context.ts";
-import { fillInMultis, inParallel, verifyTree } from "../load/populate.ts";
+import { forEachIndex } from "../load/for-each-index.ts";
+import { fillInMultis, verifyTree } from "../load/populate.ts";
 import { SetupClient } from "../load/setup-client.ts";
 import { setTemplate } from "../load/templates.ts";
 import type { SubjectName } from "../options.ts";
@@ -94,7 +95,7 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
 
 async function causeSnapshot(port: number): Promise<void> {
   const client = await SetupClient.connect(port);
-  await inParallel(SNAP_COUNT, 256, () => client.demand(setTemplate("/tree", 0, 4).frame, "set /tree"));
+  await forEachIndex(SNAP_COUNT, 256, () => client.demand(setTemplate("/tree", 0, 4).frame, "set /tree"));
   await client.close();
 }
 

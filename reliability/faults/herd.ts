@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { inParallel } from "../../bench/load/populate.ts";
+import { forEachIndex } from "../../bench/load/for-each-index.ts";
 import { type Client, connect, ZooKeeperError } from "../../src/client/index.ts";
 
 /** The herd shares one thread, which thousands of quick retries would stall. */
@@ -23,7 +23,7 @@ export class Herd {
   readonly #participants: Participant[] = [];
 
   async join(servers: string, count: number): Promise<void> {
-    await inParallel(count, AT_ONCE, async (index) => {
+    await forEachIndex(count, AT_ONCE, async (index) => {
       const client = await connect(servers, OPTIONS);
       const { path } = await client.create(`/client-${index}`, { mode: "ephemeral" });
       this.#participants.push({ client, path, acknowledged: 0, unknown: 0 });
@@ -43,7 +43,7 @@ export class Herd {
   /** Closes all sessions. Returns a finding for each client that has lost its session, its znode or a write. */
   async leave(): Promise<string[]> {
     const findings: string[] = [];
-    await inParallel(this.#participants.length, AT_ONCE, async (index) => {
+    await forEachIndex(this.#participants.length, AT_ONCE, async (index) => {
       const participant = this.#participants[index]!;
       const { client, path } = participant;
       try {

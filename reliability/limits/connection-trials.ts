@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { inParallel } from "../../bench/load/populate.ts";
+import { forEachIndex } from "../../bench/load/for-each-index.ts";
 import { FRAME_BYTES_MAX } from "../../src/protocol/frame.ts";
 import { frame, WireClient } from "../../test/support/clients/wire-client.ts";
 import { count, MIB } from "../reports/report.ts";
@@ -18,7 +18,7 @@ async function staySilent(
   rejection?: RegExp,
 ): Promise<string> {
   const helpers = await Promise.all([0, 1].map(() => startHelper("silence", port, connections / 2)));
-  await inParallel(3 * SNAP_COUNT, 10, () => client.set("/", ""));
+  await forEachIndex(3 * SNAP_COUNT, 10, () => client.set("/", ""));
   const results = await Promise.all(helpers.map((finish) => finish()));
   const [reset, closed] = [results[0]!.reset + results[1]!.reset, results[0]!.closed + results[1]!.closed];
   const slowest = (field: "slowestResetMs" | "slowestCloseMs"): number =>
@@ -36,7 +36,7 @@ async function halfFrames({ port, size, logs }: TrialContext): Promise<string> {
   // Most stop inside the length or just after it. Every tenth sends half a megabyte.
   const part = (i: number): Buffer => largest.subarray(0, i % 10 === 0 ? largest.length / 2 : i % 10);
   const connections = await openSessions(port, size(2_500), SHORT_MS, (session, i) => session.send(part(i)));
-  await inParallel(size(2_500), 100, async (i) => {
+  await forEachIndex(size(2_500), 100, async (i) => {
     const connection = await WireClient.open(port);
     connections.push(connection);
     connection.send(part(i));
@@ -75,7 +75,7 @@ async function stuckHerd({ port, client, size, logs }: TrialContext): Promise<st
   }
   await logs(/limit maxClientBacklogBytes/);
   assert.deepEqual(states, [], "a client that reads its large replies lost its connection");
-  await inParallel(sessions.length, 100, async (i) => {
+  await forEachIndex(sessions.length, 100, async (i) => {
     const { sessionId, passwd } = sessions[i]!.session;
     sessions[i]!.destroy();
     await (await WireClient.connect(port, { sessionId, passwd: passwd! })).closeSession();
@@ -86,7 +86,7 @@ async function stuckHerd({ port, client, size, logs }: TrialContext): Promise<st
 
 async function sessionFlood({ port, size }: TrialContext): Promise<string> {
   const sessions = size(50_000);
-  await inParallel(sessions, 500, async (i) => {
+  await forEachIndex(sessions, 500, async (i) => {
     const session = await WireClient.connect(port, { timeoutMs: 2 * SHORT_MS });
     assert.equal((await session.create(`/e${i}`, undefined, EPHEMERAL)).err, 0);
     session.socket.resetAndDestroy();

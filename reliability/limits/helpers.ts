@@ -2,7 +2,7 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { connect as dial } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { inParallel } from "../../bench/load/populate.ts";
+import { forEachIndex } from "../../bench/load/for-each-index.ts";
 import { connect } from "../../src/client/index.ts";
 
 /** The first argument that makes this program a helper process. */
@@ -36,7 +36,7 @@ const JOBS = {
   async silence(port: number, count: number) {
     const result = { reset: 0, slowestResetMs: 0, closed: 0, slowestCloseMs: 0 };
     const ends: Promise<void>[] = [];
-    await inParallel(count, 100, async () => {
+    await forEachIndex(count, 100, async () => {
       const start = performance.now();
       const socket = dial(port, "127.0.0.1").resume();
       const note = (counter: "reset" | "closed", slowest: "slowestResetMs" | "slowestCloseMs"): void => {

@@ -1,6 +1,6 @@
 // Overloads a server process in several ways, one at a time. See docs/internals/reliability/limits.md.
 import { Option } from "commander";
-import { inParallel } from "../../bench/load/populate.ts";
+import { forEachIndex } from "../../bench/load/for-each-index.ts";
 import { proofCommand } from "../reports/command.ts";
 import { table, writeReport } from "../reports/report.ts";
 import { CONNECTION_TRIALS } from "./connection-trials.ts";
@@ -26,7 +26,7 @@ async function prove(): Promise<number> {
   const scale = quick ? 0.01 : 1;
   const results: Awaited<ReturnType<typeof runTrial>>[] = [];
   // Small trials mostly wait for timeouts, so they can share the machine.
-  await inParallel(trials.length, quick ? 4 : 1, async (i) => {
+  await forEachIndex(trials.length, quick ? 4 : 1, async (i) => {
     const result = await runTrial(trials[i]!, scale, out);
     results[i] = result;
     console.log(`${result.check}: ${result.findings[0] ?? "passed"}`);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { inParallel } from "../../bench/load/populate.ts";
+import { forEachIndex } from "../../bench/load/for-each-index.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { AddWatchRequest, ExistsRequest } from "../../src/protocol/records/proto.ts";
 import { frame, requestBytes, WireClient } from "../../test/support/clients/wire-client.ts";
@@ -20,7 +20,7 @@ async function oneZnode({ port, client, size, reaches }: TrialContext): Promise<
   await reaches("watch_count", sessions.length);
   await client.set("/hot", "");
   await client.delete("/hot");
-  await inParallel(sessions.length, 200, (i) => sessions[i]!.closeSession());
+  await forEachIndex(sessions.length, 200, (i) => sessions[i]!.closeSession());
   assert(
     sessions.every(({ pendingEvents }) => pendingEvents.length === 1),
     "a connection did not get exactly one event",
@@ -50,7 +50,7 @@ async function stalledWatcher({ port, client, logs, reaches }: TrialContext): Pr
   const session = await WireClient.connect(port, { timeoutMs: LONG_MS });
   await session.request(OpCode.addWatch, AddWatchRequest, { path: "/", mode: RECURSIVE });
   session.socket.pause();
-  await inParallel(1_600, 4, () => client.set(path, ""));
+  await forEachIndex(1_600, 4, () => client.set(path, ""));
   await logs(/wait for a client that does not read/);
   await reaches("watch_count", 0);
   session.destroy();

@@ -1,4 +1,4 @@
-import { inParallel } from "../../bench/load/populate.ts";
+import { forEachIndex } from "../../bench/load/for-each-index.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { GetDataRequest } from "../../src/protocol/records/proto.ts";
 import { frame, requestBytes, WireClient } from "../../test/support/clients/wire-client.ts";
@@ -16,7 +16,7 @@ export async function openSessions(
   begin: (session: WireClient, index: number) => unknown,
 ): Promise<WireClient[]> {
   const sessions: WireClient[] = [];
-  await inParallel(count, 200, async (index) => {
+  await forEachIndex(count, 200, async (index) => {
     const session = await WireClient.connect(port, { timeoutMs });
     sessions.push(session);
     await begin(session, index);

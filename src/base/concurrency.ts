@@ -22,8 +22,21 @@ export async function inParallel<T, R>(
   task: (item: T) => Promise<R>,
   limit: number = IN_FLIGHT_DEFAULT,
 ): Promise<R[]> {
-  const waiting = items[Symbol.iterator]();
   const results: R[] = [];
+  const collect = async (item: T, index: number): Promise<void> => {
+    results[index] = await task(item);
+  };
+  await forEachInParallel(items, collect, limit);
+  return results;
+}
+
+/** Like {@link inParallel}, but keeps no results, so that its memory does not grow with the number of items. */
+export async function forEachInParallel<T>(
+  items: Iterable<T>,
+  task: (item: T, index: number) => Promise<unknown>,
+  limit: number,
+): Promise<void> {
+  const waiting = items[Symbol.iterator]();
   let started = 0;
   let isOver = false;
   const worker = async (): Promise<void> => {
@@ -31,8 +44,7 @@ export async function inParallel<T, R>(
       while (!isOver) {
         const next = waiting.next();
         if (next.done === true) return;
-        const index = started++;
-        results[index] = await task(next.value);
+        await task(next.value, started++);
       }
     } finally {
       isOver = true;
@@ -41,5 +53,4 @@ export async function inParallel<T, R>(
   const workers: Promise<void>[] = [];
   while (!isOver && workers.length < limit) workers.push(worker());
   await Promise.all(workers);
-  return results;
 }
