@@ -23,9 +23,11 @@ export async function inParallel<T, R>(
   limit: number = IN_FLIGHT_DEFAULT,
 ): Promise<R[]> {
   const results: R[] = [];
-  const collect = async (item: T, index: number): Promise<void> => {
-    results[index] = await task(item);
-  };
+  // Not async, so that a task that throws synchronously stops the others from starting.
+  const collect = (item: T, index: number): Promise<void> =>
+    task(item).then((result) => {
+      results[index] = result;
+    });
   await forEachInParallel(items, collect, limit);
   return results;
 }

@@ -22,3 +22,14 @@ it("starts no task after a failure", async () => {
   await expect(inParallel([1, 2, 3, 4], task, 2)).rejects.toThrow("failed");
   expect(started).toEqual([1, 2]);
 });
+
+it("starts no task after one has thrown synchronously", async () => {
+  const started: number[] = [];
+  const task = (item: number): Promise<void> => {
+    started.push(item);
+    if (item === 2) throw new Error("failed");
+    return Promise.resolve();
+  };
+  await expect(inParallel([1, 2, 3, 4], task)).rejects.toThrow("failed");
+  expect(started).toEqual([1, 2]);
+});
