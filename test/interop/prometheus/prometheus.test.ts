@@ -110,10 +110,18 @@ it("alerts fire for the faults of an ensemble", async () => {
   };
   // On a busy machine a server can really pause before the fault, and its alert then fires for five minutes.
   const lag = "menagerie_event_loop_lag_seconds";
+  const lags = async () => {
+    const { values } = await scrape(ports[0]!);
+    const short = values.get(`${lag}_bucket{le="0.5"}`)!;
+    return { short, long: values.get(`${lag}_count`)! - short };
+  };
+  await until("most lags are short", () => lags().then(({ long, short }) => long < short), 10_000);
+  const before = await lags();
   await fires("Paused", pause, {
     before: `unless on (instance) (${lag}_count > ignoring (le) ${lag}_bucket{le="0.5"})`,
     after: `and on (instance) up{instance="127.0.0.1:${ports[0]}"}`,
   });
+  await until("the pause is measured", async () => (await lags()).long > before.long, 10_000);
   await fires("QuotaAlmostUsed", async () => {
     const zk = await connect(ensemble.connectString);
     await zk.create("/app", { data: "x".repeat(95) });
