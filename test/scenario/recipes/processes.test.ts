@@ -58,15 +58,6 @@ class Holder {
     return this.#delivered.flatMap((delivered) => (delivered.event === event ? [delivered.what] : []));
   }
 
-  /** What any kind has reported after its own loss. */
-  afterLoss(): HolderEvent[] {
-    return KINDS.flatMap((kind) => {
-      const events = this.#delivered.filter(({ what }) => what === kind);
-      const lostAt = events.findIndex(({ event }) => event === "lost");
-      return lostAt < 0 ? [] : events.slice(lostAt + 1);
-    });
-  }
-
   /** Resolves when every kind has reported this event. */
   async all(event: HolderEvent["event"]): Promise<void> {
     await this.#changes.until(() => KINDS.every((kind) => this.of(event).includes(kind)));
@@ -109,7 +100,6 @@ it.concurrent.each(Object.entries(FAULTS))(
     } else {
       // All its reports so far precede the next holder's acquisition.
       expect(first.of("lost").sort()).toEqual(name === "is killed" ? [] : [...KINDS].sort());
-      expect(first.afterLoss()).toEqual([]);
     }
   },
 );

@@ -46,7 +46,7 @@ export async function storm<T>(
     for (let at = 0; at < CYCLES * faults.length && !isDone; at++) {
       await faults[at % faults.length]!();
       await calls(observer, FAULT_CALLS);
-      await world.reconnect();
+      await world.reconnect(() => isDone);
       if (progress !== undefined) {
         const before = progress();
         await eventually(() => isDone || progress() > before);

@@ -43,14 +43,14 @@ export class RecipeWorld implements AsyncDisposable {
   }
 
   /** Removes the proxy's faults, cuts its connections, and resolves when its clients have connected again. */
-  async reconnect(): Promise<void> {
+  async reconnect(isCancelled: () => boolean): Promise<void> {
     // A client's state alone does not tell, because it stays "connected" until the client notices the cut.
     const accepted = this.proxy.acceptedCount + this.#proxied.length;
     this.proxy.heal();
     this.proxy.cut();
-    await eventually(
-      () => this.proxy.acceptedCount >= accepted && this.#proxied.every(({ state }) => state === "connected"),
-    );
+    const isConnected = (): boolean =>
+      this.proxy.acceptedCount >= accepted && this.#proxied.every(({ state }) => state === "connected");
+    await eventually(() => isCancelled() || isConnected());
   }
 
   async expire(client: Client): Promise<void> {

@@ -157,7 +157,9 @@ def wait_for_the_election(test, hooks):
 
 @ordering("test_concurrent_execution")
 def consume_after_the_put(test, hooks):
-    """The consumers wait only 0.1 s for the item, and the test only 0.2 s for each of them."""
+    """The consumers wait only 0.1 s for the item, and the test only 0.2 s for each of them. They now start after the put,
+    so they still compete for the item but are not woken by a watch.
+    """
     handler = test.client.handler
     spawn, consumers, was_put = handler.spawn, [], threading.Event()
 
