@@ -23,12 +23,6 @@ export const EXCEPTIONS: readonly Exception[] = [
     why: "is what runs this test",
   },
   {
-    page: "README.md",
-    command: "menagerie doctor",
-    why: "ends with 1 if the machine is slow",
-    instead: "menagerie doctor --ignore fsync-slow,writes-slow,reads-slow",
-  },
-  {
     page: "docs/guides/dashboard.md",
     command: "menagerie dashboard zk1:2181,zk2:2181,zk3:2181",
     why: "runs until Ctrl-C and needs those servers; test/interop/dashboard runs it",

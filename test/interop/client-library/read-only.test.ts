@@ -2,10 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type ClientState, connect, connectLazily } from "../../../src/client/index.ts";
+import { type ClientState, connect } from "../../../src/client/index.ts";
 import { freePort, type Subject, startSubject } from "../../support/servers/apache.ts";
 import { ClientTestServer } from "../../support/servers/client-server.ts";
-import { until } from "../../support/until.ts";
 
 /** One server of an Apache ensemble whose other two do not exist, so it has no quorum and becomes read-only. */
 describe("read-only mode, on Apache 3.8", () => {
@@ -35,8 +34,7 @@ describe("read-only mode, on Apache 3.8", () => {
   });
 
   it("a client that does not allow it is rejected with a reason", async () => {
-    await using zk = connectLazily(minority.address);
-    const error = await until("a failed attempt", () => zk.connectionFailures[0], 60_000);
+    const error = await connect(minority.address, { connectDeadlineMs: 4000 }).catch((e) => e);
     expect(error).toMatchObject({ name: "ConnectionError", kind: "rejected" });
     expect(error.message).toMatch(/readOnly: "allowed"/);
   });

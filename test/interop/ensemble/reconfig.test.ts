@@ -81,17 +81,16 @@ describe.each(MIXES)("$leader leads, $others follows", ({ leader, others }) => {
     expect((await configTexts(ensemble)).size).toBe(1);
     expect(await treeErrors(ensemble)).toEqual([]);
 
-    // Server 1 may be the new leader, and then this reply may be lost too.
-    await direct
-      .reconfig({ leaving: ["1"] })
-      .catch((error) => expect([next.sid, error.outcome]).toEqual([1, "unknown"]));
-    await ensemble.kill(1);
+    // A follower leaves, so the leader stays and must reply.
+    const [leaving, staying] = next.sid === 1 ? [2, 1] : [1, 2];
+    await direct.reconfig({ leaving: [`${leaving}`] });
+    await ensemble.kill(leaving);
 
     // The committed configuration is on disk.
-    await ensemble.kill(2, 4);
-    await ensemble.startMembers(2, 4);
+    await ensemble.kill(staying, 4);
+    await ensemble.startMembers(staying, 4);
     await using last = await connect(ensemble.member(4).address);
-    expect(await idsOf(last)).toEqual(["2 participant", "4 participant"]);
+    expect(await idsOf(last)).toEqual([`${staying} participant`, "4 participant"]);
     expect(await last.exists("/after")).not.toBeNull();
     expect(await treeErrors(ensemble)).toEqual([]);
   });

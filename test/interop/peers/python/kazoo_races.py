@@ -156,21 +156,18 @@ def wait_for_the_election(test, hooks):
 
 
 @ordering("test_concurrent_execution")
-def consume_after_the_put(test, hooks):
-    """The consumers wait only 0.1 s for the item, and the test only 0.2 s for each of them. They now start after the put,
-    so they still compete for the item but are not woken by a watch.
-    """
+def wait_for_a_slow_put(test, hooks):
+    """The consumers wait only 0.1 s for the item, and the test only 0.2 s for each of them."""
     handler = test.client.handler
-    spawn, consumers, was_put = handler.spawn, [], threading.Event()
+    spawn, get, consumers = handler.spawn, LockingQueue.get, []
 
-    def run_consumers(*_):
-        was_put.set()
+    def join_consumers(*_):
         for consumer in consumers:
             consumer.join()
 
     hooks.replace(handler, "spawn", lambda *args: consumers.append(spawn(*args)))
-    hooks.before(LockingQueue, "get", lambda *_: was_put.wait())
-    hooks.after(LockingQueue, "put", run_consumers)
+    hooks.replace(LockingQueue, "get", lambda queue, _: get(queue, 3))
+    hooks.after(LockingQueue, "put", join_consumers)
 
 
 @ordering("test_watch_iterations")
