@@ -1,3 +1,4 @@
+import type { SafetyStatus } from "../core/zab/lineage/safety-status.ts";
 import type { BufferSizes } from "./buffer-sizes.ts";
 
 /** A member's quorum or election addresses. With `multiAddress.enabled` there can be several. */
@@ -71,6 +72,8 @@ export interface QuorumStatus {
   readonly isVoting: boolean;
   /** True if it joins by itself, and is not listed in the role that it wants. */
   readonly isJoining?: boolean;
+  /** Set while this member is halted or stays out. */
+  readonly safety?: SafetyStatus | undefined;
   readonly zabState: ZabState;
   /** `orst`: counters of the observers' connections. */
   resetObserverStatistics(): void;

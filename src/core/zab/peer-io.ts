@@ -230,6 +230,18 @@ export interface DurableSend {
   readonly bytes: DurablePacket;
 }
 
+/** What a member knows about the txns that a job removes from its history (decision 44). */
+export interface DroppedTxns {
+  /** The last local txn that is known to be in the leader's history too, or 0. Only later ones can be dropped. */
+  readonly after: Zxid;
+  /**
+   * - `uncommitted`: no quorum can have had the local txns above `after`, if there are any.
+   * - `doubtful`: the leader lacks them, and they may have been acknowledged. An operator must be told.
+   * - `unknown`: the leader may or may not have them, because it has sent a snapshot and no lineage that shows it.
+   */
+  readonly evidence: "uncommitted" | "doubtful" | "unknown";
+}
+
 /**
  * A job that replaces this server's data. Jobs run one at a time, after the appends and epochs of their own and all
  * earlier Readys. The machine appends nothing until the job is answered.
@@ -239,9 +251,14 @@ export type StorageJob =
    * Makes the leader's database this server's durable state. It removes all log records and snapshots above `zxid`, and
    * writes a snapshot of `database`, which is at `zxid`. The log continues from there.
    */
-  | { readonly kind: "installSnapshot"; readonly zxid: Zxid; readonly database: Database }
+  | {
+      readonly kind: "installSnapshot";
+      readonly zxid: Zxid;
+      readonly database: Database;
+      readonly dropped?: DroppedTxns | undefined;
+    }
   /** Durably removes the log records above `zxid`, and recovers. */
-  | { readonly kind: "truncate"; readonly zxid: Zxid }
+  | { readonly kind: "truncate"; readonly zxid: Zxid; readonly dropped?: DroppedTxns | undefined }
   /** Recovers from the disk, because the database in memory can no longer be trusted. */
   | { readonly kind: "reload" };
 

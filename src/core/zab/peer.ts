@@ -9,6 +9,7 @@ import type { ConnectionOutput, FrameReceived, Input } from "../ready.ts";
 import type { Database } from "../tree/database.ts";
 import { compareLineage } from "./learner/history-check.ts";
 import type { LineageTracker } from "./lineage/lineage-tracker.ts";
+import type { SafetyStatus } from "./lineage/safety-status.ts";
 import { PeerContext } from "./peer-context.ts";
 import type { PeerInput, PeerReady } from "./peer-io.ts";
 import type { PeerOptions } from "./peer-options.ts";
@@ -97,6 +98,11 @@ export class Peer {
 
   get lineage(): LineageTracker | undefined {
     return this.#context.lineage;
+  }
+
+  /** Set while this member is halted or stays out. */
+  get safety(): SafetyStatus | undefined {
+    return this.#context.lineage?.status;
   }
 
   get sid(): number {

@@ -12,6 +12,7 @@ import { type HostPort, memberOf, type ServerSpec } from "../../core/quorum/memb
 import { formatMembership } from "../../core/quorum/membership-text.ts";
 import { Leader } from "../../core/zab/leader/leader.ts";
 import { Learner } from "../../core/zab/learner/learner.ts";
+import type { SafetyStatus } from "../../core/zab/lineage/safety-status.ts";
 import type { Peer } from "../../core/zab/peer.ts";
 import type { LinkId } from "../../core/zab/peer-io.ts";
 import type { ServedLearner } from "../../core/zab/serving-learners/served-learner.ts";
@@ -21,7 +22,7 @@ import { syncedLearners } from "./member-gauges.ts";
 export interface MemberViewDeps {
   readonly peer: Pick<
     Peer,
-    "sid" | "state" | "role" | "leaderSid" | "server" | "database" | "view" | "peerStats"
+    "sid" | "state" | "role" | "leaderSid" | "server" | "database" | "view" | "peerStats" | "safety"
   >;
   readonly config: Pick<Config["ensemble"], "initLimitTicks" | "syncLimitTicks" | "membership">;
   /** The client address to show if this server's `server.N` line has none. */
@@ -129,6 +130,10 @@ export class MemberView implements QuorumStatus {
     const { peer, wantedRole } = this.#deps;
     if (wantedRole === undefined) return false;
     return !this.isVoting && memberOf(peer.view.committed, peer.sid)?.peerType !== wantedRole;
+  }
+
+  get safety(): SafetyStatus | undefined {
+    return this.#deps.peer.safety;
   }
 
   resetProposalSizes(): void {

@@ -9,6 +9,7 @@ import {
   skips,
   withEpoch,
 } from "./lineage.ts";
+import type { SafetyStatus } from "./safety-status.ts";
 
 /** What a member has stored about its history. */
 export interface StoredLineage {
@@ -31,6 +32,7 @@ export class LineageTracker {
   #committed: Zxid;
   /** Set from the rejection of a leader until this member serves again. */
   conflict: HistoryConflict | undefined;
+  status: SafetyStatus | undefined;
 
   constructor({ lineage, committed }: StoredLineage, lastZxid: Zxid) {
     // After a crash during a sync, the log can be ahead of the stored lineage.

@@ -71,10 +71,12 @@ export class SafetyHalt {
     const start = { epoch: fields.readInt32BE(0), id: Number(fields.readBigInt64BE(4)) };
     const { conflict, lineage } = this.#tracker;
     if (kind === "halted") {
-      if (conflict?.epoch === start.epoch && conflict.id === start.id) this.#halt(conflict.reason);
+      if (conflict?.epoch === start.epoch && conflict.id === start.id)
+        this.#halt(this.#context.config.files.serverId, conflict.reason);
     } else if (hasEpoch(lineage, start)) {
       this.#send(from, "halted", start);
       this.#halt(
+        from,
         `server ${from} holds txns that may have been acknowledged to clients and are missing here. Epoch ` +
           `${start.epoch} or an earlier one began without them, because members had lost data. ${RECOVER}`,
       );
@@ -99,7 +101,8 @@ export class SafetyHalt {
     }
   }
 
-  #halt(reason: string): void {
+  #halt(server: number, reason: string): void {
+    this.#tracker.status = { state: "halted", reason: "committed-txns-missing", server, detail: reason };
     const { config, ports, timeline } = this.#context;
     const isNew = this.#ticksLeft === 0;
     this.#ticksLeft = Math.max(3, config.ensemble.syncLimitTicks);
@@ -122,6 +125,7 @@ export class SafetyHalt {
       this.#cancelTick = undefined;
       this.#announce();
       if (this.#ticksLeft > 0 && --this.#ticksLeft === 0) {
+        this.#tracker.status = undefined;
         ports.log.warn({}, "no running member has a different history any more: looking for a leader again");
         this.#links.step({ kind: "resume" });
       }

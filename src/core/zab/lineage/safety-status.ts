@@ -1,0 +1,21 @@
+/** Why a member does not take part in the ensemble (decision 44). */
+export type SafetyReason =
+  /** A voter has proved that the serving history lacks committed txns. It is the only reason for a halt. */
+  | "committed-txns-missing"
+  /** The data has another origin than the ensemble's. */
+  | "other-ensemble"
+  /** The data was written by a standalone server. */
+  | "standalone-data"
+  /** The data has committed txns that the ensemble lacks, but this server is no voter and cannot halt it. */
+  | "ahead-of-ensemble";
+
+/** The state of a member that refuses to serve in order to protect data. */
+export interface SafetyStatus {
+  /** `halted`: no running member serves. `staying-out`: only this one does not. */
+  readonly state: "halted" | "staying-out";
+  readonly reason: SafetyReason;
+  /** The server whose data causes the state. Stopping it ends a halt. A member that stays out names itself. */
+  readonly server: number;
+  /** One sentence with the evidence, without advice. */
+  readonly detail: string;
+}
