@@ -1,4 +1,4 @@
-import { splitAclEntry } from "../../src/subtree/acl-entry.ts";
+import { splitAclEntry } from "../../src/actions/acl-entry.ts";
 
 const PERMISSIONS = {
   r: "read",

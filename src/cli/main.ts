@@ -7,7 +7,7 @@ process.exit(
   await runCommandLine(PROGRAM, process.argv.slice(2), {
     variables: process.env,
     output: processOutput,
-    prompt: async () => (await import("./shell/terminal/terminal-prompt.ts")).terminalPrompt(),
+    prompt: async () => (await import("./frame/terminal-prompt.ts")).terminalPrompt(),
     readInput: async () => (await import("node:stream/consumers")).buffer(process.stdin),
   }),
 );

@@ -2,8 +2,8 @@ import type { TlsOptions } from "../client/options.ts";
 import { loadSettings } from "../config/load.ts";
 import type { TlsConnectionOptions } from "../transport/dial-options.ts";
 import type { ScriptEnvironment } from "./script-environment.ts";
-import { tlsOptions } from "./shell/session/client-tls.ts";
-import { GivenProperties } from "./shell/session/given-properties.ts";
+import { tlsOptions } from "./session/client-tls.ts";
+import { GivenProperties } from "./session/given-properties.ts";
 
 const STORE_KEYS = ["keyStore", "trustStore"].flatMap((store) =>
   ["location", "type", "password", "passwordPath"].map((part) => `ssl.${store}.${part}`),
@@ -13,7 +13,7 @@ const STORE_KEYS = ["keyStore", "trustStore"].flatMap((store) =>
  * How `zkServer.sh status` connects to a secure port. It uses the stores of `CLIENT_JVMFLAGS`, as Apache's script
  * does. Without them it uses the server's own stores, so that a health check needs no setup.
  *
- * @throws CommandError when a store cannot be read
+ * @throws CliError when a store cannot be read
  */
 export function statusTls(environment: ScriptEnvironment): TlsConnectionOptions {
   const { CLIENT_JVMFLAGS = "", JVMFLAGS = "" } = process.env;

@@ -1,7 +1,7 @@
+import { clientTarget } from "../actions/import/client-target.ts";
 import { wallMs } from "../base/real-time.ts";
 import { MENAGERIE_VERSION } from "../base/version.ts";
 import type { Client } from "../client/index.ts";
-import { clientTarget } from "../subtree/client-target.ts";
 import { ARGUMENTS } from "./call-arguments.ts";
 import { CallRejectedError } from "./failure.ts";
 import { LIMITS } from "./limits.ts";

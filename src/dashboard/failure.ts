@@ -1,9 +1,9 @@
+import { ImportError } from "../actions/export/export-format.ts";
 import { AuthFailedError, KeeperError, MisuseError, ZooKeeperError } from "../client/index.ts";
 import { HistoryError } from "../protocol/history.ts";
-import { ImportError } from "../subtree/export-format.ts";
 import type { Failure } from "./shared/api.ts";
 
-export { absence } from "../subtree/paced-walk.ts";
+export { absence } from "../actions/walk/paced-walk.ts";
 
 /**
  * A call that the dashboard rejects. Outcomes that the pages expect have HTTP status 200, as the errors of Apache's

@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { painter } from "../../src/cli/shell/output/painter.ts";
+import { painter } from "../../src/cli/print/painter.ts";
 import { usageLines } from "../../src/cli/shell/output/usage.ts";
 import { tokenize } from "../../src/cli/shell/parsing/tokenize.ts";
 import { runZkCli } from "../../src/cli/shell/run-zk-cli.ts";

@@ -6,7 +6,7 @@ import { basename } from "node:path";
 import type { Readable } from "node:stream";
 import { afterAll, afterEach } from "vitest";
 import { ZooKeeperError } from "../../src/base/misuse-error.ts";
-import { CommandError } from "../../src/cli/shell/command-error.ts";
+import { CliError } from "../../src/cli/frame/cli-error.ts";
 import { ConfigError } from "../../src/config/config-error.ts";
 import { ServerFailure } from "../../src/server/startup/exit-code.ts";
 import { searchForSecrets, streamSearch, takeLeaks } from "./security/secret-search.ts";
@@ -60,7 +60,7 @@ function watchErrors(): void {
       );
     }
   }
-  for (const errorClass of [ZooKeeperError, CommandError, ConfigError, ServerFailure])
+  for (const errorClass of [ZooKeeperError, CliError, ConfigError, ServerFailure])
     Object.setPrototypeOf(errorClass, WatchedError);
 }
 

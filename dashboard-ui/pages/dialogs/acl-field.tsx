@@ -1,6 +1,6 @@
 import type { Signal } from "@preact/signals";
 import { useRef } from "preact/hooks";
-import { type AclEntry, splitAclEntry } from "../../../src/subtree/acl-entry.ts";
+import { type AclEntry, splitAclEntry } from "../../../src/actions/acl-entry.ts";
 import { Text } from "../../components/links.tsx";
 import { about } from "../../state/visitor.ts";
 import { describeAcl } from "../../values/acl-description.ts";

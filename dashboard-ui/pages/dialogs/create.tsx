@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import { type AclEntry, isMasked } from "../../../src/subtree/acl-entry.ts";
+import { type AclEntry, isMasked } from "../../../src/actions/acl-entry.ts";
 import { Choice, Field } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { call } from "../../state/api.ts";

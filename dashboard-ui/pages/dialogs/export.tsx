@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
-import { isMasked } from "../../../src/subtree/acl-entry.ts";
-import { exportLines } from "../../../src/subtree/export-file.ts";
-import type { ExportedZnode } from "../../../src/subtree/export-format.ts";
+import { isMasked } from "../../../src/actions/acl-entry.ts";
+import { exportLines } from "../../../src/actions/export/export-file.ts";
+import type { ExportedZnode } from "../../../src/actions/export/export-format.ts";
 import { download } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Notice } from "../../components/states.tsx";

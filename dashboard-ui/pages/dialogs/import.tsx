@@ -1,8 +1,8 @@
 import { useSignal } from "@preact/signals";
-import { readExport } from "../../../src/subtree/export-file.ts";
-import { ImportError } from "../../../src/subtree/export-format.ts";
-import { applyImport, type ImportCounts, planImport } from "../../../src/subtree/import-plan.ts";
-import type { ImportTarget } from "../../../src/subtree/import-target.ts";
+import { readExport } from "../../../src/actions/export/export-file.ts";
+import { ImportError } from "../../../src/actions/export/export-format.ts";
+import { applyImport, type ImportCounts, planImport } from "../../../src/actions/import/import-plan.ts";
+import type { ImportTarget } from "../../../src/actions/import/import-target.ts";
 import { Check, Field } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Facts } from "../../components/layout.tsx";

@@ -1,4 +1,7 @@
 // The text files that operators write.
+
+import { ImportError, parseExport } from "../../../src/actions/export/export-format.ts";
+import { aclFromEntries, dataOf } from "../../../src/actions/znode-values.ts";
 import { decodeText } from "../../../src/base/decode-text.ts";
 import { ConfigError } from "../../../src/config/config-error.ts";
 import { JaasSyntaxError, parseJaas } from "../../../src/config/jaas.ts";
@@ -8,8 +11,6 @@ import { PropertiesSyntaxError, parseProperties } from "../../../src/config/prop
 import { resolveConfig } from "../../../src/config/resolve/resolve-config.ts";
 import { allOptions } from "../../../src/config/schema.ts";
 import { parseJvmFlags, readSettings } from "../../../src/config/settings.ts";
-import { ImportError, parseExport } from "../../../src/subtree/export-format.ts";
-import { aclFromEntries, dataOf } from "../../../src/subtree/znode-values.ts";
 import { isAccepted, joinRecords, splitRecords, type Target, texts } from "../target.ts";
 import { MEMBERSHIP } from "./recorded.ts";
 

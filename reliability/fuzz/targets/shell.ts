@@ -1,8 +1,9 @@
 // Lines of the shell, which run against a server in this process.
+
+import { CliError } from "../../../src/cli/frame/cli-error.ts";
 import { isHistorical } from "../../../src/cli/history/usage.ts";
-import { CommandError } from "../../../src/cli/shell/command-error.ts";
+import { painter } from "../../../src/cli/print/painter.ts";
 import { commandNamed } from "../../../src/cli/shell/command-table.ts";
-import { painter } from "../../../src/cli/shell/output/painter.ts";
 import { parseOptions } from "../../../src/cli/shell/parsing/option-parser.ts";
 import { takeJson } from "../../../src/cli/shell/parsing/program-arguments.ts";
 import { tokenize } from "../../../src/cli/shell/parsing/tokenize.ts";
@@ -51,7 +52,7 @@ export async function shellLines(): Promise<Target> {
   const server = await startTestServer({ settings: { skipACL: "yes" } });
   return {
     seeds: SEEDS,
-    rejections: [CommandError],
+    rejections: [CliError],
     async read(input) {
       const shell = new Shell({
         server: server.connectString,

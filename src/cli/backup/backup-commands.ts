@@ -12,7 +12,7 @@ import { verifyBackups } from "../../backup/restore-backup.ts";
 import { takeBackup } from "../../backup/take-backup.ts";
 import { formatTable } from "../../base/table.ts";
 import { zxidText } from "../../protocol/zxid.ts";
-import { byteCount } from "../shell/parsing/byte-count.ts";
+import { byteCount } from "../print/byte-count.ts";
 import { type BackupContext, EXIT_PARTIAL } from "./backup-context.ts";
 import { findServer } from "./find-server.ts";
 

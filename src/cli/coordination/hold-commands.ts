@@ -7,7 +7,7 @@ import { printable } from "../../tools/printable.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
-import { checkPath } from "../shell/parsing/path-check.ts";
+import { checkPath } from "../frame/path-check.ts";
 import { openConnection, type SessionFlags, withPlainErrors } from "../znodes/session.ts";
 import { exitCodeOfSignal, FORWARDED_SIGNALS, SupervisedCommand } from "./supervised-command.ts";
 

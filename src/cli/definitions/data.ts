@@ -159,7 +159,7 @@ const cli = defineCommand({
     { syntax: "--json", description: "print JSON, one value per line" },
   ],
   examples: ["menagerie cli --server zk1:2181", "menagerie cli listquota /app"],
-  run: async (invocation) => (await import("../znodes/shell-command.ts")).shellCommand(invocation),
+  run: async (invocation) => (await import("../shell/menagerie-cli.ts")).shellCommand(invocation),
 });
 
 /** The commands that read and write znodes. */

@@ -5,6 +5,8 @@ export const CliExit = {
   failed: 1,
   /** A configuration, certificate or credentials file cannot be used. */
   badConfiguration: 2,
+  /** Only the shell has it, as Apache's does (command-line 2.6). */
+  unknownCommand: 127,
 } as const;
 
 /** An expected failure. It is printed without a stack trace, and as JSON with `--json`. */
@@ -17,5 +19,19 @@ export class CliError extends Error {
     super(message);
     this.exitCode = exitCode;
     this.code = code;
+  }
+}
+
+/** The command line has an invalid option or argument. */
+export class UsageError extends CliError {
+  /** The offending argument, if a single one caused the error. */
+  readonly wrong: string | undefined;
+  /** The suggested replacement for that argument. */
+  readonly right: string | undefined;
+
+  constructor(message: string, wrong?: string, right?: string) {
+    super(message);
+    this.wrong = wrong;
+    this.right = right;
   }
 }

@@ -2,8 +2,7 @@ import { readFileSync } from "node:fs";
 import { decodeText } from "../../base/decode-text.ts";
 import type { ConnectOptions, TlsOptions } from "../../client/options.ts";
 import type { Variables } from "../script-environment.ts";
-import { CommandError } from "../shell/command-error.ts";
-import { clientProperties } from "../shell/session/client-properties.ts";
+import { clientProperties } from "../session/client-properties.ts";
 import { CliError, CliExit } from "./cli-error.ts";
 import { type ConnectionFlags, DEFAULT_SERVER } from "./flags.ts";
 
@@ -23,12 +22,8 @@ export function transportOptionsOf(flags: ConnectionFlags, variables: Variables)
   const name = flags.clientConfiguration ?? (variables.MENAGERIE_CLIENT_CONFIGURATION || undefined);
   const file = name === undefined ? undefined : { name, bytes: readFile(name, "--client-configuration") };
   const pem = pemOf(flags, variables);
-  try {
-    const options = clientProperties(file, `${variables.CLIENT_JVMFLAGS ?? ""} ${variables.JVMFLAGS ?? ""}`);
-    return pem === undefined ? options : { ...options, tls: { ...options.tls, ...pem } };
-  } catch (error) {
-    throw error instanceof CommandError ? new CliError(error.message, error.exitCode) : error;
-  }
+  const options = clientProperties(file, `${variables.CLIENT_JVMFLAGS ?? ""} ${variables.JVMFLAGS ?? ""}`);
+  return pem === undefined ? options : { ...options, tls: { ...options.tls, ...pem } };
 }
 
 /** The contents of the TLS flags' files, or undefined if none of those flags asks for TLS. @throws CliError */

@@ -1,4 +1,4 @@
-import { CommandError } from "../shell/command-error.ts";
+import { CliError } from "../frame/cli-error.ts";
 import { exportTree } from "../shell/commands/export.ts";
 import { get } from "../shell/commands/get.ts";
 import { ls } from "../shell/commands/ls.ts";
@@ -32,7 +32,7 @@ export interface HistoricalArgs {
   readonly options: HistoricalOptions;
 }
 
-/** Parses the arguments of a historical command in the shell. @throws CommandError */
+/** Parses the arguments of a historical command in the shell. @throws CliError */
 export function parseHistoricalArgs(name: HistoryCommandName, line: readonly string[]): HistoricalArgs {
   const { rows, ...table } = syntaxOf(name);
   const { rest, has, value } = takeLongOptions(line, { ...table, checkValue: requireValue });
@@ -85,10 +85,10 @@ function parseShellOptions(
 
 /** Rejects a value that is missing, empty, or really the next option. */
 export function requireValue(name: string, value: string | undefined): void {
-  if (!value || value.startsWith("--")) throw new CommandError(`--${name} needs a value`);
+  if (!value || value.startsWith("--")) throw new CliError(`--${name} needs a value`);
 }
 
 /** The error for wrong arguments, with the command's synopsis. */
-export function misuse(name: HistoryCommandName, problem: string): CommandError {
-  return new CommandError(`${problem}\nUsage: ${name} ${HISTORY_COMMANDS[name][0]}`);
+export function misuse(name: HistoryCommandName, problem: string): CliError {
+  return new CliError(`${problem}\nUsage: ${name} ${HISTORY_COMMANDS[name][0]}`);
 }

@@ -1,3 +1,4 @@
+import { aclFromEntries } from "../../actions/znode-values.ts";
 import { KeeperError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { HistoricalStatJson, HistoricalZnodeJson, HistoryQuery } from "../../protocol/history.ts";
@@ -5,10 +6,9 @@ import { Int64 } from "../../protocol/int64.ts";
 import { nameOf, parentOf } from "../../protocol/path.ts";
 import type { ACL, Stat } from "../../protocol/records/data.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { aclFromEntries } from "../../subtree/znode-values.ts";
-import { CommandError, ShellExit } from "../shell/command-error.ts";
-import { dataFromJson } from "../shell/output/data-text.ts";
-import type { ShellClient } from "../shell/session/shell-client.ts";
+import { CliError, CliExit } from "../frame/cli-error.ts";
+import { dataFromJson } from "../print/data-text.ts";
+import type { CommandClient } from "../session/command-client.ts";
 import type { HistoricalContext } from "./historical-context.ts";
 import { printLine } from "./line-text.ts";
 
@@ -16,7 +16,7 @@ import { printLine } from "./line-text.ts";
 export async function historicalClient(
   query: HistoryQuery,
   context: HistoricalContext,
-): Promise<Pick<ShellClient, "get" | "exists" | "children" | "getAcl">> {
+): Promise<Pick<CommandClient, "get" | "exists" | "children" | "getAcl">> {
   const znodes = new Map<
     string | undefined,
     { znode: HistoricalZnodeJson | undefined; children: string[] }
@@ -31,11 +31,7 @@ export async function historicalClient(
   }
   if (znodes.size === 0) {
     const advice = `"history ${query.path}" shows when it was there`;
-    throw new CommandError(
-      `Node does not exist: ${query.path} at ${at}. ${advice}`,
-      ShellExit.failed,
-      "NONODE",
-    );
+    throw new CliError(`Node does not exist: ${query.path} at ${at}. ${advice}`, CliExit.failed, "NONODE");
   }
   const read = async (path: string) => {
     const { znode, children } = znodes.get(path)!;

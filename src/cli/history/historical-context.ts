@@ -1,7 +1,7 @@
 import type { HistoryLine, HistoryQuery } from "../../protocol/history.ts";
-import type { Console } from "../shell/output/console.ts";
-import type { Painter } from "../shell/output/painter.ts";
-import type { ShellClient } from "../shell/session/shell-client.ts";
+import type { Console } from "../print/console.ts";
+import type { Painter } from "../print/painter.ts";
+import type { CommandClient } from "../session/command-client.ts";
 
 /** Runs a history query on a server, or on its files. */
 export type QueryHistory = (query: HistoryQuery) => AsyncIterable<HistoryLine>;
@@ -10,7 +10,7 @@ export type QueryHistory = (query: HistoryQuery) => AsyncIterable<HistoryLine>;
 export interface HistoricalContext {
   readonly sendQuery: QueryHistory;
   /** The server on which an undo is made. Undefined if only files are read. */
-  readonly client: ShellClient | undefined;
+  readonly client: CommandClient | undefined;
   /** Prompts the user and reads the answer. Undefined without a terminal. */
   readonly prompt: ((query: string) => Promise<string>) | undefined;
   readonly console: Console;

@@ -2,9 +2,9 @@ import { structuredPatch } from "diff";
 import { hbaseFields } from "../../monitor/applications/hbase-values.ts";
 import type { BeforeAndAfter, ChangeLine, HistoricalZnodeJson, HistoryLine } from "../../protocol/history.ts";
 import { printableData } from "../../tools/printable.ts";
-import { dataFromJson } from "../shell/output/data-text.ts";
-import { hexDump } from "../shell/output/hex-dump.ts";
-import type { Painter } from "../shell/output/painter.ts";
+import { dataFromJson } from "../print/data-text.ts";
+import { hexDump } from "../print/hex-dump.ts";
+import type { Painter } from "../print/painter.ts";
 import type { HistoricalContext } from "./historical-context.ts";
 
 /** Comparing can take quadratic time. After this time the whole text counts as replaced. */

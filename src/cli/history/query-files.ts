@@ -8,7 +8,7 @@ import { Actors } from "../../history/actors.ts";
 import { HistoryReader } from "../../history/history-reader.ts";
 import { runQuery } from "../../history/queries/run-query.ts";
 import { logNames, snapshotNames } from "../../storage/directory/file-names.ts";
-import { CommandError } from "../shell/command-error.ts";
+import { CliError } from "../frame/cli-error.ts";
 import { stepProgress } from "../step-progress.ts";
 import { blockingDisk } from "./blocking-disk.ts";
 import type { QueryHistory } from "./historical-context.ts";
@@ -54,7 +54,7 @@ export function queryFiles(options: FileFlags): QueryHistory {
     } catch (error) {
       if (!(error instanceof DiskError) && (error as NodeJS.ErrnoException).syscall === undefined)
         throw error;
-      throw new CommandError(`${(error as Error).message}. Check the path, and that you may read it`);
+      throw new CliError(`${(error as Error).message}. Check the path, and that you may read it`);
     } finally {
       bar.end();
     }
@@ -67,9 +67,7 @@ function directoryOf(options: FileFlags, notes: Set<string>): { snapDir: string;
     options.dataLogDir === undefined ? snapDir : versionDirectory("data-log-dir", options.dataLogDir);
   if (logNames(readdirSync(logDir)).length > 0) return { snapDir, logDir };
   if (snapshotNames(readdirSync(snapDir)).length === 0) {
-    throw new CommandError(
-      `${snapDir} has no snapshots and no logs. Give the dataDir of the server's zoo.cfg`,
-    );
+    throw new CliError(`${snapDir} has no snapshots and no logs. Give the dataDir of the server's zoo.cfg`);
   }
   notes.add(`${logDir} has no logs. If the server has a dataLogDir, add --data-log-dir`);
   return { snapDir, logDir };
@@ -78,7 +76,7 @@ function directoryOf(options: FileFlags, notes: Set<string>): { snapDir: string;
 /** Accepts a data directory, and also its `version-2` or a copy of that. */
 function versionDirectory(option: string, given: string): string {
   if (!statSync(given, { throwIfNoEntry: false })?.isDirectory()) {
-    throw new CommandError(
+    throw new CliError(
       `--${option}: there is no directory ${given}. Give the one that the server's zoo.cfg names`,
     );
   }

@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
-import type { ShellClient } from "../shell/session/shell-client.ts";
+import type { CommandClient } from "../session/command-client.ts";
 import { stepProgress } from "../step-progress.ts";
 import type { QueryHistory } from "./historical-context.ts";
 
@@ -9,7 +9,11 @@ import type { QueryHistory } from "./historical-context.ts";
  *
  * @param guarded the same client wrapped by `guardedClient`, which explains a missing connection or a failed login
  */
-export function queryServer(client: ShellClient, guarded: ShellClient, signal: AbortSignal): QueryHistory {
+export function queryServer(
+  client: CommandClient,
+  guarded: CommandClient,
+  signal: AbortSignal,
+): QueryHistory {
   return async function* (query) {
     await guarded.sync("/");
     const bar = await stepProgress();

@@ -1,10 +1,10 @@
 import { parsePointInTime } from "../../history/point-in-time.ts";
 import { HistoryError, type HistoryQuery } from "../../protocol/history.ts";
+import { CliError, CliExit } from "../frame/cli-error.ts";
+import { checkPath } from "../frame/path-check.ts";
 import type { CommandContext } from "../shell/command.ts";
-import { CommandError, ShellExit } from "../shell/command-error.ts";
 import { readLevels } from "../shell/parsing/levels.ts";
 import { toParsedArgs } from "../shell/parsing/option-parser.ts";
-import { checkPath } from "../shell/parsing/path-check.ts";
 import { AuthorNames } from "./author-names.ts";
 import {
   type HistoricalArgs,
@@ -22,7 +22,7 @@ import type { HistoryCommandName } from "./usage.ts";
 const NO_ORIGIN =
   "Note: The user and address of some sessions are unknown. The server that serves a client records them if it has history.recordClients=true.";
 
-/** Runs a historical command, for both the shell and `menagerie`. @throws CommandError, or a client error */
+/** Runs a historical command, for both the shell and `menagerie`. @throws CliError, or a client error */
 export async function runHistorical(
   name: HistoryCommandName,
   given: HistoricalArgs,
@@ -36,9 +36,7 @@ export async function runHistorical(
     else if (name === "undo") await runUndo(given, context);
     else await runRead(name, given, context);
   } catch (error) {
-    throw error instanceof HistoryError
-      ? new CommandError(error.message, ShellExit.failed, error.code)
-      : error;
+    throw error instanceof HistoryError ? new CliError(error.message, CliExit.failed, error.code) : error;
   }
 }
 

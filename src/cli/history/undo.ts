@@ -1,12 +1,12 @@
+import { checkParents } from "../../actions/undo/check-parents.ts";
+import { addToPlan, dropReachedCounters, emptyPlan, type UndoPlan } from "../../actions/undo/undo-plan.ts";
+import { type Raise, scheduleUndo } from "../../actions/undo/undo-schedule.ts";
+import { batchesOf, StalePlanError, UndoWriter } from "../../actions/undo/undo-writer.ts";
 import { KeeperError } from "../../client/errors.ts";
 import { trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, HistoryQuery } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
-import { checkParents } from "../../subtree/undo/check-parents.ts";
-import { addToPlan, dropReachedCounters, emptyPlan, type UndoPlan } from "../../subtree/undo/undo-plan.ts";
-import { type Raise, scheduleUndo } from "../../subtree/undo/undo-schedule.ts";
-import { batchesOf, StalePlanError, UndoWriter } from "../../subtree/undo/undo-writer.ts";
-import { CommandError, ShellExit } from "../shell/command-error.ts";
+import { CliError, CliExit } from "../frame/cli-error.ts";
 import { stepProgress } from "../step-progress.ts";
 import { applyRedactions } from "./apply-redactions.ts";
 import type { HistoricalOptions } from "./historical-args.ts";
@@ -38,9 +38,9 @@ export async function undo(
     console.out(isJson ? JSON.stringify({ type: "result", applied, conflicts, text }) : text);
   if (conflicts > 0 && (count === 0 || !options.partial)) {
     const advice = count > 0 ? " Add --partial to undo the rest." : "";
-    throw new CommandError(
+    throw new CliError(
       `${UNCHANGED}, because of ${counted(conflicts, "conflict")}.${advice}`,
-      ShellExit.failed,
+      CliExit.failed,
       "CONFLICT",
     );
   }
@@ -48,7 +48,7 @@ export async function undo(
   if (options.dryRun) return finish(0, `${UNCHANGED}, because of --dry-run.`);
   if (client === undefined) {
     const text = `${UNCHANGED}, because a data directory is only read. Add --server HOST:PORT to make these changes there.`;
-    if (options.yes) throw new CommandError(text);
+    if (options.yes) throw new CliError(text);
     return finish(0, text);
   }
   const [early, late] = [batchesOf(schedule.early, client), batchesOf(schedule.late, client)];
@@ -134,9 +134,9 @@ function resumeAdvice({ zxid }: HistoryQuery, { range }: UndoPlan): string {
 
 async function confirm(count: number, { prompt }: HistoricalContext): Promise<void> {
   if (prompt === undefined)
-    throw new CommandError(`${UNCHANGED}, because there is no terminal for a prompt. Add --yes to confirm.`);
+    throw new CliError(`${UNCHANGED}, because there is no terminal for a prompt. Add --yes to confirm.`);
   const reply = await prompt(`Make ${counted(count, "change")}? [y/N] `);
-  if (!/^y(es)?$/i.test(reply.trim())) throw new CommandError(`${UNCHANGED}.`);
+  if (!/^y(es)?$/i.test(reply.trim())) throw new CliError(`${UNCHANGED}.`);
 }
 
 /** Shows a bar on a terminal. Elsewhere a long undo prints a line for each tenth of its steps. */
@@ -165,7 +165,7 @@ function failureOf(
   { applied, hasWritten }: UndoWriter,
   total: number,
   resume: string,
-): CommandError {
+): CliError {
   const isRejected = error instanceof KeeperError;
   const isConflict = isRejected && ["BADVERSION", "NODEEXISTS", "NONODE", "NOTEMPTY"].includes(error.code);
   const cause = isConflict ? new StalePlanError(error.path) : (error as Error);
@@ -175,14 +175,14 @@ function failureOf(
     const text = hasWritten
       ? `Only ${made}: ${cause.message}. ${next}`
       : `${UNCHANGED}: ${cause.message}. Run undo again.`;
-    return new CommandError(text, ShellExit.failed, "CONFLICT");
+    return new CliError(text, CliExit.failed, "CONFLICT");
   }
   const known = hasWritten ? `Only ${made}. ${next}` : `${UNCHANGED}.`;
   const outcome = isRejected ? known : `At least ${made}, and more may have been. ${next}`;
-  return new CommandError(`${cause.message}\n${outcome}`, ShellExit.failed, (error as KeeperError).code);
+  return new CliError(`${cause.message}\n${outcome}`, CliExit.failed, (error as KeeperError).code);
 }
 
-/** @throws CommandError if restored sequential children are left with a counter that is too low */
+/** @throws CliError if restored sequential children are left with a counter that is too low */
 function reportCounters({ failedRaises, applied }: UndoWriter, context: HistoricalContext): void {
   for (const { path, counter } of failedRaises) {
     const text = `The sequence counter of ${path} could not be raised to ${counter}. That needs the permissions CREATE and DELETE on it, and for a large counter ADMIN and a Menagerie leader`;
@@ -190,9 +190,9 @@ function reportCounters({ failedRaises, applied }: UndoWriter, context: Historic
   }
   const essential = failedRaises.find(({ isEssential }) => isEssential);
   if (essential === undefined) return;
-  throw new CommandError(
+  throw new CliError(
     `The undo made ${counted(applied, "change")}, but new sequential children of ${essential.path} may sort before the restored ones or collide with them. Repeat it with those permissions.`,
-    ShellExit.failed,
+    CliExit.failed,
     "CONFLICT",
   );
 }

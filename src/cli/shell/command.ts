@@ -1,11 +1,11 @@
 import type { WatchCallback } from "../../client/types.ts";
-import type { Painter } from "./output/painter.ts";
+import type { Painter } from "../print/painter.ts";
+import type { CommandClient } from "../session/command-client.ts";
 import type { OptionTable, ParsedArgs } from "./parsing/option-parser.ts";
-import type { ShellClient } from "./session/shell-client.ts";
 import type { ShellControl } from "./shell-control.ts";
 
 /** What a command is given when it runs. */
-export interface CommandContext<Client = ShellClient> {
+export interface CommandContext<Client = CommandClient> {
   readonly client: Client;
   readonly shell: ShellControl;
   /** Prints a line on standard output. It does nothing with `--json`, which prints the command's result instead. */
@@ -35,7 +35,7 @@ export interface ShellCommand {
   readonly isLegacyArg?: (arg: string) => boolean;
   /**
    * Runs the command. With `--json` its result is printed, unless that is undefined.
-   * @throws `CommandError` or a client error. A client error is printed in Apache's wording with the path of the failed
+   * @throws `CliError` or a client error. A client error is printed in Apache's wording with the path of the failed
    *   call. To show a different path, the command must catch it.
    */
   run(args: ParsedArgs, context: CommandContext): Promise<unknown>;

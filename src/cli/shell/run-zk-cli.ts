@@ -1,17 +1,17 @@
 import { connectLazily } from "../../client/connect.ts";
 import { ZooKeeperError } from "../../client/errors.ts";
 import type { ConnectOptions } from "../../client/options.ts";
+import { CliError, CliExit } from "../frame/cli-error.ts";
+import { terminalPrompt } from "../frame/terminal-prompt.ts";
 import { type Output, processOutput } from "../output.ts";
-import { CommandError, ShellExit } from "./command-error.ts";
-import { plainConsole } from "./output/console.ts";
+import { plainConsole } from "../print/console.ts";
+import { painter } from "../print/painter.ts";
+import type { OpenClient } from "../session/connection.ts";
 import { eventLines, stateEvent } from "./output/event-text.ts";
-import { painter } from "./output/painter.ts";
 import { type ProgramArguments, readArguments } from "./parsing/program-arguments.ts";
 import { awaitConnection } from "./session/await-connection.ts";
 import { clientSettings } from "./session/client-settings.ts";
-import type { OpenClient } from "./session/connection.ts";
 import { Shell, type ShellOptions } from "./shell.ts";
-import { terminalPrompt } from "./terminal/terminal-prompt.ts";
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -54,16 +54,16 @@ export async function runZkCli(
     if (parsed.isHelp) return await showHelp(streams.output);
     return await runShell(parsed, variables, streams, access);
   } catch (error) {
-    if (!(error instanceof CommandError || error instanceof ZooKeeperError)) throw error;
+    if (!(error instanceof CliError || error instanceof ZooKeeperError)) throw error;
     streams.output.err(`${error.message}\n`);
-    return error instanceof CommandError ? error.exitCode : ShellExit.failed;
+    return error instanceof CliError ? error.exitCode : CliExit.failed;
   }
 }
 
 async function showHelp(output: Output): Promise<number> {
   const { helpText } = await import("./output/help-text.ts");
   output.out(helpText());
-  return ShellExit.ok;
+  return CliExit.ok;
 }
 
 async function runShell(

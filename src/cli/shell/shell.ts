@@ -2,22 +2,22 @@ import type { WatchMode } from "../../client/call-options.ts";
 import { parseConnectTarget } from "../../client/connect-string.ts";
 import type { ConnectOptions } from "../../client/options.ts";
 import type { WatchKind } from "../../client/types.ts";
+import { CliError, CliExit } from "../frame/cli-error.ts";
 import type { HistoricalContext } from "../history/historical-context.ts";
 import { HISTORY_COMMANDS, type HistoryCommandName, isHistorical } from "../history/usage.ts";
+import type { Console } from "../print/console.ts";
+import type { Painter } from "../print/painter.ts";
+import { type OpenClient, ShellConnection } from "../session/connection.ts";
+import { guardedClient } from "../session/guarded-client.ts";
 import type { CommandContext, ShellCommand } from "./command.ts";
-import { CommandError, ShellExit } from "./command-error.ts";
 import { COMMANDS, type CommandRow, commandNamed, historicalRow, WRITE_COMMANDS } from "./command-table.ts";
 import { adviceFor, isLibraryName, withQuotedData } from "./output/advice.ts";
-import type { Console } from "./output/console.ts";
 import { commandError } from "./output/error-text.ts";
 import { eventLines, type ShellEvent } from "./output/event-text.ts";
-import type { Painter } from "./output/painter.ts";
 import { synopsis, usageLines } from "./output/usage.ts";
 import { parseOptions } from "./parsing/option-parser.ts";
 import { takeJson } from "./parsing/program-arguments.ts";
 import { tokenize } from "./parsing/tokenize.ts";
-import { type OpenClient, ShellConnection } from "./session/connection.ts";
-import { guardedClient } from "./session/guarded-client.ts";
 import type { OtherSession, ShellControl } from "./shell-control.ts";
 import { LineHistory } from "./terminal/line-history.ts";
 
@@ -48,7 +48,7 @@ export class Shell implements ShellControl {
   #isUntried = true;
   #signal: AbortSignal = new AbortController().signal;
   /** The exit code of the last command. */
-  exitCode: number = ShellExit.ok;
+  exitCode: number = CliExit.ok;
   /** True once `quit` has run. */
   hasQuit = false;
   printsEvents = true;
@@ -103,7 +103,7 @@ export class Shell implements ShellControl {
     try {
       const redone = await this.#run(plain, isJson);
       if (this.hasQuit) this.exitCode = before;
-      else if (!redone) this.exitCode = ShellExit.ok;
+      else if (!redone) this.exitCode = CliExit.ok;
     } catch (error) {
       const known = commandError(error);
       if (known === undefined) throw error;
@@ -120,9 +120,9 @@ export class Shell implements ShellControl {
     if (row === undefined) throw this.#unknown(name, isJson);
     const { droppedOptions = [] } = this.#options;
     if (droppedOptions.length > 0 && WRITE_COMMANDS.has(row.name))
-      throw new CommandError(
+      throw new CliError(
         `${row.name} was not run, because this option was not understood: ${droppedOptions.join(" ")}`,
-        ShellExit.failed,
+        CliExit.failed,
         "UNKNOWN_OPTION",
       );
     const command = await row.load();
@@ -144,7 +144,7 @@ export class Shell implements ShellControl {
     isJson: boolean,
   ): Promise<void> {
     const parsed = parseOptions(args, command.options);
-    if (parsed.args.length < command.argsMin) throw new CommandError(synopsis(row, command));
+    if (parsed.args.length < command.argsMin) throw new CliError(synopsis(row, command));
     const value = await command.run(parsed, this.#context(row, isJson));
     if (!isJson) this.#nameIgnored(row, command, args, parsed.args);
     if (isJson && value !== undefined) this.#options.console.out(JSON.stringify(value));
@@ -175,10 +175,10 @@ export class Shell implements ShellControl {
     return this.#isUntried && this.#connection?.state === "authFailed";
   }
 
-  #unknown(name: string, isJson: boolean): CommandError {
+  #unknown(name: string, isJson: boolean): CliError {
     // The usage would bury the hint that follows for a name from a client library.
     if (!isJson && !isLibraryName(name)) for (const line of usageLines()) this.#options.console.err(line);
-    return new CommandError(`Command not found: Command not found ${name}`, ShellExit.unknownCommand);
+    return new CliError(`Command not found: Command not found ${name}`, CliExit.unknownCommand);
   }
 
   #notConnected(isJson: boolean): void {
@@ -188,7 +188,7 @@ export class Shell implements ShellControl {
     if (!isJson) this.#options.console.err("Try: connect");
   }
 
-  #printError({ message, code, exitCode }: CommandError, isJson: boolean): void {
+  #printError({ message, code, exitCode }: CliError, isJson: boolean): void {
     const { console, paint } = this.#options;
     if (isJson)
       console.err(JSON.stringify({ error: { message, ...(code === undefined ? {} : { code }), exitCode } }));
@@ -196,7 +196,7 @@ export class Shell implements ShellControl {
   }
 
   /** Prints a suggested correction after Apache's error message. */
-  async #advise(error: CommandError, line: readonly string[]): Promise<void> {
+  async #advise(error: CliError, line: readonly string[]): Promise<void> {
     const { console } = this.#options;
     const client = this.#connection?.client;
     const exists = async (path: string): Promise<boolean> => (await client?.exists(path)) !== null;
@@ -276,7 +276,7 @@ export class Shell implements ShellControl {
   async help(name: string | undefined): Promise<readonly string[]> {
     if (name === undefined) return usageLines();
     const row = commandNamed(name);
-    if (row === undefined) throw new CommandError(`There is no command "${name}"`, ShellExit.unknownCommand);
+    if (row === undefined) throw new CliError(`There is no command "${name}"`, CliExit.unknownCommand);
     const lines = synopsis({ ...row, listsOptions: true }, await row.load())
       .trimEnd()
       .split("\n");

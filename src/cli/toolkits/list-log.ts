@@ -7,7 +7,7 @@ import { EntryFilter } from "../../tools/toolkits/entry-filter.ts";
 import { decodeRecord, RawLog } from "../../tools/toolkits/raw-log.ts";
 import { ToolkitError } from "../../tools/toolkits/toolkit.ts";
 import type { Output } from "../output.ts";
-import { dataJson } from "../shell/output/data-text.ts";
+import { dataJson } from "../print/data-text.ts";
 import { aclTexts, entryLine, isoTime, type ListingFields, type ListingOptions } from "./entry-line.ts";
 
 /** `menagerie log`: prints one line for each operation in txn logs. Returns 1 if any of them is damaged. */

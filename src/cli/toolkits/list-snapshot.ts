@@ -6,7 +6,7 @@ import { EntryFilter } from "../../tools/toolkits/entry-filter.ts";
 import { readSnapshotFile } from "../../tools/toolkits/snapshot-file.ts";
 import { ToolkitError } from "../../tools/toolkits/toolkit.ts";
 import type { Output } from "../output.ts";
-import { dataJson } from "../shell/output/data-text.ts";
+import { dataJson } from "../print/data-text.ts";
 import { aclTexts, entryLine, isoTime, type ListingFields, type ListingOptions } from "./entry-line.ts";
 
 /** The options of `menagerie snapshot`. */

@@ -5,12 +5,12 @@ import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { ConnectionFlags } from "../frame/flags.ts";
+import { painter } from "../print/painter.ts";
+import { ShellConnection } from "../session/connection.ts";
+import { guardedClient } from "../session/guarded-client.ts";
 import type { CommandContext, ShellCommand } from "../shell/command.ts";
 import { commandError } from "../shell/output/error-text.ts";
-import { painter } from "../shell/output/painter.ts";
 import { type ShellOptionValues, toParsedArgs } from "../shell/parsing/option-parser.ts";
-import { ShellConnection } from "../shell/session/connection.ts";
-import { guardedClient } from "../shell/session/guarded-client.ts";
 import { plainWording } from "./plain-wording.ts";
 
 /** The session timeout, and how long a command waits for a connection. */

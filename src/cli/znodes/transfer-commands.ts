@@ -1,11 +1,11 @@
-import { isMasked } from "../../subtree/acl-entry.ts";
-import { readSubtree } from "../../subtree/export.ts";
+import { isMasked } from "../../actions/acl-entry.ts";
+import { readSubtree } from "../../actions/export/export.ts";
 import { CliError } from "../frame/cli-error.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { ConnectionFlags } from "../frame/flags.ts";
+import { checkPath } from "../frame/path-check.ts";
+import { progressBar } from "../print/progress-bar.ts";
 import { decodeExport, writeExport } from "../shell/commands/import.ts";
-import { progressBar } from "../shell/output/progress-bar.ts";
-import { checkPath } from "../shell/parsing/path-check.ts";
 import { type SessionContext, type SessionFlags, withSession } from "./session.ts";
 import { readFileOrInput } from "./write-commands.ts";
 

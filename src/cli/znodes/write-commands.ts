@@ -1,4 +1,6 @@
 import { readFile } from "node:fs/promises";
+import { isServerPath } from "../../actions/export/export.ts";
+import { walk } from "../../actions/walk/walk.ts";
 import { inParallel } from "../../base/concurrency.ts";
 import { formatAcl, OPEN_ACL, parseAcl } from "../../client/acl.ts";
 import type { CreateMode } from "../../client/call-options.ts";
@@ -6,15 +8,13 @@ import { KeeperError } from "../../client/errors.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { parentOf } from "../../protocol/path.ts";
 import type { ACL } from "../../protocol/records/data.ts";
-import { isServerPath } from "../../subtree/export.ts";
-import { walk } from "../../subtree/walk.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import type { Invocation, ProgramContext } from "../frame/definition.ts";
+import { checkPath } from "../frame/path-check.ts";
+import { progressBar } from "../print/progress-bar.ts";
+import { statJson } from "../print/stat-text.ts";
 import { deleteAll } from "../shell/commands/delete-all.ts";
 import { getAcl as shellGetAcl } from "../shell/commands/get-acl.ts";
-import { progressBar } from "../shell/output/progress-bar.ts";
-import { statJson } from "../shell/output/stat-text.ts";
-import { checkPath } from "../shell/parsing/path-check.ts";
 import { runShellCommand, type SessionContext, type SessionFlags, withSession } from "./session.ts";
 
 export interface SetFlags extends SessionFlags {

@@ -3,6 +3,10 @@
  * use nothing of Node. Times are milliseconds since 1970. Session ids and zxids are hexadecimal, with `0x`.
  */
 
+import type { ExportedZnode } from "../../actions/export/export-format.ts";
+import type { ImportCounts } from "../../actions/import/import-plan.ts";
+import type { Existing, RejectedWrite } from "../../actions/import/import-target.ts";
+import type { WalkStep } from "../../actions/walk/walk-step.ts";
 import type { ValuePreview } from "../../admin/value-preview.ts";
 import type {
   EnsembleTraffic,
@@ -13,11 +17,6 @@ import type {
   SessionList,
 } from "../../monitor/types.ts";
 import type { ChangeLine, HistoryLine } from "../../protocol/history.ts";
-
-import type { ExportedZnode } from "../../subtree/export-format.ts";
-import type { ImportCounts } from "../../subtree/import-plan.ts";
-import type { Existing, RejectedWrite } from "../../subtree/import-target.ts";
-import type { WalkStep } from "../../subtree/walk-step.ts";
 import type { TreeAnswers, TreePieces } from "./tree-api.ts";
 
 /** Every call carries this header, which a page of another site cannot send. Its value is the sign-in token or `-`. */

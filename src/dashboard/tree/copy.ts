@@ -1,9 +1,9 @@
+import { deleteCopied } from "../../actions/delete-copied.ts";
+import { isServerPath, type ReadZnode, readInSteps } from "../../actions/export/export.ts";
+import { clientTarget } from "../../actions/import/client-target.ts";
+import { applyImport, planImport } from "../../actions/import/import-plan.ts";
 import type { Client } from "../../client/index.ts";
 import { parentOf } from "../../protocol/path.ts";
-import { clientTarget } from "../../subtree/client-target.ts";
-import { deleteCopied } from "../../subtree/delete-copied.ts";
-import { isServerPath, type ReadZnode, readInSteps } from "../../subtree/export.ts";
-import { applyImport, planImport } from "../../subtree/import-plan.ts";
 import { absence, CallRejectedError } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import { type CopyProgress, EXAMPLES_MAX } from "../shared/tree-api.ts";

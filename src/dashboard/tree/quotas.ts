@@ -1,7 +1,4 @@
-import type { Client } from "../../client/index.ts";
-import { QUOTA_PATH } from "../../protocol/path.ts";
-import { NO_QUOTA, parseQuota } from "../../protocol/quota-text.ts";
-import { isServerPath } from "../../subtree/export.ts";
+import { isServerPath } from "../../actions/export/export.ts";
 import {
   createQuota,
   limitsPath,
@@ -9,7 +6,10 @@ import {
   quotaBelow,
   removeQuota,
   statsPath,
-} from "../../subtree/quota.ts";
+} from "../../actions/quota.ts";
+import type { Client } from "../../client/index.ts";
+import { QUOTA_PATH } from "../../protocol/path.ts";
+import { NO_QUOTA, parseQuota } from "../../protocol/quota-text.ts";
 import { absence, CallRejectedError } from "../failure.ts";
 import type { Quota, QuotaLimits } from "../shared/api.ts";
 

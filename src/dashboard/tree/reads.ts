@@ -1,8 +1,8 @@
+import { type WidthLimit, withData } from "../../actions/walk/paced-walk.ts";
 import { nextTurn } from "../../base/pacing.ts";
 import { type Client, formatAcl, type GetResult, type Stat } from "../../client/index.ts";
 import { validatePath } from "../../protocol/path.ts";
 import { zxidText } from "../../protocol/zxid.ts";
-import { type WidthLimit, withData } from "../../subtree/paced-walk.ts";
 import { absence, CallRejectedError } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import type { Answers, StatResult, Znode, ZnodeStat } from "../shared/api.ts";

@@ -1,14 +1,14 @@
 // Restores a znode or a subtree with the plan, the schedule and the writer of `menagerie undo`.
 
 import { createHash } from "node:crypto";
+import { checkParents } from "../../actions/undo/check-parents.ts";
+import { addToPlan, dropReachedCounters, emptyPlan, type UndoPlan } from "../../actions/undo/undo-plan.ts";
+import { scheduleUndo } from "../../actions/undo/undo-schedule.ts";
+import { batchesOf, StalePlanError, UndoWriter } from "../../actions/undo/undo-writer.ts";
 import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
 import type { Client } from "../../client/index.ts";
 import type { ChangeLine, StepLine } from "../../protocol/history.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
-import { checkParents } from "../../subtree/undo/check-parents.ts";
-import { addToPlan, dropReachedCounters, emptyPlan, type UndoPlan } from "../../subtree/undo/undo-plan.ts";
-import { scheduleUndo } from "../../subtree/undo/undo-schedule.ts";
-import { batchesOf, StalePlanError, UndoWriter } from "../../subtree/undo/undo-writer.ts";
 import { CallRejectedError, failureOf } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import type { Pieces } from "../shared/api.ts";

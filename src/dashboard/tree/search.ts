@@ -1,7 +1,7 @@
+import { pacedWalk, withData } from "../../actions/walk/paced-walk.ts";
+import type { WalkStep } from "../../actions/walk/walk-step.ts";
 import type { Client } from "../../client/index.ts";
 import { nameOf } from "../../protocol/path.ts";
-import { pacedWalk, withData } from "../../subtree/paced-walk.ts";
-import type { WalkStep } from "../../subtree/walk-step.ts";
 import { bufferOf, LISTABLE } from "./reads.ts";
 
 /**

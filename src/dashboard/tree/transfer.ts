@@ -1,9 +1,9 @@
+import { readInSteps } from "../../actions/export/export.ts";
+import type { ExportedZnode } from "../../actions/export/export-format.ts";
+import { clientTarget } from "../../actions/import/client-target.ts";
+import { decide, type ImportCounts } from "../../actions/import/import-plan.ts";
+import type { WalkStep } from "../../actions/walk/walk-step.ts";
 import type { Client } from "../../client/index.ts";
-import { clientTarget } from "../../subtree/client-target.ts";
-import { readInSteps } from "../../subtree/export.ts";
-import type { ExportedZnode } from "../../subtree/export-format.ts";
-import { decide, type ImportCounts } from "../../subtree/import-plan.ts";
-import type { WalkStep } from "../../subtree/walk-step.ts";
 import { LISTABLE } from "./reads.ts";
 
 /** The znodes of an export, without the Stats that the pages do not need. */

@@ -1,11 +1,11 @@
+import { isMasked, splitAclEntry } from "../../actions/acl-entry.ts";
+import { isExported, isServerPath } from "../../actions/export/export.ts";
+import { pacedWalk } from "../../actions/walk/paced-walk.ts";
+import { aclFromEntries } from "../../actions/znode-values.ts";
 import { inParallel } from "../../base/concurrency.ts";
 import type { ACL, Client } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { zxidText } from "../../protocol/zxid.ts";
-import { isMasked, splitAclEntry } from "../../subtree/acl-entry.ts";
-import { isExported, isServerPath } from "../../subtree/export.ts";
-import { pacedWalk } from "../../subtree/paced-walk.ts";
-import { aclFromEntries } from "../../subtree/znode-values.ts";
 import { CallRejectedError } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import { PATHS_MAX } from "../shared/api.ts";

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import type { ExportedZnode } from "../../../src/actions/export/export-format.ts";
+import { clientTarget } from "../../../src/actions/import/client-target.ts";
+import { applyImport, planImport } from "../../../src/actions/import/import-plan.ts";
 import { type Client, connect } from "../../../src/client/index.ts";
-import { clientTarget } from "../../../src/subtree/client-target.ts";
-import type { ExportedZnode } from "../../../src/subtree/export-format.ts";
-import { applyImport, planImport } from "../../../src/subtree/import-plan.ts";
 import { type Subject, startSubject } from "../../support/servers/apache.ts";
 
 /** An import relies on how a server checks and rolls back a multi. */

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { expect } from "vitest";
 import type { Rng } from "../../../src/base/ports.ts";
-import { dataFromJson } from "../../../src/cli/shell/output/data-text.ts";
+import { dataFromJson } from "../../../src/cli/print/data-text.ts";
 import { formatAcl } from "../../../src/client/index.ts";
 import type { HistoryReader } from "../../../src/history/history-reader.ts";
 import { runQuery } from "../../../src/history/queries/run-query.ts";

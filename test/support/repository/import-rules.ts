@@ -25,13 +25,13 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
   admin: ["base", "protocol", "core"],
   history: ["base", "protocol", "core", "storage"],
   backup: ["base", "protocol", "core", "storage", "history"],
-  "http-api": ["base", "protocol", "admin", "client"],
+  "http-api": ["base", "protocol", "admin", "client", "actions"],
   server: [...BELOW_SERVER, "dashboard", "http-api", "client"],
   tools: [...BELOW_SERVER, "server", "client", "recipes", "monitor"],
   monitor: ["base", "protocol", "core", "transport", "admin", "client"],
-  dashboard: ["base", "protocol", "core", "transport", "admin", "client", "subtree", "monitor"],
+  dashboard: ["base", "protocol", "core", "transport", "admin", "client", "actions", "monitor"],
   client: ["base", "protocol", "transport"],
-  subtree: ["base", "protocol", "client"],
+  actions: ["base", "protocol", "client"],
   recipes: ["base", "protocol", "client"],
   testing: [
     "base",
@@ -50,7 +50,7 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
     "server",
     "client",
     "recipes",
-    "subtree",
+    "actions",
     "monitor",
     "dashboard",
     "testing",
@@ -80,7 +80,7 @@ const MAY_IMPORT_IN_STORAGE: Record<string, readonly string[]> = {
   repair: ["directory", "log", "recovery"],
 };
 
-const NO_THIRD_PARTY = new Set(["base", "protocol", "core", "client", "recipes", "subtree"]);
+const NO_THIRD_PARTY = new Set(["base", "protocol", "core", "client", "recipes", "actions"]);
 
 /** Which files may use a Node module that the others may not. */
 const NODE_MODULE_HOMES: readonly { readonly modules: RegExp; readonly homes: RegExp }[] = [
@@ -166,11 +166,11 @@ function breachOf(
     else if (other !== layer && !allowed.includes(other))
       out.push(`${path}: ${layer} must not import ${other} (${target})`);
     if (
-      (layer === "recipes" || layer === "subtree") &&
+      (layer === "recipes" || layer === "actions") &&
       other === "client" &&
       target !== "src/client/index.ts"
     ) {
-      out.push(`${path}: recipes and subtree use the public client only, not ${target}`);
+      out.push(`${path}: recipes and actions use the public client only, not ${target}`);
     }
     const [folder, otherFolder] = [storageFolderOf(path), storageFolderOf(target)];
     if (folder !== undefined && otherFolder !== undefined && folder !== otherFolder) {

@@ -8,7 +8,7 @@ import { indentJson, indentXml } from "../../../dashboard-ui/values/indent.ts";
 import { javaStrings } from "../../../dashboard-ui/values/java-strings.ts";
 import { timeSlots, valuesIn } from "../../../dashboard-ui/values/series.ts";
 import { viewsOf } from "../../../dashboard-ui/values/views.ts";
-import { exportLines, readExport } from "../../../src/subtree/export-file.ts";
+import { exportLines, readExport } from "../../../src/actions/export/export-file.ts";
 
 test("any bytes can be viewed, and pass through the editor unchanged", () => {
   const texts = fc

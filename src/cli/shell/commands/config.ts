@@ -1,8 +1,8 @@
 import { formatAddress } from "../../../client/connect-string.ts";
 import { CONFIG_PATH } from "../../../protocol/path.ts";
+import { statJson, statLines } from "../../print/stat-text.ts";
 import type { ShellCommand } from "../command.ts";
 import { commandError } from "../output/error-text.ts";
-import { statJson, statLines } from "../output/stat-text.ts";
 
 /** `config [-c] [-w] [-s]`: prints the ensemble's configuration, which is empty on a standalone server. */
 export const config: ShellCommand = {

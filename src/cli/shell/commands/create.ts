@@ -3,12 +3,12 @@ import type { CreateMode } from "../../../client/call-options.ts";
 import { KeeperError } from "../../../client/errors.ts";
 import { TTL_MS_MAX } from "../../../protocol/ephemeral-owner.ts";
 import type { ACL } from "../../../protocol/records/data.ts";
+import { CliError, CliExit } from "../../frame/cli-error.ts";
+import { checkPath } from "../../frame/path-check.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
-import { CommandError, ShellExit } from "../command-error.ts";
 import { readAcl } from "../output/acl-text.ts";
 import { errorText, keeperErrorCode } from "../output/error-text.ts";
 import type { ParsedArgs } from "../parsing/option-parser.ts";
-import { checkPath } from "../parsing/path-check.ts";
 
 /** `create [-s] [-e] [-c] [-t ttl] path [data] [acl]`: creates a znode. If `data` is omitted, its data is null. */
 export const create: ShellCommand = {
@@ -51,16 +51,14 @@ export const create: ShellCommand = {
 function rejectEmptyAcl(acl: readonly ACL[], context: CommandContext): void {
   if (acl.length > 0) return;
   context.err(keeperErrorCode("INVALIDACL"));
-  throw new CommandError(errorText("INVALIDACL", "null"), ShellExit.failed, "INVALIDACL");
+  throw new CliError(errorText("INVALIDACL", "null"), CliExit.failed, "INVALIDACL");
 }
 
 function readMode(args: ParsedArgs): { readonly mode: CreateMode; readonly ttlMs: number | undefined } {
   const [isEphemeral, isSequential, isContainer] = [args.has("e"), args.has("s"), args.has("c")];
   const ttlText = args.value("t");
   if (isContainer && (isEphemeral || isSequential)) {
-    throw new CommandError(
-      "-c cannot be combined with -s or -e. Containers cannot be ephemeral or sequential.",
-    );
+    throw new CliError("-c cannot be combined with -s or -e. Containers cannot be ephemeral or sequential.");
   }
   const ttlMs = ttlText === undefined ? undefined : readTtl(ttlText);
   if (ttlMs === undefined) {
@@ -68,14 +66,14 @@ function readMode(args: ParsedArgs): { readonly mode: CreateMode; readonly ttlMs
     const duration = isEphemeral ? "ephemeral" : "persistent";
     return { mode: isSequential ? `${duration}-sequential` : duration, ttlMs };
   }
-  if (isEphemeral) throw new CommandError("TTLs cannot be used with Ephemeral znodes");
-  if (isContainer) throw new CommandError("TTLs cannot be used with Container znodes");
+  if (isEphemeral) throw new CliError("TTLs cannot be used with Ephemeral znodes");
+  if (isContainer) throw new CliError("TTLs cannot be used with Container znodes");
   if (ttlMs <= 0 || ttlMs > TTL_MS_MAX)
-    throw new CommandError(`ttl must be positive and cannot be larger than: ${TTL_MS_MAX}`);
+    throw new CliError(`ttl must be positive and cannot be larger than: ${TTL_MS_MAX}`);
   return { mode: isSequential ? "persistent-sequential-ttl" : "persistent-ttl", ttlMs };
 }
 
 function readTtl(text: string): number {
-  if (!/^[+-]?\d{1,19}$/.test(text)) throw new CommandError("-t argument must be a long value");
+  if (!/^[+-]?\d{1,19}$/.test(text)) throw new CliError("-t argument must be a long value");
   return Number(text);
 }

@@ -1,15 +1,15 @@
+import { type WalkEntry, walk } from "../../../actions/walk/walk.ts";
 import { inParallel } from "../../../base/concurrency.ts";
 import { REMOVE_SUBTREE } from "../../../client/bulk/remove-subtree.ts";
 import { KeeperError } from "../../../client/errors.ts";
 import { type DeleteOp, op } from "../../../client/operations.ts";
 import { parentOf } from "../../../protocol/path.ts";
-import { type WalkEntry, walk } from "../../../subtree/walk.ts";
+import { CliError } from "../../frame/cli-error.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { progressBar } from "../../print/progress-bar.ts";
+import type { CommandClient } from "../../session/command-client.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
-import { CommandError } from "../command-error.ts";
-import { progressBar } from "../output/progress-bar.ts";
 import type { ParsedArgs } from "../parsing/option-parser.ts";
-import { checkPath } from "../parsing/path-check.ts";
-import type { ShellClient } from "../session/shell-client.ts";
 
 const BATCH_DEFAULT = 1000;
 /** More would only make the server apply many batches in one turn, while its other clients wait. */
@@ -29,7 +29,7 @@ export const deleteAll: ShellCommand = {
 /** Implements `deleteall` and `rmr`. */
 export async function removeSubtree(args: ParsedArgs, context: CommandContext): Promise<unknown> {
   const text = args.value("b") ?? String(BATCH_DEFAULT);
-  if (!/^[+-]?\d{1,9}$/.test(text)) throw new CommandError("-b argument must be an int value");
+  if (!/^[+-]?\d{1,9}$/.test(text)) throw new CliError("-b argument must be an int value");
   const root = checkPath(args.args[0]!);
   const operationsMax = Math.max(1, Number(text));
   const removed = await removeAtomically(context.client, root, operationsMax);
@@ -84,7 +84,7 @@ function subtreesOfOneBatch(met: ReadonlyMap<string, WalkEntry>, znodesMax: numb
 }
 
 /** Returns how many znodes were deleted. After a failure the ordinary calls take over, and report as Apache does. */
-async function removeAtomically(client: ShellClient, path: string, znodesMax: number): Promise<number> {
+async function removeAtomically(client: CommandClient, path: string, znodesMax: number): Promise<number> {
   try {
     return await client[REMOVE_SUBTREE](path, znodesMax);
   } catch (error) {
@@ -96,7 +96,7 @@ async function removeAtomically(client: ShellClient, path: string, znodesMax: nu
 /**
  * Deletes a batch atomically and returns whether it succeeded. A single znode that is already gone counts as deleted.
  */
-async function removeBatch(client: ShellClient, operations: readonly DeleteOp[]): Promise<boolean> {
+async function removeBatch(client: CommandClient, operations: readonly DeleteOp[]): Promise<boolean> {
   try {
     if (operations.length === 1) await client.delete(operations[0]!.path);
     else await client.multi(operations);

@@ -1,6 +1,6 @@
+import { checkPath } from "../../frame/path-check.ts";
 import type { ShellCommand } from "../command.ts";
 import { isVersionArg } from "../parsing/legacy-args.ts";
-import { checkPath } from "../parsing/path-check.ts";
 import { readVersion } from "../parsing/versions.ts";
 
 /** `delete [-v version] path`: deletes a znode. The 3.4 syntax `delete path version` also checks the version. */

@@ -1,12 +1,16 @@
 import { existsSync } from "node:fs";
-import { readSubtree } from "../../../subtree/export.ts";
-import { absolutePath, type ExportedZnode, type SubtreeExport } from "../../../subtree/export-format.ts";
-import { byCodeUnit } from "../../../subtree/walk.ts";
-import { dataOf, isSameData } from "../../../subtree/znode-values.ts";
+import { readSubtree } from "../../../actions/export/export.ts";
+import {
+  absolutePath,
+  type ExportedZnode,
+  type SubtreeExport,
+} from "../../../actions/export/export-format.ts";
+import { byCodeUnit } from "../../../actions/walk/walk.ts";
+import { dataOf, isSameData } from "../../../actions/znode-values.ts";
+import { CliError } from "../../frame/cli-error.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { dataText } from "../../print/data-text.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
-import { CommandError } from "../command-error.ts";
-import { dataText } from "../output/data-text.ts";
-import { checkPath } from "../parsing/path-check.ts";
 import { readExport } from "./import.ts";
 
 interface Difference {
@@ -34,9 +38,7 @@ export const diff: ShellCommand = {
     for (const difference of differences) print(difference, path, args.has("d"), context);
     if (context.isJson) context.emit({ path, other, differences });
     if (differences.length > 0)
-      throw new CommandError(
-        `${differences.length} ${differences.length === 1 ? "difference" : "differences"}`,
-      );
+      throw new CliError(`${differences.length} ${differences.length === 1 ? "difference" : "differences"}`);
     context.out("No differences");
     return undefined;
   },
@@ -45,7 +47,7 @@ export const diff: ShellCommand = {
 async function readOther(other: string, path: string, context: CommandContext): Promise<SubtreeExport> {
   if (existsSync(other)) return readExport(other);
   if (!/^[^/\s]+:\d+/.test(other))
-    throw new CommandError(
+    throw new CliError(
       `"${other}" is neither a file nor host:port: export a subtree first, or name a server`,
     );
   const session = await context.shell.openOther(other);

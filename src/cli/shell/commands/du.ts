@@ -1,10 +1,10 @@
+import { levelOrder, walk } from "../../../actions/walk/walk.ts";
 import { inParallel } from "../../../base/concurrency.ts";
 import { parentOf } from "../../../protocol/path.ts";
-import { levelOrder, walk } from "../../../subtree/walk.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { byteCount } from "../../print/byte-count.ts";
 import type { ShellCommand } from "../command.ts";
-import { byteCount } from "../parsing/byte-count.ts";
 import { LEVELS_OPTION, readLevels } from "../parsing/levels.ts";
-import { checkPath } from "../parsing/path-check.ts";
 
 interface Usage {
   path: string;

@@ -1,11 +1,11 @@
 import { writeFile } from "node:fs/promises";
-import { isMasked } from "../../../subtree/acl-entry.ts";
-import { readSubtree } from "../../../subtree/export.ts";
-import { EXPORT_FORMAT } from "../../../subtree/export-format.ts";
+import { isMasked } from "../../../actions/acl-entry.ts";
+import { readSubtree } from "../../../actions/export/export.ts";
+import { EXPORT_FORMAT } from "../../../actions/export/export-format.ts";
+import { CliError } from "../../frame/cli-error.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { progressBar } from "../../print/progress-bar.ts";
 import type { ShellCommand } from "../command.ts";
-import { CommandError } from "../command-error.ts";
-import { progressBar } from "../output/progress-bar.ts";
-import { checkPath } from "../parsing/path-check.ts";
 
 /** `export path [file]`: writes a subtree as JSON to a file or to standard output. Ephemeral znodes are skipped. */
 export const exportTree: ShellCommand = {
@@ -32,7 +32,7 @@ export const exportTree: ShellCommand = {
     try {
       await writeFile(file, text);
     } catch (error) {
-      throw new CommandError(`cannot write ${file}: ${(error as Error).message}`);
+      throw new CliError(`cannot write ${file}: ${(error as Error).message}`);
     }
     context.out(`Exported ${exported.znodes.length} znodes of ${path} to ${file}`);
     return { path, file, znodes: exported.znodes.length };

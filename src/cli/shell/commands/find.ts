@@ -1,11 +1,11 @@
+import { levelOrder, walk } from "../../../actions/walk/walk.ts";
 import { inParallel } from "../../../base/concurrency.ts";
 import { nameOf } from "../../../protocol/path.ts";
-import { levelOrder, walk } from "../../../subtree/walk.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { dataText } from "../../print/data-text.ts";
+import type { CommandClient } from "../../session/command-client.ts";
 import type { ShellCommand } from "../command.ts";
-import { dataText } from "../output/data-text.ts";
 import { LEVELS_OPTION, readLevels } from "../parsing/levels.ts";
-import { checkPath } from "../parsing/path-check.ts";
-import type { ShellClient } from "../session/shell-client.ts";
 
 /** `find path [-name pattern] [-data text] [-L levels] [-e]`: prints the znodes that match all conditions. */
 export const find: ShellCommand = {
@@ -57,7 +57,7 @@ export function matchesGlob(pattern: string, name: string): boolean {
 }
 
 async function holds(
-  client: ShellClient,
+  client: CommandClient,
   path: string,
   text: string | undefined,
   isEphemeralOnly: boolean,

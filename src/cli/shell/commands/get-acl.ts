@@ -1,8 +1,8 @@
 import { formatAcl } from "../../../client/acl.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { statJson, statLines } from "../../print/stat-text.ts";
 import type { ShellCommand } from "../command.ts";
 import { aclLines } from "../output/acl-text.ts";
-import { statJson, statLines } from "../output/stat-text.ts";
-import { checkPath } from "../parsing/path-check.ts";
 import { LINEARIZABLE, readOptions } from "../parsing/read-options.ts";
 
 /** `getAcl [-s] [-l] path`: prints a znode's ACL, with two lines per entry. */

@@ -1,5 +1,5 @@
+import { checkPath } from "../../frame/path-check.ts";
 import type { ShellCommand } from "../command.ts";
-import { checkPath } from "../parsing/path-check.ts";
 import { LINEARIZABLE, readOptions } from "../parsing/read-options.ts";
 
 /** `getAllChildrenNumber [-l] path`: prints the number of descendants of a znode. */

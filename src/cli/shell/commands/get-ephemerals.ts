@@ -1,5 +1,5 @@
+import { checkPath } from "../../frame/path-check.ts";
 import { NO_OPTIONS, type ShellCommand } from "../command.ts";
-import { checkPath } from "../parsing/path-check.ts";
 
 /** `getEphemerals [path]`: prints this session's ephemeral znodes, optionally only those that start with `path`. */
 export const getEphemerals: ShellCommand = {

@@ -1,9 +1,9 @@
+import { checkPath } from "../../frame/path-check.ts";
+import { base64, dataJson, dataText } from "../../print/data-text.ts";
+import { hexDump } from "../../print/hex-dump.ts";
+import { statJson, statLines } from "../../print/stat-text.ts";
 import type { ShellCommand } from "../command.ts";
-import { base64, dataJson, dataText } from "../output/data-text.ts";
-import { hexDump } from "../output/hex-dump.ts";
-import { statJson, statLines } from "../output/stat-text.ts";
 import { isWatchArg } from "../parsing/legacy-args.ts";
-import { checkPath } from "../parsing/path-check.ts";
 import { LINEARIZABLE, readOptions } from "../parsing/read-options.ts";
 
 /** `get [-s] [-w] [-b] [-x] [-l] path`: prints a znode's data as text, base64 or a hex dump. */

@@ -1,14 +1,14 @@
 import { isUtf8 } from "node:buffer";
 import { readFile } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
+import { ImportError, parseExport, type SubtreeExport } from "../../../actions/export/export-format.ts";
+import { clientTarget } from "../../../actions/import/client-target.ts";
+import { applyImport, planImport } from "../../../actions/import/import-plan.ts";
 import { decodeFile } from "../../../base/decode-text.ts";
-import { clientTarget } from "../../../subtree/client-target.ts";
-import { ImportError, parseExport, type SubtreeExport } from "../../../subtree/export-format.ts";
-import { applyImport, planImport } from "../../../subtree/import-plan.ts";
+import { CliError, CliExit } from "../../frame/cli-error.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { progressBar } from "../../print/progress-bar.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
-import { CommandError, ShellExit } from "../command-error.ts";
-import { progressBar } from "../output/progress-bar.ts";
-import { checkPath } from "../parsing/path-check.ts";
 
 /**
  * `import file [path] [-f] [-n]`: restores an export at its original path or at `path`. Existing znodes are left
@@ -60,11 +60,7 @@ export async function writeExport(
   const existing = overwrite ? "overwrite" : "keep";
   const plan = await planImport(target, exported, { root, existing, signal }).catch((error: unknown) => {
     if (!(error instanceof ImportError)) throw error;
-    throw new CommandError(
-      `Nothing was ${done.toLowerCase()}: ${error.message}`,
-      ShellExit.failed,
-      error.code,
-    );
+    throw new CliError(`Nothing was ${done.toLowerCase()}: ${error.message}`, CliExit.failed, error.code);
   });
   for (const warning of plan.warnings.splice(0)) context.err(warning);
   if (!dryRun) {
@@ -96,7 +92,7 @@ async function readBytes(file: string): Promise<Uint8Array> {
   try {
     return await readFile(file);
   } catch (error) {
-    throw new CommandError(`cannot read ${file}: ${(error as Error).message}`);
+    throw new CliError(`cannot read ${file}: ${(error as Error).message}`);
   }
 }
 
@@ -123,7 +119,7 @@ function unzipped(bytes: Uint8Array, file: string): Uint8Array {
   try {
     return gunzipSync(bytes, { maxOutputLength: UNZIPPED_BYTES_MAX });
   } catch (error) {
-    throw new CommandError(
+    throw new CliError(
       `${file} is a damaged gzip file, or holds more than 500 MiB: ${(error as Error).message}`,
     );
   }
@@ -135,6 +131,6 @@ export function decodeExport(bytes: Uint8Array, file: string, warn?: (line: stri
   try {
     return parseExport(text, file);
   } catch (error) {
-    throw error instanceof ImportError ? new CommandError(error.message) : error;
+    throw error instanceof ImportError ? new CliError(error.message) : error;
   }
 }

@@ -1,13 +1,13 @@
+import { listChildren } from "../../../actions/walk/list-children.ts";
+import { byCodeUnit, listings, walk } from "../../../actions/walk/walk.ts";
 import { inParallel } from "../../../base/concurrency.ts";
-import { listChildren } from "../../../subtree/list-children.ts";
-import { byCodeUnit, listings, walk } from "../../../subtree/walk.ts";
+import { CliError, CliExit } from "../../frame/cli-error.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { statJson, statLines } from "../../print/stat-text.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
-import { CommandError, ShellExit } from "../command-error.ts";
 import { errorText } from "../output/error-text.ts";
-import { statJson, statLines } from "../output/stat-text.ts";
 import { isWatchArg } from "../parsing/legacy-args.ts";
 import type { ParsedArgs } from "../parsing/option-parser.ts";
-import { checkPath } from "../parsing/path-check.ts";
 import { LINEARIZABLE, readOptions } from "../parsing/read-options.ts";
 
 const HELP = ["usage: ls [options] path", " -?   help", " -R   recurse", " -s   stat", " -w   watch"];
@@ -69,7 +69,7 @@ async function listAll(path: string, context: CommandContext, isWatching: boolea
   context.out(path);
   for (const { path: at, paths } of listings(met, path)) {
     // Apache's shell prints while it walks, so stop at the same point: the first znode that cannot be read.
-    if (denied.has(at)) throw new CommandError(errorText("NOAUTH", at), ShellExit.failed, "NOAUTH");
+    if (denied.has(at)) throw new CliError(errorText("NOAUTH", at), CliExit.failed, "NOAUTH");
     for (const child of paths) context.out(child);
     listed.push(...paths);
   }

@@ -3,10 +3,10 @@ import { decodeText } from "../../../base/decode-text.ts";
 import type { ReconfigOptions } from "../../../client/call-options.ts";
 import { PropertiesSyntaxError, parseProperties } from "../../../config/properties.ts";
 import { zxidFromHex } from "../../../protocol/zxid.ts";
+import { CliError } from "../../frame/cli-error.ts";
+import { statJson, statLines } from "../../print/stat-text.ts";
 import type { ShellCommand } from "../command.ts";
-import { CommandError } from "../command-error.ts";
 import { commandError } from "../output/error-text.ts";
-import { statJson, statLines } from "../output/stat-text.ts";
 import type { ParsedArgs } from "../parsing/option-parser.ts";
 
 const MIXED =
@@ -41,12 +41,12 @@ export const reconfig: ShellCommand = {
 async function readRequest(args: ParsedArgs, synopsis: string): Promise<ReconfigOptions> {
   const isWhole = args.has("file") || args.has("members");
   const isPartial = args.has("add") || args.has("remove");
-  if (!isWhole && !isPartial) throw new CommandError(synopsis);
+  if (!isWhole && !isPartial) throw new CliError(synopsis);
   const version = args.value("v");
   if (version !== undefined && !/^\+?[0-9a-fA-F]{1,16}$/.test(version))
-    throw new CommandError("-v must be followed by a long (configuration version)");
-  if (isWhole && isPartial) throw new CommandError(MIXED);
-  if (args.has("file") && args.has("members")) throw new CommandError(CONFLICTING);
+    throw new CliError("-v must be followed by a long (configuration version)");
+  if (isWhole && isPartial) throw new CliError(MIXED);
+  if (args.has("file") && args.has("members")) throw new CliError(CONFLICTING);
   const [joining, leaving] = [args.value("add")?.toLowerCase(), args.value("remove")?.toLowerCase()];
   const file = args.value("file");
   const members = file === undefined ? args.value("members")?.toLowerCase() : await membersOf(file);
@@ -63,7 +63,7 @@ async function membersOf(file: string): Promise<string> {
       .map(({ key, value }) => `${key}=${value.trim()}`)
       .join("\n");
   } catch (error) {
-    throw new CommandError(`Error processing ${file}${javaReason(error, file)}`);
+    throw new CliError(`Error processing ${file}${javaReason(error, file)}`);
   }
 }
 

@@ -2,10 +2,10 @@ import { parseAcl } from "../../../client/acl.ts";
 import { KeeperError } from "../../../client/errors.ts";
 import { op, type WriteOp } from "../../../client/operations.ts";
 import { markerOf, REDACTIONS_PATH } from "../../../core/access/redactions.ts";
+import { CliError, CliExit } from "../../frame/cli-error.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import type { CommandClient } from "../../session/command-client.ts";
 import { NO_OPTIONS, type ShellCommand } from "../command.ts";
-import { CommandError, ShellExit } from "../command-error.ts";
-import { checkPath } from "../parsing/path-check.ts";
-import type { ShellClient } from "../session/shell-client.ts";
 
 /** The server checks who may write a marker. Without ADMIN, nobody can change this ACL to block the next redaction. */
 const MARKER_ACL = parseAcl("world:anyone:crw");
@@ -17,7 +17,7 @@ export const redact: ShellCommand = {
   // Extra arguments are an error below. A warning could be missed, and their secrets would stay readable.
   argsMax: Number.POSITIVE_INFINITY,
   async run({ args }, { client, out }) {
-    if (args.length > 1) throw new CommandError("redact takes one path. Nothing was redacted");
+    if (args.length > 1) throw new CliError("redact takes one path. Nothing was redacted");
     const path = checkPath(args[0]!);
     await requireSupport(client);
     const exists = await writeMarker(client, path).catch((error) => {
@@ -39,7 +39,7 @@ export const redact: ShellCommand = {
  * Other servers would store the marker and ignore it, and below a chroot it would be an ordinary znode. Only a server
  * that protects the markers rejects this delete before it looks for the znode.
  */
-async function requireSupport(client: ShellClient): Promise<void> {
+async function requireSupport(client: CommandClient): Promise<void> {
   try {
     await client.delete(`${REDACTIONS_PATH}/probe`, { version: 0x7fff_ffff });
   } catch (error) {
@@ -47,13 +47,13 @@ async function requireSupport(client: ShellClient): Promise<void> {
     if (error.code === "BADARGUMENTS") return;
     if (!["NONODE", "NOAUTH", "BADVERSION"].includes(error.code)) throw error;
   }
-  throw new CommandError(
+  throw new CliError(
     "Nothing was redacted. Connect without a chroot, to an ensemble whose servers all support redact",
   );
 }
 
 /** Returns whether the znode exists. */
-async function writeMarker(client: ShellClient, path: string): Promise<boolean> {
+async function writeMarker(client: CommandClient, path: string): Promise<boolean> {
   await client.sync("/");
   const marker = markerOf(path);
   const ops: WriteOp[] = [];
@@ -72,7 +72,7 @@ async function writeMarker(client: ShellClient, path: string): Promise<boolean> 
 function explained(error: unknown, path: string): unknown {
   if (!(error instanceof KeeperError)) return error;
   const failure = (advice: string) =>
-    new CommandError(`Nothing was redacted. ${advice}`, ShellExit.failed, error.code);
+    new CliError(`Nothing was redacted. ${advice}`, CliExit.failed, error.code);
   if (error.code === "NOAUTH") {
     return failure(
       `You need ADMIN on /, and READ, WRITE and ADMIN on ${path}, or ADMIN on its nearest ancestor if it is gone. The first redaction also needs CREATE on /zookeeper`,

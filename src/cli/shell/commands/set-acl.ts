@@ -1,12 +1,12 @@
+import { levelOrder, walk } from "../../../actions/walk/walk.ts";
 import { KeeperError } from "../../../client/errors.ts";
 import type { ACL } from "../../../protocol/records/data.ts";
-import { levelOrder, walk } from "../../../subtree/walk.ts";
+import { CliError, CliExit } from "../../frame/cli-error.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { statJson, statLines } from "../../print/stat-text.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
-import { CommandError, ShellExit } from "../command-error.ts";
 import { readAcl } from "../output/acl-text.ts";
 import { errorText, keeperErrorCode } from "../output/error-text.ts";
-import { statJson, statLines } from "../output/stat-text.ts";
-import { checkPath } from "../parsing/path-check.ts";
 import { readVersion } from "../parsing/versions.ts";
 
 /** `setAcl [-s] [-v version] [-R] path acl`: replaces the ACL of a znode or, with `-R`, of a whole subtree. */
@@ -25,8 +25,7 @@ export const setAcl: ShellCommand = {
     const acl = readAcl(aclText, (line) => context.err(line));
     const aversion = readVersion(args.value("v"));
     checkPath(path);
-    if (acl.length === 0)
-      throw new CommandError(errorText("INVALIDACL", "null"), ShellExit.failed, "INVALIDACL");
+    if (acl.length === 0) throw new CliError(errorText("INVALIDACL", "null"), CliExit.failed, "INVALIDACL");
     if (args.has("R")) return setOnAll(path, acl, aversion, context);
     const stat = await context.client.setAcl(path, acl, { aversion });
     if (args.has("s")) for (const line of statLines(stat)) context.out(line);

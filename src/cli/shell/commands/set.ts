@@ -1,8 +1,8 @@
+import { CliError } from "../../frame/cli-error.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { statJson, statLines } from "../../print/stat-text.ts";
 import type { ShellCommand } from "../command.ts";
-import { CommandError } from "../command-error.ts";
-import { statJson, statLines } from "../output/stat-text.ts";
 import { isVersionArg } from "../parsing/legacy-args.ts";
-import { checkPath } from "../parsing/path-check.ts";
 import { readVersion } from "../parsing/versions.ts";
 
 /**
@@ -38,7 +38,7 @@ export const set: ShellCommand = {
 /** Decodes base64 strictly, as Java does. Only the padding is optional. */
 function fromBase64(text: string): Uint8Array {
   if (!/^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}(?:==)?|[A-Za-z0-9+/]{3}=?)?$/.test(text)) {
-    throw new CommandError(`the data of set -b must be base64 (letters, digits, + and /), not "${text}"`);
+    throw new CliError(`the data of set -b must be base64 (letters, digits, + and /), not "${text}"`);
   }
   return new Uint8Array(Buffer.from(text, "base64"));
 }

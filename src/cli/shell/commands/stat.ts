@@ -1,9 +1,9 @@
+import { CliError, CliExit } from "../../frame/cli-error.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { statJson, statLines } from "../../print/stat-text.ts";
 import type { ShellCommand } from "../command.ts";
-import { CommandError, ShellExit } from "../command-error.ts";
 import { errorText } from "../output/error-text.ts";
-import { statJson, statLines } from "../output/stat-text.ts";
 import { isWatchArg } from "../parsing/legacy-args.ts";
-import { checkPath } from "../parsing/path-check.ts";
 import { LINEARIZABLE, readOptions } from "../parsing/read-options.ts";
 
 /** `stat [-w] [-l] path`: prints a znode's Stat. `-w` sets the watch even if the znode does not exist. */
@@ -21,7 +21,7 @@ export const stat: ShellCommand = {
       ...readOptions(args),
       ...(isWatching && { watch: context.watcher("data", path) }),
     });
-    if (found === null) throw new CommandError(errorText("NONODE", path), ShellExit.failed, "NONODE");
+    if (found === null) throw new CliError(errorText("NONODE", path), CliExit.failed, "NONODE");
     for (const line of statLines(found)) context.out(line);
     return { path, stat: statJson(found) };
   },

@@ -1,6 +1,6 @@
 import { KeeperError } from "../../../client/errors.ts";
+import { checkPath } from "../../frame/path-check.ts";
 import { NO_OPTIONS, type ShellCommand } from "../command.ts";
-import { checkPath } from "../parsing/path-check.ts";
 
 const DEADLINE_MS = 30_000;
 

@@ -1,10 +1,10 @@
+import { type WalkEntry, walk } from "../../../actions/walk/walk.ts";
 import { inParallel } from "../../../base/concurrency.ts";
 import { childOf } from "../../../protocol/path.ts";
-import { type WalkEntry, walk } from "../../../subtree/walk.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { byteCount } from "../../print/byte-count.ts";
 import type { ShellCommand } from "../command.ts";
-import { byteCount } from "../parsing/byte-count.ts";
 import { LEVELS_OPTION, readLevels } from "../parsing/levels.ts";
-import { checkPath } from "../parsing/path-check.ts";
 
 /** `tree [-L levels] [-s] path`: draws a subtree. `-s` adds each znode's size and version. */
 export const tree: ShellCommand = {

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { nearest } from "../../../base/edit-distance.ts";
 import { parentOf } from "../../../protocol/path.ts";
-import { type CommandError, UsageError } from "../command-error.ts";
+import { type CliError, UsageError } from "../../frame/cli-error.ts";
 import { COMMANDS, commandNamed, WRITE_COMMANDS } from "../command-table.ts";
 import { parseOptions } from "../parsing/option-parser.ts";
 
@@ -14,7 +14,7 @@ export interface AdviceContext {
 
 /** Suggests what to type instead of a failed command. Resolves with undefined if there is no suggestion. */
 export async function adviceFor(
-  error: CommandError,
+  error: CliError,
   line: readonly string[],
   { exists, isSession }: AdviceContext,
 ): Promise<string | undefined> {

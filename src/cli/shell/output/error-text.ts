@@ -9,7 +9,7 @@ import {
   ZooKeeperError,
 } from "../../../client/errors.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import { CommandError, ShellExit } from "../command-error.ts";
+import { CliError, CliExit } from "../../frame/cli-error.ts";
 
 /** Apache's messages for the codes that have their own. The path is appended (command-line 2.7). */
 const SENTENCES: Readonly<Record<string, string>> = {
@@ -92,8 +92,8 @@ function codeOf(error: unknown): string | undefined {
 }
 
 /** Returns the error for a command that was interrupted with Ctrl-C. */
-export function interrupted(): CommandError {
-  return new CommandError("Interrupted", ShellExit.failed, "INTERRUPTED");
+export function interrupted(): CliError {
+  return new CliError("Interrupted", CliExit.failed, "INTERRUPTED");
 }
 
 /** Replaces advice about the client library's options with the shell's equivalent. */
@@ -112,11 +112,11 @@ export function inTheShell(message: string): string {
 }
 
 /**
- * Converts an error from a command into a printable CommandError. Returns undefined for an unexpected error, which is a
+ * Converts an error from a command into a printable CliError. Returns undefined for an unexpected error, which is a
  * bug. The message shows `path`, or the error's own path if `path` is omitted.
  */
-export function commandError(error: unknown, path?: string | null): CommandError | undefined {
-  if (error instanceof CommandError) return error;
+export function commandError(error: unknown, path?: string | null): CliError | undefined {
+  if (error instanceof CliError) return error;
   if (error instanceof AbortedError || (error instanceof Error && error.name === "AbortError"))
     return interrupted();
   const code = codeOf(error);
@@ -124,7 +124,7 @@ export function commandError(error: unknown, path?: string | null): CommandError
     const own = error instanceof KeeperError ? error.path : undefined;
     const text = errorText(code, path === undefined ? own : path);
     const reason = error instanceof AuthFailedError ? `\n${inTheShell(error.messageWithoutCall)}` : "";
-    return new CommandError(text + reason, ShellExit.failed, code);
+    return new CliError(text + reason, CliExit.failed, code);
   }
-  return error instanceof ZooKeeperError ? new CommandError(inTheShell(error.messageWithoutCall)) : undefined;
+  return error instanceof ZooKeeperError ? new CliError(inTheShell(error.messageWithoutCall)) : undefined;
 }

@@ -1,4 +1,4 @@
-import { type CommandError, UsageError } from "../command-error.ts";
+import { type CliError, UsageError } from "../../frame/cli-error.ts";
 
 /** An option of a command: one dash, any number of letters. */
 export interface OptionRow {
@@ -44,7 +44,7 @@ export function toParsedArgs(args: readonly string[], options: ShellOptionValues
  * - A value may be attached (`-v1`, `-v=1`) or be the next argument, which may be a negative number.
  * - If an option is repeated, its first value is used.
  *
- * @throws {@link CommandError} with Apache's message, including the Java class name
+ * @throws {@link CliError} with Apache's message, including the Java class name
  */
 export function parseOptions(args: readonly string[], table: OptionTable): ParsedArgs {
   if (table.isLiteral === true) return { args, has: () => false, value: () => undefined };
@@ -123,7 +123,7 @@ class Parsing {
   }
 
   /** Builds the error for an unknown option. The first letter is usually right, so it suggests that option. */
-  #unrecognized(arg: string): CommandError {
+  #unrecognized(arg: string): CliError {
     const letter = /^--?(\w)/.exec(arg)?.[1]?.toLowerCase();
     const meant = this.#table.rows.find(({ name }) => name.toLowerCase() === letter);
     const right = meant === undefined ? undefined : `-${meant.name}`;
@@ -166,6 +166,6 @@ function unquote(arg: string): string {
   return /^"[^"]*"$/.test(arg) ? arg.slice(1, -1) : arg;
 }
 
-function parseError(name: string, text: string, wrong?: string, right?: string): CommandError {
+function parseError(name: string, text: string, wrong?: string, right?: string): CliError {
   return new UsageError(`org.apache.commons.cli.${name}: ${text}`, wrong, right);
 }

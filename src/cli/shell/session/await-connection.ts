@@ -2,7 +2,7 @@ import type { Shell } from "../shell.ts";
 
 /**
  * Implements `-waitforconnection`.
- * @throws CommandError if the client does not connect in time
+ * @throws CliError if the client does not connect in time
  */
 export async function awaitConnection(shell: Shell, timeoutMs: number): Promise<void> {
   const connection = shell.connection!;

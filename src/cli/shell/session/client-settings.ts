@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { parseWholeUnits } from "../../../base/duration.ts";
 import { parseConnectTarget } from "../../../client/connect-string.ts";
 import type { ConnectOptions } from "../../../client/options.ts";
-import { CommandError, ShellExit } from "../command-error.ts";
+import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { ProgramArguments } from "../parsing/program-arguments.ts";
 
 /**
@@ -25,7 +25,7 @@ export async function clientSettings(
   };
   const flags = [variables.CLIENT_JVMFLAGS, variables.JVMFLAGS].filter((text) => text?.includes("-D"));
   if (args.clientConfiguration === undefined && flags.length === 0) return { options, timeoutMs };
-  const { clientProperties } = await import("./client-properties.ts");
+  const { clientProperties } = await import("../../session/client-properties.ts");
   const file =
     args.clientConfiguration === undefined
       ? undefined
@@ -43,7 +43,7 @@ export async function clientSettings(
 function readTimeout(text: string): number {
   const timeoutMs = parseWholeUnits(text, 1) ?? 0;
   if (timeoutMs < 1 || timeoutMs > 0x7fff_ffff)
-    throw new CommandError(`-timeout must be a number of milliseconds, 1 ... 2147483647, not "${text}"`);
+    throw new CliError(`-timeout must be a number of milliseconds, 1 ... 2147483647, not "${text}"`);
   return timeoutMs;
 }
 
@@ -53,6 +53,6 @@ function readConfiguration(file: string): Uint8Array {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     const reason = code === "ENOENT" ? "there is no such file" : `it cannot be read (${code})`;
-    throw new CommandError(`Error while processing ${file}: ${reason}`, ShellExit.badConfiguration);
+    throw new CliError(`Error while processing ${file}: ${reason}`, CliExit.badConfiguration);
   }
 }

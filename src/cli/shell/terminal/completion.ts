@@ -1,6 +1,6 @@
+import { byCodeUnit } from "../../../actions/walk/walk.ts";
 import { childOf } from "../../../protocol/path.ts";
-import { byCodeUnit } from "../../../subtree/walk.ts";
-import type { ShellClient } from "../session/shell-client.ts";
+import type { CommandClient } from "../../session/command-client.ts";
 
 /**
  * Returns the tab completions for the last word of a line (command-line 2.4). A word that starts with a slash completes
@@ -9,7 +9,7 @@ import type { ShellClient } from "../session/shell-client.ts";
 export async function complete(
   line: string,
   commands: readonly string[],
-  client: Pick<ShellClient, "children"> | undefined,
+  client: Pick<CommandClient, "children"> | undefined,
 ): Promise<[candidates: string[], arg: string]> {
   const [, quote = "", arg = ""] = /(?:^|\s)(["']?)([^\s"']*)$/.exec(line) ?? [];
   if (!arg.startsWith("/")) {

@@ -1,7 +1,7 @@
 import { clearScreenDown, createInterface, cursorTo, type Interface } from "node:readline";
 import type { ClientState } from "../../../client/types.ts";
 import { processOutput } from "../../output.ts";
-import { type Console, plainConsole } from "../output/console.ts";
+import { type Console, plainConsole } from "../../print/console.ts";
 import { awaitConnection } from "../session/await-connection.ts";
 import { COMMAND_NAMES, Shell, type ShellOptions } from "../shell.ts";
 import { complete } from "./completion.ts";

@@ -1,4 +1,4 @@
-import { CommandError } from "../command-error.ts";
+import { CliError } from "../../frame/cli-error.ts";
 import { takeJson } from "../parsing/program-arguments.ts";
 import { tokenize } from "../parsing/tokenize.ts";
 
@@ -35,16 +35,15 @@ export class LineHistory {
 
   /**
    * Returns the line with the given number (decimal, `0x…` or octal), and records it in place of the `redo` line.
-   * @throws {@link CommandError} if there is no such line
+   * @throws {@link CliError} if there is no such line
    */
   redo(numberText: string): string {
     const number = decode(numberText);
-    if (number === undefined)
-      throw new CommandError(`redo needs the number of a command, not "${numberText}"`);
+    if (number === undefined) throw new CliError(`redo needs the number of a command, not "${numberText}"`);
     const line = number < 0 || number >= this.#next ? undefined : this.#lines[number];
-    if (line === undefined) throw new CommandError("Command index out of range");
+    if (line === undefined) throw new CliError("Command index out of range");
     // Parse the line as the shell will, or a quoted `redo` could repeat itself forever.
-    if (takeJson(tokenize(line)).args[0] === "redo") throw new CommandError("No redoing redos");
+    if (takeJson(tokenize(line)).args[0] === "redo") throw new CliError("No redoing redos");
     this.#lines[this.#next] = line;
     return line;
   }

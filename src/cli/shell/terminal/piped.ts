@@ -1,6 +1,6 @@
 import { TextLines } from "../../../base/decode-text.ts";
 import type { Output } from "../../output.ts";
-import { plainConsole } from "../output/console.ts";
+import { plainConsole } from "../../print/console.ts";
 import { awaitConnection } from "../session/await-connection.ts";
 import { Shell, type ShellOptions } from "../shell.ts";
 

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { CommandError, ShellExit } from "../../../../src/cli/shell/command-error.ts";
-import { clientProperties } from "../../../../src/cli/shell/session/client-properties.ts";
-import { isKnownProperty, meantProperty } from "../../../../src/cli/shell/session/property-schemas.ts";
+import { CliError, CliExit } from "../../../../src/cli/frame/cli-error.ts";
+import { clientProperties } from "../../../../src/cli/session/client-properties.ts";
+import { isKnownProperty, meantProperty } from "../../../../src/cli/session/property-schemas.ts";
 import { noEffectOptions } from "../../../../src/config/schema/no-effect-options.ts";
 import { allOptions } from "../../../../src/config/schema.ts";
 import { SAVED } from "../../../support/repository/saved-text.ts";
@@ -134,9 +134,9 @@ zookeeper.ssl.keyStore.passwordPath=${file("saved", save("déjà vu\n"))}
 it("a Windows path that forms an invalid escape is rejected with its line number", () => {
   const text = "zookeeper.client.secure=true\nzookeeper.ssl.keyStore.location=C:\\users\\me\\client.p12\n";
   expect(() => clientProperties({ name: "client.cfg", bytes: Buffer.from(text) }, "")).toThrow(
-    new CommandError(
+    new CliError(
       "client.cfg line 2: Malformed \\uxxxx encoding. A backslash begins an escape in this file: write / or \\\\ in a path",
-      ShellExit.badConfiguration,
+      CliExit.badConfiguration,
     ),
   );
 });
@@ -184,7 +184,7 @@ describe("a mistake in the properties is reported with its location", () => {
     ["jute.maxbuffer=4", 'jute.maxbuffer is "4": it must be a number, 1024 … 2147483647'],
   ])("%s", (line, reported) => {
     expect(() => read("# ours", line)).toThrow(
-      new CommandError(`client.cfg line 2: ${reported}`, ShellExit.badConfiguration),
+      new CliError(`client.cfg line 2: ${reported}`, CliExit.badConfiguration),
     );
   });
 

@@ -2,6 +2,8 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
+import { parseExport } from "../../../../src/actions/export/export-format.ts";
+import { levelOrder, type WalkEntry, walk } from "../../../../src/actions/walk/walk.ts";
 import { matchesGlob } from "../../../../src/cli/shell/commands/find.ts";
 import { readArguments, takeJson } from "../../../../src/cli/shell/parsing/program-arguments.ts";
 import { clientSettings } from "../../../../src/cli/shell/session/client-settings.ts";
@@ -12,8 +14,6 @@ import { LineHistoryFile } from "../../../../src/cli/shell/terminal/line-history
 import { KeeperError } from "../../../../src/client/errors.ts";
 import type { Stat } from "../../../../src/protocol/records/data.ts";
 import { ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
-import { parseExport } from "../../../../src/subtree/export-format.ts";
-import { levelOrder, type WalkEntry, walk } from "../../../../src/subtree/walk.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "shell-unit-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));

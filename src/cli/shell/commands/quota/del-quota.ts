@@ -1,7 +1,7 @@
+import { limitsPath, limitsText, removeQuota } from "../../../../actions/quota.ts";
 import { NO_QUOTA, parseQuota } from "../../../../protocol/quota-text.ts";
-import { limitsPath, limitsText, removeQuota } from "../../../../subtree/quota.ts";
+import { checkPath } from "../../../frame/path-check.ts";
 import type { ShellCommand } from "../../command.ts";
-import { checkPath } from "../../parsing/path-check.ts";
 import { QUOTA_FIELDS, quotaOptions } from "../../parsing/quota-options.ts";
 
 /**

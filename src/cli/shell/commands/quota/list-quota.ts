@@ -1,9 +1,9 @@
+import { limitsPath, statsPath } from "../../../../actions/quota.ts";
 import { KeeperError } from "../../../../client/errors.ts";
 import { parseQuota } from "../../../../protocol/quota-text.ts";
-import { limitsPath, statsPath } from "../../../../subtree/quota.ts";
+import { checkPath } from "../../../frame/path-check.ts";
+import { dataText } from "../../../print/data-text.ts";
 import { NO_OPTIONS, type ShellCommand } from "../../command.ts";
-import { dataText } from "../../output/data-text.ts";
-import { checkPath } from "../../parsing/path-check.ts";
 
 /** `listquota path`: prints the limits and the usage stored in the path's quota znodes. */
 export const listQuota: ShellCommand = {

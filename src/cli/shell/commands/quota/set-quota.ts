@@ -1,5 +1,3 @@
-import { QUOTA_PATH } from "../../../../protocol/path.ts";
-import { NO_QUOTA, parseQuota, type QuotaNumbers } from "../../../../protocol/quota-text.ts";
 import {
   createQuota,
   limitsPath,
@@ -7,13 +5,15 @@ import {
   quotaAbove,
   quotaBelow,
   statsPath,
-} from "../../../../subtree/quota.ts";
+} from "../../../../actions/quota.ts";
+import { QUOTA_PATH } from "../../../../protocol/path.ts";
+import { NO_QUOTA, parseQuota, type QuotaNumbers } from "../../../../protocol/quota-text.ts";
+import { CliError } from "../../../frame/cli-error.ts";
+import { checkPath } from "../../../frame/path-check.ts";
+import type { CommandClient } from "../../../session/command-client.ts";
 import type { CommandContext, ShellCommand } from "../../command.ts";
-import { CommandError } from "../../command-error.ts";
 import type { ParsedArgs } from "../../parsing/option-parser.ts";
-import { checkPath } from "../../parsing/path-check.ts";
 import { QUOTA_FIELDS, quotaOptions } from "../../parsing/quota-options.ts";
-import type { ShellClient } from "../../session/shell-client.ts";
 
 /** `setquota -n|-b|-N|-B val path`: sets one quota limit for a subtree and keeps the other limits. */
 export const setQuota: ShellCommand = {
@@ -29,8 +29,8 @@ export const setQuota: ShellCommand = {
     const change = readLimit(args, context);
     if (change === undefined) return { path, limits: null };
     checkPath(path);
-    if ((await context.client.exists(path)) === null) throw new CommandError(`${path} does not exist.`);
-    if (path === "/") throw new CommandError("Path must not end with / character");
+    if ((await context.client.exists(path)) === null) throw new CliError(`${path} does not exist.`);
+    if (path === "/") throw new CliError("Path must not end with / character");
     await rejectNested(context.client, path);
     const limits = await write(context, path, change);
     return { path, limits };
@@ -62,11 +62,11 @@ function readLimit(args: ParsedArgs, context: CommandContext): Partial<QuotaNumb
 }
 
 /** Quotas cannot be nested, so this throws if an ancestor or a descendant of `path` already has one. */
-async function rejectNested(client: ShellClient, path: string): Promise<void> {
+async function rejectNested(client: CommandClient, path: string): Promise<void> {
   const child = await quotaBelow(client, path);
-  if (child !== undefined) throw new CommandError(`${path} has a child ${child} which has a quota`);
+  if (child !== undefined) throw new CliError(`${path} has a child ${child} which has a quota`);
   const parent = await quotaAbove(client, path);
-  if (parent !== undefined) throw new CommandError(`${path} has a parent ${parent} which has a quota`);
+  if (parent !== undefined) throw new CliError(`${path} has a parent ${parent} which has a quota`);
 }
 
 async function write(

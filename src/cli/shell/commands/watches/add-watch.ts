@@ -1,7 +1,7 @@
 import type { WatchMode } from "../../../../client/call-options.ts";
+import { CliError } from "../../../frame/cli-error.ts";
+import { checkPath } from "../../../frame/path-check.ts";
 import type { ShellCommand } from "../../command.ts";
-import { CommandError } from "../../command-error.ts";
-import { checkPath } from "../../parsing/path-check.ts";
 
 const MODES: Readonly<Record<string, WatchMode>> = {
   PERSISTENT: "persistent",
@@ -16,7 +16,7 @@ export const addWatch: ShellCommand = {
   async run(args, context) {
     const modeText = args.value("m")?.toUpperCase() ?? "PERSISTENT_RECURSIVE";
     const mode = Object.hasOwn(MODES, modeText) ? MODES[modeText] : undefined;
-    if (mode === undefined) throw new CommandError(context.synopsis);
+    if (mode === undefined) throw new CliError(context.synopsis);
     const path = checkPath(args.args[0]!);
     await context.shell.addWatch(path, mode);
     return { path, mode };

@@ -1,6 +1,6 @@
 import type { WatchKind } from "../../../../client/types.ts";
+import { checkPath } from "../../../frame/path-check.ts";
 import type { ShellCommand } from "../../command.ts";
-import { checkPath } from "../../parsing/path-check.ts";
 
 const KINDS: readonly (readonly [string, WatchKind])[] = [
   ["c", "children"],

@@ -1,9 +1,9 @@
 import type { GapEvent, WatchEvent } from "../../../../client/types.ts";
 import { zxidToHex } from "../../../../protocol/zxid.ts";
+import { CliError } from "../../../frame/cli-error.ts";
+import { checkPath } from "../../../frame/path-check.ts";
+import { dataJson, dataText } from "../../../print/data-text.ts";
 import type { CommandContext, ShellCommand } from "../../command.ts";
-import { CommandError } from "../../command-error.ts";
-import { dataJson, dataText } from "../../output/data-text.ts";
-import { checkPath } from "../../parsing/path-check.ts";
 
 /**
  * `watch [-1] [-d] [-n count] path`: prints every change of a subtree as it happens, until Ctrl-C or `count` changes.
@@ -33,14 +33,14 @@ export const watch: ShellCommand = {
       await found.close();
     }
     if (seen < count && !context.signal.aborted)
-      throw new CommandError("The watch has stopped because the session has ended");
+      throw new CliError("The watch has stopped because the session has ended");
     return undefined;
   },
 };
 
 function readCount(text: string | undefined): number {
   if (text === undefined) return Number.POSITIVE_INFINITY;
-  if (!/^[1-9]\d{0,8}$/.test(text)) throw new CommandError(`-n must be a number of changes, not "${text}"`);
+  if (!/^[1-9]\d{0,8}$/.test(text)) throw new CliError(`-n must be a number of changes, not "${text}"`);
   return Number(text);
 }
 

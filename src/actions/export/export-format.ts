@@ -1,0 +1,123 @@
+// The export format. The dashboard's pages use this file too, so it must not depend on Node.js.
+
+import { childOf, validatePath } from "../../protocol/path.ts";
+import { splitAclEntry } from "../acl-entry.ts";
+import { brokenLine } from "./broken-line.ts";
+import { convertForeignExport } from "./foreign-exports.ts";
+
+export const EXPORT_FORMAT = "menagerie-znodes/1";
+
+/** A znode of an export. Its data is in `data` if it is null or valid UTF-8, and otherwise in `dataBase64`. */
+export interface ExportedZnode {
+  /** In a file the path is relative to the root, such as `/a/b`, or "" for the root itself. */
+  readonly path: string;
+  readonly data?: string | null | undefined;
+  readonly dataBase64?: string | undefined;
+  /** The entries as `scheme:id:perms`. A file written by hand may omit them to get the open ACL. */
+  readonly acl?: readonly string[] | undefined;
+}
+
+/** The content of an export file. */
+export interface SubtreeExport {
+  /** The path of the exported subtree. */
+  readonly root: string;
+  /** How many subtrees are missing because the exporting user could not read them. */
+  readonly unreadable?: number | undefined;
+  readonly znodes: readonly ExportedZnode[];
+}
+
+/** An export file is invalid, or cannot be imported faithfully. Nothing has been written. */
+export class ImportError extends Error {
+  override readonly name = "ImportError";
+  /** ZooKeeper's error code, if the server rejected the import. */
+  readonly code: string | undefined;
+
+  constructor(message: string, code?: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+/** The path that a znode has in an export of `root`. */
+export function relativePath(root: string, path: string): string {
+  if (path === root) return "";
+  return root === "/" ? path : path.slice(root.length);
+}
+
+/** The reverse of {@link relativePath}. */
+export function absolutePath(root: string, relative: string): string {
+  return relative === "" ? root : childOf(root, relative.slice(1));
+}
+
+/** Sorts znodes by path, which puts parents before their children. */
+export function sortedByPath<T extends { readonly path: string }>(znodes: readonly T[]): T[] {
+  return znodes.toSorted((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+/**
+ * Parses an export of Menagerie, ZooNavigator or zk-shell, and validates every znode.
+ * @param name the file's name, for messages
+ * @throws {@link ImportError} that says where the file is invalid
+ */
+export function parseExport(text: string, name: string): SubtreeExport {
+  let value: Record<string, unknown> | null;
+  try {
+    value = JSON.parse(text);
+  } catch (error) {
+    const reason = `line ${brokenLine(text)}: ${(error as Error).message}`;
+    throw new ImportError(`${name} is not JSON, ${reason}. Fix that line, or export again`);
+  }
+  const foreign = convertForeignExport(value);
+  if (foreign !== undefined) value = { format: EXPORT_FORMAT, ...foreign };
+  const { format, root, unreadable, znodes } = value ?? {};
+  if (format !== EXPORT_FORMAT || typeof root !== "string" || !Array.isArray(znodes))
+    throw new ImportError(
+      `${name} is not an export: it needs the format "${EXPORT_FORMAT}", a root and a list of znodes, or the format of ZooNavigator or zk-shell`,
+    );
+  if (unreadable !== undefined && typeof unreadable !== "number")
+    throw new ImportError(`${name}: unreadable must be a number`);
+  const paths = new Set<string>();
+  for (const [index, znode] of znodes.entries()) {
+    const fault =
+      issueOf(znode ?? {}, foreign?.aclRule) ?? (paths.has(znode.path) ? "the path occurs twice" : undefined);
+    const path =
+      typeof znode?.path === "string"
+        ? ` (${JSON.stringify(foreign ? absolutePath(root, znode.path) : znode.path)})`
+        : "";
+    if (fault !== undefined) throw new ImportError(`${name}, znode ${index + 1}${path}: ${fault}`);
+    paths.add(znode.path);
+  }
+  return { root, unreadable, znodes: sortedByPath(znodes) };
+}
+
+function issueOf(
+  { path, data, dataBase64, acl }: Record<string, unknown>,
+  aclRule?: string,
+): string | undefined {
+  if (typeof path !== "string" || path === "/") return 'path must be "" for the root, or a path below it';
+  return (
+    (path === "" ? undefined : validatePath(path)) ?? dataIssue(data, dataBase64) ?? aclIssue(acl, aclRule)
+  );
+}
+
+/** Returns why the data fields of a znode cannot be decoded without loss, or undefined if they can. */
+export function dataIssue(data: unknown, dataBase64: unknown): string | undefined {
+  if (typeof dataBase64 === "string") {
+    // Node.js skips characters that it cannot decode, so other bytes would be written.
+    const digits = /^([\w+/-]*)={0,2}$/.exec(dataBase64.replace(/\s/g, ""))?.[1];
+    return digits === undefined || digits.length % 4 === 1 ? "dataBase64 is not valid base64" : undefined;
+  }
+  if (dataBase64 !== undefined || (typeof data !== "string" && data !== null))
+    return "data must be a string or null, or dataBase64 a string";
+  return data !== null && /\p{Surrogate}/u.test(data) ? "data has an unpaired surrogate" : undefined;
+}
+
+function aclIssue(
+  acl: unknown,
+  wanted = "acl must be a list of scheme:id:perms, with perms from cdrwa",
+): string | undefined {
+  if (acl === undefined) return undefined;
+  if (!Array.isArray(acl) || acl.length === 0) return wanted;
+  const wrong = acl.findIndex((entry) => typeof entry !== "string" || splitAclEntry(entry) === undefined);
+  return wrong < 0 ? undefined : `${wanted}, and entry ${wrong + 1} is not`;
+}

@@ -1,0 +1,105 @@
+import { inParallel } from "../../base/concurrency.ts";
+import { type ACL, type Client, KeeperError, MisuseError, OPEN_ACL, op } from "../../client/index.ts";
+import { QUOTA_PATH } from "../../protocol/path.ts";
+import { isMasked } from "../acl-entry.ts";
+import type { ExportedZnode } from "../export/export-format.ts";
+import { type CounterClient, raiseCounter } from "../sequence-counter.ts";
+import { aclFromEntries, aclToEntries, dataOf, isSameData } from "../znode-values.ts";
+import type { Existing, ImportTarget, ImportWrite, RejectedWrite } from "./import-target.ts";
+
+/** The calls that an import needs. */
+export type ImportClient = Pick<Client, "get" | "getAcl" | "create" | "set"> & CounterClient;
+
+/** No znode has two versions, so a multi that ends with these checks is always rolled back. */
+const ROLLBACK = [op.check("/", { version: 0 }), op.check("/", { version: 1 })];
+/** What the checks, the end marker and the header of the tried operation add to a multi. */
+const TRIAL_OVERHEAD_BYTES = 2 * 18 + 9 + 9;
+const LARGE_DATA_BYTES = 128 * 1024;
+/** Existing data is fetched for this many znodes at a time, because each reply may be a megabyte. */
+const READS_IN_FLIGHT = 32;
+
+/** Imports through a client. It uses only requests that Apache's servers know too. */
+export function clientTarget(client: ImportClient): ImportTarget {
+  return {
+    inspect: (znodes) => inParallel(znodes, (znode) => inspect(client, znode), READS_IN_FLIGHT),
+    trial: (writes) => trial(client, writes),
+    async write(writes, signal) {
+      const decoded = writes.filter(({ counter }) => counter === undefined).map(decode);
+      // Wait for all, so that no write is still under way when the failure is reported.
+      const results = await Promise.allSettled(
+        decoded.map(({ path, data, acl, version }) =>
+          version === undefined ? client.create(path, { data, acl }) : client.set(path, data, { version }),
+        ),
+      );
+      for (const result of results) if (result.status === "rejected") throw result.reason;
+      const tooLow: string[] = [];
+      for (const { path, counter } of writes)
+        if (counter !== undefined && !(await raiseCounter(client, path, counter, signal))) tooLow.push(path);
+      return tooLow;
+    },
+  };
+}
+
+async function inspect(client: ImportClient, znode: ExportedZnode): Promise<Existing> {
+  const wanted = dataOf(znode);
+  try {
+    const [{ data, stat }, { acl }] = await Promise.all([client.get(znode.path), client.getAcl(znode.path)]);
+    const { version, dataLength } = stat;
+    const quotaText = znode.path.startsWith(`${QUOTA_PATH}/`)
+      ? Buffer.from(data ?? []).toString()
+      : undefined;
+    return { version, hasSameData: isSameData(data, wanted), acl: aclToEntries(acl), dataLength, quotaText };
+  } catch (error) {
+    if (error instanceof KeeperError && error.code === "NONODE") return "missing";
+    if (error instanceof KeeperError && error.code === "NOAUTH") return "unreadable";
+    throw error;
+  }
+}
+
+interface DecodedWrite {
+  readonly path: string;
+  readonly data: Uint8Array | null;
+  readonly acl: readonly ACL[];
+  readonly version: number | undefined;
+}
+
+function decode(write: ImportWrite): DecodedWrite {
+  const { path, acl, version } = write;
+  if (version === undefined && acl?.some(isMasked))
+    throw new MisuseError(`the ACL for ${path} lacks a password hash and would lock that user out`);
+  return { path, data: dataOf(write), acl: acl === undefined ? OPEN_ACL : aclFromEntries(acl), version };
+}
+
+/** Only the server knows its schemes, super users and quotas, so it is probed with a multi that cannot succeed. */
+async function trial(client: ImportClient, writes: readonly ImportWrite[]): Promise<RejectedWrite | null> {
+  const operations = withRoomForTrial(writes.map(decode)).map(({ path, data, acl, version }) =>
+    version === undefined ? op.create(path, { data, acl }) : op.set(path, data, { version }),
+  );
+  try {
+    await client.multi([...operations, ...ROLLBACK]);
+  } catch (error) {
+    // A read-only server cannot check writes, but it rejects the first real one too.
+    if (error instanceof KeeperError && error.code === "NOTREADONLY") return null;
+    if (!(error instanceof KeeperError) || error.index === undefined) throw error;
+    return error.index < writes.length ? { index: error.index, code: error.code } : null;
+  }
+  throw new Error("the server applied a multi whose checks contradict each other");
+}
+
+/**
+ * Shortens large data of the last write until the multi is as long as that write's own request. Otherwise a znode just
+ * below `jute.maxbuffer` would fail its trial.
+ */
+function withRoomForTrial(writes: readonly DecodedWrite[]): readonly DecodedWrite[] {
+  const last = writes.at(-1);
+  if (last === undefined || last.data === null || last.data.length < LARGE_DATA_BYTES) return writes;
+  const others = writes.slice(0, -1);
+  const extraBytes = others.reduce((sum, write) => sum + createBytes(write), TRIAL_OVERHEAD_BYTES);
+  return [...others, { ...last, data: last.data.subarray(extraBytes) }];
+}
+
+/** The size of a create inside a multi (client-protocol 3.3). */
+function createBytes({ path, data, acl }: DecodedWrite): number {
+  const aclBytes = acl.reduce((sum, { id }) => sum + 12 + Buffer.byteLength(`${id.scheme}${id.id}`), 0);
+  return 25 + Buffer.byteLength(path) + (data?.length ?? 0) + aclBytes;
+}

@@ -1,0 +1,204 @@
+// Plans and runs an import. The dashboard's pages use this file too, so it must not depend on Node.js.
+
+import { batches } from "../../base/batches.ts";
+import { parentOf, validatePath } from "../../protocol/path.ts";
+import { grantsMore, isMasked } from "../acl-entry.ts";
+import {
+  absolutePath,
+  type ExportedZnode,
+  ImportError,
+  type SubtreeExport,
+  sortedByPath,
+} from "../export/export-format.ts";
+import { countersFor } from "./import-counters.ts";
+import { checkQuotas, type Growth } from "./import-quotas.ts";
+import { type Existing, IMPORT_BATCH_MAX, type ImportTarget, type ImportWrite } from "./import-target.ts";
+import { charsOf, tryWrites } from "./import-trial.ts";
+
+/** What an import does with the znodes of the file. "kept" znodes exist with other data, and are left alone. */
+export type ImportCounts = Record<"created" | "updated" | "unchanged" | "kept", number>;
+
+export interface ImportOptions {
+  /** Where the root of the export goes. */
+  readonly root: string;
+  /** What happens to the data of existing znodes. Their ACLs never change. */
+  readonly existing: "keep" | "overwrite";
+  readonly signal: AbortSignal;
+}
+
+/** An import that the server has checked. */
+export interface ImportPlan {
+  readonly counts: ImportCounts;
+  /** Where the result will differ from what the file says. {@link applyImport} adds what only writing reveals. */
+  readonly warnings: string[];
+  readonly writes: readonly ImportWrite[];
+  /** The sequence counters to raise after the writes. */
+  readonly raises: readonly ImportWrite[];
+}
+
+const BATCH_LIMITS = { count: IMPORT_BATCH_MAX, bytes: 512 * 1024, bytesOf: charsOf };
+
+/**
+ * Compares an export with the target and has the server check every write. Changes nothing.
+ * @throws {@link ImportError} if the import would stop halfway, or would change who has access
+ */
+export async function planImport(
+  target: ImportTarget,
+  file: SubtreeExport,
+  { root, existing, signal }: ImportOptions,
+): Promise<ImportPlan> {
+  const fault = validatePath(root);
+  if (fault !== undefined) throw new ImportError(`"${root}" is not a valid target: ${fault}`);
+  if (file.unreadable)
+    throw new ImportError(
+      `the export lacks subtrees that its user could not read (${file.unreadable}). Export as a user who may read them, or remove "unreadable" from the file to import the rest`,
+    );
+  const writes: ImportWrite[] = [];
+  for await (const [ancestor, found] of inspect(target, ancestorsOf(root), signal))
+    if (found === "missing") writes.push(ancestor);
+
+  const counts = { created: 0, updated: 0, unchanged: 0, kept: 0 };
+  const otherAcls: string[] = [];
+  const oldLengths = new Map<string, number>();
+  const tooOpen = new Set<string>();
+  const znodes = sortedByPath(file.znodes).map(({ path, data, dataBase64, acl }) => ({
+    path: absolutePath(root, path),
+    data,
+    dataBase64,
+    acl,
+  }));
+  for await (const [znode, found] of inspect(target, znodes, signal)) {
+    const { outcome, write } = decide(znode, found, existing);
+    counts[outcome]++;
+    if (write !== undefined) writes.push(write);
+    if (outcome === "updated" && typeof found === "object") oldLengths.set(znode.path, found.dataLength);
+    if (typeof found === "object" && differs(found.acl, znode.acl)) otherAcls.push(znode.path);
+    if (typeof found === "object" && znode.path !== "/" && exposesChildren(found.acl, znode.acl))
+      tooOpen.add(znode.path);
+    if (outcome === "created" && tooOpen.has(parentOf(znode.path)!))
+      throw new ImportError(
+        `${parentOf(znode.path)} exists with an ACL that lets more users list or delete its children than the ACL in the file. Restrict it with setAcl, import to a new path, or remove its "acl" from the file`,
+      );
+  }
+  await tryWrites(target, writes, signal);
+  const growths = levelsOf(writes)
+    .flat()
+    .map((write) => growthOf(write, oldLengths.get(write.path)));
+  await checkQuotas(target, growths, signal);
+  const warnings = otherAcls.length === 0 ? [] : [otherAclWarning(otherAcls)];
+  const { raises, tooHigh } = countersFor(znodes.map(({ path }) => path));
+  if (tooHigh.length > 0)
+    warnings.push(
+      `Names that end in 1000000000 or more are not taken for sequence numbers, so new sequential children of ${listed(tooHigh)} may sort before them`,
+    );
+  return { counts, warnings, writes, raises };
+}
+
+/** Decides what to do with one znode, whose path is absolute. @throws {@link ImportError} if nothing is safe */
+export function decide(
+  znode: ExportedZnode,
+  found: Existing,
+  existing: ImportOptions["existing"],
+): { readonly outcome: keyof ImportCounts; readonly write?: ImportWrite } {
+  const { path, acl } = znode;
+  if (found === "unreadable")
+    throw new ImportError(`${path} exists, and you may not read it. Log in as a user who may`, "NOAUTH");
+  if (found === "missing") {
+    const masked = acl?.find(isMasked);
+    if (masked === undefined) return { outcome: "created", write: znode };
+    throw new ImportError(
+      `"${masked}" in the ACL for ${path} lacks its password hash and would lock that user out. Export again as a user with the admin permission`,
+      "INVALIDACL",
+    );
+  }
+  if (found.hasSameData) return { outcome: "unchanged" };
+  if (existing === "keep") return { outcome: "kept" };
+  if (acl !== undefined && !isCreatorAcl(acl) && grantsMore(found.acl, acl, "r"))
+    throw new ImportError(
+      `${path} exists with an ACL that lets more users read it than the ACL in the file. Change one of the two before you overwrite its data`,
+    );
+  return { outcome: "updated", write: { ...znode, version: found.version } };
+}
+
+/** Applies a plan level by level, parents first, and then its counters. Yields the number of writes done so far. */
+export async function* applyImport(
+  target: ImportTarget,
+  { writes, raises, warnings }: ImportPlan,
+  signal: AbortSignal,
+): AsyncIterable<number> {
+  let done = 0;
+  for (const batch of levelsOf(writes).flatMap((level) => [...batches(level, BATCH_LIMITS)])) {
+    signal.throwIfAborted();
+    await target.write(batch);
+    yield (done += batch.length);
+  }
+  const tooLow: string[] = [];
+  for (const batch of batches(raises, BATCH_LIMITS)) {
+    signal.throwIfAborted();
+    tooLow.push(...(await target.write(batch, signal)));
+  }
+  if (tooLow.length > 0)
+    warnings.push(
+      `The sequence counter of ${listed(tooLow)} could not be raised, so new sequential children may sort before the imported ones or collide with them. Import again with the permissions READ, CREATE and DELETE there and room in its quota. A large counter also needs ADMIN and a Menagerie leader`,
+    );
+}
+
+function levelsOf(writes: readonly ImportWrite[]): ImportWrite[][] {
+  const levels: ImportWrite[][] = [];
+  for (const write of writes)
+    (levels[write.path === "/" ? 0 : write.path.split("/").length] ??= []).push(write);
+  return levels;
+}
+
+/** @param oldLength undefined for a new znode */
+function growthOf({ path, data, dataBase64 }: ImportWrite, oldLength: number | undefined): Growth {
+  const length =
+    dataBase64 === undefined
+      ? new TextEncoder().encode(data ?? "").length
+      : Math.floor((dataBase64.replace(/[\s=]/g, "").length * 3) / 4);
+  return { path, count: oldLength === undefined ? 1 : 0, bytes: length - (oldLength ?? 0) };
+}
+
+async function* inspect(
+  target: ImportTarget,
+  znodes: readonly ExportedZnode[],
+  signal: AbortSignal,
+): AsyncIterable<[ExportedZnode, Existing]> {
+  for (const batch of batches(znodes, BATCH_LIMITS)) {
+    signal.throwIfAborted();
+    for (const [index, found] of (await target.inspect(batch)).entries()) yield [batch[index]!, found];
+  }
+}
+
+/** Missing ancestors are created with no data and the open ACL. */
+function ancestorsOf(root: string): ExportedZnode[] {
+  const ancestors: ExportedZnode[] = [];
+  for (let path = parentOf(root); path !== undefined && path !== "/"; path = parentOf(path))
+    ancestors.unshift({ path, data: null });
+  return ancestors;
+}
+
+/** An `auth` entry stands for whoever imports the file, so it cannot be compared with a stored ACL. */
+function isCreatorAcl(acl: readonly string[]): boolean {
+  return acl.some((entry) => entry.startsWith("auth:"));
+}
+
+/** CREATE and WRITE give no access to imported children, and the import itself needs CREATE. */
+function exposesChildren(stored: readonly string[], wanted: readonly string[] | undefined): boolean {
+  if (wanted === undefined) return false;
+  const comparable = isCreatorAcl(wanted) ? stored.filter((entry) => entry.startsWith("world:")) : stored;
+  return grantsMore(comparable, wanted, "rda");
+}
+
+function differs(stored: readonly string[], wanted: readonly string[] | undefined): boolean {
+  if (wanted === undefined || isCreatorAcl(wanted)) return false;
+  return grantsMore(stored, wanted) || grantsMore(wanted, stored);
+}
+
+function otherAclWarning(paths: readonly string[]): string {
+  return `Existing znodes keep their ACL, which differs from the file for ${listed(paths)}`;
+}
+
+function listed(paths: readonly string[]): string {
+  return paths.slice(0, 3).join(", ") + (paths.length > 3 ? ` and ${paths.length - 3} more` : "");
+}

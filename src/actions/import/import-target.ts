@@ -1,0 +1,39 @@
+import type { ExportedZnode } from "../export/export-format.ts";
+
+/** A write of an import, with an absolute path: a create, or with `version` an overwrite of that version's data. */
+export interface ImportWrite extends ExportedZnode {
+  readonly version?: number | undefined;
+  /** If present, the write only raises the sequence counter of an existing znode to this value. */
+  readonly counter?: number | undefined;
+}
+
+/** What the target has at the path of a znode. */
+export type Existing =
+  | "missing"
+  | "unreadable"
+  | {
+      readonly version: number;
+      readonly hasSameData: boolean;
+      readonly acl: readonly string[];
+      readonly dataLength: number;
+      /** The data, for a znode of the quota tree. */
+      readonly quotaText?: string | undefined;
+    };
+
+/** The first write of a trial that the server would reject. */
+export interface RejectedWrite {
+  readonly index: number;
+  readonly code: string;
+}
+
+/** The most znodes in one call of an {@link ImportTarget}. */
+export const IMPORT_BATCH_MAX = 200;
+
+/** The server side of an import. The shell implements it with its client, the dashboard's pages with HTTP calls. */
+export interface ImportTarget {
+  inspect(znodes: readonly ExportedZnode[]): Promise<readonly Existing[]>;
+  /** Has the server check the writes, in order, without applying them. Resolves with null if it accepts all. */
+  trial(writes: readonly ImportWrite[]): Promise<RejectedWrite | null>;
+  /** Applies writes that do not depend on each other. Resolves with the paths whose counter stays too low. */
+  write(writes: readonly ImportWrite[], signal?: AbortSignal): Promise<readonly string[]>;
+}

@@ -1,0 +1,98 @@
+import { nameOf, parentOf } from "../../protocol/path.ts";
+import { ImportError } from "../export/export-format.ts";
+import { IMPORT_BATCH_MAX, type ImportTarget, type ImportWrite } from "./import-target.ts";
+
+/** The characters of paths, data and ACLs in one trial. Even as UTF-8 they stay far below the usual request limit. */
+const TRIAL_CHARS_MAX = 128 * 1024;
+/** A write with more new ancestors than this is tried below a placeholder, so that its trial fits into a request. */
+const ANCESTORS_MAX = 32;
+
+/** A write as it is tried, and the path that a message names for it. */
+type Tried = { readonly write: ImportWrite; readonly shown: string };
+
+/**
+ * Has the server check all writes of an import, a batch at a time.
+ * @param writes parents before their children
+ * @throws {@link ImportError} for the first write that the server would reject
+ */
+export async function tryWrites(
+  target: ImportTarget,
+  writes: readonly ImportWrite[],
+  signal: AbortSignal,
+): Promise<void> {
+  const created = new Map(writes.filter(({ version }) => version === undefined).map((w) => [w.path, w]));
+  let countMax = IMPORT_BATCH_MAX - ANCESTORS_MAX;
+  for (let at = 0; at < writes.length; ) {
+    signal.throwIfAborted();
+    const { batch, count } = nextBatch(writes.slice(at, at + countMax), created);
+    try {
+      const rejection = await target.trial(batch.map(({ write }) => write));
+      if (rejection !== null) throw rejected(batch[rejection.index]!, rejection.code);
+      at += count;
+    } catch (error) {
+      if (error instanceof ImportError || signal.aborted) throw error;
+      // A server closes the connection if a request exceeds its jute.maxbuffer, which may be small.
+      countMax = count >> 2 || 1;
+      if (count === 1)
+        throw new ImportError(
+          `${writes[at]!.path} could not be checked; it may be larger than jute.maxbuffer allows: ${(error as Error).message}`,
+        );
+    }
+  }
+}
+
+/** Takes as many writes as fit into a trial, and adds their new ancestors from earlier batches, without data. */
+function nextBatch(
+  writes: readonly ImportWrite[],
+  created: ReadonlyMap<string, ImportWrite>,
+): { batch: Tried[]; count: number } {
+  const batch = new Map<string, Tried>();
+  let [count, chars] = [0, 0];
+  for (const write of writes) {
+    const added = withAncestors(write, created).filter((tried) => !batch.has(tried.write.path));
+    chars += added.reduce((sum, tried) => sum + charsOf(tried.write), 0);
+    if (count > 0 && (chars > TRIAL_CHARS_MAX || batch.size + added.length > IMPORT_BATCH_MAX)) break;
+    for (const tried of added) batch.set(tried.write.path, tried);
+    count++;
+  }
+  return { batch: [...batch.values()], count };
+}
+
+function withAncestors(write: ImportWrite, created: ReadonlyMap<string, ImportWrite>): Tried[] {
+  const parentWrite = ({ path }: ImportWrite) => created.get(parentOf(path) ?? "");
+  const ancestors: Tried[] = [];
+  for (let at = parentWrite(write); at !== undefined; at = parentWrite(at))
+    ancestors.push({ write: { path: at.path, data: null, acl: at.acl }, shown: at.path });
+  if (ancestors.length <= ANCESTORS_MAX) return [...ancestors.reverse(), { write, shown: write.path }];
+  // Only the parent's ACL decides about a create.
+  const [parent, top] = [ancestors[0]!, ancestors.at(-1)!];
+  const standIn = `${top.shown}/${encodeURIComponent(parent.shown.slice(top.shown.length))}`;
+  return [
+    top,
+    { write: { ...parent.write, path: standIn }, shown: parent.shown },
+    { write: { ...write, path: `${standIn}/${nameOf(write.path)}` }, shown: write.path },
+  ];
+}
+
+/** The approximate size of a write. */
+export function charsOf({ path, data, dataBase64, acl }: ImportWrite): number {
+  return 64 + path.length + ((dataBase64 ?? data)?.length ?? 0) + (acl?.join().length ?? 0);
+}
+
+function rejected({ write, shown: path }: Tried, code: string): ImportError {
+  const parent = parentOf(path);
+  const schemes = [...new Set(write.acl?.map((entry) => entry.split(":")[0]))].join(", ");
+  const reasons: Record<string, string> = {
+    NOAUTH:
+      write.version === undefined
+        ? `the ACL of ${parent} does not let you create ${path}. Log in as a user who may, or as the super user`
+        : `you may not write ${path}. Log in as a user who may`,
+    INVALIDACL: `the server rejects the ACL of ${path} (schemes: ${schemes}). It must have each scheme and accept each id, and "auth" needs a login`,
+    NONODE: `${path} needs ${parent}, which is neither in the file nor on the server`,
+    NOCHILDRENFOREPHEMERALS: `${path} cannot be created, because ${parent} is ephemeral`,
+    QUOTAEXCEEDED: `${path} would exceed a hard quota`,
+    NODEEXISTS: `another client has just created ${path}. Import again`,
+    BADVERSION: `another client has just changed ${path}. Import again`,
+  };
+  return new ImportError(reasons[code] ?? `the server rejects ${path} with ${code}`, code);
+}

@@ -1,0 +1,83 @@
+import type { Client, Stat } from "../client/index.ts";
+import { isCode } from "../protocol/is-code.ts";
+import { childOf, parentOf, QUOTA_PATH, ZOOKEEPER_PATH } from "../protocol/path.ts";
+import type { QuotaNumbers } from "../protocol/quota-text.ts";
+import type { ChildLister } from "./walk/list-children.ts";
+import { walk } from "./walk/walk.ts";
+
+const LIMITS_NAME = "zookeeper_limits";
+const STATS_NAME = "zookeeper_stats";
+
+/** Returns the path of the znode that stores the quota limits of `path`. */
+export function limitsPath(path: string): string {
+  return `${QUOTA_PATH}${path}/${LIMITS_NAME}`;
+}
+
+/** Returns the path of the znode in which the server tracks the usage of `path`. */
+export function statsPath(path: string): string {
+  return `${QUOTA_PATH}${path}/${STATS_NAME}`;
+}
+
+/** The text of a limits znode, in the form that servers of 3.4 read too (client-protocol 9). */
+export function limitsText({ count, bytes, countHardLimit, byteHardLimit }: QuotaNumbers): string {
+  return `count=${count},bytes=${bytes}=;byteHardLimit=${byteHardLimit};countHardLimit=${countHardLimit}`;
+}
+
+/** The text of a new stats znode. The server counts the usage when the znode is created. */
+const INITIAL_STATS = "count=0,bytes=0";
+
+/** The calls that the quota functions need. */
+export interface QuotaClient extends ChildLister {
+  exists(path: string): Promise<Stat | null>;
+  delete(path: string): Promise<void>;
+}
+
+/** A descendant of `path` that has a quota. Quotas cannot be nested. */
+export async function quotaBelow(client: ChildLister, path: string): Promise<string | undefined> {
+  const root = QUOTA_PATH + path;
+  try {
+    for (const { path: at, children } of (await walk(client, root)).values())
+      if (at !== root && children.includes(LIMITS_NAME)) return at.slice(QUOTA_PATH.length);
+  } catch (error) {
+    if (!isCode(error, "NONODE")) throw error;
+  }
+  return undefined;
+}
+
+/** The highest ancestor of `path` that has a quota. */
+export async function quotaAbove(client: QuotaClient, path: string): Promise<string | undefined> {
+  let at = "/";
+  for (const name of path.split("/").slice(1, -1)) {
+    at = childOf(at, name);
+    if ((await client.exists(limitsPath(at))) !== null) return at;
+  }
+  return undefined;
+}
+
+/** Gives `path` its first quota. The caller has checked that it nests with no other. */
+export async function createQuota(
+  client: Pick<Client, "create" | "exists">,
+  path: string,
+  limits: QuotaNumbers,
+): Promise<void> {
+  let at = ZOOKEEPER_PATH;
+  for (const name of (QUOTA_PATH + path).split("/").slice(2)) {
+    at = childOf(at, name);
+    if ((await client.exists(at)) !== null) continue;
+    await client.create(at, { data: null }).catch((error: unknown) => {
+      if (!isCode(error, "NODEEXISTS")) throw error;
+    });
+  }
+  await client.create(limitsPath(path), { data: limitsText(limits) });
+  await client.create(statsPath(path), { data: INITIAL_STATS });
+}
+
+/** Removes the quota of `path`, and the znodes of the quota tree that become empty. */
+export async function removeQuota(client: QuotaClient, path: string): Promise<void> {
+  const root = QUOTA_PATH + path;
+  for (const name of (await client.children(root)).children) await client.delete(childOf(root, name));
+  for (let at: string | undefined = root; at !== undefined && at !== QUOTA_PATH; at = parentOf(at)) {
+    if ((await client.children(at)).children.length > 0) return;
+    await client.delete(at);
+  }
+}

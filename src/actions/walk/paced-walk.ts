@@ -1,0 +1,101 @@
+import { batches } from "../../base/batches.ts";
+import { nextTurn } from "../../base/pacing.ts";
+import type { AclResult, Client, GetResult } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
+import { listChildren } from "./list-children.ts";
+import { Traversal } from "./walk.ts";
+import type { WalkStep } from "./walk-step.ts";
+
+/** A znode that a walk has reached and may read. */
+export type Visited = AclResult & { readonly path: string };
+
+/** Lists of children are requested together as long as they add up to this many names. */
+const NAMES_PER_TURN = 10_000;
+const ZNODES_PER_TURN = 200;
+
+/** Keeps a walk out of very wide znodes. */
+export interface WidthLimit {
+  readonly childrenMax: number;
+  /** Called at the end with the first znode whose children were left out, so that the rest is still visited. */
+  onExceeded(znode: Visited): void;
+}
+
+/**
+ * Visits a subtree, parents before their children, with one small batch in each turn of the event loop. The walk only
+ * advances while its consumer reads, and holds only the names that it has yet to visit.
+ */
+export async function* pacedWalk(
+  client: Client,
+  root: string,
+  { childrenMax, onExceeded }: WidthLimit,
+): AsyncIterable<WalkStep<Visited>> {
+  const traversal = new Traversal(root);
+  let [visited, denied] = [0, 0];
+  let tooWide: Visited | undefined;
+  // A missing or forbidden root is an error. Below it such znodes are only left out.
+  await client.getAcl(root);
+  for (const paths of traversal.batches()) {
+    const results = await Promise.all(
+      paths.map((path) => client.getAcl(path).then((got) => ({ ...got, path }), absence)),
+    );
+    const found = results.filter((result) => typeof result !== "string");
+    visited += found.length;
+    tooWide ??= found.find(({ stat }) => stat.numChildren > childrenMax);
+    const parents = found.filter(({ stat }) => stat.numChildren > 0 && stat.numChildren <= childrenMax);
+    denied +=
+      results.filter((result) => result === "NOAUTH").length +
+      (await addFamilies(client, parents, traversal));
+    yield { found, visited, denied };
+    await nextTurn();
+  }
+  if (tooWide !== undefined) onExceeded(tooWide);
+}
+
+/** Returns how many of the znodes may not be listed. */
+async function addFamilies(
+  client: Client,
+  parents: readonly Visited[],
+  traversal: Traversal,
+): Promise<number> {
+  let denied = 0;
+
+  for (const batch of batches(parents, {
+    count: ZNODES_PER_TURN,
+    bytes: NAMES_PER_TURN,
+    bytesOf: ({ stat }) => stat.numChildren,
+  })) {
+    const lists = await Promise.all(batch.map(({ path }) => listChildren(client, path).catch(absence)));
+    for (const [index, list] of lists.entries()) {
+      if (list === "NOAUTH") denied++;
+      else if (list !== "NONODE") traversal.descend(batch[index]!.path, list.children);
+    }
+  }
+  return denied;
+}
+
+/** Reads the data of znodes whose sizes are known, at most about a megabyte in each turn of the event loop. */
+export async function* withData(
+  client: Client,
+  znodes: readonly { readonly path: string; readonly stat: { readonly dataLength: number } }[],
+  onForbidden?: (path: string) => void,
+): AsyncIterable<(GetResult & { readonly path: string })[]> {
+  for (const batch of batches(znodes, {
+    count: ZNODES_PER_TURN,
+    bytes: 1 << 20,
+    bytesOf: ({ stat }) => stat.dataLength,
+  })) {
+    const results = await Promise.all(
+      batch.map(({ path }) => client.get(path).then((got) => ({ ...got, path }), absence)),
+    );
+    for (const [index, { path }] of batch.entries()) if (results[index] === "NOAUTH") onForbidden?.(path);
+    yield results.filter((result) => typeof result !== "string");
+    await nextTurn();
+  }
+}
+
+/** For `catch`: turns the errors of a missing or forbidden znode into their codes, and throws all others. */
+export function absence(error: unknown): "NONODE" | "NOAUTH" {
+  if (isCode(error, "NONODE")) return "NONODE";
+  if (isCode(error, "NOAUTH")) return "NOAUTH";
+  throw error;
+}

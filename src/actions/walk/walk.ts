@@ -1,0 +1,129 @@
+import { inParallel } from "../../base/concurrency.ts";
+import { Fifo } from "../../base/fifo.ts";
+import type { WatchCallback } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
+import { childOf, parentOf } from "../../protocol/path.ts";
+import { type ChildLister, listChildren } from "./list-children.ts";
+
+/** The most paths in one batch of a traversal. */
+const BATCH_PATHS_MAX = 200;
+
+/** The order of every walk: batches of paths, parents before their children. */
+export class Traversal {
+  readonly #root: string;
+  readonly #families = new Fifo<{ readonly parent: string; readonly names: string[] }>();
+
+  constructor(root: string) {
+    this.#root = root;
+  }
+
+  /** Adds the children of a visited znode to the later batches. */
+  descend(parent: string, names: readonly string[]): void {
+    if (names.length > 0) this.#families.push({ parent, names: [...names] });
+  }
+
+  *batches(): Iterable<readonly string[]> {
+    for (let paths = [this.#root]; paths.length > 0; paths = this.#nextPaths()) yield paths;
+  }
+
+  /** Sibling groups take turns, so that one huge znode does not keep a search from the rest of the tree. */
+  #nextPaths(): string[] {
+    const paths: string[] = [];
+    while (paths.length < BATCH_PATHS_MAX) {
+      const family = this.#families.shift();
+      if (family === undefined) break;
+      for (const name of family.names.splice(paths.length - BATCH_PATHS_MAX))
+        paths.push(childOf(family.parent, name));
+      if (family.names.length > 0) this.#families.push(family);
+    }
+    return paths;
+  }
+}
+
+/** A znode visited by {@link walk}, with the sorted names of its children. */
+export interface WalkEntry {
+  readonly path: string;
+  /** 0 for the root of the walk. */
+  readonly depth: number;
+  readonly children: readonly string[];
+}
+
+export interface WalkOptions {
+  /** Do not go deeper than this many levels below the root. */
+  readonly depthMax?: number;
+  readonly signal?: AbortSignal;
+  /** Called for a znode that may not be read. Without this callback, the walk rejects with the error. */
+  readonly onDenied?: (path: string) => void;
+  /** Returns the callback for a child watch, which is then set on every znode. */
+  readonly watch?: (path: string) => WatchCallback;
+}
+
+/**
+ * Lists a subtree with concurrent requests and resolves with a map keyed by path, level by level. The root must
+ * exist. Other znodes that are deleted during the walk are skipped.
+ */
+export async function walk(
+  client: ChildLister,
+  root: string,
+  options: WalkOptions = {},
+): Promise<Map<string, WalkEntry>> {
+  const met = new Map<string, WalkEntry>();
+  const traversal = new Traversal(root);
+  for (const paths of traversal.batches()) {
+    await inParallel(paths, async (path) => {
+      options.signal?.throwIfAborted();
+      const depth = path === root ? 0 : met.get(parentOf(path)!)!.depth + 1;
+      const children = await childrenOf(client, path, depth === 0, options);
+      if (children === undefined) return;
+      met.set(path, { path, depth, children });
+      if (depth < (options.depthMax ?? Number.POSITIVE_INFINITY)) traversal.descend(path, children);
+    });
+  }
+  return new Map([...met].sort(([a, x], [b, y]) => x.depth - y.depth || byCodeUnit(a, b)));
+}
+
+async function childrenOf(
+  client: ChildLister,
+  path: string,
+  isRoot: boolean,
+  { watch, onDenied }: WalkOptions,
+): Promise<string[] | undefined> {
+  try {
+    const { children } = await listChildren(client, path, watch?.(path));
+    return children.sort(byCodeUnit);
+  } catch (error) {
+    if (isRoot) throw error;
+    if (isCode(error, "NONODE")) return undefined;
+    if (!isCode(error, "NOAUTH") || onDenied === undefined) throw error;
+    onDenied(path);
+    return [];
+  }
+}
+
+/** The paths of a walk in the order of `ls -R`: a znode's children all together, then the subtree of each. */
+export function levelOrder(met: ReadonlyMap<string, WalkEntry>, root: string): string[] {
+  const out = [root];
+  for (const { paths } of listings(met, root)) out.push(...paths);
+  return out;
+}
+
+/** The znodes of a walk in the order in which `ls -R` lists them, each with the paths of its children. */
+export function* listings(
+  met: ReadonlyMap<string, WalkEntry>,
+  root: string,
+): Iterable<{ readonly path: string; readonly paths: readonly string[] }> {
+  // Use an explicit stack, because recursion could overflow on a deep tree.
+  const waiting = [root];
+  for (let path = waiting.pop(); path !== undefined; path = waiting.pop()) {
+    const parent = path;
+    const paths = (met.get(parent)?.children ?? []).map((name) => childOf(parent, name));
+    const present = paths.filter((child) => met.has(child));
+    yield { path, paths: present };
+    waiting.push(...present.toReversed());
+  }
+}
+
+/** Compares strings by UTF-16 code unit, as Java does. */
+export function byCodeUnit(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}

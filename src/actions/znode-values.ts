@@ -1,0 +1,42 @@
+// Converts between the text of an export and the values of the client.
+
+import { isUtf8 } from "node:buffer";
+import { type ACL, formatAcl, MisuseError, parsePerms } from "../client/index.ts";
+import { splitAclEntry } from "./acl-entry.ts";
+import { dataIssue, type ExportedZnode } from "./export/export-format.ts";
+
+/** Builds a znode of an export. Null data stays distinct from empty data. */
+export function exportedZnode(path: string, data: Uint8Array | null, acl: readonly ACL[]): ExportedZnode {
+  if (data === null) return { path, data, acl: aclToEntries(acl) };
+  const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
+  const fields = isUtf8(bytes) ? { data: bytes.toString() } : { dataBase64: bytes.toString("base64") };
+  return { path, ...fields, acl: aclToEntries(acl) };
+}
+
+/** @throws {@link MisuseError} if the data cannot be decoded */
+export function dataOf({ path, data = null, dataBase64 }: ExportedZnode): Uint8Array | null {
+  const fault = dataIssue(data, dataBase64);
+  if (fault !== undefined) throw new MisuseError(`${path}: ${fault}`);
+  if (dataBase64 !== undefined) return Buffer.from(dataBase64, "base64");
+  return data === null ? null : Buffer.from(data);
+}
+
+/** Whether two znodes have equal data. Null data differs from empty data. */
+export function isSameData(a: Uint8Array | null, b: Uint8Array | null): boolean {
+  return a === null || b === null ? a === b : Buffer.compare(a, b) === 0;
+}
+
+/** Formats each entry on its own, because an id may contain commas. */
+export function aclToEntries(acl: readonly ACL[]): string[] {
+  return acl.map((entry) => formatAcl([entry]));
+}
+
+/** @throws {@link MisuseError} if an entry is malformed */
+export function aclFromEntries(entries: readonly string[]): ACL[] {
+  return entries.map((entry) => {
+    const parts = splitAclEntry(entry);
+    if (parts === undefined)
+      throw new MisuseError(`"${entry}" is not an ACL entry: write scheme:id:perms, with perms from cdrwa`);
+    return { perms: parsePerms(parts.perms), id: { scheme: parts.scheme, id: parts.id } };
+  });
+}

@@ -1,0 +1,83 @@
+import { readFileSync } from "node:fs";
+import { decodeText } from "../../base/decode-text.ts";
+import { KERBEROS, type KerberosOptions } from "../../client/kerberos-options.ts";
+import type { SaslOptions } from "../../client/options.ts";
+import { type JaasModule, JaasSyntaxError, parseJaas } from "../../config/jaas.ts";
+import { jaasFilePath, type Properties } from "../../config/java-properties.ts";
+import { type KerberosLoginOptions, readLoginSection, userIdentityOf } from "../../config/login-section.ts";
+import { CliError, CliExit } from "../frame/cli-error.ts";
+
+/** The JAAS file, or the section that the operator has named, is not there. */
+export class MissingLoginError extends CliError {
+  readonly reason: string;
+
+  constructor(reason: string) {
+    super(`${reason}. ${WITHOUT_SASL}`, CliExit.badConfiguration);
+    this.reason = reason;
+  }
+}
+
+const WITHOUT_SASL = "To go on without SASL: CLIENT_JVMFLAGS=-Dzookeeper.sasl.client=false";
+
+/**
+ * Reads the shell's SASL login from a JAAS file. Returns undefined if the file has no section for clients. Apache's
+ * shell then continues without SASL too, since the file may be a server's.
+ *
+ * @param section the section that the operator has named; undefined for `Client`
+ * @throws {@link CliError} that says what is wrong with the file
+ */
+export function saslFromJaas(
+  location: string,
+  section: string | undefined,
+  given: Properties,
+): SaslOptions | KerberosOptions | undefined {
+  const file = jaasFilePath(location, given);
+  const name = section ?? "Client";
+  const modules = read(file, given).get(name);
+  if (modules === undefined) {
+    if (section === undefined) return undefined;
+    throw new MissingLoginError(`${file} has no section ${name}, which zookeeper.sasl.clientconfig names`);
+  }
+  const { own, kerberos, foreignModules } = readLoginSection(modules);
+  if (own !== undefined)
+    return { mechanism: "DIGEST-MD5", username: own.username, password: own.password.reveal() };
+  if (kerberos !== undefined) return kerberosOptions(kerberos, given);
+  const place = `section ${name} of ${file}`;
+  if (foreignModules.length < modules.length) throw rejected(`${place}: ${name} needs username and password`);
+  const found = foreignModules[0] ?? "an empty section";
+  throw rejected(`${place}: the shell cannot log in with ${found}. Use DigestLoginModule or Krb5LoginModule`);
+}
+
+function kerberosOptions(login: KerberosLoginOptions, given: Properties): KerberosOptions {
+  const service = given.get("zookeeper.sasl.client.username") ?? "zookeeper";
+  const isCanonical = given.get("zookeeper.sasl.client.canonicalize.hostname")?.toLowerCase() !== "false";
+  const options: KerberosOptions = {
+    mechanism: "GSSAPI",
+    ...userIdentityOf(login),
+    serverPrincipal: given.get("zookeeper.server.principal") ?? `${service}/_HOST`,
+    hostName: isCanonical ? "canonical" : "asListed",
+    configFile: given.get("java.security.krb5.conf"),
+  };
+  const fault = KERBEROS.issueOf(options);
+  if (fault === undefined) return options;
+  const what =
+    fault.at === ".serverPrincipal" ? "zookeeper.server.principal" : `the JAAS option ${fault.at.slice(1)}`;
+  throw rejected(`${what} ${fault.problem}`);
+}
+
+function read(file: string, given: Properties): ReadonlyMap<string, readonly JaasModule[]> {
+  try {
+    return parseJaas(decodeText(readFileSync(file)), given);
+  } catch (error) {
+    if (error instanceof JaasSyntaxError) throw rejected(`${file} line ${error.line}: ${error.message}`);
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === undefined) throw error;
+    throw new MissingLoginError(
+      `the file of java.security.auth.login.config, ${file}, cannot be read (${code})`,
+    );
+  }
+}
+
+function rejected(reason: string): CliError {
+  return new CliError(`${reason}. ${WITHOUT_SASL}`, CliExit.badConfiguration);
+}
