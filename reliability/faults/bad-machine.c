@@ -1,16 +1,22 @@
-// Preloaded into one server process, ours or Apache's. It shifts the wall clock and delays durable writes of that
-// process alone. bad-machine.ts changes both while the process runs, through the file that BAD_MACHINE names.
+// Preloaded into one server process, ours or Apache's. For that process alone, it shifts the wall clock, delays
+// durable writes and resolves the names below .test. bad-machine.ts changes all three while the process runs, through
+// the file that BAD_MACHINE names.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <netdb.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
-static struct controls { int32_t clock_offset_s, disk_delay_ms, delayed_writes; } healthy;
+enum { NAMES_WORK, NAMES_FAIL, NAMES_HANG };
+
+static struct controls { int32_t clock_offset_s, disk_delay_ms, delayed_writes, name_service; } healthy;
 static volatile struct controls *controls = &healthy;
 
 #define FIND_REAL(name) static __typeof__(name) *real; if (!real) real = dlsym(RTLD_NEXT, #name)
@@ -58,4 +64,24 @@ ssize_t pwrite64(int fd, const void *bytes, size_t count, off64_t position) {
   FIND_REAL(pwrite64);
   if (controls->disk_delay_ms > 0 && (fcntl(fd, F_GETFL) & O_DSYNC)) delay();
   return real(fd, bytes, count, position);
+}
+
+// Reads "address name" lines from the file that BAD_MACHINE_HOSTS names. A lookup that hangs gives up after the 10 s
+// that glibc waits by default.
+int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints, struct addrinfo **found) {
+  FIND_REAL(getaddrinfo);
+  const char *suffix = name ? strrchr(name, '.') : NULL, *path = getenv("BAD_MACHINE_HOSTS");
+  if (!suffix || !path || strcmp(suffix, ".test")) return real(name, service, hints, found);
+  for (int waits = 0; waits < 100 && controls->name_service == NAMES_HANG; waits++) usleep(100000);
+  FILE *hosts = controls->name_service == NAMES_WORK ? fopen(path, "r") : NULL;
+  if (!hosts) return EAI_AGAIN;
+  struct addrinfo numeric = hints ? *hints : (struct addrinfo){0}, **last = found;
+  numeric.ai_flags = AI_NUMERICHOST;
+  *found = NULL;
+  char address[64], host[256];
+  while (fscanf(hosts, "%63s %255s", address, host) == 2)
+    if (!strcmp(host, name) && !real(address, service, &numeric, last))
+      while (*last) last = &(*last)->ai_next;
+  fclose(hosts);
+  return *found ? 0 : EAI_NONAME;
 }

@@ -1,25 +1,45 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { REPOSITORY } from "../../test/support/repository/root.ts";
 
-/** Controls the wall clock and the disk speed that one server process sees. See bad-machine.c. */
+/** In the order of the enum in bad-machine.c. */
+const NAME_SERVICES = ["working", "failing", "hanging"] as const;
+
+export interface MachineFaults {
+  readonly clockOffsetSeconds?: number;
+  readonly diskDelayMs?: number;
+  readonly nameService?: (typeof NAME_SERVICES)[number];
+}
+
+/** Compiles the preloaded library into this directory, unless it is there. Returns its path. */
+export function compileBadMachine(directory: string): string {
+  const library = join(directory, "bad-machine.so");
+  const source = join(REPOSITORY, "reliability/faults/bad-machine.c");
+  if (!existsSync(library)) execFileSync("cc", ["-shared", "-fPIC", "-o", library, source, "-ldl"]);
+  return library;
+}
+
+/**
+ * Controls the wall clock, the disk speed and the name service that one server process sees. The names below `.test`
+ * come from the file `hosts` in the directory. See bad-machine.c.
+ */
 export class BadMachine {
   /** The args to prepend to the server's command. */
   readonly launcher: readonly string[];
   readonly #controls: string;
 
-  constructor(directory: string, sid: number) {
-    const library = join(directory, "bad-machine.so");
-    if (!existsSync(library))
-      execFileSync("cc", ["-shared", "-fPIC", "-o", library, "reliability/faults/bad-machine.c", "-ldl"]);
+  constructor(directory: string, sid: number, library = compileBadMachine(directory)) {
     this.#controls = join(directory, `controls-${sid}`);
-    writeFileSync(this.#controls, new Int32Array(3));
-    this.launcher = ["env", `LD_PRELOAD=${library}`, `BAD_MACHINE=${this.#controls}`];
+    writeFileSync(this.#controls, new Int32Array(4));
+    const hosts = `BAD_MACHINE_HOSTS=${join(directory, "hosts")}`;
+    this.launcher = ["env", `LD_PRELOAD=${library}`, `BAD_MACHINE=${this.#controls}`, hosts];
   }
 
   /** Replaces the current faults. Without an argument the machine is healthy again. */
-  set({ clockOffsetSeconds = 0, diskDelayMs = 0 } = {}): void {
-    writeFileSync(this.#controls, Int32Array.of(clockOffsetSeconds, diskDelayMs, 0), { flag: "r+" });
+  set({ clockOffsetSeconds = 0, diskDelayMs = 0, nameService = "working" }: MachineFaults = {}): void {
+    const controls = Int32Array.of(clockOffsetSeconds, diskDelayMs, 0, NAME_SERVICES.indexOf(nameService));
+    writeFileSync(this.#controls, controls, { flag: "r+" });
   }
 
   /** How many writes were delayed since the last {@link set}. */

@@ -20,11 +20,23 @@ export function canIsolate(): boolean {
   return spawnSync("unshare", [...UNSHARE, "ip", "link", "add", "type", "veth"]).status === 0;
 }
 
+/** The args that run a command in namespaces of its own. */
+export function isolatingLauncher(): string[] {
+  return [
+    "env",
+    `${OUTER}=${ownNamespaces().join()}`,
+    "unshare",
+    ...UNSHARE,
+    "setpriv",
+    "--pdeathsig",
+    "KILL",
+  ];
+}
+
 /** Runs this program again in namespaces of its own, and returns its exit code. */
 export function runIsolated(): number {
-  const env = { ...process.env, [OUTER]: ownNamespaces().join() };
-  const args = [...UNSHARE, "setpriv", "--pdeathsig", "KILL", ...process.argv];
-  return spawnSync("unshare", args, { stdio: "inherit", env }).status ?? 1;
+  const [program, ...args] = [...isolatingLauncher(), ...process.argv];
+  return spawnSync(program!, args, { stdio: "inherit" }).status ?? 1;
 }
 
 function run([program, ...args]: readonly string[], input = ""): void {
@@ -36,28 +48,33 @@ function run([program, ...args]: readonly string[], input = ""): void {
 export class Namespaces {
   readonly #directory: string;
   readonly #mounts: string[] = [];
+  /** The sender of each throttled link, by the link's name. */
+  readonly #slowLinks = new Map<string, number>();
 
   constructor(directory: string, sids: readonly number[]) {
     this.#directory = directory;
     this.#ip([], "link set lo up", "link add name hub address 02:00:00:00:00:01 type bridge");
     this.#ip([], "address add 192.0.2.254/24 dev hub", "link set hub up");
-    for (const sid of sids) {
-      const file = this.#file(sid);
-      writeFileSync(file, "");
-      run(["unshare", `--net=${file}`, "true"]);
-      this.#mounts.push(file);
-      this.#ip(
-        [],
-        `link add name to${sid} type veth peer name eth0 netns ${file}`,
-        `link set to${sid} master hub up`,
-      );
-      this.#ip(
-        this.launcher(sid),
-        "link set lo up",
-        `address add ${this.host(sid)}/24 dev eth0`,
-        "link set eth0 up",
-      );
-    }
+    for (const sid of sids) this.add(sid);
+  }
+
+  /** Creates the namespace of another server. */
+  add(sid: number): void {
+    const file = this.#file(sid);
+    writeFileSync(file, "");
+    run(["unshare", `--net=${file}`, "true"]);
+    this.#mounts.push(file);
+    this.#ip(
+      [],
+      `link add name to${sid} type veth peer name eth0 netns ${file}`,
+      `link set to${sid} master hub up`,
+    );
+    this.#ip(
+      this.launcher(sid),
+      "link set lo up",
+      `address add ${this.host(sid)}/24 dev eth0`,
+      "link set eth0 up",
+    );
   }
 
   host(sid: number): string {
@@ -74,17 +91,45 @@ export class Namespaces {
     this.#ip(this.launcher(from), `neighbour replace ${this.host(to)} lladdr ${UNUSED_MAC} dev eth0`);
   }
 
-  /** Delivers the packets of a server again. */
+  /** Limits the bandwidth in one direction, by routing those packets over a link of their own. */
+  throttle(from: number, to: number, bytesPerSecond: number): void {
+    const link = `slow${from}-${to}`;
+    if (!this.#slowLinks.has(link)) {
+      this.#slowLinks.set(link, from);
+      this.#ip(
+        this.launcher(from),
+        `link add name ${link} up type veth peer name ${link} netns ${this.#file(to)}`,
+      );
+      this.#ip(this.launcher(to), `link set ${link} up`);
+      // Replies return over the bridge, which a reverse path filter would not allow.
+      const filters = ["all", link].map((name) => `/proc/sys/net/ipv4/conf/${name}/rp_filter`);
+      for (const sid of [from, to]) run([...this.launcher(sid), "tee", ...filters], "0");
+      this.#ip(this.launcher(from), `route add ${this.host(to)}/32 dev ${link} src ${this.host(from)}`);
+    }
+    const bucket = `tbf rate ${bytesPerSecond}bps burst 4k latency 200ms`;
+    run([...this.launcher(from), "tc", ...`qdisc replace dev ${link} root ${bucket}`.split(" ")]);
+  }
+
+  /** Delivers the packets of a server again, at full speed. */
   heal(sid: number): void {
+    for (const [link, from] of this.#slowLinks) {
+      if (from !== sid) continue;
+      this.#ip(this.launcher(sid), `link delete ${link}`);
+      this.#slowLinks.delete(link);
+    }
     this.#ip(this.launcher(sid), "neighbour flush dev eth0 nud permanent");
   }
 
   /** Puts a new data directory on a file system in memory. */
   mountDisk(dataDir: string): void {
     const myid = readFileSync(join(dataDir, "myid"));
-    run(["mount", "-t", "tmpfs", "-o", "size=2g", "disk", dataDir]);
-    this.#mounts.push(dataDir);
+    this.mountEmptyDisk(dataDir);
     writeFileSync(join(dataDir, "myid"), myid);
+  }
+
+  mountEmptyDisk(directory: string): void {
+    run(["mount", "-t", "tmpfs", "-o", "size=2g", "disk", directory]);
+    this.#mounts.push(directory);
   }
 
   resizeDisk(dataDir: string, bytes: number): void {

@@ -1,0 +1,119 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, rmSync } from "node:fs";
+import { join, resolve } from "node:path";
+import createClassArchives from "../../test/interop/support/class-archives.ts";
+import { NO_EXTRA_CAS } from "../../test/support/environment.ts";
+import { compileBadMachine } from "../faults/bad-machine.ts";
+import { canIsolate, isolatingLauncher } from "../faults/namespaces.ts";
+import { loadJson, saveJson } from "../reports/files.ts";
+import type { Drill } from "./drill.ts";
+import { BASELINE, buildProduct, productOf } from "./products.ts";
+import { compareOutcomes } from "./results/compare.ts";
+import type { DrillOutcome } from "./results/outcome.ts";
+import type { DrillComparison } from "./results/table.ts";
+import { runDrill } from "./run-drill.ts";
+import type { RunSettings } from "./site/site.ts";
+
+/** The first argument of a process that performs one run. The second is the run's directory. */
+export const RUN_FLAG = "--perform-run";
+const RUN_TIMEOUT_MS = 900_000;
+
+export interface RunnerOptions {
+  readonly subject: string;
+  readonly out: string;
+  readonly patienceMs: number;
+  readonly toleranceMs: number;
+  readonly namespaces: boolean;
+}
+
+/** Runs drills, each in a process and namespaces of its own, so that several can run side by side. */
+export class DrillRunner {
+  readonly #options: RunnerOptions;
+  readonly #launcher: readonly string[];
+  readonly #cache: string;
+
+  private constructor(options: RunnerOptions) {
+    this.#options = options;
+    this.#launcher =
+      options.namespaces && canIsolate() ? isolatingLauncher() : ["setpriv", "--pdeathsig", "KILL"];
+    mkdirSync(options.out, { recursive: true });
+    this.#cache = resolve(mkdtempSync(join(options.out, "cache-")));
+    process.once("exit", () => rmSync(this.#cache, { recursive: true, force: true }));
+    compileBadMachine(this.#cache);
+  }
+
+  static async create(options: RunnerOptions, releases: readonly string[]): Promise<DrillRunner> {
+    for (const product of [options.subject, ...releases]) buildProduct(product);
+    productOf(options.subject);
+    await createClassArchives();
+    return new DrillRunner(options);
+  }
+
+  /** Runs a drill on both products. If only times are worse, it is repeated once, because the machine affects them. */
+  async compare(name: string, source: unknown, isRepeated = false): Promise<DrillComparison> {
+    const ours = await this.run(name, source, "menagerie");
+    const apache = await this.run(name, source, "apache");
+    const verdict = compareOutcomes(ours, apache, this.#options.toleranceMs);
+    const isOnlySlow =
+      verdict.findings.length > 0 && verdict.findings.every(({ shortfall }) => shortfall === "time");
+    return isOnlySlow && !isRepeated ? this.compare(name, source, true) : { name, ours, apache, ...verdict };
+  }
+
+  /**
+   * Runs a drill on one product. The new process finds the drill by `source`. The run's timeline and the servers' logs
+   * remain in a directory below `name`.
+   */
+  async run(name: string, source: unknown, side: "menagerie" | "apache"): Promise<DrillOutcome> {
+    const { out, subject, patienceMs } = this.#options;
+    const directory = resolve(out, name, side);
+    rmSync(directory, { recursive: true, force: true });
+    const settings: RunSettings = {
+      subject: side === "apache" ? BASELINE : subject,
+      directory,
+      cache: this.#cache,
+      patienceMs,
+    };
+    saveJson(directory, "request", { source, settings });
+    const timeline = join(directory, "timeline.log");
+    const output = openSync(timeline, "a");
+    const [program, ...args] = [...this.#launcher, process.execPath, process.argv[1]!, RUN_FLAG, directory];
+    const child = spawn(program!, args, {
+      stdio: ["ignore", output, output],
+      env: { ...process.env, ...NO_EXTRA_CAS },
+      timeout: RUN_TIMEOUT_MS,
+      killSignal: "SIGKILL",
+    });
+    closeSync(output);
+    await once(child, "exit");
+    return existsSync(join(directory, "outcome.json")) ? loadJson(directory, "outcome") : aborted(timeline);
+  }
+}
+
+/** The other end of {@link DrillRunner.run}. */
+export async function performRun<Source>(
+  directory: string,
+  find: (source: Source) => Promise<Drill>,
+): Promise<never> {
+  const { source, settings } = loadJson<{ source: Source; settings: RunSettings }>(directory, "request");
+  saveJson(directory, "outcome", await runDrill(await find(source), settings));
+  process.exit(0);
+}
+
+function aborted(timeline: string): DrillOutcome {
+  const none = { scripted: 0, load: 0 };
+  return {
+    acknowledged: none,
+    unserved: none,
+    destroyed: none,
+    sessions: 0,
+    sessionsLost: 0,
+    longestOutageMs: 0,
+    intervention: "nothing",
+    hasHalted: false,
+    areOnlyForeignOut: false,
+    figures: {},
+    unmet: [],
+    error: `the run ended without a result; see ${timeline}`,
+  };
+}

@@ -1,0 +1,88 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Client, connect, ZooKeeperError } from "../../../src/client/index.ts";
+import type { DrillServer } from "../site/drill-server.ts";
+import type { WriteLedger } from "./ledger.ts";
+
+/** Long enough that no abandoned session expires during a drill, which would be a txn while the load is paused. */
+const SESSION_TIMEOUT_MS = 3_600_000;
+const WRITE_DEADLINE_MS = 10_000;
+const CONNECT_DEADLINE_MS = 2000;
+const RETRY_MS = 100;
+
+/** Opens a new session on one server. Unlike an old client, it accepts a server whose zxid has gone backwards. */
+export function connectTo(
+  { address }: DrillServer,
+  connectDeadlineMs = CONNECT_DEADLINE_MS,
+): Promise<Client> {
+  return connect(address, {
+    sessionTimeoutMs: SESSION_TIMEOUT_MS,
+    connectDeadlineMs,
+    requestDeadlineMs: WRITE_DEADLINE_MS,
+    backoff: { initialMs: RETRY_MS, maxMs: 2 * RETRY_MS },
+  });
+}
+
+/** One client for each member writes at a steady pace. There is service whenever any of them is acknowledged. */
+export class WriteLoad {
+  readonly #ledger: WriteLedger;
+  readonly #intervalMs: number;
+  readonly #writers = new Map<DrillServer, Promise<void>>();
+  #isRunning = false;
+  #servedAtMs = 0;
+  #longestGapMs = 0;
+
+  constructor(ledger: WriteLedger, intervalMs: number) {
+    this.#ledger = ledger;
+    this.#intervalMs = intervalMs;
+  }
+
+  get isRunning(): boolean {
+    return this.#isRunning;
+  }
+
+  /** The longest time without an acknowledged write while the load was running, including the current one. */
+  get longestOutageMs(): number {
+    return Math.max(this.#longestGapMs, this.#isRunning ? performance.now() - this.#servedAtMs : 0);
+  }
+
+  /** Starts the load, or extends it to more servers. */
+  resume(servers: Iterable<DrillServer>): void {
+    if (!this.#isRunning) this.#servedAtMs = performance.now();
+    this.#isRunning = true;
+    for (const server of servers)
+      if (!this.#writers.has(server)) this.#writers.set(server, this.#write(server));
+  }
+
+  /** Resolves when no write is under way. */
+  async pause(): Promise<void> {
+    this.#longestGapMs = this.longestOutageMs;
+    this.#isRunning = false;
+    await Promise.all(this.#writers.values());
+    this.#writers.clear();
+  }
+
+  async #write(server: DrillServer): Promise<void> {
+    let client: Client | undefined;
+    const disconnect = async (): Promise<void> => {
+      await client?.close({ session: "keep" });
+      client = undefined;
+    };
+    while (this.#isRunning) {
+      try {
+        if (!server.isMember || !server.isRunning || client?.state !== "connected") await disconnect();
+        if (server.isMember && server.isRunning) {
+          client ??= await connectTo(server);
+          await this.#ledger.write(client, "load");
+          this.#longestGapMs = this.longestOutageMs;
+          this.#servedAtMs = performance.now();
+        }
+        await sleep(client === undefined ? RETRY_MS : this.#intervalMs);
+      } catch (error) {
+        if (!(error instanceof ZooKeeperError)) throw error;
+        await disconnect();
+        await sleep(RETRY_MS);
+      }
+    }
+    await disconnect();
+  }
+}

@@ -1,0 +1,98 @@
+// The same operator on Menagerie and on Apache ZooKeeper. docs/internals/reliability/drills.md is the manual.
+import { inParallel } from "../../src/base/concurrency.ts";
+import { proofCommand, seconds, wholeNumber } from "../reports/command.ts";
+import { saveJson, saveText } from "../reports/files.ts";
+import { DrillRunner, performRun, RUN_FLAG } from "./drill-runner.ts";
+import { namedDrills } from "./named-drills.ts";
+import { TOLERANCE_MS } from "./results/compare.ts";
+import { totalOf } from "./results/outcome.ts";
+import { comparisonText, verdictText } from "./results/table.ts";
+
+const PATIENCE_SECONDS = 12;
+/** For `--quick`. A fault still fails a drill, because its outage never ends, but no busy machine takes this long. */
+const GENEROUS_SECONDS = 60;
+
+async function main(): Promise<number> {
+  const command = proofCommand("drills")
+    .argument("[names...]", "drills, or files of reliability/drills/named without .ts; default: all")
+    .option("--list", "print the names and summaries, and run nothing")
+    .option("--subject <product>", "a commit, or the directory of a built checkout", ".")
+    .option("--jobs <n>", "how many drills run side by side", wholeNumber(1), 1)
+    .option("--only <side>", "run on `menagerie` or `apache` alone, and print the raw result")
+    .option(
+      "--patience <time>",
+      `how long the operator waits for service (default: ${PATIENCE_SECONDS}s)`,
+      seconds,
+    )
+    .option(
+      "--tolerance <time>",
+      `by how much a time may be worse (default: ${TOLERANCE_MS / 1000}s)`,
+      seconds,
+    )
+    .option("--no-namespaces", "run all servers on loopback, even where namespaces are allowed")
+    .parse();
+  const options = command.opts();
+  const { args: names } = command;
+  if (![undefined, "menagerie", "apache"].includes(options.only))
+    command.error("--only takes menagerie or apache.");
+
+  const all = await namedDrills();
+  const unknown = names.filter((name) => !all.some((drill) => drill.name === name || drill.topic === name));
+  if (unknown.length > 0)
+    command.error(`There is no drill named ${unknown.join(", ")}. --list prints the names.`);
+  const drills = all.filter(({ name, topic, isQuick }) =>
+    names.length > 0 ? names.includes(name) || names.includes(topic) : isQuick || !options.quick,
+  );
+  if (options.list) {
+    for (const { topic, name, summary } of drills) console.log(`${topic}  ${name}  ${summary}`);
+    return 0;
+  }
+
+  const generous = options.quick ? GENEROUS_SECONDS : undefined;
+  const runner = await DrillRunner.create(
+    {
+      subject: options.subject,
+      out: options.out,
+      namespaces: options.namespaces,
+      patienceMs: 1000 * (options.patience ?? generous ?? PATIENCE_SECONDS),
+      toleranceMs: 1000 * (options.tolerance ?? generous ?? TOLERANCE_MS / 1000),
+    },
+    drills.flatMap(({ releases = [] }) => releases),
+  );
+  if (options.only !== undefined) {
+    const outcomes = await inParallel(
+      drills,
+      async ({ name }) => {
+        const outcome = await runner.run(name, name, options.only);
+        console.log(name, JSON.stringify(outcome));
+        return outcome;
+      },
+      options.jobs,
+    );
+    return Number(outcomes.some(({ error, unmet }) => error !== undefined || unmet.length > 0));
+  }
+  const comparisons = await inParallel(
+    drills,
+    async ({ name }) => {
+      const comparison = await runner.compare(name, name);
+      const { ours, findings } = comparison;
+      const details = findings.map(({ text }) => `\n  ${text}`).join("");
+      console.error(`${name}: ${verdictText(comparison)} (${totalOf(ours.acknowledged)} writes)${details}`);
+      return comparison;
+    },
+    options.jobs,
+  );
+  saveJson(options.out, "comparisons", comparisons);
+  saveText(options.out, "report.md", comparisonText(comparisons));
+  console.log(
+    `\n${comparisonText(comparisons)}\nThis report, the timelines and the servers' logs are in ${options.out}`,
+  );
+  return Number(comparisons.some(({ findings }) => findings.length > 0));
+}
+
+if (process.argv[2] === RUN_FLAG)
+  await performRun(
+    process.argv[3]!,
+    async (name: string) => (await namedDrills()).find((drill) => drill.name === name)!,
+  );
+process.exit(await main());

@@ -1,0 +1,231 @@
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { ConfiguredRole } from "../../../test/support/ensemble/ensemble-files.ts";
+import { fourLetterWord, Subject } from "../../../test/support/servers/apache.ts";
+import type { BadMachine, MachineFaults } from "../../faults/bad-machine.ts";
+import type { ConfigEntries } from "../drill.ts";
+import type { DrilledProduct } from "../products.ts";
+
+/** The directory with which every server begins. */
+export const USUAL_DIRECTORY = "data";
+
+/** Apache never responds on a connection that arrives during its startup, so a poll gives up and is repeated. */
+const POLL_TIMEOUT_MS = 1500;
+const SMALL_JVM = "_JAVA_OPTIONS=-Xms16m -Xmx256m -XX:-UsePerfData -XX:ActiveProcessorCount=2";
+
+export interface ServerPorts {
+  readonly client: number;
+  readonly quorum: number;
+  readonly election: number;
+  readonly admin: number;
+}
+
+interface ServerPlace {
+  readonly id: number;
+  readonly myid: number;
+  readonly directory: string;
+  readonly disk: string;
+  readonly host: string;
+  readonly name: string;
+  readonly ports: ServerPorts;
+  readonly machine: BadMachine;
+  readonly launcher: readonly string[];
+  readonly product: DrilledProduct;
+}
+
+/** One machine and its server. Changes to the product, the configuration and the files apply at the next start. */
+export class DrillServer {
+  readonly id: number;
+  readonly host: string;
+  readonly ports: ServerPorts;
+  /** Holds zoo.cfg and server.log. */
+  readonly directory: string;
+  /** Holds every data directory of this machine. An acknowledged write is searched for in all files below it. */
+  readonly disk: string;
+  readonly configFile: string;
+  product: DrilledProduct;
+  role: ConfiguredRole = "participant";
+  properties: Readonly<Record<string, string>> = {};
+  /** Additional environment variables. */
+  environment: Readonly<Record<string, string>> = {};
+  /** Whether the operator counts on it. Only members get load, and only they are judged at the end. */
+  isMember = true;
+  /** Whether the operator has given it the data of another ensemble, or the identity of another server. */
+  isForeign = false;
+  /** Whether the operator has started it and not stopped it. It may have exited since. */
+  isWanted = false;
+  isFrozen = false;
+  dataDir = "";
+  readonly #place: ServerPlace;
+  #faults: MachineFaults = {};
+  #subject: Subject | undefined;
+
+  constructor(place: ServerPlace) {
+    this.#place = place;
+    this.id = place.id;
+    this.host = place.host;
+    this.ports = place.ports;
+    this.directory = place.directory;
+    this.disk = place.disk;
+    this.product = place.product;
+    this.configFile = join(place.directory, "zoo.cfg");
+    writeFileSync(this.configFile, "");
+    this.useDirectory(USUAL_DIRECTORY);
+  }
+
+  /** `host:port` for clients. */
+  get address(): string {
+    return `${this.host}:${this.ports.client}`;
+  }
+
+  /** The directory of the logs, snapshots and epoch files. */
+  get files(): string {
+    return join(this.dataDir, "version-2");
+  }
+
+  get isRunning(): boolean {
+    return this.#subject?.isRunning ?? false;
+  }
+
+  get pid(): number {
+    if (this.#subject === undefined) throw new Error(`server ${this.id} has never run`);
+    return this.#subject.pid;
+  }
+
+  /** Its `server.N` line, without the client address. */
+  line(role = this.role): string {
+    return `server.${this.#place.myid}=${this.#place.name}:${this.ports.quorum}:${this.ports.election}:${role}`;
+  }
+
+  /** Its `server.N` line as reconfig needs it. */
+  fullLine(role = this.role): string {
+    return `${this.line(role)};${this.address}`;
+  }
+
+  /** Edits zoo.cfg in place, because the server may have rewritten it. */
+  configure(entries: ConfigEntries): void {
+    const added = Object.entries(entries).flatMap(([key, value]) =>
+      value === undefined ? [] : `${key}=${value}`,
+    );
+    this.#rewrite((key) => key in entries, added);
+  }
+
+  /** Replaces the `server.N` lines. Without any, it is a standalone server. */
+  listServers(lines: readonly string[]): void {
+    const peerType = this.role === "observer" && lines.length > 0 ? ["peerType=observer"] : [];
+    const isReplaced = (key: string): boolean =>
+      /^(server\.|(dynamicConfigFile|peerType|clientPort)$)/.test(key);
+    this.#rewrite(isReplaced, [`clientPort=${this.ports.client}`, ...lines, ...peerType]);
+  }
+
+  #rewrite(isRemoved: (key: string) => boolean, added: readonly string[]): void {
+    const lines = readFileSync(this.configFile, "utf8").split("\n");
+    const kept = lines.filter((line) => line !== "" && !isRemoved(line.split("=")[0]!));
+    writeFileSync(this.configFile, `${[...kept, ...added].join("\n")}\n`);
+  }
+
+  /** Points `dataDir` at a directory of its disk. A new one gets a `myid` file. */
+  useDirectory(name: string): void {
+    this.dataDir = join(this.disk, name);
+    this.configure({ dataDir: this.dataDir });
+    if (existsSync(this.dataDir)) return;
+    mkdirSync(this.dataDir);
+    this.writeMyid(this.#place.myid);
+  }
+
+  writeMyid(id: number): void {
+    writeFileSync(join(this.dataDir, "myid"), `${id}\n`);
+  }
+
+  /** Deletes the files of `version-2` whose names match. */
+  deleteFiles(pattern: RegExp): void {
+    for (const name of existsSync(this.files) ? readdirSync(this.files) : [])
+      if (pattern.test(name)) rmSync(join(this.files, name), { recursive: true });
+  }
+
+  /** Leaves only `myid` in `dataDir`, as on a new disk. */
+  empty(): void {
+    for (const name of readdirSync(this.dataDir))
+      if (name !== "myid") rmSync(join(this.dataDir, name), { recursive: true });
+  }
+
+  /** Replaces `version-2` with a copy of that directory. */
+  replaceFiles(source: string): void {
+    rmSync(this.files, { recursive: true, force: true });
+    copyFiles(source, this.files);
+  }
+
+  /** Adds faults of its clock, disk or name service, with immediate effect. */
+  impair(faults: MachineFaults): void {
+    this.#faults = { ...this.#faults, ...faults };
+    this.#place.machine.set(this.#faults);
+  }
+
+  /** Starts the process without waiting, unless it runs. */
+  launch(): void {
+    this.isWanted = true;
+    if (this.isRunning) return;
+    const { kind, checkout } = this.product;
+    const variables = Object.entries(this.environment).map(([name, value]) => `${name}=${value}`);
+    const options = {
+      directory: this.directory,
+      dataDir: this.dataDir,
+      host: this.host,
+      systemProperties: this.properties,
+      launcher: [...this.#place.launcher, ...this.#place.machine.launcher, SMALL_JVM, ...variables],
+      ...(checkout === undefined ? {} : { program: join(checkout, "dist/bin/zk-server.js") }),
+    };
+    this.#subject = new Subject(kind, options, this.ports.client);
+    this.#subject.launch();
+  }
+
+  async stop(): Promise<void> {
+    this.isWanted = false;
+    this.thaw();
+    await this.#subject?.stop();
+  }
+
+  async kill(): Promise<void> {
+    this.isWanted = false;
+    await this.#subject?.kill();
+    this.isFrozen = false;
+  }
+
+  freeze(): void {
+    this.isFrozen = this.isRunning;
+    if (this.isFrozen) this.#subject!.pause();
+  }
+
+  thaw(): void {
+    if (this.isFrozen && this.isRunning) this.#subject!.resume();
+    this.isFrozen = false;
+  }
+
+  /** The response to a four-letter word, or "" if there is none. */
+  async ask(word: string, timeoutMs = POLL_TIMEOUT_MS): Promise<string> {
+    if (!this.isRunning || this.isFrozen) return "";
+    return fourLetterWord(this.ports.client, word, timeoutMs, this.host).catch(() => "");
+  }
+
+  /** Its role according to `srvr`: "none" if it responds but does not serve, and undefined if it does not respond. */
+  async mode(): Promise<string | undefined> {
+    const response = await this.ask("srvr");
+    return response === ""
+      ? undefined
+      : (/^Mode: (leader|follower|observer|standalone)/m.exec(response)?.[1] ?? "none");
+  }
+
+  /** What its servers have logged, of any product. */
+  log(): string {
+    return this.#subject?.log() ?? "";
+  }
+}
+
+/** Copies a directory, without the lock socket of a running or crashed server. A missing one gives an empty copy. */
+export function copyFiles(from: string, to: string): void {
+  mkdirSync(to, { recursive: true });
+  for (const entry of existsSync(from) ? readdirSync(from, { withFileTypes: true }) : []) {
+    if (entry.isDirectory()) copyFiles(join(from, entry.name), join(to, entry.name));
+    else if (entry.isFile()) cpSync(join(from, entry.name), join(to, entry.name));
+  }
+}

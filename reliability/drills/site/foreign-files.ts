@@ -1,0 +1,44 @@
+import { createHash } from "node:crypto";
+import { existsSync, mkdtempSync, renameSync } from "node:fs";
+import { join } from "node:path";
+import { connectTo } from "../load/write-load.ts";
+import { copyFiles } from "./drill-server.ts";
+import { awaitService } from "./service.ts";
+import type { Site } from "./site.ts";
+
+const DEADLINE_MS = 120_000;
+/** The machines of other ensembles are numbered from here, above those of any drill. */
+const FIRST_MACHINE = 100;
+
+/** The `version-2` of a member of another ensemble, which wrote in each of its epochs. All runs of a product share it. */
+export async function foreignFiles(site: Site, elections: number): Promise<string> {
+  const { subject, cache } = site.settings;
+  const files = join(cache, `foreign-${createHash("sha1").update(subject).digest("hex")}-${elections}`);
+  if (existsSync(files)) return files;
+
+  const first = FIRST_MACHINE + site.servers.size;
+  const servers = [await site.add(first, 1), await site.add(first + 1, 2)];
+  for (const server of servers) {
+    server.isMember = false;
+    server.product = site.product("subject");
+    server.listServers(servers.map((each) => each.fullLine()));
+  }
+  for (let election = 1; election <= elections; election++) {
+    for (const server of servers) server.launch();
+    if (!(await awaitService(servers, servers, DEADLINE_MS)))
+      throw new Error("the other ensemble does not serve");
+    const client = await connectTo(servers[0]!, DEADLINE_MS);
+    for (let write = 0; write < 5; write++) await client.create(`/foreign-${election}-${write}`);
+    await client.close();
+    await Promise.all(servers.map((server) => server.stop()));
+  }
+  const partial = mkdtempSync(`${files}-`);
+  copyFiles(servers[0]!.files, partial);
+  try {
+    renameSync(partial, files);
+  } catch (error) {
+    // Another run may have been faster.
+    if (!existsSync(files)) throw error;
+  }
+  return files;
+}

@@ -1,0 +1,42 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { DrillServer } from "./drill-server.ts";
+
+/** A poll connects to every server, which competes with their startup for the CPU. */
+const POLL_MS = 150;
+/** How long a process may take to open its client port. The patience begins after that, so it excludes a slow JVM. */
+const STARTUP_MS = 60_000;
+
+/** Polls until `probe` returns something other than undefined or false. Returns undefined when the time is up. */
+export async function within<T>(
+  deadlineMs: number,
+  probe: () => Promise<T | undefined | false> | T | undefined | false,
+): Promise<T | undefined> {
+  const endMs = performance.now() + deadlineMs;
+  for (;;) {
+    const value = await probe();
+    if (value !== undefined && value !== false) return value;
+    if (performance.now() > endMs) return undefined;
+    await sleep(POLL_MS);
+  }
+}
+
+export const isServing = (mode: string | undefined): boolean => mode !== undefined && mode !== "none";
+
+const isActive = ({ isWanted, isFrozen }: DrillServer): boolean => isWanted && !isFrozen;
+
+/** Waits until the active servers among `awaited` serve. It waits only for their startup if too few voters are active. */
+export async function awaitService(
+  members: readonly DrillServer[],
+  awaited: readonly DrillServer[],
+  patienceMs: number,
+): Promise<boolean> {
+  const voters = members.filter(({ role }) => role === "participant");
+  const canServe = 2 * voters.filter(isActive).length > voters.length;
+  const results = awaited.filter(isActive).map(async (server) => {
+    await within(STARTUP_MS, async () => !server.isRunning || (await server.mode()) !== undefined);
+  });
+  await Promise.all(results);
+  const allServe = async (): Promise<boolean> =>
+    (await Promise.all(awaited.filter(isActive).map((server) => server.mode()))).every(isServing);
+  return (await within(canServe ? patienceMs : 0, allServe)) ?? false;
+}

@@ -1,0 +1,118 @@
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { freePort } from "../../../test/support/free-port.ts";
+import { BadMachine, compileBadMachine } from "../../faults/bad-machine.ts";
+import { isIsolated, Namespaces } from "../../faults/namespaces.ts";
+import type { ConfigEntries, DrillSetup } from "../drill.ts";
+import { BASELINE, type DrilledProduct, productOf } from "../products.ts";
+import { DrillServer, type ServerPorts } from "./drill-server.ts";
+
+/** Short ticks and small files keep a drill cheap. The limits in ticks leave room for a busy machine. */
+const CONFIG: ConfigEntries = {
+  tickTime: 200,
+  initLimit: 25,
+  syncLimit: 15,
+  maxSessionTimeout: 3_600_000,
+  maxClientCnxns: 0,
+  preAllocSize: 64,
+  "admin.enableServer": false,
+  "4lw.commands.whitelist": "*",
+};
+
+const USUAL_PORTS: ServerPorts = { client: 2181, quorum: 2888, election: 3888, admin: 8080 };
+
+/** What one run of a drill on one product is given. */
+export interface RunSettings {
+  /** The product under test, which is {@link BASELINE} in the run for comparison. */
+  readonly subject: string;
+  /** For this run alone. */
+  readonly directory: string;
+  /** For files that all runs of one command share. */
+  readonly cache: string;
+  /** How long the operator waits for servers that are up to serve. */
+  readonly patienceMs: number;
+}
+
+/** The machines of a drill. Each has its own address and disk where namespaces are allowed, and shares them otherwise. */
+export class Site {
+  readonly settings: RunSettings;
+  readonly setup: DrillSetup;
+  readonly servers = new Map<number, DrillServer>();
+  readonly #namespaces: Namespaces | undefined;
+  readonly #names = new Map<string, readonly string[]>();
+
+  constructor(setup: DrillSetup, settings: RunSettings) {
+    this.setup = setup;
+    this.settings = settings;
+    this.#namespaces = isIsolated() ? new Namespaces(settings.directory, []) : undefined;
+  }
+
+  get namespaces(): Namespaces {
+    if (this.#namespaces !== undefined) return this.#namespaces;
+    throw new Error("This drill needs network and mount namespaces. Run it as root.");
+  }
+
+  /** In the run for comparison, every release of Menagerie stands for Apache. */
+  product(name: string): DrilledProduct {
+    const { subject } = this.settings;
+    const isReplaced = name === "subject" || (subject === BASELINE && !name.startsWith("apache-"));
+    return productOf(isReplaced ? subject : name);
+  }
+
+  /** Creates a machine with a zoo.cfg that lists no servers yet. Its `myid` is its number, unless one is given. */
+  async add(id: number, myid = id): Promise<DrillServer> {
+    const { setup, settings } = this;
+    const namespaces = this.#namespaces;
+    const directory = join(settings.directory, `server-${id}`);
+    const disk = join(directory, "disk");
+    mkdirSync(disk, { recursive: true });
+    namespaces?.add(id);
+    namespaces?.mountEmptyDisk(disk);
+    const host = namespaces?.host(id) ?? "127.0.0.1";
+    const server = new DrillServer({
+      id,
+      myid,
+      directory,
+      disk,
+      host,
+      name: setup.byName ? `zk${id}.test` : host,
+      ports: namespaces === undefined ? await freePorts() : USUAL_PORTS,
+      machine: new BadMachine(settings.directory, id, compileBadMachine(settings.cache)),
+      launcher: namespaces?.launcher(id) ?? [],
+      product: this.product(setup.product ?? "subject"),
+    });
+    server.properties = { ...(setup.reconfig ? { "zookeeper.skipACL": "yes" } : {}), ...setup.properties };
+    server.configure({
+      ...CONFIG,
+      clientPort: server.ports.client,
+      "admin.serverPort": server.ports.admin,
+      "admin.serverAddress": host,
+      ...(namespaces === undefined ? { clientPortAddress: host } : {}),
+      ...(setup.reconfig ? { reconfigEnabled: true, standaloneEnabled: false } : {}),
+      ...setup.config,
+    });
+    this.servers.set(id, server);
+    this.resolve(`zk${id}.test`, [host]);
+    return server;
+  }
+
+  /** Sets the addresses that the servers get for a name below `.test`. */
+  resolve(name: string, addresses: readonly string[]): void {
+    this.#names.set(name, addresses);
+    const lines = [...this.#names].flatMap(([each, hosts]) => hosts.map((host) => `${host} ${each}\n`));
+    writeFileSync(join(this.settings.directory, "hosts"), lines.join(""));
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.servers.values()].map((server) => server.kill()));
+  }
+}
+
+async function freePorts(): Promise<ServerPorts> {
+  return {
+    client: await freePort(),
+    quorum: await freePort(),
+    election: await freePort(),
+    admin: await freePort(),
+  };
+}
