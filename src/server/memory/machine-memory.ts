@@ -5,32 +5,44 @@ import { readFileOnDisk } from "../../config/load.ts";
 /** Returns the text of a file. It is empty or undefined if the file cannot be read. */
 export type ReadText = (path: string) => string | undefined;
 
-/** The memory that this process can have: that of the machine, or the limit of its container. */
+const UNLIMITED = Number.POSITIVE_INFINITY;
+const VERSION_1 = {
+  root: "/sys/fs/cgroup/memory",
+  hard: "memory.limit_in_bytes",
+  soft: "memory.soft_limit_in_bytes",
+};
+const VERSION_2 = { root: "/sys/fs/cgroup", hard: "memory.max", soft: "memory.high" };
+
+/** The memory that this process can have: that of the machine, or the hard limit of its container. */
 export function machineMemoryBytes(): number {
-  const unlimited = Number.POSITIVE_INFINITY;
-  return Math.min(totalmem(), process.constrainedMemory?.() || unlimited, cgroupLimitBytes(readText));
+  return Math.min(totalmem(), hardLimitBytes(readText, process.constrainedMemory?.()));
 }
 
 /**
- * The lowest memory limit of this process's cgroup and its ancestors, in version 1 or 2, or Infinity. Node reads only
- * the cgroup itself, and so misses the limit of a pod or of a systemd slice.
+ * The lowest hard limit of this process's cgroup and its ancestors, in version 1 or 2, or Infinity.
+ *
+ * @param constrainedBytes Node's figure, which also knows resource limits and other systems. It misses the limit of a
+ *   pod or a systemd slice, and reports a soft limit as if the kernel enforced it.
  */
-export function cgroupLimitBytes(read: ReadText): number {
-  let lowest = Number.POSITIVE_INFINITY;
+export function hardLimitBytes(read: ReadText, constrainedBytes = 0): number {
+  let lowest = UNLIMITED;
+  let isSoft = false;
   for (const line of read("/proc/self/cgroup")?.split("\n") ?? []) {
     const [, controllers, group] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? [];
     if (controllers === undefined || group === undefined) continue;
-    const isVersion2 = controllers === "";
-    if (!isVersion2 && !controllers.split(",").includes("memory")) continue;
-    const root = isVersion2 ? "/sys/fs/cgroup" : "/sys/fs/cgroup/memory";
-    const file = isVersion2 ? "memory.max" : "memory.limit_in_bytes";
+    if (controllers !== "" && !controllers.split(",").includes("memory")) continue;
+    const { root, hard, soft } = controllers === "" ? VERSION_2 : VERSION_1;
     // A container may see its own cgroup at the root, so the walk continues past directories that do not exist.
     for (let directory = group; ; directory = posix.dirname(directory)) {
-      lowest = Math.min(lowest, Number(read(posix.join(root, directory, file))) || lowest);
+      const text = (file: string) => read(posix.join(root, directory, file)) ?? "";
+      // Version 1 also shows the limits of ancestors that are not mounted in the container.
+      const inherited = /^hierarchical_memory_limit (\d+)/m.exec(text("memory.stat"))?.[1];
+      lowest = Math.min(lowest, Number(text(hard)) || UNLIMITED, Number(inherited) || UNLIMITED);
+      isSoft ||= Number(text(soft)) === constrainedBytes;
       if (directory === "/") break;
     }
   }
-  return lowest;
+  return isSoft ? lowest : Math.min(lowest, constrainedBytes || UNLIMITED);
 }
 
 function readText(path: string): string | undefined {

@@ -1,12 +1,14 @@
-import { getHeapStatistics } from "node:v8";
 import { footprintOf, type MemoryBudget, type TreeMemory } from "../../core/memory/memory-budget.ts";
+import { oldGenerationBytes } from "./heap-size.ts";
 import { machineMemoryBytes } from "./machine-memory.ts";
 
 const MIB = 1024 * 1024;
+const CODE_HEAP_BYTES = 16 * MIB;
 
 /** The memory of a process, and the servers that run in it. */
 export interface ProcessMemory {
   readonly bytes: number;
+  /** The limit of the old generation of the JavaScript heap. */
   readonly heapBytes: number;
   readonly servers: Set<{ measure(): TreeMemory | undefined }>;
 }
@@ -18,8 +20,8 @@ const SERVERS = Symbol.for("menagerie.servers-sharing-memory");
 export function processMemory(): ProcessMemory {
   const holder = process as { [SERVERS]?: ProcessMemory["servers"] };
   holder[SERVERS] ??= new Set();
-  const heapBytes = getHeapStatistics().heap_size_limit;
-  return { bytes: machineMemoryBytes(), heapBytes, servers: holder[SERVERS] };
+  const bytes = machineMemoryBytes();
+  return { bytes, heapBytes: oldGenerationBytes(bytes), servers: holder[SERVERS] };
 }
 
 /**
@@ -52,8 +54,8 @@ export class ProcessBudget implements MemoryBudget {
   }
 
   get heapBytesMax(): number {
-    // V8's limit includes 48 MiB for young objects. The other half is for sessions, watches and requests.
-    const bytes = Math.max(this.#memory.heapBytes - 48 * MIB, this.#memory.heapBytes / 4) / 2;
+    // The code takes a fixed part. Half of the rest is for sessions, watches and requests.
+    const bytes = Math.max(this.#memory.heapBytes - CODE_HEAP_BYTES, this.#memory.heapBytes / 4) / 2;
     return Math.max(1, bytes - this.#sumOfOthers(({ heapBytes }) => heapBytes));
   }
 

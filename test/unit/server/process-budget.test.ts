@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
-import { cgroupLimitBytes } from "../../../src/server/memory/machine-memory.ts";
+import { oldGenerationOf } from "../../../src/server/memory/heap-size.ts";
+import { hardLimitBytes } from "../../../src/server/memory/machine-memory.ts";
 import { defaultTreeBytes, ProcessBudget } from "../../../src/server/memory/process-budget.ts";
 
 const MIB = 1024 * 1024;
@@ -8,12 +9,42 @@ it.each<[string, string | undefined, Record<string, string>, number]>([
   ["version 2 in a container", "0::/\n", { "memory.max": "500\n" }, 500],
   ["version 2 below a slice", "0::/a/b\n", { "a/b/memory.max": "max\n", "a/memory.max": "700\n" }, 700],
   ["version 1 mounted at its root", "5:cpu:/x\n4:memory:/x\n", { "memory/memory.limit_in_bytes": "9\n" }, 9],
+  [
+    "version 1 below a hidden parent",
+    "4:memory:/x\n",
+    { "memory/memory.stat": "rss 1\nhierarchical_memory_limit 8\n" },
+    8,
+  ],
   ["version 2 without a limit", "0::/\n", { "memory.max": "max\n" }, Number.POSITIVE_INFINITY],
   ["a system without cgroups", undefined, {}, Number.POSITIVE_INFINITY],
 ])("finds the memory limit of %s", (_, own, files, limit) => {
   const read = (path: string) =>
     path === "/proc/self/cgroup" ? own : files[path.replace("/sys/fs/cgroup/", "")];
-  expect(cgroupLimitBytes(read)).toBe(limit);
+  expect(hardLimitBytes(read)).toBe(limit);
+});
+
+it.each([
+  ["4:memory:/\n", "memory/memory.limit_in_bytes", "memory/memory.soft_limit_in_bytes"],
+  ["0::/\n", "memory.max", "memory.high"],
+])("takes Node's figure unless it is the soft limit: %j", (own, hard, soft) => {
+  const files = {
+    "/proc/self/cgroup": own,
+    [`/sys/fs/cgroup/${hard}`]: "4096\n",
+    [`/sys/fs/cgroup/${soft}`]: "256\n",
+  };
+  expect([256, 300, 0].map((bytes) => hardLimitBytes((path) => files[path], bytes))).toEqual([
+    4096, 300, 4096,
+  ]);
+});
+
+it.each([
+  ["Node.js 20", 112, "--max-old-space-size=64", 64],
+  ["Node.js 24", 256, "--max-old-space-size=512 --max_old_space_size=64", 64],
+  ["a percentage", 704, "--max-old-space-size=64 --max-old-space-size-percentage=50", 512],
+  ["large semi-spaces", 4864, "--max-semi-space-size=256", 4096],
+  ["the defaults of Node.js 24", 4288, "", 4096],
+])("finds the old generation of %s", (_, heapMib, flags, oldMib) => {
+  expect(oldGenerationOf(heapMib * MIB, flags, 1024 * MIB)).toBe(oldMib * MIB);
 });
 
 it("the default leaves room for the rest of the process", () => {

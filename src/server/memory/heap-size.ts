@@ -1,0 +1,30 @@
+import { getHeapStatistics } from "node:v8";
+import { resourceLimits } from "node:worker_threads";
+
+const MIB = 1024 * 1024;
+/** The largest young generation that V8 chooses by itself, in Node.js 24. */
+const YOUNG_BYTES_MAX = 192 * MIB;
+
+/** The limit of V8's old generation in this thread. V8 ends the process when long-lived objects exceed it. */
+export function oldGenerationBytes(memoryBytes: number): number {
+  const flags = [process.env.NODE_OPTIONS ?? "", ...process.execArgv].join(" ");
+  const bytes = oldGenerationOf(getHeapStatistics().heap_size_limit, flags, memoryBytes);
+  return Math.min(bytes, (resourceLimits.maxOldGenerationSizeMb ?? Number.POSITIVE_INFINITY) * MIB);
+}
+
+/**
+ * V8 reports only the sum of both generations. The size of the young one depends on the version and the machine, but not
+ * on the flags that set the old one.
+ */
+export function oldGenerationOf(heapBytes: number, flags: string, memoryBytes: number): number {
+  const flag = (name: string): number => {
+    const matches = flags.replaceAll("_", "-").matchAll(new RegExp(`--${name}[= ]"?([\\d.]+)`, "g"));
+    return Number([...matches].at(-1)?.[1] ?? 0);
+  };
+  const setBytes =
+    (flag("max-old-space-size-percentage") / 100) * memoryBytes || flag("max-old-space-size") * MIB;
+  if (setBytes > 0 && setBytes < heapBytes) return Math.floor(setBytes);
+  // The young generation consists of three semi-spaces.
+  const youngBytes = 3 * flag("max-semi-space-size") * MIB || Math.min(YOUNG_BYTES_MAX, heapBytes / 6);
+  return Math.floor(Math.max(heapBytes - youngBytes, heapBytes / 4));
+}
