@@ -8,7 +8,7 @@ import { ACL } from "../../protocol/records/data.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
 import { checkMarkerWrite, isRedactionPath } from "../access/redactions.ts";
 import { Perms } from "../auth/perms.ts";
-import { TREE_FULL } from "../memory/txn-growth.ts";
+import { type Lifetime, TREE_FULL } from "../memory/txn-growth.ts";
 import type { ChangeRecord } from "../pipeline/txns/outstanding-changes.ts";
 import { hasSlashAndNoNul, sequenceSuffix, validatePath } from "../tree/path.ts";
 import { checkCreateFlags, isEphemeralFlags, isSequentialFlags } from "./create-flags.ts";
@@ -74,8 +74,7 @@ export function prepareCreate(context: PrepareContext, create: CreateArguments):
   }
   const dataLength = create.data === null ? 0 : create.data.length;
   if (context.exceedsQuota(path, 1, dataLength)) return ErrorCode.QUOTAEXCEEDED;
-  if (!context.growth.hasRoomForCreate(path, dataLength, fixed.acl, !ownerOf(context, create).isZero()))
-    return TREE_FULL;
+  if (!context.growth.hasRoomForCreate(path, dataLength, fixed.acl, lifetimeOf(create))) return TREE_FULL;
   const body = createTxn(create, path, fixed.acl, nextSequence(context, parent, path));
   recordCreate(context, parent, create, path, fixed.acl);
   return body;
@@ -96,6 +95,12 @@ function createTxn(
     default:
       return { type, path, data, acl, ephemeral: isEphemeralFlags(create.flags), parentCVersion };
   }
+}
+
+function lifetimeOf({ type, flags }: CreateArguments): Lifetime {
+  if (type === OpCode.createContainer) return "container";
+  if (type === OpCode.createTTL) return "ttl";
+  return isEphemeralFlags(flags) ? "ephemeral" : "permanent";
 }
 
 function ownerOf(context: PrepareContext, create: CreateArguments): Int64 {

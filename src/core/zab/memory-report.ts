@@ -3,6 +3,8 @@
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import type { JuteWriter } from "../../protocol/jute-writer.ts";
 import type { MemoryGuard } from "../memory/memory-guard.ts";
+import { memberOf } from "../quorum/membership.ts";
+import type { PeerContext } from "./peer-context.ts";
 
 const KIB = 1024;
 const KIB_MAX = 0x7fffffff;
@@ -16,11 +18,16 @@ export function writeMemoryReport(body: JuteWriter, guard: MemoryGuard): void {
   body.writeInt(Math.min(KIB_MAX, Math.max(1, Math.floor(capacityBytes / KIB))));
 }
 
-/** Passes the report in the data of a learner's PING, if there is one, to the guard. */
-export function readMemoryReport(data: Uint8Array | null, sid: number, guard: MemoryGuard | undefined): void {
-  if (data === null || data.length < REPORT_BYTES) return;
+/**
+ * Passes the report in the data of a learner's PING, if there is one, to the guard. Only a voter's report counts: an
+ * observer, or a server that is waiting to be added, must not stop the writes of an ensemble that does not need it.
+ */
+export function readMemoryReport(data: Uint8Array | null, sid: number, { server, view }: PeerContext): void {
+  if (data === null || data.length < REPORT_BYTES || server === null) return;
   const reader = new JuteReader(data);
   if (!reader.readInt64().isZero()) return;
   const kib = reader.readInt();
-  if (kib > 0) guard?.memberReported(sid, kib * KIB);
+  const isVoter = memberOf(view.committed, sid)?.peerType === "participant";
+  if (isVoter && kib > 0) server.memory.memberReported(sid, kib * KIB);
+  else server.memory.memberLeft(sid);
 }

@@ -38,11 +38,24 @@ it("the member with the least memory sets the limit, and receives a tree that is
     20_000,
   );
   expect((await (await client(ensemble, 3)).children("/")).children).toHaveLength(31);
-  await expect(zk.create("/more")).rejects.toMatchObject({ code: "APIERROR", outcome: "not-applied" });
+  await expect(zk.create("/more", { data })).rejects.toMatchObject({
+    code: "APIERROR",
+    outcome: "not-applied",
+  });
   expect(ensemble.member(leader).log.messages("warn").join()).toContain("limited by the memory of server 3");
   expect(ensemble.member(3).log.messages("warn").join()).toContain("the tree is short of memory");
   for (let i = 0; i < 15; i++) await zk.delete(`/n${i}`);
-  await zk.create("/more");
+  await zk.create("/more", { data });
+
+  await expect(zk.create("/large", { data: Buffer.alloc(100_000) })).rejects.toMatchObject({
+    code: "APIERROR",
+  });
+  await ensemble.stop(3);
+  await until(
+    "the limit has gone with its member",
+    () => zk.create("/large", { data: Buffer.alloc(100_000) }),
+    20_000,
+  );
 });
 
 it("a member frees its initial tree when it receives a snapshot", async () => {

@@ -55,7 +55,7 @@ export class Prepare implements Stage, PrepareContext {
     this.isReconfigEnabled = options.allowsReconfig;
     this.listsEphemeralsInCloseSession = options.listsEphemeralsInCloseSession;
     this.budget = new TxnBudget(options.fieldBytesMax);
-    this.growth = new TxnGrowth(context.memory, database.tree);
+    this.growth = new TxnGrowth(context.memory, database.tree, this);
     this.reconfigHandler = given.reconfigHandler;
     this.#context = context;
     this.#next = next;

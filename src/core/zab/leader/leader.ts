@@ -195,6 +195,7 @@ export class Leader implements Role {
     this.#leadership.linkEnded(learner.link);
     if (learner.isForwarding) this.#context.oracle?.followerLeft(learner.sid);
     this.#leadership.proposals?.forget(learner);
+    this.#context.server?.memory.memberLeft(learner.sid);
     this.#roll.advance();
   }
 
@@ -253,7 +254,7 @@ export class Leader implements Role {
         break;
       case PacketType.PING:
         this.#requests.touched(data);
-        readMemoryReport(data, learner.sid, this.#context.server?.memory);
+        readMemoryReport(data, learner.sid, this.#context);
         this.#syncs.pingAnswered(learner, zxid);
         break;
       case PacketType.REQUEST:

@@ -5,7 +5,6 @@ import { counterOf, epochOf, makeZxid, type Zxid, zxidText } from "../../../prot
 import { formatMembership } from "../../quorum/membership-text.ts";
 import { isKnown } from "../../quorum/quorum-view.ts";
 import type { LogEntry } from "../../ready.ts";
-import { readMemoryReport } from "../memory-report.ts";
 import {
   decodeLearnerInfo,
   encodeInform,
@@ -188,7 +187,6 @@ export class ObserverMaster {
         return;
       case PacketType.PING:
         this.#touched(data);
-        readMemoryReport(data, learner.sid, this.#context.server?.memory);
         return;
       case PacketType.REQUEST:
         learner.requests++;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { fixedBudget } from "../../../../src/core/memory/memory-budget.ts";
-import { MEMBER_LIMIT_MS } from "../../../../src/core/memory/memory-guard.ts";
+import { PARENTS_MAX } from "../../../../src/core/memory/reserve.ts";
 import { CommittedLog } from "../../../../src/core/tree/committed-log.ts";
 import { Database } from "../../../../src/core/tree/database.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
@@ -12,6 +12,8 @@ import { CoreHarness, OPEN_ACL } from "../../../support/core/core-harness.ts";
 const { OK, APIERROR, RUNTIMEINCONSISTENCY } = ErrorCode;
 const LIMIT = 200_000;
 const KIB = new Uint8Array(1024);
+const TINY = { data: new Uint8Array(1) };
+const EPHEMERAL = { flags: 1 };
 
 function start(limit = LIMIT, heapBytesMax = Number.POSITIVE_INFINITY) {
   const budget = { ...fixedBudget(limit), heapBytesMax };
@@ -39,16 +41,16 @@ const remove = (path: string) => ({ type: OpCode.delete, path, version: -1 });
 const aclOf = (id: number) => [...OPEN_ACL, { perms: 1, id: { scheme: "digest", id: `user${id}:hash` } }];
 
 describe("a full tree", () => {
-  it("has reached its limit after a warning, and rejects every kind of growth", () => {
+  it("has reached its limit after a warning, and rejects every kind of bulk growth", () => {
     const { client, fill, guard, notices, harness } = start();
     fill();
     expect(guard.read().bytes).toBeGreaterThan(LIMIT - 2000);
     expect(guard.read().bytes).toBeLessThanOrEqual(LIMIT);
     expect(notices()).toEqual(["the tree is short of memory", expect.stringContaining("the tree is full")]);
-    expect(zk.create(client, "/tiny")).toBe(APIERROR);
+    expect(zk.create(client, "/tiny", TINY)).toBe(APIERROR);
     expect(zk.setData(client, "/n0", new Uint8Array(1025))).toBe(APIERROR);
     expect(zk.setAcl(client, "/n0", aclOf(1))).toBe(APIERROR);
-    expect(client.call(OpCode.createIfNotExists, zk.createBody("/absent")).err).toBe(APIERROR);
+    expect(client.call(OpCode.createIfNotExists, zk.createBody("/absent", TINY)).err).toBe(APIERROR);
     expect(harness.machine.stats.counters.tree_memory_rejected_writes).toBe(5);
   });
 
@@ -69,9 +71,9 @@ describe("a full tree", () => {
     const { client, fill, notices } = start();
     fill();
     for (let i = 0; i < 5; i++) zk.delete(client, `/n${i}`);
-    expect(zk.create(client, "/tiny")).toBe(APIERROR);
+    expect(zk.create(client, "/tiny", TINY)).toBe(APIERROR);
     for (let i = 5; i < 10; i++) zk.delete(client, `/n${i}`);
-    expect(zk.create(client, "/tiny")).toBe(OK);
+    expect(zk.create(client, "/tiny", TINY)).toBe(OK);
     expect(notices().at(-1)).toBe("the tree accepts all writes again");
   });
 
@@ -93,6 +95,57 @@ describe("a full tree", () => {
     for (let i = 0; i < count; i++) zk.setData(client, `/n${i}`, new Uint8Array(4));
     expect(guard.read().bytes).toBeGreaterThan(LIMIT);
     expect(guard.read().bytes).toBeLessThanOrEqual(LIMIT * 1.05);
+  });
+});
+
+describe("the reserve", () => {
+  type Client = ReturnType<typeof start>["client"];
+  const lock = (client: Client, path: string) => [
+    zk.create(client, path),
+    zk.create(client, `${path}/lock-`, { data: new Uint8Array(40), flags: 3 }),
+  ];
+  const countAccepted = (write: (index: number) => number): number => {
+    let count = 0;
+    while (count < 100_000 && write(count) === OK) count++;
+    return count;
+  };
+
+  it("takes locks and registrations, but no large ephemerals", () => {
+    const { client, fill } = start();
+    fill();
+    for (let i = 0; i < 2 * PARENTS_MAX; i++) expect(lock(client, `/locks${i}`)).toEqual([OK, OK]);
+    expect(zk.create(client, "/service", { data: KIB, ...EPHEMERAL })).toBe(OK);
+    expect(zk.setData(client, "/service", new Uint8Array(2048))).toBe(OK);
+    expect(zk.setData(client, "/service", new Uint8Array(8192))).toBe(APIERROR);
+    expect(zk.create(client, "/large", { data: new Uint8Array(8192), ...EPHEMERAL })).toBe(APIERROR);
+    const election = { ...create("/controller"), ...EPHEMERAL };
+    expect(zk.multi(client, [election, create("/bulk")])).toMatchObject([{ err: APIERROR }, {}]);
+    expect(zk.multi(client, [election])).toMatchObject([{ path: "/controller" }]);
+  });
+
+  it("survives floods of empty znodes and of ephemerals", () => {
+    const { harness, client, fill } = start();
+    fill();
+    expect(countAccepted((i) => zk.create(client, `/empty${i}`))).toBe(PARENTS_MAX);
+    expect(countAccepted((i) => zk.create(client, `/e${i}`, EPHEMERAL))).toBeLessThan(2000);
+    expect(lock(harness.connect(), "/locks")).toEqual([OK, OK]);
+  });
+
+  it("is bounded, and deleted ephemerals return to it", () => {
+    const { harness, client, fill, guard } = start();
+    fill();
+    const data = new Uint8Array(3000);
+    countAccepted((i) => zk.create(harness.connect(), `/e${i}`, { data, ...EPHEMERAL }));
+    expect(guard.read().bytes).toBeLessThan(LIMIT + 1.01 * 2 ** 20);
+    zk.delete(client, "/e0");
+    expect(zk.create(client, "/next", EPHEMERAL)).toBe(OK);
+  });
+
+  it("exists in a tree that is far above its limit", () => {
+    const { client, fill, guard } = start(3_000_000);
+    fill("/n", new Uint8Array(20_000));
+    guard.memberReported(2, LIMIT);
+    expect(lock(client, "/locks")).toEqual([OK, OK]);
   });
 });
 
@@ -144,12 +197,12 @@ it("counts nothing for znodes that are gone", () => {
   expect(tree.memory()).toMatchObject({ usedBytes, heapBytes });
 });
 
-it("applies a member's lower limit until its report is stale", () => {
+it("applies a member's lower limit until it leaves", () => {
   const { harness, fill, guard } = start(1e9);
   guard.memberReported(2, LIMIT);
   expect(fill()).toBeLessThan(200);
   expect(guard.read().cause).toBe("the memory of server 2");
-  harness.advance(MEMBER_LIMIT_MS + 1);
+  guard.memberLeft(2);
   expect(zk.create(harness.connect(), "/more", { data: KIB })).toBe(OK);
 });
 
