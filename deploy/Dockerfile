@@ -22,6 +22,11 @@ ENV PATH=/opt/menagerie/bin:$PATH
 RUN groupmod --new-name zookeeper node && usermod --login zookeeper node
 RUN install -d -o 1000 -g 1000 /conf /data /datalog /logs
 
+# Health checks and watchdogs that were written for the official image call these programs.
+RUN apt-get update && \
+    apt-get install --yes --no-install-recommends ca-certificates curl netcat-openbsd procps wget && \
+    rm -rf /var/lib/apt/lists/*
+
 ARG WITH_S3=false
 RUN if [ "$WITH_S3" = true ]; then \
       npm install --global --ignore-scripts @aws-sdk/client-s3@3 && npm cache clean --force; \
