@@ -29,6 +29,8 @@ export class LeaderDial {
   readonly #masters: readonly Target[];
   readonly #leader: readonly Target[];
   #lanes: readonly DialLane[] = [];
+  /** The attempts as they were when a link opened, in case it closes before the server has answered. */
+  #suspended: { lanes: readonly DialLane[]; opened: DialLane; laneEndMs: number } | undefined;
   #isAtMasters = false;
   /** The deadline for the addresses that are currently being tried. */
   #laneEndMs = Number.POSITIVE_INFINITY;
@@ -95,9 +97,24 @@ export class LeaderDial {
     const lane = this.#lanes.find((each) => each.link === link);
     if (lane === undefined) return false;
     this.#triedSid = lane.sid;
+    this.#suspended = { lanes: this.#lanes, opened: lane, laneEndMs: this.#laneEndMs };
     lane.link = 0;
     this.stop();
     return true;
+  }
+
+  /**
+   * Continues after the opened link has closed without an answer, which counts as a refused connection. A proxy accepts
+   * a connection first, and closes it when it finds that the new leader does not listen yet.
+   */
+  resume(reason: string): void {
+    const { lanes, opened, laneEndMs } = this.#suspended!;
+    const { nowMs } = this.#context;
+    this.#lanes = lanes;
+    this.#laneEndMs = laneEndMs;
+    for (const lane of lanes) lane.resume();
+    opened.failed(reason);
+    if (nowMs >= laneEndMs || lanes.every(({ isExhausted }) => isExhausted)) this.#laneEnded();
   }
 
   failed(link: LinkId, reason: string): void {
@@ -168,6 +185,14 @@ class DialLane {
     this.retryAtMs = Number.POSITIVE_INFINITY;
     this.link = this.#context.nextLink();
     out.dial({ link: this.link, host, port, timeoutMs: Math.min(this.#timeoutMs, this.#endMs - nowMs) });
+  }
+
+  /** Schedules the attempt again that was cancelled when another lane's link opened. */
+  resume(): void {
+    if (this.link === 0) return;
+    this.link = 0;
+    this.#tries--;
+    this.retryAtMs = this.#context.nowMs;
   }
 
   failed(reason: string): void {

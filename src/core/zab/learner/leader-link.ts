@@ -116,6 +116,13 @@ export class LeaderLink {
     this.#context.out.acknowledgeUpTo(this.#id, zxid);
   }
 
+  /** Returns to dialing, because the link has ended before the leader's first packet. */
+  closeUnanswered(): void {
+    this.close();
+    this.phase = "dialing";
+    this.deadlineMs = Number.POSITIVE_INFINITY;
+  }
+
   /** Closes the link. Packets that arrive before the host has closed the socket are ignored. */
   close(): void {
     if (this.#id !== 0) this.#context.out.close(this.#id);

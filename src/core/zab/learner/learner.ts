@@ -139,6 +139,12 @@ export class Learner implements Role {
     else if (this.#link.phase === "dialing") {
       this.#dial.failed(link, reason);
       this.#checkDial();
+    } else if (link === this.#link.id && this.#link.phase === "introduced") {
+      this.#link.closeUnanswered();
+      this.#dial.resume(
+        `no answer before this server has joined (the leader's log may have details): ${reason}`,
+      );
+      this.#checkDial();
     } else if (link === this.#link.id) {
       const joining = this.isServing
         ? ""

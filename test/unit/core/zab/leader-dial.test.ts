@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { Membership } from "../../../../src/core/quorum/membership.ts";
 import { LeaderDial } from "../../../../src/core/zab/learner/leader-dial.ts";
+import { Learner } from "../../../../src/core/zab/learner/learner.ts";
 import { PeerContext } from "../../../../src/core/zab/peer-context.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { serverOptions } from "../../../support/core/server-options.ts";
@@ -85,4 +86,40 @@ test.each([
 test("a leader that only the proposed configuration has is dialed at its address there", () => {
   const proposed = { ...membershipOf(5), version: makeZxid(1, 1) };
   expect(dialsWhile(() => false, 1, membershipOf(4), proposed)[0]).toEqual({ host: "s5", atMs: 0 });
+});
+
+/** Returns how many links server 1 opens to a proxy that closes each at once, until `listensAtMs` or until it gives up. */
+function throughProxy(listensAtMs: number, membership = membershipOf(5)) {
+  const context = new PeerContext(lonePeerOptions(1, { committed: membership, lastSeen: null }));
+  const ends: string[] = [];
+  const learner = new Learner(context, { ended: (reason: string) => ends.push(reason) } as never, 5);
+  const hosts: string[] = [];
+  while (ends.length === 0) {
+    // The first to open makes the learner cancel the others.
+    const [first] = context.out.take(context.outbox.take()).dial;
+    if (first !== undefined) {
+      hosts.push(first.host);
+      learner.linkUp(first.link);
+      if (context.nowMs >= listensAtMs) break;
+      learner.linkDown(first.link, "the connection is closed");
+    }
+    if (ends.length > 0) break;
+    const atMs = learner.nextDeadline;
+    context.turn.set({ elapsedMs: atMs, wallMs: atMs });
+    learner.tick();
+  }
+  return { hosts, ends, atMs: context.nowMs };
+}
+
+test("a link that a proxy accepts and closes is retried like a refused one", () => {
+  const { ends, atMs } = throughProxy(250);
+  expect(ends).toEqual([]);
+  expect(atMs).toBeLessThanOrEqual(250 + ENSEMBLE_OPTIONS.connectRetryDelayMs);
+  const never = throughProxy(Number.POSITIVE_INFINITY);
+  expect(never.hosts).toHaveLength(9);
+  expect(never.ends).toEqual([expect.stringMatching(/cannot connect to leader 5.*the connection is closed/)]);
+});
+
+test("a proxy that closes the links to one address of the leader does not keep the other from being tried", () => {
+  expect(throughProxy(Number.POSITIVE_INFINITY, withTwoAddresses()).hosts.slice(0, 2)).toEqual(["s5", "s5b"]);
 });
