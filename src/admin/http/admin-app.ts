@@ -135,10 +135,12 @@ function addRoutes(app: FastifyInstance, options: AdminAppOptions): void {
     });
   }
   for (const [url, check] of Object.entries(HEALTH_CHECKS)) {
-    app.get(url, async (_request, reply) => {
+    const handler: Handler = async (_request, reply) => {
       const { status, body } = check(options.view);
       return sendJson(reply.header("Cache-Control", "no-store"), status, body, options);
-    });
+    };
+    // HAProxy checks with OPTIONS by default, so that method must report the health too.
+    app.route({ method: ["GET", "HEAD", "OPTIONS"], url, handler });
   }
 }
 

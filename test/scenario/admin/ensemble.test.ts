@@ -27,6 +27,11 @@ test("an ensemble reports its health and its elections, and restores through its
     { ready: false, reason: expect.stringContaining("no quorum") },
   ]);
   expect((await leader.http("/health/live")).status).toBe(200);
+  const otherMethods = () =>
+    Promise.all(
+      ["OPTIONS", "HEAD"].map(async (method) => (await leader.http("/health/ready", { method })).status),
+    );
+  expect(await otherMethods()).toEqual([503, 503]);
   expect((await leader.command("members")).members).toMatchObject([
     { host: "zk1" },
     { host: "zk2" },
@@ -36,6 +41,7 @@ test("an ensemble reports its health and its elections, and restores through its
   await ready(follower);
   const absent = await start(1);
   await ready(absent);
+  expect(await otherMethods()).toEqual([200, 200]);
 
   const zk = await follower.client();
   await zk.create("/kept");
