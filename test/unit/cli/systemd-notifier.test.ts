@@ -1,0 +1,34 @@
+import { expect, test } from "vitest";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
+import { SystemdNotifier } from "../../../src/cli/systemd-notifier.ts";
+import { RecordedLog } from "../../support/servers/test-server.ts";
+
+/** Returns the programs that send READY=1 during the first two minutes of a server whose status never changes. */
+async function sendersWith(version: number, installed: readonly string[]): Promise<string[]> {
+  const clock = new VirtualClock();
+  const senders: string[] = [];
+  const run = async (program: string, args: readonly string[]): Promise<string> => {
+    if (!installed.includes(program)) throw Object.assign(new Error("not found"), { code: "ENOENT" });
+    if (args.some((arg) => /^(--ready|READY=1)/.test(arg))) senders.push(program);
+    return `systemd ${version} (${version}-82.el8)\n`;
+  };
+  const system = { run, after: clock.after.bind(clock) };
+  new SystemdNotifier({ NOTIFY_SOCKET: "@test" }, new RecordedLog(), () => true, system).start();
+  for (let second = 0; second < 120; second++) {
+    await new Promise((resolve) => setImmediate(resolve));
+    await clock.advance(1000);
+  }
+  return senders;
+}
+
+test("a systemd that waits for the message is notified once", async () => {
+  expect(await sendersWith(246, ["systemd-notify", "python3"])).toEqual(["systemd-notify"]);
+});
+
+test("an older systemd is also notified by a process that stays alive", async () => {
+  expect(await sendersWith(239, ["systemd-notify", "python3"])).toEqual(["systemd-notify", "python3"]);
+});
+
+test("without such a process, the message is repeated every second at first, and then every 30 s", async () => {
+  expect(await sendersWith(239, ["systemd-notify"])).toHaveLength(33);
+});
