@@ -11,12 +11,23 @@ ZOOBINDIR=$(cd "$(dirname "$(readlink -f "$0" || echo "$0")")" && pwd)
 . "$ZOOBINDIR/zkEnv.sh"
 program=$(zk_program zk-server.js) || exit 1
 
-if [ "$1" = start-foreground ] && [ -n "$ZK_SERVER_HEAP" ]; then
-  NODE_OPTIONS="$NODE_OPTIONS --max-old-space-size=$ZK_SERVER_HEAP"
-  export NODE_OPTIONS
-fi
-if [ "$1" = start-foreground ] && [ -n "$ZOO_NOEXEC" ]; then
-  "$NODE" "$program" "$@"
-  exit $?
+# Half of these threads may look up names. With Node's 4, two lookups that hang would hold up all others.
+export UV_THREADPOOL_SIZE=${UV_THREADPOOL_SIZE:-8}
+
+if [ "$1" = start-foreground ]; then
+  if [ -n "$ZK_SERVER_HEAP" ]; then
+    export NODE_OPTIONS="$NODE_OPTIONS --max-old-space-size=$ZK_SERVER_HEAP"
+  fi
+  # Node.js forgets that a signal was ignored, as by nohup. A child shell inherits that, and then survives the signal.
+  MENAGERIE_SIGHUP=$( ("$BASH" -c 'kill -HUP $$; echo ignore' || echo stop) 2>/dev/null)
+  export MENAGERIE_SIGHUP
+  # Watchdogs look for Apache's main class in the process list, followed by the configuration file.
+  config=${2:-${ZOOCFG:-zoo.cfg}}
+  [[ $config = */* ]] || config=$ZOOCFGDIR/$config
+  set -- start-foreground "$config" org.apache.zookeeper.server.quorum.QuorumPeerMain "$config"
+  if [ -n "$ZOO_NOEXEC" ]; then
+    "$NODE" "$program" "$@"
+    exit $?
+  fi
 fi
 exec "$NODE" "$program" "$@"

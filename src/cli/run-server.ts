@@ -5,7 +5,8 @@ import { ProcessLog } from "../server/logging/process-log.ts";
 import type { RunningServer } from "../server/running-server.ts";
 import { startServer } from "../server/start-server.ts";
 import { ExitCode, ServerFailure } from "../server/startup/exit-code.ts";
-import { endOnSignal } from "./end-on-signal.ts";
+import { diagnosticReport } from "./diagnostic-report.ts";
+import { endOnSignal, stopSignals } from "./end-on-signal.ts";
 import { LogOutput, standardStream } from "./log-output.ts";
 import type { Output } from "./output.ts";
 import { watchParent } from "./parent-watch.ts";
@@ -83,6 +84,13 @@ export async function serve(
   endOnSignal(
     () => server,
     (signal) => log.info({ signal }, "the server is shutting down"),
+    process,
+    stopSignals(process.env, () =>
+      log.info({ signal: "SIGHUP" }, "the signal is ignored; SIGTERM stops the server"),
+    ),
+  );
+  process.on("SIGQUIT", () =>
+    processLog.unfiltered.info(diagnosticReport(server?.view), "diagnostic report"),
   );
   let failure: ServerFailure | undefined;
   try {

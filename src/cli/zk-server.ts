@@ -2,11 +2,12 @@ import { processOutput } from "./output.ts";
 
 /**
  * The entry point of `zkServer` and `bin/zkServer.sh`. If the arguments include the name of Apache's main class, it
- * runs the server itself. Otherwise it runs a subcommand of the script.
+ * runs the server itself. Otherwise it runs a subcommand of the script. After `start-foreground`, that name is only
+ * there for the process list.
  */
 async function main(args: readonly string[]): Promise<number> {
   const mainClass = args.findIndex((arg) => arg.startsWith("org.apache.zookeeper.server."));
-  if (mainClass >= 0) {
+  if (mainClass >= 0 && args[0] !== "start-foreground") {
     const { runServer } = await import("./run-server.ts");
     return runServer(args.slice(0, mainClass), args.slice(mainClass + 1), processOutput);
   }

@@ -21,3 +21,10 @@ const ADVICE: Readonly<Record<string, string>> = {
 export function diskAdvice(code: string): string | undefined {
   return ADVICE[code];
 }
+
+/** Whether an error, or one of its causes, says that a disk is full or a quota is used up. */
+export function isOutOfSpace(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  const { code } = error as NodeJS.ErrnoException;
+  return code === "ENOSPC" || code === "EDQUOT" || isOutOfSpace(error.cause);
+}

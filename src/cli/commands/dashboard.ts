@@ -2,6 +2,7 @@ import { inspect } from "node:util";
 import { type ConnectOptions, formatAddress, parseConnectString } from "../../client/index.ts";
 import { type RunningDashboard, startDashboard } from "../../dashboard/standalone.ts";
 import type { MemberEndpoints } from "../../monitor/remote-member.ts";
+import { stopSignals } from "../end-on-signal.ts";
 import { transportOptionsOf } from "../frame/connection.ts";
 import type { AdminFlags } from "../frame/flags.ts";
 import type { Output } from "../output.ts";
@@ -47,7 +48,9 @@ export async function dashboard(
     );
     return 2;
   }
-  const signalled = new Promise((resolve) => process.once("SIGINT", resolve).once("SIGTERM", resolve));
+  const signalled = new Promise((resolve) => {
+    for (const signal of stopSignals(process.env)) process.once(signal, resolve);
+  });
   const host = ["0.0.0.0", "::"].includes(options.address) ? "localhost" : options.address;
   output.out(`The dashboard for ${servers} is at http://${formatAddress({ host, port: running.port })}/\n`);
   if (!/^(localhost|::1|127\..*)$/.test(options.address))

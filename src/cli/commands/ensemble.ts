@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ConfigError } from "../../config/config-error.ts";
+import { stopSignals } from "../end-on-signal.ts";
 import { chooseAdminPort, choosePorts, requireFree } from "../ensemble/choose-ports.ts";
 import {
   adminUrlOf,
@@ -104,7 +105,7 @@ async function run(processes: readonly MemberProcess[], output: Output): Promise
   output.out("Ctrl-C stops all of them.\n");
   const end = { isRequested: false, isOver: false };
   const stopped = new Promise<void>((resolve) => {
-    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+    for (const signal of stopSignals(process.env)) {
       process.on(signal, () => {
         end.isRequested = true;
         resolve();

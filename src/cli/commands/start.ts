@@ -1,6 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, readFileSync } from "node:fs";
 import type { Readable } from "node:stream";
+import { isOutOfSpace } from "../../storage/disk-advice.ts";
+import { HANGUP_VARIABLE } from "../end-on-signal.ts";
 import { fileProblem } from "../file-problems.ts";
 import { openOutFile } from "../out-file.ts";
 import { isZooKeeper, pidFileOf, readPid, removePidFile, writePid } from "../pid-file.ts";
@@ -46,16 +48,21 @@ export const start: ServerVerb = async ({ environment, output }) => {
     return 1;
   }
   const server = launch(environment, outDescriptor);
+  let isUp: boolean | undefined;
   try {
     await launched(server);
-    writePid(pidFile, server.pid ?? 0);
+    if (!writePidIfRoom(pidFile, server.pid ?? 0)) {
+      // The server's purge may make room.
+      isUp = await cameUp(server);
+      if (isUp) writePid(pidFile, server.pid ?? 0);
+    }
   } catch (error) {
     await end(server);
     output.out("FAILED TO WRITE PID\n");
     output.err(`${fileProblem(error) ?? String(error)}\n`);
     return 1;
   }
-  if (await cameUp(server)) {
+  if (isUp ?? (await cameUp(server))) {
     output.out("STARTED\n");
     return 0;
   }
@@ -65,13 +72,27 @@ export const start: ServerVerb = async ({ environment, output }) => {
   return 1;
 };
 
+function writePidIfRoom(pidFile: string, pid: number): boolean {
+  try {
+    writePid(pidFile, pid);
+    return true;
+  } catch (error) {
+    if (isOutOfSpace(error)) return false;
+    throw error;
+  }
+}
+
 function launch(environment: ScriptEnvironment, outDescriptor: number): ChildProcess {
   const [program = process.execPath, ...args] = [...programArgs(environment), ...serverArgs(environment)];
   const server = spawn(program, args, {
     // Run the server in its own session, so that it outlives the terminal.
     detached: true,
     stdio: ["ignore", outDescriptor, outDescriptor, "pipe"],
-    env: { ...process.env, [READY_DESCRIPTOR_VARIABLE]: String(READY_DESCRIPTOR) },
+    env: {
+      ...process.env,
+      [HANGUP_VARIABLE]: "ignore",
+      [READY_DESCRIPTOR_VARIABLE]: String(READY_DESCRIPTOR),
+    },
   });
   closeSync(outDescriptor);
   return server;
@@ -87,6 +108,7 @@ function launched(server: ChildProcess): Promise<void> {
 /** Stops the process, if it was spawned, and waits for it to exit, so that the user can start another immediately. */
 async function end(server: ChildProcess): Promise<void> {
   if (!server.kill()) return;
+  server.ref();
   await new Promise((resolve) => server.once("exit", resolve));
 }
 

@@ -3,6 +3,7 @@ import type { Config } from "../../config/config.ts";
 import type { FourLetterWordParser } from "../../transport/client-connection.ts";
 import type { ClientPortTls, HandshakeCounts } from "../../transport/client-handshakes.ts";
 import type { ClientListener, ClientListenerOptions } from "../../transport/client-listener.ts";
+import { endpointText } from "../../transport/endpoint-text.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
 import type { Gateway } from "./gateway.ts";
 
@@ -61,6 +62,10 @@ export class ClientPort {
     this.#at = at;
     this.#tls = tls;
     this.#listener = await this.#listen(at);
+    // Test harnesses wait for this line of Apache's, in Java's form of name/address:port, and then connect.
+    const address = at.host === null ? "0.0.0.0" : this.#listener.host.split(",")[0]!;
+    const name = at.host === address && address !== "0.0.0.0" ? "" : (at.host ?? address);
+    this.#options.log.info({}, `binding to port ${name}/${endpointText(address, this.#listener.port)}`);
     if (this.#options.config.clients.reloadsCertificates) tls?.watchFiles();
   }
 

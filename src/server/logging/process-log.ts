@@ -18,6 +18,8 @@ export interface ProcessLogOptions {
 /** The log of a server process. */
 export class ProcessLog {
   readonly log: Log;
+  /** For what an operator has asked for, which is written whatever the level is. */
+  readonly unfiltered: Log = new RecordLog("debug", (record) => this.#put(this.#format(record)));
   readonly #options: ProcessLogOptions;
   readonly #format: (record: LogMessage) => string;
   readonly #limit = new FloodLimit((record) => this.#put(this.#format(record)));

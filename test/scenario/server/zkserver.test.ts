@@ -372,6 +372,36 @@ describe("other verbs", () => {
 });
 
 describe("start-foreground", () => {
+  function launch(...command: string[]) {
+    const env = { PATH: process.env.PATH ?? "", JVMFLAGS: "-Dzookeeper.ssl.keyStore.password=s3cr3t" };
+    const server = spawn("env", [...command, checkout.path("bin/zkServer.sh"), "start-foreground"], { env });
+    processes.push(server);
+    return {
+      server,
+      output: printed(server),
+      exited: new Promise((resolve) => server.once("exit", resolve)),
+    };
+  }
+
+  test("looks like Apache to watchdogs, and survives SIGQUIT and, under nohup, SIGHUP", async () => {
+    const { server, output } = launch("nohup");
+    await output.sees(`binding to port 0.0.0.0/0.0.0.0:${port}`);
+    expect(readFileSync(`/proc/${server.pid}/cmdline`, "utf8")).toMatch(/QuorumPeerMain.*conf\/zoo\.cfg/);
+    await output.sees("open ports");
+    server.kill("SIGHUP");
+    await output.sees("the signal is ignored");
+    server.kill("SIGQUIT");
+    await output.sees("diagnostic report state=standalone");
+    expect(await sendFourLetterWord("127.0.0.1", port, "srvr", 20_000)).toContain("Mode: standalone");
+  });
+
+  test("stops at SIGHUP without nohup", async () => {
+    const { server, output, exited } = launch();
+    await output.sees("open ports");
+    server.kill("SIGHUP");
+    expect(await exited).toBe(0);
+  });
+
   test.each(["", "1"])("serves until it is stopped (ZOO_NOEXEC=%j)", async (noExec) => {
     const env = { PATH: process.env.PATH ?? "", ZOO_NOEXEC: noExec };
     const server = spawn(checkout.path("bin/zkServer.sh"), ["start-foreground"], { env });

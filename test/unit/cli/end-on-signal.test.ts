@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
 import { expect, it } from "vitest";
-import { endOnSignal, type SignalledProcess } from "../../../src/cli/end-on-signal.ts";
+import { endOnSignal, ignoresHangup, type SignalledProcess } from "../../../src/cli/end-on-signal.ts";
 
 /** A fake process that records how it was terminated. */
 function processWith(pid: number): { self: SignalledProcess & EventEmitter; ends: string[] } {
@@ -42,3 +42,15 @@ it("a signal terminates process 1 of a container that is still starting", () => 
   expect(() => self.emit("SIGTERM")).toThrow("the process has ended");
   expect(ends).toEqual(["exit 143"]);
 });
+
+it.each([
+  ["ignore", true, true],
+  ["stop", false, false],
+  [undefined, true, false],
+  [undefined, false, true],
+])(
+  "SIGHUP: with %s from the script and a terminal (%s), it is ignored: %s",
+  (seen, hasTerminal, expected) => {
+    expect(ignoresHangup({ MENAGERIE_SIGHUP: seen }, hasTerminal)).toBe(expected);
+  },
+);
