@@ -149,7 +149,7 @@ export const ErrorCode = {
    */
   QUOTAEXCEEDED: -125,
   /**
-   * The request waited longer than `throttled_op_wait_time`, or too long for a rate limit in `clientLimits`.
+   * The request waited longer than `throttled_op_wait_time`, or a rule of `clientLimits` rejected it.
    * @remarks Retry later, with fewer concurrent requests.
    */
   THROTTLEDOP: -127,

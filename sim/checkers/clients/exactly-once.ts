@@ -35,20 +35,25 @@ export class ExactlyOnce implements Checker {
   readonly #throttled = new Set<string>();
 
   see(seen: Observation, facts: Facts): string | undefined {
-    if (seen.kind === "replied" && seen.reply.err === ErrorCode.THROTTLEDOP)
-      return this.#rejected(seen.reply);
+    if (seen.kind === "replied" && this.#isRejection(seen.reply)) return this.#rejected(seen.reply);
     if (seen.kind === "replied") return checkReply(seen.server, seen.reply, facts);
     if (seen.kind !== "committed") return undefined;
     for (const { zxid, bytes } of seen.txns) {
       const { clientId, cxid } = decodeTxn(bytes).header;
       if (cxid <= 0) continue;
       const key = `request ${cxid} of session ${clientId.key}`;
-      if (this.#throttled.has(key)) return `${key} is committed in ${show(zxid)} after THROTTLEDOP`;
+      if (this.#throttled.has(key)) return `${key} is committed in ${show(zxid)} after its rejection`;
       const first = this.#committed.get(key);
       if (first !== undefined) return `${key} is committed twice: in ${show(first)} and in ${show(zxid)}`;
       this.#committed.set(key, zxid);
     }
     return undefined;
+  }
+
+  /** A full tree answers APIERROR too, but with an error txn, against which the reply is checked. */
+  #isRejection({ err, session, xid }: SeenReply): boolean {
+    if (err === ErrorCode.APIERROR) return !this.#committed.has(`request ${xid} of session ${session}`);
+    return err === ErrorCode.THROTTLEDOP;
   }
 
   #rejected({ session, xid }: SeenReply): string | undefined {

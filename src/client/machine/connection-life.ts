@@ -104,7 +104,7 @@ export class ConnectionLife {
         return this.#attemptEndsMs;
       case "serving":
         return Math.min(
-          this.#liveness.pingAtMs(this.#flow.lastSentMs),
+          this.#liveness.pingAtMs(this.#flow.quietSinceMs),
           this.#liveness.silentAtMs,
           this.state === "suspended" ? Number.POSITIVE_INFINITY : this.#flow.proof.endsMs,
           this.#closeEndsMs,
@@ -147,7 +147,7 @@ export class ConnectionLife {
       this.#drop({ kind: "lost", message: `sent nothing for ${silentMs} ms` }, nowMs);
       return;
     }
-    if (nowMs >= this.#liveness.pingAtMs(this.#flow.lastSentMs)) this.#flow.ping(nowMs);
+    if (nowMs >= this.#liveness.pingAtMs(this.#flow.quietSinceMs)) this.#flow.ping(nowMs);
     this.#checkSession(nowMs);
     if (this.#search.isDue(nowMs)) this.probe = this.#attempts.list.after(this.#server!) ?? null;
   }

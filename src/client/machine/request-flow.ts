@@ -41,7 +41,7 @@ export class RequestFlow {
   readonly #reader: JuteReader;
   out: JuteWriter = new JuteWriter(OUTPUT_BYTES_MIN);
   lastZxid: Zxid = ZXID_ZERO;
-  /** When the last request was sent, on the monotonic clock. The next ping is scheduled from this time. */
+  /** When the last request was sent, on the monotonic clock. */
   lastSentMs = 0;
   /** The error code of the reply that {@link reply} processed last. */
   lastErr = 0;
@@ -51,6 +51,11 @@ export class RequestFlow {
     this.#options = options;
     this.watches = new ClientWatchManager(options.chroot, options.requestBytesMax);
     this.#reader = new JuteReader(new Uint8Array(0), options.replyBytesMax);
+  }
+
+  /** The time from which the next ping is scheduled. A call that goes unanswered does not replace a ping. */
+  get quietSinceMs(): number {
+    return Math.min(this.lastSentMs, this.proof.awaitedSinceMs);
   }
 
   takeOutput(): Uint8Array | null {
@@ -172,7 +177,9 @@ export class RequestFlow {
     reader.reset(frame);
     const xid = reader.readInt();
     const zxid = reader.readZxid();
-    const err = reader.readInt();
+    const code = reader.readInt();
+    // A client limit rejects with APIERROR, which every client knows. Unlike a full tree, it reports no new zxid.
+    const err = code === ErrorCode.APIERROR && zxid <= this.lastZxid ? ErrorCode.THROTTLEDOP : code;
     this.lastErr = err;
     if (xid === Xid.notification) {
       const delivery = this.watches.notified(reader, zxid);

@@ -20,6 +20,7 @@ export class SessionProof {
   #timeoutMs = 0;
   #sampledMs = 0;
   #everyMs = 0;
+  #pingedMs = 0;
   /** Calls are answered in order, but ping replies can overtake them, so each has its own queue. */
   #calls: Sample[] = [];
   #pings: number[] = [];
@@ -34,6 +35,11 @@ export class SessionProof {
     this.endsMs = sentMs + timeoutMs;
   }
 
+  /** Since when a call has gone unanswered without a ping after it, or Infinity. */
+  get awaitedSinceMs(): number {
+    return Math.max(this.#calls[0]?.sentMs ?? Number.POSITIVE_INFINITY, this.#pingedMs);
+  }
+
   sent(xid: number, nowMs: number): void {
     if (nowMs - this.#sampledMs < this.#everyMs) return;
     this.#sampledMs = nowMs;
@@ -46,6 +52,7 @@ export class SessionProof {
 
   pinged(nowMs: number): void {
     this.#pings.push(nowMs);
+    this.#pingedMs = nowMs;
   }
 
   pingAnswered(): void {

@@ -36,6 +36,7 @@ export class Replies {
     view.setInt32(start + XID_AT, xid);
     setLong(view, start + ZXID_AT, zxid);
     view.setInt32(start + ERR_AT, 0);
+    if (zxid > connection.repliedZxid) connection.repliedZxid = zxid;
     this.#start = start;
     return writer;
   }

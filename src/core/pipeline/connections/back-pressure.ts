@@ -157,7 +157,7 @@ export class BackPressure {
 
   /** Resumes reading from the connection unless a limit still applies to it. */
   recheck(connection: Connection): void {
-    if (connection.phase !== "open" || connection.isOutputFull || connection.isLimited) return;
+    if (connection.phase !== "open" || connection.isOutputFull || connection.isBacklogFull) return;
     if (!this.#isTooMuch(connection)) this.#outbox.setReading(connection, false);
   }
 

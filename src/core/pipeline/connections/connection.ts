@@ -70,6 +70,10 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   isOutputFull = false;
   /** Whether requests are waiting in the `Limit` stage. */
   isLimited = false;
+  /** Whether so many are waiting there that the socket is not read. */
+  isBacklogFull = false;
+  /** The highest zxid in any reply so far. */
+  repliedZxid: Zxid = ZXID_ZERO;
   /** The time of its expiry bucket: the connection is closed if it stays idle until then. */
   expiresAtMs = 0;
   /** The idle time after which it is closed: the session timeout, or the limit for connections without a session. */
@@ -138,7 +142,7 @@ export class Request {
   collected: CollectedReply | null = null;
   /** Whether it is safe to retain: the instance is not reused, and it owns its frame's memory. */
   readonly isKept: boolean;
-  /** If this is not OK, the request is answered with this code and not processed (THROTTLEDOP, NOTREADONLY). */
+  /** If this is not OK, the request is answered with this code and not processed (such as NOTREADONLY). */
   rejection: ErrorCode = ErrorCode.OK;
 
   constructor(

@@ -3,8 +3,17 @@ import type { Connection } from "../connections/connection.ts";
 import type { LimitRule } from "./limit-rules.ts";
 
 /**
+ * The longest that a limit leaves a connection without a reply, as a fraction of the session's timeout. A client may
+ * have been silent for a third when it sends a request, and gives up after two thirds without a reply.
+ */
+export const WAIT_MAX: number = 1 / 6;
+/** The time in which the largest shared debt is paid off. */
+const DEBT_MS = 1000;
+
+/**
  * What one identity, address or subtree may still use under one rule. Each rate is a token bucket that holds one
- * second's worth. It may go into debt, because the size of a reply is known only afterwards.
+ * second's worth. It may go into debt by as much, because the size of a reply is known only afterwards. Any further
+ * debt delays only the connection that has caused it.
  */
 export class Allowance {
   readonly rule: LimitRule;
@@ -16,6 +25,7 @@ export class Allowance {
   requests: number;
   bytes: number;
   #filledAtMs: number;
+  readonly #owesUntilMs = new WeakMap<Connection, number>();
 
   constructor(rule: LimitRule, nowMs: number) {
     this.rule = rule;
@@ -32,6 +42,31 @@ export class Allowance {
     );
   }
 
+  /** The rate that keeps the connection from sending a request now, if any. */
+  exhaustedRate(connection: Connection, nowMs: number): "requests" | "bytes" | undefined {
+    this.refill(nowMs);
+    if (this.requests < 1) return "requests";
+    if (this.bytes < 1) return "bytes";
+    if (nowMs >= (this.#owesUntilMs.get(connection) ?? 0)) return undefined;
+    return this.rule.max.bytes === Number.POSITIVE_INFINITY ? "requests" : "bytes";
+  }
+
+  spend(connection: Connection, requests: number, bytes: number, nowMs: number): void {
+    const { max } = this.rule;
+    this.refill(nowMs);
+    this.requests -= requests;
+    this.bytes -= bytes;
+    const excessMs = Math.max(excessMsOf(this.requests, max.requests), excessMsOf(this.bytes, max.bytes));
+    if (excessMs === 0) return;
+    this.requests = Math.max(this.requests, -max.requests);
+    this.bytes = Math.max(this.bytes, -max.bytes);
+    const fromMs = Math.max(this.#owesUntilMs.get(connection) ?? 0, nowMs + DEBT_MS);
+    this.#owesUntilMs.set(
+      connection,
+      Math.min(fromMs + excessMs, nowMs + connection.sessionTimeoutMs * WAIT_MAX),
+    );
+  }
+
   refill(nowMs: number): void {
     const seconds = (nowMs - this.#filledAtMs) / 1000;
     if (seconds <= 0) return;
@@ -40,4 +75,9 @@ export class Allowance {
     this.bytes = Math.min(bytes, this.bytes + seconds * bytes);
     this.#filledAtMs = nowMs;
   }
+}
+
+/** How long a rate takes to pay off the part of a debt that exceeds the bound. */
+function excessMsOf(balance: number, perSecond: number): number {
+  return balance < -perSecond ? (-balance / perSecond) * 1000 - DEBT_MS : 0;
 }

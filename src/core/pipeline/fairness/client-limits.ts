@@ -97,19 +97,23 @@ export class ClientLimits {
     return allowance;
   }
 
-  /** Takes what a kept request needs and returns undefined, or takes nothing and returns the limit that it exceeds. */
-  admit(request: Request, connection: Connection): Shortage | undefined {
+  /**
+   * Takes what a kept request needs and returns undefined, or takes nothing and returns the limit that it exceeds.
+   * @param ignoresRates admits it on credit if only a rate is exhausted
+   */
+  admit(request: Request, connection: Connection, ignoresRates: boolean): Shortage | undefined {
     this.#sweep();
+    const nowMs = this.#deps.turn.elapsedMs;
     const charges = this.#waiting.get(request) ?? this.#chargesOf(request, connection);
     for (const charge of charges) {
-      const resource = this.#shortResource(charge);
+      const rate = ignoresRates ? undefined : charge.allowance.exhaustedRate(connection, nowMs);
+      const resource = rate ?? this.#exhaustedCount(charge);
       if (resource === undefined) continue;
       this.#waiting.set(request, charges);
       return { rule: charge.allowance.rule, resource };
     }
     for (const { allowance, requests, watches, ephemerals } of charges) {
-      allowance.requests -= requests;
-      allowance.bytes -= request.frame.length;
+      allowance.spend(connection, requests, request.frame.length, nowMs);
       allowance.reserved.watches += watches;
       allowance.reserved.ephemerals += ephemerals;
     }
@@ -123,7 +127,7 @@ export class ClientLimits {
     if (charges === undefined) return;
     this.#admitted.delete(request);
     for (const { allowance, watches, ephemerals } of charges) {
-      allowance.bytes -= replyBytes;
+      allowance.spend(request.connection!, 0, replyBytes, this.#deps.turn.elapsedMs);
       allowance.reserved.watches -= watches;
       allowance.reserved.ephemerals -= ephemerals;
     }
@@ -150,11 +154,7 @@ export class ClientLimits {
     return charge;
   }
 
-  #shortResource(charge: Charge): LimitedResource | undefined {
-    const { allowance } = charge;
-    allowance.refill(this.#deps.turn.elapsedMs);
-    if (allowance.requests < 1) return "requests";
-    if (allowance.bytes < 1) return "bytes";
+  #exhaustedCount(charge: Charge): LimitedResource | undefined {
     if (!this.#hasRoom(charge, "watches")) return "watches";
     return this.#hasRoom(charge, "ephemerals") ? undefined : "ephemerals";
   }

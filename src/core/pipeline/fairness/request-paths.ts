@@ -2,7 +2,7 @@ import { readBulkMulti } from "../../../protocol/bulk-multi.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import { ChildrenPageRequest } from "../../../protocol/operations/bulk/reads.ts";
-import { CreateRequest } from "../../../protocol/records/proto.ts";
+import { CreateRequest, DeleteRequest } from "../../../protocol/records/proto.ts";
 import { isEphemeralFlags } from "../../operations/create-flags.ts";
 import { REQUEST_HEADER_BYTES, type Request } from "../connections/connection.ts";
 
@@ -36,6 +36,21 @@ export function partsOfRequest(request: Request): readonly RequestPart[] {
     if (!isMulti(type)) return [partOf(readSingle(type, reader))];
     const { ops } = readBulkMulti(reader);
     return ops.length === 0 ? WITHOUT_PATH : ops.map(partOf);
+  });
+}
+
+interface Deletion {
+  readonly path: string | null;
+  readonly version: number;
+}
+
+/** The operations of a delete, or of a multi that only deletes. Any other request has none. */
+export function deletionsOf(request: Request): readonly Deletion[] {
+  return decode<readonly Deletion[]>(request, [], (reader) => {
+    if (request.operation.type === OpCode.delete) return [DeleteRequest.read(reader)];
+    const ops = request.operation.type === OpCode.multi ? readBulkMulti(reader).ops : [];
+    const deletions = ops.flatMap((op) => (op.type === OpCode.delete ? [op] : []));
+    return deletions.length === ops.length ? deletions : [];
   });
 }
 

@@ -1,30 +1,38 @@
 // Input: requests from `sources/`.
-// Output: requests go to `Throttle`, each connection's in order. Those above a limit of `clientLimits` wait here first,
-// and are marked to fail with THROTTLEDOP if they have to wait too long.
-import { Fifo } from "../../../base/fifo.ts";
+// Output: requests go to `Throttle`, each connection's in order, except that pings overtake. Those above a limit of
+// `clientLimits` wait here first, and are marked to fail if waiting cannot help.
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
+import { WAIT_MAX } from "../fairness/allowance.ts";
+import { Backlog, BacklogMemory } from "../fairness/backlog.ts";
 import type { ClientLimits, Shortage } from "../fairness/client-limits.ts";
+import { releasesEphemerals } from "../fairness/lock-release.ts";
 import type { Stage } from "../stage.ts";
 
-/**
- * The longest wait, as a fraction of the session's timeout. A client may have been silent for a third when it sends a
- * request, and gives up after two thirds without a reply.
- */
-const WAIT_MAX = 1 / 6;
+/** The error of a request that a limit rejects. THROTTLEDOP would end the sessions of clients that do not know it. */
+export const LIMIT_EXCEEDED: ErrorCode = ErrorCode.APIERROR;
+
+/** A backlog enters the pipeline only as fast as it is answered, as it would from a socket. */
+const IN_FLIGHT_MAX = 256;
 const RETRY_MS = 10;
+/** The pause after a pass that made progress. */
+const CONTINUE_MS = 1;
 const REPORT_INTERVAL_MS = 1000;
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** Slows down clients that exceed a limit. While requests of a connection wait, its socket is not read. */
+/**
+ * Slows down clients that exceed a limit (docs/internals/fairness.md). Their sockets are still read, up to a bound, so
+ * that pings and lock releases are seen in time.
+ */
 export class Limit implements Stage {
   readonly #context: Context;
   readonly #limits: ClientLimits;
   readonly #next: Stage;
+  readonly #memory: BacklogMemory;
   /** The connection that was served last comes last, so that those that share a limit take turns. */
-  readonly #waiting = new Map<Connection, Fifo<Request>>();
+  readonly #waiting = new Map<Connection, Backlog>();
   #retryAtMs = NEVER;
   #reportAtMs = 0;
 
@@ -32,6 +40,7 @@ export class Limit implements Stage {
     this.#context = context;
     this.#limits = context.clientLimits;
     this.#next = next;
+    this.#memory = new BacklogMemory(context.database.budget.bufferBytesMax);
   }
 
   get nextDeadline(): number {
@@ -45,79 +54,123 @@ export class Limit implements Stage {
   }
 
   #admitOrHold(request: Request, connection: Connection): void {
-    const { outbox, stats, turn } = this.#context;
-    const queue = this.#waiting.get(connection) ?? new Fifo();
-    if (queue.length === 0 && this.#shortageOf(request, connection) === undefined) {
+    const { stats, turn } = this.#context;
+    const earlier = this.#waiting.get(connection);
+    const isFirst = earlier === undefined || request.operation.type === OpCode.ping;
+    if (isFirst && this.#shortageOf(request, connection, false) === undefined) {
       this.#next.take(request);
       return;
     }
-    stats.counters.client_limit_delays++;
-    queue.push(request);
-    this.#waiting.set(connection, queue);
+    const backlog = earlier ?? new Backlog(this.#memory, turn.elapsedMs);
+    const isRelease = this.#isRelease(request);
+    if (!isRelease) stats.counters.client_limit_delays++;
+    backlog.push(request, isRelease);
+    this.#waiting.set(connection, backlog);
     connection.isLimited = true;
-    outbox.setReading(connection, true);
+    while (
+      (backlog.isUrgent || this.#isShedding(connection, backlog)) &&
+      this.#passFirst(connection, backlog)
+    );
+    this.#settle(connection, backlog);
     this.#retryAtMs = Math.min(this.#retryAtMs, turn.elapsedMs + RETRY_MS);
   }
 
-  #shortageOf(request: Request, connection: Connection): Shortage | undefined {
+  #shortageOf(request: Request, connection: Connection, ignoresRates: boolean): Shortage | undefined {
     if (!this.#limits.isActive()) return undefined;
-    if (!isExempt(request)) return this.#limits.admit(request, connection);
+    if (!isSentByLibrary(request)) return this.#limits.admit(request, connection, ignoresRates);
     this.#limits.join(connection);
     return undefined;
+  }
+
+  #isRelease(request: Request): boolean {
+    return releasesEphemerals(request, this.#context.database.tree, this.#context.accessControl);
   }
 
   /** Passes on the waiting requests that have room now, or have waited too long. */
   tick(): void {
     const nowMs = this.#context.turn.elapsedMs;
     if (nowMs < this.#retryAtMs) return;
+    let pauseMs = RETRY_MS;
     // The iteration reaches a connection again after it has been put back at the end.
-    for (const [connection, queue] of this.#waiting) {
-      if (connection.phase !== "closed" && !this.#passFirst(connection, queue)) continue;
-      this.#waiting.delete(connection);
-      if (queue.length > 0 && connection.phase !== "closed") this.#waiting.set(connection, queue);
-      else this.#resume(connection);
+    for (const [connection, backlog] of this.#waiting) {
+      if (this.#passFirst(connection, backlog)) {
+        pauseMs = CONTINUE_MS;
+        this.#waiting.delete(connection);
+        this.#waiting.set(connection, backlog);
+      } else this.#settle(connection, backlog);
     }
-    this.#retryAtMs = this.#waiting.size === 0 ? NEVER : nowMs + RETRY_MS;
+    this.#retryAtMs = this.#waiting.size === 0 ? NEVER : nowMs + pauseMs;
   }
 
-  #passFirst(connection: Connection, queue: Fifo<Request>): boolean {
-    const request = queue.peek()!;
-    const shortage = this.#shortageOf(request, connection);
+  #passFirst(connection: Connection, backlog: Backlog): boolean {
+    const request = backlog.first;
+    if (request === undefined || connection.phase === "closed") return false;
+    if (connection.isOutputFull || connection.outstanding >= IN_FLIGHT_MAX) return false;
+    const nowMs = this.#context.turn.elapsedMs;
+    const waitMaxMs = connection.sessionTimeoutMs * WAIT_MAX;
+    // The ephemeral of a delete may not have existed yet when the delete arrived.
+    const isUrgent =
+      backlog.isUrgent || (request.operation.type === OpCode.delete && this.#isRelease(request));
+    const shortage = this.#shortageOf(
+      request,
+      connection,
+      isUrgent || nowMs - backlog.firstSinceMs >= waitMaxMs,
+    );
     if (shortage !== undefined) {
-      const waitedMs = this.#context.turn.elapsedMs - request.receivedAtMs;
-      if (waitedMs < connection.sessionTimeoutMs * WAIT_MAX) return false;
+      const isCount = shortage.resource === "watches" || shortage.resource === "ephemerals";
+      const isOverdue = isCount && nowMs - request.receivedAtMs >= waitMaxMs;
+      if (!isUrgent && !isOverdue && !this.#isShedding(connection, backlog)) return false;
       this.#reject(request, connection, shortage);
     }
-    queue.shift();
+    backlog.shift(nowMs);
+    // Some clients send no pings while they wait for replies.
+    this.#context.connections.touch(connection);
     this.#next.take(request);
     return true;
   }
 
+  /** Whether requests must fail to make room, because a ping or a lock release may be stuck in the socket. */
+  #isShedding(connection: Connection, backlog: Backlog): boolean {
+    const { database, turn } = this.#context;
+    return (
+      backlog.overflowMs(turn.elapsedMs) > connection.sessionTimeoutMs * WAIT_MAX &&
+      database.tree.ephemeralCountOf(connection.sessionId) > 0
+    );
+  }
+
   #reject(request: Request, { peerAddress, sessionId }: Connection, { rule, resource }: Shortage): void {
     const { outbox, stats, turn } = this.#context;
-    request.rejection = ErrorCode.THROTTLEDOP;
+    request.rejection = LIMIT_EXCEEDED;
     stats.counters.client_limit_rejections++;
     if (turn.elapsedMs < this.#reportAtMs) return;
     this.#reportAtMs = turn.elapsedMs + REPORT_INTERVAL_MS;
     outbox.event({ kind: "limitExceeded", peerAddress, session: sessionId, rule: rule.text, resource });
   }
 
-  #resume(connection: Connection): void {
-    connection.isLimited = false;
-    this.#context.pressure.recheck(connection);
+  /** Forgets a backlog that has ended, and reads from the connection unless its backlog is full. */
+  #settle(connection: Connection, backlog: Backlog): void {
+    const { outbox, pressure } = this.#context;
+    if (connection.phase === "closed") backlog.drain();
+    if (backlog.first === undefined) {
+      this.#waiting.delete(connection);
+      connection.isLimited = false;
+    }
+    connection.isBacklogFull = backlog.isFull;
+    if (connection.isBacklogFull) outbox.setReading(connection, true);
+    else pressure.recheck(connection);
   }
 
   /** Removes and returns the waiting requests, when the role has ended. */
   takeWaiting(): Request[] {
-    const requests = [...this.#waiting.values()].flatMap((queue) => queue.drain());
-    for (const connection of this.#waiting.keys()) connection.isLimited = false;
+    const requests = [...this.#waiting.values()].flatMap((backlog) => backlog.drain());
+    for (const connection of this.#waiting.keys()) connection.isLimited = connection.isBacklogFull = false;
     this.#waiting.clear();
     return requests;
   }
 }
 
 /** Client libraries send these on their own. One whose setWatches failed would silently lose its watches. */
-function isExempt({ operation: { type } }: Request): boolean {
+function isSentByLibrary({ operation: { type } }: Request): boolean {
   return (
     type === OpCode.ping ||
     type === OpCode.closeSession ||

@@ -8,6 +8,7 @@ import { type Connection, REQUEST_HEADER_BYTES, type Request } from "../connecti
 import type { Context } from "../context.ts";
 import { readCost, writeCost } from "../fairness/request-cost.ts";
 import type { Stage } from "../stage.ts";
+import { LIMIT_EXCEEDED } from "./limit.ts";
 
 /** The last stage of every chain: it executes reads and writes replies. */
 export class Respond implements Stage {
@@ -96,8 +97,15 @@ export class Respond implements Stage {
   #reject(request: Request, connection: Connection): void {
     const { replyCounts, database, replies, stats } = this.#context;
     const { rejection, xid } = request;
-    replies.headerOnly(connection, xid, database.lastProcessedZxid, rejection);
-    if (rejection === ErrorCode.THROTTLEDOP) stats.counters.throttled_ops++;
+    // A full tree has the same code, but its rejection is a txn. Our client tells them apart by the repeated zxid.
+    const isLimit = rejection === LIMIT_EXCEEDED;
+    replies.headerOnly(
+      connection,
+      xid,
+      isLimit ? connection.repliedZxid : database.lastProcessedZxid,
+      rejection,
+    );
+    if (isLimit || rejection === ErrorCode.THROTTLEDOP) stats.counters.throttled_ops++;
     // Apache's read-only server rejects writes before counting them, so they are not counted here either.
     if (rejection !== ErrorCode.NOTREADONLY) replyCounts.answered(request, connection, true);
   }

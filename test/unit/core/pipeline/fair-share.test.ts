@@ -89,6 +89,16 @@ describe("fair scheduling", () => {
     expect(Math.min(...counts(readers))).toBeGreaterThan(0);
   });
 
+  it("answers the ping of a client that has used up its slice in the same turn", () => {
+    const { harness, send, endTurn } = start();
+    const client = harness.connect();
+    send(client, OpCode.getData, get("/huge"));
+    send(client, OpCode.ping, new Uint8Array(0), 1, Xid.ping);
+    send(client, OpCode.getData, get("/"));
+    endTurn();
+    expect([client.reply().xid, client.reply().xid, client.frames.length]).toEqual([1, Xid.ping, 0]);
+  });
+
   it("stops reading from a client whose writes have used up many slices", () => {
     const { harness, send, endTurn } = start();
     const writer = harness.connect();
