@@ -32,6 +32,7 @@ export function lyingDisk(disk: Disk, lies: Lies): Disk {
         : file(path, await disk.createDurable(path)),
     openWrite: async (path) => file(path, await disk.openWrite(path)),
     rename: (from, to) => disk.rename(from, to),
+    link: (from, to) => disk.link!(from, to),
     remove: async (path) => {
       if (lies.remove?.(path) !== true) await disk.remove(path);
     },

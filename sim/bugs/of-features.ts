@@ -6,6 +6,7 @@ import { decodeTxn } from "../../src/protocol/txn.ts";
 import { EpochFiles } from "../../src/storage/directory/epoch-files.ts";
 import { LogTailGatherer } from "../../src/storage/log/log-tail.ts";
 import { DamagedFiles } from "../../src/storage/repair/damaged-files.ts";
+import { SetAside } from "../../src/storage/set-aside/set-aside.ts";
 import type { PeerMutation } from "../observe/peer-hooks.ts";
 import type { KnownBug } from "./known-bug.ts";
 import { typeOf, withInt, withLong, zxidOf } from "./packet-bytes.ts";
@@ -85,7 +86,15 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     ...OF_REPAIR,
     name: "damaged-files-deleted",
     seed: 1,
-    patch: replacing(DamagedFiles.prototype, "moveReplacedAside", () => async () => {}),
+    patch: replacing(
+      SetAside.prototype,
+      "move",
+      (move) =>
+        async function (this: SetAside, files) {
+          await move.call(this, files);
+          await this.remove(files);
+        },
+    ),
   },
   {
     ...OF_REPAIR,

@@ -134,7 +134,9 @@ export class DurableView implements DurableState {
   }
 
   get keptFiles(): number {
-    return this.#names().filter((name) => name.startsWith("damaged.") && !name.endsWith(".tmp")).length;
+    return this.#names().filter(
+      (name) => /^damaged\.\w+\.(log|snapshot)\./.test(name) && !name.endsWith(".tmp"),
+    ).length;
   }
 
   get logFiles(): number {

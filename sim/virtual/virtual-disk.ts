@@ -22,6 +22,7 @@ export type DiskOperation =
   | "sync"
   | "truncate"
   | "rename"
+  | "link"
   | "remove"
   | "syncDirectory"
   | "lock";
@@ -34,6 +35,7 @@ const CHANGING: ReadonlySet<DiskOperation> = new Set([
   "sync",
   "truncate",
   "rename",
+  "link",
   "remove",
   "syncDirectory",
 ]);
@@ -108,7 +110,7 @@ export class VirtualDisk implements Disk {
   /** The space that files occupy, in bytes. */
   get usedBytes(): number {
     let used = 0;
-    for (const file of this.#names.values()) used += file.allocatedBytes;
+    for (const file of new Set(this.#names.values())) used += file.allocatedBytes;
     return used;
   }
 
@@ -156,8 +158,11 @@ export class VirtualDisk implements Disk {
     for (const directory of this.#directories) next.#directories.add(directory);
     const names = new Map(this.#durableNames);
     for (const change of this.#pendingNames.slice(0, this.#survivingNames(kind, rng))) change.apply(names);
+    // Hard links still share their content afterwards.
+    const survivors = new Map<VirtualFile, VirtualFile>();
     for (const [path, file] of [...names].sort(([a], [b]) => (a < b ? -1 : 1))) {
-      next.#adopt(path, new VirtualFile(file.survivor(kind, rng)));
+      if (!survivors.has(file)) survivors.set(file, new VirtualFile(file.survivor(kind, rng)));
+      next.#adopt(path, survivors.get(file)!);
     }
     return next;
   }
@@ -264,6 +269,14 @@ export class VirtualDisk implements Disk {
         names.delete(from);
         names.set(to, file);
       });
+    });
+  }
+
+  async link(from: string, to: string): Promise<void> {
+    await this.#begin("link", to, () => {
+      const file = this.#file("link", from);
+      if (this.#names.has(to)) throw this.#error("EEXIST", "link", to);
+      this.#rename(directoryOf(to), (names) => names.set(to, file));
     });
   }
 

@@ -78,6 +78,8 @@ export interface Disk {
   openWrite(path: string): Promise<DiskFile>;
   /** Replaces `to` if it exists, atomically. Both are in one directory. */
   rename(from: string, to: string): Promise<void>;
+  /** Gives a file a second name in the same directory (a hard link). A disk without this method needs copies. */
+  link?(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
   syncDirectory(directory: string): Promise<void>;
   /**

@@ -43,6 +43,7 @@ export class BackgroundServices {
   async start(): Promise<void> {
     const { config, ports, storage, history } = this.#context;
     this.#stoppers.push(startPurges(config.storage, ports, storage.directory));
+    this.#stoppers.push(storage.setAside.start(ports.measureDisk));
     if (ports.maintainsHistory !== false)
       this.#stoppers.push(startHistoryMaintenance(this.#context, history));
     this.#stoppers.push(this.#context.traffic.startReports());

@@ -108,6 +108,10 @@ class NodeDisk implements Disk {
     return attempt("rename", to, () => fs.promises.rename(from, to));
   }
 
+  link(from: string, to: string): Promise<void> {
+    return attempt("link", to, () => fs.promises.link(from, to));
+  }
+
   remove(path: string): Promise<void> {
     return attempt("remove", path, () => fs.promises.unlink(path));
   }

@@ -4,6 +4,7 @@ import type { DataDirectory } from "./directory/data-directory.ts";
 import { logNames, pathIn, type SnapshotName, snapshotNames } from "./directory/file-names.ts";
 import { type KeptHistory, oldestForHistory } from "./kept-history.ts";
 import { filesFrom } from "./log/log-reader.ts";
+import { purgeSets } from "./set-aside/set-retention.ts";
 import { NewerSnapshotError } from "./snapshot/snapshot-decoder.ts";
 import { verifySnapshot } from "./snapshot/snapshot-reader.ts";
 
@@ -19,6 +20,8 @@ export interface PurgeOptions {
   readonly snapRetainCount: number;
   /** `history.keep`: what is kept beyond the needs of recovery. */
   readonly history?: KeptHistory | undefined;
+  /** The wall clock, by which set-aside files expire. Without it they all stay. */
+  readonly nowMs?: number;
 }
 
 export interface Purged {
@@ -31,7 +34,7 @@ export interface Purged {
 /**
  * Deletes old snapshots and the logs that only they need. Like Apache's PurgeTxnLog, it keeps the newest
  * `snapRetainCount` snapshots, the newest log that starts at or before the oldest of them, and all later logs
- * (storage-formats 3.9). Other files are left alone. Throws DiskError.
+ * (storage-formats 3.9). It also deletes expired set-aside files, and leaves all others alone. Throws DiskError.
  *
  * A snapshot counts only after it has been read in full and its checksums verified. Apache checks just the last five
  * bytes, and so can delete the last valid snapshot.
@@ -40,9 +43,10 @@ export async function purge(options: PurgeOptions): Promise<Purged> {
   const { disk, directory } = options;
   const { snapDir, logDir } = directory;
   const count = Math.max(SNAP_RETAIN_COUNT_MIN, options.snapRetainCount);
+  const expired = options.nowMs === undefined ? [] : await purgeSets(options, options.nowMs);
   const snapshots = snapshotNames(await disk.list(snapDir));
   const { oldest: needed, damaged } = await findOldestKept(options, snapshots, count);
-  if (needed === undefined) return { removed: [], damaged };
+  if (needed === undefined) return { removed: expired, damaged };
   const logs = logNames(await disk.list(logDir));
   const files = {
     disk,
@@ -58,6 +62,7 @@ export async function purge(options: PurgeOptions): Promise<Purged> {
   const logsToDelete = logs.slice(0, logs.length - filesFrom(logs, oldest).length);
   // Delete snapshots before logs, oldest first, so that a crash never leaves a snapshot without its log.
   const removed = [
+    ...expired,
     ...(await removeAll(disk, snapDir, snapshotsToDelete.map(({ name }) => name).reverse())),
     ...(await removeAll(
       disk,

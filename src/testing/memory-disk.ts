@@ -64,6 +64,10 @@ export class MemoryDisk implements Disk {
     this.#files.set(to, file);
   }
 
+  async link(from: string, to: string): Promise<void> {
+    this.#files.set(to, this.#file("link", from));
+  }
+
   async remove(path: string): Promise<void> {
     if (!this.#files.delete(path)) throw missing("remove", path);
   }

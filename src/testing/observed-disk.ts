@@ -1,4 +1,4 @@
-import type { Disk, DiskFile, DiskLock, DiskReader } from "../base/ports.ts";
+import { type Disk, DiskError, type DiskFile, type DiskLock, type DiskReader } from "../base/ports.ts";
 
 /** Wraps a disk and counts its pending operations, so that a test can wait until it is idle. */
 export class ObservedDisk implements Disk {
@@ -69,6 +69,10 @@ export class ObservedDisk implements Disk {
 
   rename(from: string, to: string): Promise<void> {
     return this.#observe(this.#disk.rename(from, to));
+  }
+
+  link(from: string, to: string): Promise<void> {
+    return this.#observe(this.#disk.link?.(from, to) ?? Promise.reject(new DiskError("ENOTSUP", "link", to)));
   }
 
   remove(path: string): Promise<void> {

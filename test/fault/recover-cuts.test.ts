@@ -60,14 +60,14 @@ describe.each([
       for (const name of [...NAMES, "acceptedEpoch", "currentEpoch", "safety.stop"])
         disk.put(`${DIR}/${name}`, fixture.read(name));
       disk.cutPowerAt(disk.changes + cut);
-      isDone = await choice.run(disk, "replaced.1.").then(
+      isDone = await choice.run(disk, "replaced.1").then(
         () => true,
         (error: unknown) => (disk.isOff ? false : Promise.reject(error)),
       );
       const crashed = disk.reboot(kind, rng);
       expect(isDone ? [choice.finally] : choice.meanwhile).toContain(await start(crashed));
       const again = crashed.reboot("kept", rng);
-      await choice.run(again, "replaced.2.");
+      await choice.run(again, "replaced.2");
       const after = again.reboot("lost", rng);
       expect(await start(after)).toBe(choice.finally);
       for (const name of [...NAMES, "safety.stop"]) {

@@ -2,8 +2,11 @@ import { describe, expect, it } from "vitest";
 import type { CrashKind, VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
-import { completeInstall } from "../../src/storage/snapshot/snapshot-install.ts";
+import { SetAside } from "../../src/storage/set-aside/set-aside.ts";
+import { setName } from "../../src/storage/set-aside/set-names.ts";
+import { completeInstall, prepareInstall } from "../../src/storage/snapshot/snapshot-install.ts";
 import { SnapshotStore } from "../../src/storage/snapshot/snapshot-store.ts";
+import { setsOn, zxidsInSet } from "../support/data/set-aside.ts";
 import {
   openDirectory,
   payloadOf,
@@ -17,7 +20,8 @@ import { HISTORY_LAST, openLog, writeHistory } from "../support/data/storage-his
 
 /**
  * The power fails at every write boundary while a leader's snapshot replaces this server's data. Recovery must find
- * either the complete old state or the leader's complete state, never a mix.
+ * either the complete old state or the leader's complete state, never a mix. In the second case, one set must hold the
+ * whole old history and report it.
  */
 
 const EPOCH_2 = 0x2_0000_0000;
@@ -66,6 +70,8 @@ async function start(disk: VirtualDisk) {
 async function install(disk: VirtualDisk, leader: ZxidDatabase): Promise<Zxid | undefined> {
   const directory = await openDirectory(disk);
   const store = new SnapshotStore({ disk, timer: TURNS, directory: directory.snapDir, sliceBytes: 256 });
+  const set = new SetAside({ disk, directory }, setName("dropped", 0));
+  await prepareInstall({ disk, directory }, set, { state: "doubtful", after: zx(0), last: zx(HISTORY_LAST) });
   await store.writeForInstall(leader.snapshotSource());
   return await completeInstall({ disk, directory });
 }
@@ -90,7 +96,9 @@ async function installWithCut(scenario: Scenario, kind: CrashKind, cutAt: number
     Buffer.from(hex, "hex").toString().startsWith("leader"),
   );
   if (isDone) expect(isLeaders).toBe(true);
+  expect(setsOn(rebooted).map(({ state }) => state)).toEqual(isLeaders ? ["doubtful"] : []);
   if (isLeaders) {
+    expect(await zxidsInSet(rebooted, setsOn(rebooted)[0]!)).toEqual(range(1, HISTORY_LAST));
     expect(target.txns).toEqual(leader.txns);
     expect(lastZxid).toBe(scenario.leader.at(-1));
   } else {

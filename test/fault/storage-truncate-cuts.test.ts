@@ -1,35 +1,46 @@
 import { describe, expect, it } from "vitest";
-import type { CrashKind } from "../../sim/virtual/virtual-disk.ts";
+import type { CrashKind, VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import { truncateLog } from "../../src/storage/log/log-truncate.ts";
+import { setsOn, zxidsInSet } from "../support/data/set-aside.ts";
 import { range, recoverZxids, zx } from "../support/data/storage.ts";
-import { writeHistory } from "../support/data/storage-history.ts";
+import { HISTORY_LAST, writeHistory } from "../support/data/storage-history.ts";
 
 /**
  * The power fails at every write boundary of a truncation. Recovery must find a prefix of the old history that reaches
- * at least the truncation point, and exactly that point once the truncation was acknowledged.
+ * at least the truncation point, and exactly that point once the truncation was acknowledged. As soon as
+ * a txn is missing, a set must hold the whole old history and report it.
  */
+
+async function expectSetAside(disk: VirtualDisk): Promise<void> {
+  const set = setsOn(disk).find(({ state }) => state === "doubtful");
+  expect(await zxidsInSet(disk, set!)).toEqual(range(1, HISTORY_LAST));
+}
 
 async function truncateWithCut(seed: number, kind: CrashKind, to: number, cutAt: number): Promise<boolean> {
   const rng = createPrng(seed);
   const disk = (await writeHistory([20, 40, 60], 5)).disk.reboot("kept", rng);
   const { directory } = await recoverZxids(disk);
+  const drop = { state: "doubtful", after: zx(to), last: zx(HISTORY_LAST) } as const;
   disk.cutPowerAt(disk.changes + cutAt);
-  const isDone = await truncateLog({ disk, directory, zxid: zx(to) }).then(
+  const isDone = await truncateLog({ disk, directory, zxid: zx(to), drop }).then(
     () => true,
     () => false,
   );
   const rebooted = disk.reboot(kind, rng);
   const { lastZxid, target, directory: again } = await recoverZxids(rebooted);
   expect([...target.txns.keys()].sort((a, b) => a - b)).toEqual(range(1, lastZxid));
+  if (lastZxid < HISTORY_LAST) await expectSetAside(rebooted);
   if (isDone) {
     expect(lastZxid).toBe(to);
     return true;
   }
   expect(lastZxid).toBeGreaterThanOrEqual(to);
   // The leader repeats the truncation after the restart.
-  await truncateLog({ disk: rebooted, directory: again, zxid: zx(to) });
-  const after = await recoverZxids(rebooted.reboot("lost", rng));
+  await truncateLog({ disk: rebooted, directory: again, zxid: zx(to), drop });
+  const last = rebooted.reboot("lost", rng);
+  await expectSetAside(last);
+  const after = await recoverZxids(last);
   expect(after.lastZxid).toBe(to);
   expect([...after.target.txns.keys()].sort((a, b) => a - b)).toEqual(range(1, to));
   return false;

@@ -91,7 +91,7 @@ async function remove(
   };
   const before = modificationTimes([directory.logDir, directory.snapDir]);
   try {
-    const options = { disk: createNodeDisk(), directory, ...kept };
+    const options = { disk: createNodeDisk(), directory, ...kept, nowMs: Date.now() };
     const { damaged } = await purgeDirectory(options);
     for (const path of damaged)
       output.err(`${path} is damaged: it is not counted, and the older files needed in its place are kept\n`);

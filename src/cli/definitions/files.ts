@@ -4,6 +4,7 @@ import { CliError } from "../frame/cli-error.ts";
 import { defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import { DATA_LOG_DIR_FLAG, DRY_RUN_FLAG, JSON_FLAG, POINT_IN_TIME, YES_FLAG } from "../frame/flags.ts";
 import type { ListingOptions } from "../toolkits/entry-line.ts";
+import type { LogListingOptions } from "../toolkits/list-log.ts";
 import type { SnapshotListingOptions } from "../toolkits/list-snapshot.ts";
 
 type WithDataDir<Flags> = Flags & { readonly dataDir?: string };
@@ -30,7 +31,7 @@ function sourcesOf(args: readonly string[], { dataDir }: WithDataDir<object>): s
   return sources;
 }
 
-const log = defineCommand<WithDataDir<ListingOptions>>({
+const log = defineCommand<WithDataDir<LogListingOptions>>({
   name: "log",
   group: "files",
   summary: "print the operations in transaction logs",
@@ -54,6 +55,11 @@ const log = defineCommand<WithDataDir<ListingOptions>>({
       aliases: ["--from"],
     },
     { syntax: "--to <time>", description: "only operations at or before a zxid or a time" },
+    {
+      syntax: "--set-aside",
+      description:
+        "print the operations that were set aside when they left the member's history, instead of its log",
+    },
     DATA_DIR,
     JSON_FLAG,
   ],
@@ -122,7 +128,7 @@ const recover = defineCommand<WithDataDir<RecoverCommandOptions>>({
   group: "operate",
   summary: "recover an ensemble that cannot start, and show what each choice would lose",
   details:
-    "Without --keep, --seed or --discard, the command only reads. Reports contain no znode paths or data. " +
+    "Without --keep, --seed, --discard or --acknowledge, the command only reads. Reports contain no znode paths or data. " +
     "The reported losses can include transactions that were never acknowledged, and `MAY LOSE` means that " +
     "the logs needed for a comparison have been purged. A change needs memory for two copies of the tree " +
     "and disk space for one snapshot, and can be repeated if it is interrupted. Old files are renamed, " +
@@ -140,6 +146,15 @@ const recover = defineCommand<WithDataDir<RecoverCommandOptions>>({
       syntax: "--keep <id>",
       description: "continue with this member's readable data, and copy it to the other named members",
       parse: serverId,
+    },
+    {
+      syntax: "--from <name>",
+      description: "with --keep, return to a history that the member has set aside, such as dropped.<time>",
+    },
+    {
+      syntax: "--acknowledge",
+      description:
+        "end the alert about set-aside txns that may have been acknowledged; the server may be running",
     },
     {
       syntax: "--seed <snapshot>",

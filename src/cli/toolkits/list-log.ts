@@ -2,7 +2,8 @@ import { errorName } from "../../protocol/error-code.ts";
 import { OpCode, opName } from "../../protocol/opcode.ts";
 import type { LoggedTxn, TxnBody } from "../../protocol/txn.ts";
 import { zxidText } from "../../protocol/zxid.ts";
-import { logFilesAt } from "../../tools/toolkits/data-files.ts";
+import { logNames, snapshotNames } from "../../storage/directory/file-names.ts";
+import { logFilesAt, setsAt } from "../../tools/toolkits/data-files.ts";
 import { EntryFilter } from "../../tools/toolkits/entry-filter.ts";
 import { decodeRecord, RawLog } from "../../tools/toolkits/raw-log.ts";
 import { ToolkitError } from "../../tools/toolkits/toolkit.ts";
@@ -10,17 +11,58 @@ import type { Output } from "../output.ts";
 import { dataJson } from "../print/data-text.ts";
 import { aclTexts, entryLine, isoTime, type ListingFields, type ListingOptions } from "./entry-line.ts";
 
+export interface LogListingOptions extends ListingOptions {
+  readonly setAside?: boolean;
+}
+
 /** `menagerie log`: prints one line for each operation in txn logs. Returns 1 if any of them is damaged. */
-export function listLog(places: readonly string[], options: ListingOptions, output: Output): number {
+export function listLog(places: readonly string[], options: LogListingOptions, output: Output): number {
   const filter = new EntryFilter(options, Date.now());
   let exitCode = 0;
   const reportDamage = (message: string): void => {
     output.err(`${message}\n`);
     exitCode = 1;
   };
+  if (options.setAside) {
+    for (const { txn, set } of setAsideTxns(places, output, reportDamage))
+      output.out(txnLines(txn, filter, options, set));
+    return exitCode;
+  }
+  for (const { name } of setsAt(places).filter(({ state }) => state === "doubtful"))
+    output.err(
+      `${name} holds txns that may have been acknowledged and are not in the log. Add --set-aside.\n`,
+    );
   for (const file of places.flatMap((place) => logFilesAt(place, filter)))
     for (const txn of intactTxns(file, reportDamage)) output.out(txnLines(txn, filter, options));
   return exitCode;
+}
+
+function* setAsideTxns(
+  places: readonly string[],
+  output: Output,
+  reportDamage: (message: string) => void,
+): Generator<{ readonly txn: LoggedTxn; readonly set: string }> {
+  const sets = setsAt(places);
+  if (sets.length === 0)
+    output.err("No set-aside files were found. Name the server's dataDir and dataLogDir.\n");
+  for (const { name, after, logs, files } of sets) {
+    const [snapshot] = snapshotNames(files);
+    const [oldest] = logNames(files);
+    if (
+      snapshot !== undefined &&
+      snapshot.zxid > after &&
+      (oldest === undefined || oldest.zxid > snapshot.zxid)
+    )
+      output.err(`Some txns are only in ${name}.${snapshot.name}. Read it with menagerie snapshot.\n`);
+    let last = after;
+    for (const file of logs) {
+      for (const txn of intactTxns(file, reportDamage)) {
+        if (txn.header.zxid <= last) continue;
+        last = txn.header.zxid;
+        yield { txn, set: name };
+      }
+    }
+  }
 }
 
 function* intactTxns(file: string, reportDamage: (message: string) => void): Generator<LoggedTxn> {
@@ -43,7 +85,12 @@ function* intactTxns(file: string, reportDamage: (message: string) => void): Gen
   }
 }
 
-function txnLines({ header, body }: LoggedTxn, filter: EntryFilter, options: ListingOptions): string {
+function txnLines(
+  { header, body }: LoggedTxn,
+  filter: EntryFilter,
+  options: ListingOptions,
+  setAside?: string,
+): string {
   const { clientId, cxid, zxid, time } = header;
   if (!filter.hasSession(clientId) || !filter.hasPoint({ zxid, timeMs: time })) return "";
   const operations = body.type === OpCode.multi && body.txns.length > 0 ? body.txns : [body];
@@ -62,7 +109,7 @@ function txnLines({ header, body }: LoggedTxn, filter: EntryFilter, options: Lis
       path,
     };
     const part = operation === body ? undefined : index;
-    lines += entryLine(columns, { failed, part, deleted, ...detailsOf(operation), cxid }, options);
+    lines += entryLine(columns, { failed, part, deleted, ...detailsOf(operation), cxid, setAside }, options);
   }
   return lines;
 }

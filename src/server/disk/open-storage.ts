@@ -14,6 +14,7 @@ import type { SnapshotStore } from "../../storage/snapshot/snapshot-store.ts";
 import type { DataRepair } from "../ensemble/repair/data-repair.ts";
 import { recoverMember } from "../ensemble/repair/recover-member.ts";
 import type { ModulePorts } from "../lazy-modules.ts";
+import { SetAsideWatch } from "./set-aside-watch.ts";
 import { StorageFactory, type StorageObserver, type StoragePorts } from "./storage-factory.ts";
 
 export type { StorageObserver, StoragePorts } from "./storage-factory.ts";
@@ -30,6 +31,7 @@ export interface OpenStorage {
   readonly log: TxnLog;
   readonly snapshots: SnapshotStore;
   readonly policy: SnapshotPolicy;
+  readonly setAside: SetAsideWatch;
   /** Set if this is a member whose data was damaged at the start. `database` is empty in that case. */
   readonly repair?: DataRepair | undefined;
 }
@@ -51,6 +53,8 @@ export async function openStorage(
     const { recovered, repair } = config.ensemble.isDistributed
       ? await recoverMember(config, ports, storageFactory, directory)
       : { recovered: await storageFactory.recover(directory), repair: undefined };
+    const setAside = new SetAsideWatch({ disk: ports.disk, directory }, ports);
+    await setAside.load();
     const { target, ...facts } = recovered;
     let database: Database | undefined = target;
     return {
@@ -58,6 +62,7 @@ export async function openStorage(
       directory,
       recovered: facts,
       repair,
+      setAside,
       get database() {
         invariant(database !== undefined, "the recovered database is read after the start");
         return database;

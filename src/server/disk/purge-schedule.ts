@@ -26,7 +26,8 @@ export function startPurges(
     timer,
     log,
     intervalMs: purgeIntervalMs || (historyKeep === null ? 0 : HISTORY_PURGE_INTERVAL_MS),
-    purge: () => purgeDirectory({ disk, directory, snapRetainCount, history: history() }),
+    purge: () =>
+      purgeDirectory({ disk, directory, snapRetainCount, history: history(), nowMs: clock.now().wallMs }),
   });
 }
 

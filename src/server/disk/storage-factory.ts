@@ -101,7 +101,7 @@ export class StorageFactory {
     const { disk, clock, log } = this.#ports;
     const { fieldBytesMax, recordBytesMax } = this;
     const times: LoadTimes = { beganMs: 0, snapshotLoadedMs: 0 };
-    await completeInstall({ disk, directory });
+    await completeInstall({ disk, directory, wallMs: clock.now().wallMs });
     // A mismatch is reported only if the recovery succeeds. A rejected tree is discarded, and the error says why.
     const options = this.#databaseOptions();
     let held: (() => void)[] | undefined = [];

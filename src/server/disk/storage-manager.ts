@@ -2,7 +2,7 @@ import { unreachable } from "../../base/invariant.ts";
 import type { Disk, Log } from "../../base/ports.ts";
 import type { LogEntry } from "../../core/ready.ts";
 import type { Database } from "../../core/tree/database.ts";
-import type { JobDone, LinkId, LogInspected, StorageJob } from "../../core/zab/peer-io.ts";
+import type { DroppedTxns, JobDone, LinkId, LogInspected, StorageJob } from "../../core/zab/peer-io.ts";
 import { ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogRecord } from "../../storage/log/log-format.ts";
 import { type InspectedLog, inspectLog } from "../../storage/log/log-inspection.ts";
@@ -12,7 +12,8 @@ import { TruncationError, truncateLog } from "../../storage/log/log-truncate.ts"
 import type { TxnLog } from "../../storage/log/txn-log.ts";
 import type { Recovered } from "../../storage/recovery/recovery.ts";
 import { diagnose } from "../../storage/repair/diagnosis.ts";
-import { completeInstall } from "../../storage/snapshot/snapshot-install.ts";
+import type { Drop } from "../../storage/set-aside/set-aside.ts";
+import { completeInstall, prepareInstall } from "../../storage/snapshot/snapshot-install.ts";
 import type { SnapshotPolicy } from "../../storage/snapshot/snapshot-policy.ts";
 import type { DataRepair } from "../ensemble/repair/data-repair.ts";
 import type { LogWorker } from "./log-worker.ts";
@@ -124,9 +125,9 @@ export class StorageManager {
       this.#holeThrough = -1;
       switch (job.kind) {
         case "installSnapshot":
-          return await this.#install(job.zxid, job.database);
+          return await this.#install(job.zxid, job.database, this.#dropOf(job.dropped, ZXID_ZERO));
         case "truncate":
-          return await this.#truncate(job.zxid);
+          return await this.#truncate(job.zxid, this.#dropOf(job.dropped, job.zxid));
         case "reload":
           return await this.#reload();
         default:
@@ -135,12 +136,24 @@ export class StorageManager {
     });
   }
 
-  async #install(zxid: Zxid, database: Database): Promise<JobDone> {
+  /** @param common the last txn that is known to remain if the job does not say */
+  #dropOf(dropped: DroppedTxns | undefined, common: Zxid): Drop {
+    const last = Math.max(ZXID_ZERO, this.#repair?.extent.lastZxid ?? this.#log.lastDurableZxid) as Zxid;
+    return {
+      state: dropped?.evidence ?? "unknown",
+      after: Math.max(ZXID_ZERO, dropped?.after ?? common) as Zxid,
+      last,
+    };
+  }
+
+  async #install(zxid: Zxid, database: Database, drop: Drop): Promise<JobDone> {
     const { disk, storage, snapshots } = this.#options;
-    const { directory } = storage;
-    await storage.snapshots.writeForInstall(database.snapshotSource());
-    await this.#repair?.damagedFiles.moveReplacedAside();
-    await completeInstall({ disk, directory });
+    const files = { disk, directory: storage.directory };
+    await storage.setAside.change(async (set) => {
+      await prepareInstall(files, this.#repair?.damagedFiles.set ?? set, drop);
+      await storage.snapshots.writeForInstall(database.snapshotSource());
+      await completeInstall(files);
+    });
     await this.#repair?.replaced(zxid);
     snapshots.written(zxid);
     this.#wholeFrom = zxid;
@@ -148,11 +161,16 @@ export class StorageManager {
     return { kind: "snapshotInstalled", zxid };
   }
 
-  async #truncate(zxid: Zxid): Promise<JobDone> {
-    const { disk, storage } = this.#options;
+  async #truncate(zxid: Zxid, drop: Drop): Promise<JobDone> {
+    const { disk, storage, log } = this.#options;
     const { directory, storageFactory } = storage;
+    const { recordBytesMax } = storageFactory;
+    const onDiskFull = (): void =>
+      log.warn({}, `the disk is too full to set aside the uncommitted txns above ${zxidText(zxid)}`);
     try {
-      await truncateLog({ disk, directory, zxid, recordBytesMax: storageFactory.recordBytesMax });
+      await storage.setAside.change((set) =>
+        truncateLog({ disk, directory, zxid, recordBytesMax, drop, set, onDiskFull }),
+      );
     } catch (error) {
       if (!(error instanceof TruncationError)) throw error;
       this.#openLog(endsAt(this.#log.lastDurableZxid), 0);

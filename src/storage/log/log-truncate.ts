@@ -1,16 +1,35 @@
-import type { Disk } from "../../base/ports.ts";
-import { type Zxid, zxidText } from "../../protocol/zxid.ts";
-import type { DataDirectory } from "../directory/data-directory.ts";
-import { logNames, pathIn, snapshotNames } from "../directory/file-names.ts";
-import { LogFileReader } from "./log-reader.ts";
+import { Buffer } from "node:buffer";
+import { ZXID_NONE, type Zxid, zxidText } from "../../protocol/zxid.ts";
+import { logName, logNames, pathIn, type SnapshotName, snapshotNames } from "../directory/file-names.ts";
+import {
+  copyBytes,
+  type Drop,
+  isDiskFull,
+  listSets,
+  type ServerFiles,
+  SetAside,
+  UNKNOWN_DROP,
+  unlessMissing,
+} from "../set-aside/set-aside.ts";
+import { setName } from "../set-aside/set-names.ts";
+import { LOG_HEADER_BYTES, writeLogHeader } from "./log-format.ts";
+import { filesFrom, LogFileReader } from "./log-reader.ts";
+import { replaceLog } from "./log-replace.ts";
 import { clearLogTail, type LogTail } from "./log-tail-repair.ts";
 
-export interface TruncateOptions {
-  readonly disk: Disk;
-  readonly directory: DataDirectory;
+/** How many snapshots at or below the cut a set keeps. The second one is there in case the first is damaged. */
+const BASE_SNAPSHOTS = 2;
+
+export interface TruncateOptions extends ServerFiles {
   /** Every record with a higher zxid is removed. */
   readonly zxid: Zxid;
   readonly recordBytesMax?: number;
+  /** What is known about the removed txns. */
+  readonly drop?: Drop;
+  /** The set that keeps them. */
+  readonly set?: SetAside;
+  /** Called if the disk has no space to keep txns that are not doubtful. The truncation continues. */
+  readonly onDiskFull?: () => void;
 }
 
 /** The log cannot be truncated as the leader requested, so this server needs the leader's entire state instead. */
@@ -18,20 +37,31 @@ export class TruncationError extends Error {
   override readonly name = "CannotTruncate";
 }
 
+/** The records that a file loses: they start with `zxid` at `offset`, and end at `end` or with the file. */
+interface Cut {
+  readonly name: string;
+  readonly zxid: Zxid;
+  readonly offset: number;
+  readonly end: number | undefined;
+}
+
+/** `empty` lists the files to delete, newest first. */
+type Plan = LogTail & { readonly cut?: Cut };
+
 /**
  * Durably removes every record above `zxid`, for a leader's TRUNC. Snapshots above it are removed too, because they may
  * contain the same txns (ZOOKEEPER-4837). The log is cut before the first record above `zxid`. Apache cuts after the
  * first record at or above it, and so can keep a record that it should drop (storage-formats 2.4).
  *
- * Snapshots are deleted first, then later log files from newest to oldest, and the cut comes last. A crash in between
- * therefore leaves a valid log that is merely too long. The log must be closed, and the database must be recovered
- * again afterwards.
+ * The old history is set aside first. Then snapshots are deleted, then later log files from newest to oldest, and the
+ * cut comes last. A crash in between therefore leaves a valid log that is merely too long. The log must be closed, and
+ * the database must be recovered again afterwards.
  *
  * @throws TruncationError if truncation is impossible. Nothing has been changed in that case.
  * @throws DiskError if an operation fails partway
  */
 export async function truncateLog(options: TruncateOptions): Promise<void> {
-  const { disk, directory, zxid } = options;
+  const { disk, directory, zxid, drop = { ...UNKNOWN_DROP, after: zxid } } = options;
   const { logDir, snapDir } = directory;
   const snapshots = snapshotNames(await disk.list(snapDir));
   if (snapshots.every((snapshot) => snapshot.zxid > zxid)) {
@@ -40,55 +70,123 @@ export async function truncateLog(options: TruncateOptions): Promise<void> {
     );
   }
   const plan = await planCut(options);
+  const { cut } = plan;
   const newer = snapshots.filter((snapshot) => snapshot.zxid > zxid);
+  const sets = await listSets(options);
+  if (cut !== undefined || newer.length + plan.empty.length > 0) {
+    const set = options.set ?? new SetAside(options, setName("dropped", Date.now(), sets));
+    await keepHistory(options, set, drop, snapshots, plan).catch(async (error: unknown) => {
+      if (!isDiskFull(error)) throw error;
+      const begun = (await listSets(options)).find(({ name }) => name === set.name);
+      await set.remove(begun?.files ?? []);
+      if (drop.state === "doubtful") throw error;
+      options.onDiskFull?.();
+    });
+  }
   for (const { name } of newer) await disk.remove(pathIn(snapDir, name));
   if (newer.length > 0) await disk.syncDirectory(snapDir);
   for (const name of plan.empty) {
     await disk.remove(pathIn(logDir, name));
     await disk.syncDirectory(logDir);
   }
-  await clearLogTail(disk, logDir, { ...plan, empty: [] });
+  if (cut === undefined || !sets.some(({ files }) => files.includes(cut.name))) {
+    await clearLogTail(disk, logDir, { ...plan, empty: [] });
+    return;
+  }
+  // An earlier set may have a hard link to this file, and would lose the same records.
+  await replaceLog(options, cut.name, (file) =>
+    copyBytes(disk, pathIn(logDir, cut.name), file, { end: cut.offset }),
+  );
 }
 
-/** Plans the truncation. `empty` lists the files to delete, newest first, and `torn` says where to cut. */
-async function planCut(options: TruncateOptions): Promise<LogTail> {
+/**
+ * Makes `set` a complete copy of the history, which no purge affects. Only the records behind the cut are written. The
+ * rest consists of hard links. Without those, the files that the member keeps are copied only for doubtful txns.
+ */
+async function keepHistory(
+  { disk, directory: { logDir }, zxid }: TruncateOptions,
+  set: SetAside,
+  drop: Drop,
+  snapshots: readonly SnapshotName[],
+  { cut, empty }: Plan,
+): Promise<void> {
+  const newer = snapshots.filter((snapshot) => snapshot.zxid > zxid);
+  const base = snapshots.slice(newer.length, newer.length + BASE_SNAPSHOTS);
+  const logs = filesFrom(logNames(await disk.list(logDir)), base.at(-1)!.zxid);
+  for (const name of [...newer.map((snapshot) => snapshot.name), ...empty])
+    if (!(await set.link(name))) await set.copy(name);
+  const keepBase = async (name: string): Promise<void> => {
+    if (await set.link(name)) return;
+    if (drop.state === "doubtful") await set.copy(name, name === cut?.name ? cut.offset : undefined);
+  };
+  // A concurrent purge may delete the older ones.
+  for (const { name } of [...base, ...logs])
+    if (!empty.includes(name)) await keepBase(name).catch(unlessMissing);
+  if (cut !== undefined) {
+    const header = Buffer.alloc(LOG_HEADER_BYTES);
+    writeLogHeader(header, 0);
+    await set.write(logName(cut.zxid), async (file) => {
+      await file.write(header, 0);
+      await copyBytes(disk, pathIn(logDir, cut.name), file, {
+        start: cut.offset,
+        end: cut.end,
+        at: header.length,
+      });
+    });
+  }
+  await set.mark(drop);
+}
+
+async function planCut(options: TruncateOptions): Promise<Plan> {
   const { disk, directory, zxid, recordBytesMax } = options;
   const empty: string[] = [];
   for (const { name } of logNames(await disk.list(directory.logDir)).reverse()) {
     const file = await LogFileReader.open(disk, pathIn(directory.logDir, name), recordBytesMax);
     try {
-      const { lastZxid, cutAt } = await findCut(file, zxid);
+      const { lastZxid, next } = await findCut(file, zxid);
       if (lastZxid === undefined) {
         empty.push(name);
         continue;
       }
-      const { kind, offset } = file.end ?? { kind: "clean", offset: 0 };
-      const torn = cutAt !== undefined ? cutAt : kind === "torn" ? offset : undefined;
+      if (next !== undefined) {
+        const cut = { name, ...next, end: await endOfRecords(file) };
+        return { lastZxid, torn: [{ name, offset: cut.offset }], unterminated: [], empty, cut };
+      }
+      const { kind, offset } = file.end!;
+      const at = [{ name, offset }];
       return {
         lastZxid,
-        torn: torn === undefined ? [] : [{ name, offset: torn }],
-        unterminated: cutAt === undefined && kind === "unterminated" ? [{ name, offset }] : [],
+        torn: kind === "torn" ? at : [],
+        unterminated: kind === "unterminated" ? at : [],
         empty,
       };
     } finally {
       await file.close();
     }
   }
-  return { lastZxid: -1 as Zxid, torn: [], unterminated: [], empty };
+  return { lastZxid: ZXID_NONE, torn: [], unterminated: [], empty };
 }
 
-/** The last record at or below `zxid`, and where the first one above it starts, if there is one. */
+/** The last record at or below `zxid`, and the first one above it, if there is one. */
 async function findCut(file: LogFileReader, zxid: Zxid) {
   let lastZxid: Zxid | undefined;
   do {
     for (let record = file.next(); record !== undefined; record = file.next()) {
-      if (record.zxid > zxid) return { lastZxid, cutAt: record.offset };
+      if (record.zxid > zxid) return { lastZxid, next: { zxid: record.zxid, offset: record.offset } };
       lastZxid = record.zxid;
     }
   } while (await file.read());
   const { kind, offset, detail } = file.end!;
-  if (kind === "clean" || kind === "torn" || kind === "unterminated") return { lastZxid, cutAt: undefined };
+  if (kind === "clean" || kind === "torn" || kind === "unterminated") return { lastZxid, next: undefined };
   throw new TruncationError(
     `cannot truncate to ${zxidText(zxid)}: ${file.path} is not readable at offset ${offset}: ${detail}`,
   );
+}
+
+/** Where the preallocated zeros begin, or undefined if the file does not end cleanly. */
+async function endOfRecords(file: LogFileReader): Promise<number | undefined> {
+  do {
+    while (file.next() !== undefined);
+  } while (await file.read());
+  return file.end!.kind === "clean" ? file.end!.offset : undefined;
 }

@@ -3,12 +3,12 @@ import type { Disk } from "../../base/ports.ts";
 import { epochOf, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { DataDirectory } from "../directory/data-directory.ts";
 import { EpochFiles } from "../directory/epoch-files.ts";
+import { fileChunks } from "../directory/file-chunks.ts";
 import { type LogName, logNames, pathIn, snapshotNames } from "../directory/file-names.ts";
 import { countRecords } from "../log/log-damage.ts";
 import type { LogEnd } from "../log/log-format.ts";
 import { LogFileReader } from "../log/log-reader.ts";
 import type { Damage } from "./diagnosis.ts";
-import { fileChunks } from "./file-chunks.ts";
 
 /** How much of the file is held in memory. A larger hole is not filled; the server gets a snapshot instead. */
 const HOLE_BYTES_MAX = 16 * 1024 * 1024;

@@ -1,47 +1,80 @@
-import type { Disk } from "../../base/ports.ts";
-import type { Zxid } from "../../protocol/zxid.ts";
-import { type DataDirectory, settleNames } from "../directory/data-directory.ts";
+import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
+import { settleNames } from "../directory/data-directory.ts";
 import { installNames, logNames, pathIn, snapshotName, snapshotNames } from "../directory/file-names.ts";
+import { type Drop, listSets, type ServerFiles, SetAside, UNKNOWN_DROP } from "../set-aside/set-aside.ts";
+import { type SetFiles, setName, setsIn } from "../set-aside/set-names.ts";
 
-export interface CompleteInstallOptions {
-  readonly disk: Disk;
-  readonly directory: DataDirectory;
+/** Precedes the name of a set's marker until the install is complete. */
+const PENDING = "install.";
+
+export interface CompleteInstallOptions extends ServerFiles {
+  /** Names the set if {@link prepareInstall} has not, as after a crash of an earlier release. */
+  readonly wallMs?: number;
 }
 
 /**
- * Replaces this server's state with a leader's snapshot that `SnapshotStore.writeForInstall` has written. It deletes
- * the log and all other snapshots, then gives the snapshot its final name. The old state is untouched until the
+ * Records in which set the next install puts the old files, and what is known about their txns. Call it before the
+ * snapshot is written, so that a startup that resumes the install knows both.
+ */
+export async function prepareInstall(files: ServerFiles, set: SetAside, drop: Drop): Promise<void> {
+  const { disk, directory } = files;
+  for (const { name, state } of pendingSets(await disk.list(directory.snapDir)))
+    await disk.remove(pathIn(directory.snapDir, `${PENDING}${name}.${state}`));
+  await set.mark(drop, PENDING);
+}
+
+/**
+ * Replaces this server's state with a leader's snapshot that `SnapshotStore.writeForInstall` has written. It sets the
+ * log and all other snapshots aside, then gives the snapshot its final name. The old state is untouched until the
  * snapshot is complete on disk. From then on every startup resumes the install, so a crash never leaves a mix of both.
  *
- * Log records older than the snapshot are deleted too. Keeping them would leave a gap that is undetectable once a new
+ * Log records older than the snapshot go too. Keeping them in the log would leave a gap that is undetectable once a new
  * epoch follows it, and this server could later send that incomplete log to a learner (fault scenarios F30, F39).
  *
  * Call it before recovery, with the log closed. Returns the snapshot's zxid, or undefined if no install was pending.
  * Throws DiskError.
  */
-export async function completeInstall({
-  disk,
-  directory,
-}: CompleteInstallOptions): Promise<Zxid | undefined> {
-  const { snapDir, logDir } = directory;
+export async function completeInstall(options: CompleteInstallOptions): Promise<Zxid | undefined> {
+  const { disk, directory } = options;
+  const { snapDir } = directory;
   const [install] = installNames(await disk.list(snapDir));
   if (install === undefined) return undefined;
   const { name, zxid, compression } = install;
   // If a killed process began this install, a power failure could otherwise lose the snapshot after the log has been
-  // deleted, or bring the deleted log back after the snapshot has its final name.
+  // moved, or bring the log back after the snapshot has its final name.
   await settleNames(disk, directory);
-  await removeAll(disk, logDir, logNames(await disk.list(logDir)));
-  await removeAll(disk, snapDir, snapshotNames(await disk.list(snapDir)));
+  await setOldFilesAside(options);
   await disk.rename(pathIn(snapDir, name), pathIn(snapDir, snapshotName(zxid, compression)));
   await disk.syncDirectory(snapDir);
   return zxid;
 }
 
-async function removeAll(
-  disk: Disk,
-  directory: string,
-  files: readonly { readonly name: string }[],
-): Promise<void> {
-  for (const { name } of files) await disk.remove(pathIn(directory, name));
-  if (files.length > 0) await disk.syncDirectory(directory);
+async function setOldFilesAside(options: CompleteInstallOptions): Promise<void> {
+  const { disk, directory, wallMs = Date.now() } = options;
+  const { snapDir, logDir } = directory;
+  const names = await disk.list(snapDir);
+  const snapshots = snapshotNames(names);
+  const old = [...logNames(await disk.list(logDir)), ...snapshots].map(({ name }) => name);
+  const [pending] = pendingSets(names);
+  if (pending === undefined && old.length === 0) return;
+  const sets = await listSets(options);
+  const set = new SetAside(options, pending?.name ?? setName("dropped", wallMs, sets));
+  if (pending === undefined) await prepareInstall(options, set, UNKNOWN_DROP);
+  const state = pending?.state ?? UNKNOWN_DROP.state;
+  const marker = pathIn(snapDir, `${PENDING}${set.name}.${state}`);
+  const isBegun = sets.some(({ name }) => name === set.name);
+  const hasNoTxn = old.length === snapshots.length && snapshots.every(({ zxid }) => zxid === ZXID_ZERO);
+  if (hasNoTxn && !isBegun && pending?.kind !== "damaged") {
+    for (const name of old) await disk.remove(pathIn(snapDir, name));
+    await disk.remove(marker);
+  } else {
+    await set.move(old);
+    await disk.rename(marker, set.pathOf(state));
+  }
+  await disk.syncDirectory(snapDir);
+}
+
+function pendingSets(names: readonly string[]): SetFiles[] {
+  const pending = names.filter((name) => name.startsWith(PENDING));
+  return setsIn(pending.map((name) => name.slice(PENDING.length))).filter(({ state }) => state !== undefined);
 }

@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import { namesIn } from "../../backup/locations/disk-streams.ts";
-import type { Disk } from "../../base/ports.ts";
+import { type Disk, DiskError } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import { memberLines } from "../../core/quorum/membership-text.ts";
 import type { Database } from "../../core/tree/database.ts";
@@ -18,10 +18,18 @@ import {
   pathIn,
   snapshotNames,
 } from "../../storage/directory/file-names.ts";
+import {
+  listSets,
+  type ServerFiles,
+  SetAside,
+  UNKNOWN_DROP,
+  unlessMissing,
+} from "../../storage/set-aside/set-aside.ts";
+import { hasData, type SetFiles } from "../../storage/set-aside/set-names.ts";
 import { StartRejectedError } from "../../storage/start-rejected-error.ts";
 import { scanLog } from "../doctor/data/scan-log.ts";
-import type { MemberReport } from "./member-report.ts";
-import { readTree } from "./readable-tree.ts";
+import type { MemberReport, SetReport } from "./member-report.ts";
+import { type ReadOnlyDisk, readTree } from "./readable-tree.ts";
 import { TxnRanges } from "./txn-ranges.ts";
 
 /** A member whose files are on this machine. */
@@ -58,20 +66,19 @@ export async function inspectMember(
   const logs = logNames(await namesIn(disk, directory.logDir));
   // A snapshot that waits to be installed replaces all other files at the next start.
   const snapshots = install === undefined ? snapshotNames(names) : [install];
-  const lengths = new Map<string, number>();
-  for (const { name } of snapshots) {
-    const size = await disk.size(pathIn(directory.snapDir, name));
-    if (size !== undefined) lengths.set(pathIn(directory.snapDir, name.replace(/^install\./, "")), size);
+  const paths = new Map([
+    ...snapshots.map(
+      ({ name }) => [name.replace(/^install\./, ""), pathIn(directory.snapDir, name)] as const,
+    ),
+    ...(install === undefined ? logs : []).map(({ name }) => [name, pathIn(directory.logDir, name)] as const),
+  ]);
+  // The sets come first, so that their trees are freed before this one is loaded.
+  const setAside: SetReport[] = [];
+  for (const set of await listSets({ disk, directory })) {
+    const report = await inspectSet({ disk, directory }, set).catch(unlessMissing);
+    if (report !== undefined && (hasData(set) || set.state === "doubtful")) setAside.push(report);
   }
-  const ranges = new TxnRanges();
-  for (const { name } of install === undefined ? logs : []) {
-    const path = pathIn(directory.logDir, name);
-    const { end } = await scanLog(disk, path, ranges);
-    lengths.set(path, end.kind === "clean" ? end.offset : ((await disk.size(path)) ?? 0));
-  }
-  const view = install === undefined ? disk : redirected(disk, pathIn(directory.snapDir, install.name));
-  const { recovered, damage } = await readTree(view, directory, lengths);
-  const txns = ranges.result();
+  const { recovered, tree, txns, damage } = await readHistory({ disk, directory }, paths);
   const { membership, lastSeenMembership } = config?.ensemble ?? {};
   const zxids = [
     ...[...snapshotNames(names), ...snapshots, ...logs].map(({ zxid }) => zxid),
@@ -101,31 +108,73 @@ export async function inspectMember(
     committedZxid: committed,
     // After a crash during a sync, the stored lineage may not describe the data yet.
     lineage: lineage.epochs.filter((start) => !skips(start, recovered?.lastZxid ?? ZXID_ZERO)),
-    tree:
-      recovered === undefined
-        ? null
-        : {
-            // A recovery from the log alone reports the snapshot that it would have written.
-            snapshotZxid: snapshots.find(({ zxid }) => zxid === recovered.snapshotZxid)?.zxid ?? ZXID_ZERO,
-            lastZxid: recovered.lastZxid,
-            znodes: recovered.target.tree.nodeCount,
-          },
+    tree,
     txns,
     damage: [...damage, ...epochs.damage],
     notes: notes.filter((note) => note !== false),
+    setAside,
   };
   return { report, database: recovered?.target };
 }
 
-/** Shows the file `install.<name>` as `<name>`. */
-function redirected(disk: Disk, installPath: string): Disk {
-  const isAlias = (path: string): boolean => `install.${basename(path)}` === basename(installPath);
-  return {
-    ...disk,
+/** Loads the tree of one of a member's sets, or undefined if its files do not yield one. */
+export async function loadSet(files: ServerFiles, name: string): Promise<Database | undefined> {
+  const set = (await listSets(files)).find((each) => each.name === name);
+  return set && (await readHistory(files, pathsOf(files, set))).recovered?.target;
+}
+
+async function inspectSet(files: ServerFiles, set: SetFiles): Promise<SetReport> {
+  const { name, state = null } = set;
+  const { after } = state === null ? UNKNOWN_DROP : await new SetAside(files, name).readDrop(state);
+  const history = await readHistory(files, pathsOf(files, set)).catch((error: unknown) => {
+    // An unreadable set must not prevent the recovery of the member.
+    if (!(error instanceof StartRejectedError || error instanceof DiskError)) throw error;
+    return { tree: null, txns: [], damage: [error.message] };
+  });
+  return { name, state, after, tree: history.tree, txns: history.txns, damage: history.damage };
+}
+
+function pathsOf(files: ServerFiles, { name, files: names }: SetFiles): Map<string, string> {
+  const set = new SetAside(files, name);
+  return new Map([...snapshotNames(names), ...logNames(names)].map(({ name }) => [name, set.pathOf(name)]));
+}
+
+/** Reads snapshots and logs. `paths` maps the names that a server would look for to the actual files. */
+async function readHistory({ disk, directory }: ServerFiles, paths: ReadonlyMap<string, string>) {
+  const snapshots = snapshotNames([...paths.keys()]);
+  const lengths = new Map<string, number>();
+  for (const { name } of snapshots) {
+    const size = await disk.size(paths.get(name)!);
+    if (size !== undefined) lengths.set(pathIn(directory.snapDir, name), size);
+  }
+  const ranges = new TxnRanges();
+  for (const { name } of logNames([...paths.keys()])) {
+    const path = paths.get(name)!;
+    const before = ranges.last;
+    const { firstZxid, end } = await scanLog(disk, path, ranges);
+    // An interrupted truncation leaves its set with the last records twice.
+    if (basename(path) !== name && firstZxid !== undefined && ranges.last === before) continue;
+    lengths.set(
+      pathIn(directory.logDir, name),
+      end.kind === "clean" ? end.offset : ((await disk.size(path)) ?? 0),
+    );
+  }
+  const view: ReadOnlyDisk = {
     size: (path) => disk.size(path),
     readFile: (path) => disk.readFile(path),
-    openRead: (path) => disk.openRead(isAlias(path) ? installPath : path),
+    openRead: (path) => disk.openRead(paths.get(basename(path)) ?? path),
   };
+  const { recovered, damage } = await readTree(view, directory, lengths);
+  const tree: MemberReport["tree"] =
+    recovered === undefined
+      ? null
+      : {
+          // A recovery from the log alone reports the snapshot that it would have written.
+          snapshotZxid: snapshots.find(({ zxid }) => zxid === recovered.snapshotZxid)?.zxid ?? ZXID_ZERO,
+          lastZxid: recovered.lastZxid,
+          znodes: recovered.target.tree.nodeCount,
+        };
+  return { recovered, tree, txns: ranges.result(), damage };
 }
 
 async function readEpochs(files: EpochFiles) {

@@ -1,4 +1,4 @@
-import { readRange, writeChunks } from "../../backup/locations/disk-streams.ts";
+import { writeChunks } from "../../backup/locations/disk-streams.ts";
 import { encodeSnapshot } from "../../backup/snapshot-stream.ts";
 import type { Disk } from "../../base/ports.ts";
 import type { Database } from "../../core/tree/database.ts";
@@ -14,28 +14,25 @@ import {
   snapshotName,
   snapshotNames,
 } from "../../storage/directory/file-names.ts";
+import { SetAside } from "../../storage/set-aside/set-aside.ts";
 
 const EPOCH_FILES = ["acceptedEpoch", "currentEpoch"];
 
-/** Returns what the names of the old files start with, such as `replaced.20260102T030405678Z.`. */
-export function replacedPrefix(wallMs: number): string {
-  return `replaced.${new Date(wallMs).toISOString().replace(/[-:.]/g, "")}.`;
-}
-
 /**
- * Changes the locked files of a stopped member. Nothing is deleted: old files get a prefix, so that no server reads or
+ * Changes the locked files of a stopped member. Nothing is deleted: the old files are set aside, and no server
  * purges them. After a crash at any point, a start finds the old data, the new data or damage, and never a part that
  * looks complete.
  */
 export class MemberFiles {
   readonly #disk: Disk;
   readonly #directory: DataDirectory;
-  readonly #prefix: string;
+  readonly #set: SetAside;
 
-  constructor(disk: Disk, directory: DataDirectory, prefix: string) {
+  /** @param set the name of the set that gets the old files */
+  constructor(disk: Disk, directory: DataDirectory, set: string) {
     this.#disk = disk;
     this.#directory = directory;
-    this.#prefix = prefix;
+    this.#set = new SetAside({ disk, directory }, set);
   }
 
   /** Makes `seed` the only data, and returns the path of its snapshot. A standalone server gets no epoch files. */
@@ -46,24 +43,18 @@ export class MemberFiles {
     const epochs = new EpochFiles(disk, snapDir);
     await settleNames(disk, this.#directory);
     // A snapshot of this name is from an earlier run, and is about to be overwritten.
-    await this.#copy([...EPOCH_FILES, name]);
+    for (const file of [...EPOCH_FILES, name])
+      if ((await disk.size(pathIn(snapDir, file))) !== undefined) await this.#set.copy(file);
     if (isMember) await epochs.writeAccepted(epochOf(seed.lastProcessedZxid));
     // This is the commit point: the seed is the newest snapshot, and every log record is older.
     await writeAtomically(disk, snapDir, name, (file) => writeChunks(file, encodeSnapshot(seed)));
     const names = (await disk.list(snapDir)).filter((other) => other !== name);
-    await this.#move(snapDir, namesOf(installNames(names)));
-    await this.#move(logDir, namesOf(logNames(await disk.list(logDir))));
-    await this.#move(snapDir, namesOf(snapshotNames(names)));
-    await this.#move(
-      snapDir,
-      names.filter((other) => isSafetyState(other) || other === AWAITING_LEADER),
-    );
+    await this.#set.moveInOrder(namesOf(installNames(names)));
+    await this.#set.moveInOrder(namesOf(logNames(await disk.list(logDir))));
+    await this.#set.moveInOrder(namesOf(snapshotNames(names)));
+    await this.#set.moveInOrder(names.filter((other) => isSafetyState(other) || other === AWAITING_LEADER));
     if (isMember) await epochs.writeCurrent(epochOf(seed.lastProcessedZxid));
-    else
-      await this.#move(
-        snapDir,
-        EPOCH_FILES.filter((file) => names.includes(file)),
-      );
+    else await this.#set.moveInOrder(EPOCH_FILES.filter((file) => names.includes(file)));
     return pathIn(snapDir, name);
   }
 
@@ -79,33 +70,11 @@ export class MemberFiles {
     await writeAtomically(disk, snapDir, AWAITING_LEADER, new Uint8Array(0));
     const names = await disk.list(snapDir);
     // Oldest first, and snapshots before logs: a snapshot without its log would pass for complete data.
-    await this.#move(snapDir, namesOf(snapshotNames(names)).reverse());
-    await this.#move(logDir, namesOf(logNames(await disk.list(logDir))));
-    await this.#move(snapDir, namesOf(installNames(names)));
+    await this.#set.moveInOrder(namesOf(snapshotNames(names)).reverse());
+    await this.#set.moveInOrder(namesOf(logNames(await disk.list(logDir))));
+    await this.#set.moveInOrder(namesOf(installNames(names)));
     const epochFiles = keepsAcceptedEpoch ? ["currentEpoch"] : EPOCH_FILES;
-    await this.#move(
-      snapDir,
-      names.filter((name) => isSafetyState(name) || epochFiles.includes(name)),
-    );
-  }
-
-  async #copy(names: readonly string[]): Promise<void> {
-    const { snapDir } = this.#directory;
-    for (const name of names) {
-      if ((await this.#disk.size(pathIn(snapDir, name))) === undefined) continue;
-      const reader = await this.#disk.openRead(pathIn(snapDir, name));
-      await writeAtomically(this.#disk, snapDir, this.#prefix + name, (file) =>
-        writeChunks(file, readRange(reader, 0, reader.size)),
-      ).finally(() => reader.close());
-    }
-  }
-
-  /** Each rename is durable before the next, because their order matters. */
-  async #move(directory: string, names: readonly string[]): Promise<void> {
-    for (const name of names) {
-      await this.#disk.rename(pathIn(directory, name), pathIn(directory, this.#prefix + name));
-      await this.#disk.syncDirectory(directory);
-    }
+    await this.#set.moveInOrder(names.filter((name) => isSafetyState(name) || epochFiles.includes(name)));
   }
 }
 

@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import type { EpochStart } from "../../core/zab/lineage/lineage.ts";
-import { EPOCH_MAX, type Zxid } from "../../protocol/zxid.ts";
+import { EPOCH_MAX, epochOf, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
+import type { SetState } from "../../storage/set-aside/set-names.ts";
 import { ToolkitError } from "../toolkits/toolkit.ts";
 
 /** The size of one txn's entry in {@link TxnRange.fingerprints}. */
@@ -36,6 +37,23 @@ export interface MemberReport {
   readonly txns: readonly TxnRange[];
   readonly damage: readonly string[];
   readonly notes: readonly string[];
+  /** Its earlier histories, oldest first. Reports of earlier releases have none. */
+  readonly setAside?: readonly SetReport[];
+}
+
+/** What a set of set-aside files holds. */
+export interface SetReport extends Pick<MemberReport, "tree" | "txns" | "damage"> {
+  readonly name: string;
+  readonly state: SetState | null;
+  /** The txns up to here remained in the member's history when the set was made. */
+  readonly after: Zxid;
+}
+
+/** Describes a member as if the set were its data. */
+export function withHistory(member: MemberReport, { tree, txns, damage }: SetReport): MemberReport {
+  const last = Math.max(tree?.lastZxid ?? 0, txns.at(-1)?.last ?? 0) as Zxid;
+  const highestEpoch = Math.max(member.highestEpoch, epochOf(last));
+  return { ...member, tree, txns, damage, highestEpoch, committedZxid: ZXID_ZERO, lineage: [], setAside: [] };
 }
 
 const FORMAT = "menagerie-recover-1";
@@ -72,6 +90,9 @@ function isReport(report: MemberReport): boolean {
     highestEpoch <= EPOCH_MAX &&
     report.lineage.every((start) => [start.epoch, start.base, start.id].every(Number.isSafeInteger)) &&
     serverIds !== undefined &&
+    (report.setAside ?? []).every(
+      (set) => typeof set.name === "string" && isCount(set.after) && isReport(withHistory(report, set)),
+    ) &&
     typeof report.isRunning === "boolean" &&
     [report.location, ...report.damage, ...report.notes].every((text) => typeof text === "string") &&
     txns.every(

@@ -4,7 +4,7 @@ import { epochOf, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { ToolkitError } from "../toolkits/toolkit.ts";
 import type { InspectedMember } from "./inspect-member.ts";
 import { isLoss, lossOf } from "./losses.ts";
-import type { MemberReport } from "./member-report.ts";
+import { type MemberReport, withHistory } from "./member-report.ts";
 import { lossLines, missingIds } from "./report-text.ts";
 import { isCoveredBy, makeSeed } from "./seed.ts";
 import { membersFileOf, ownVoterLine } from "./single-voter.ts";
@@ -30,6 +30,8 @@ export interface RecoveryPlan {
 /** The options that go with `--keep`. */
 export interface KeepOptions {
   readonly keep: number;
+  /** The name of a set of that member's set-aside files, which is kept instead of its present data. */
+  readonly from?: string | undefined;
   readonly without?: readonly number[] | undefined;
   readonly forceNewCluster?: boolean | undefined;
   readonly dataLogDir?: string | undefined;
@@ -42,10 +44,13 @@ export function planKeep(
   options: KeepOptions,
 ): RecoveryPlan {
   const { local, members } = input;
-  const { keep, without = [], forceNewCluster = false } = options;
+  const { keep, from, without = [], forceNewCluster = false } = options;
   const kept = localMember(input, keep, "--keep");
-  const report = reportOf(input, kept);
-  if (database === undefined) throw new ToolkitError(`Server ${keep} has no readable data to keep.`);
+  const report = from === undefined ? reportOf(input, kept) : historyOf(reportOf(input, kept), from);
+  if (database === undefined)
+    throw new ToolkitError(
+      `Server ${keep} has no readable data to keep${from === undefined ? "" : ` in ${from}`}.`,
+    );
   requireStopped(members);
   const missing = missingIds(members);
   const unexplained = missing.filter((id) => !without.includes(id));
@@ -58,7 +63,7 @@ export function planKeep(
   if (forceNewCluster && (kept.config === undefined || ownVoterLine(kept.config) === undefined))
     throw new ToolkitError(`--force-new-cluster needs the zoo.cfg of server ${keep}, with its server line.`);
   const lastZxid = database.lastProcessedZxid;
-  makeSeed(database, members);
+  makeSeed(database, [...members, report]);
   const isRepeated = database.lastProcessedZxid === lastZxid;
   if (
     kept.config === undefined &&
@@ -78,8 +83,8 @@ export function planKeep(
   );
   const lines = [
     ...lossLines(
-      `Keeping server ${keep}`,
-      members.map((holder) => lossOf(report, holder)),
+      from === undefined ? `Keeping server ${keep}` : `Returning to ${from} of server ${keep}`,
+      [...new Set([...members, report])].map((holder) => lossOf(report, holder)),
     ),
     ...(committed > lastZxid
       ? [
@@ -176,6 +181,14 @@ function localMember({ local, members }: RecoveryInput, id: number, flag: string
       ? `There is only a report of server ${id}. Run ${flag} on its machine, with its zoo.cfg.`
       : `${flag} ${id}: there is no such server, only ${servers(members.map((each) => each.id))}.`,
   );
+}
+
+function historyOf(report: MemberReport, name: string): MemberReport {
+  const sets = report.setAside ?? [];
+  const set = sets.find((each) => each.name === name);
+  if (set !== undefined) return withHistory(report, set);
+  const others = sets.length === 0 ? "" : `, only ${sets.map((each) => each.name).join(", ")}`;
+  throw new ToolkitError(`--from ${name}: server ${report.id} has set aside no such files${others}.`);
 }
 
 function reportOf({ members }: RecoveryInput, { id }: InspectedMember): MemberReport {

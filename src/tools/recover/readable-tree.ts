@@ -12,6 +12,8 @@ import { StartRejectedError } from "../../storage/start-rejected-error.ts";
 import { frozenDisk } from "../doctor/data/frozen-disk.ts";
 import { RECORD_BYTES_MAX } from "../doctor/data/scan-log.ts";
 
+export type ReadOnlyDisk = Pick<Disk, "size" | "readFile" | "openRead">;
+
 /** The paths of the snapshots and logs to read, each with the number of bytes to read. */
 export type FileLengths = ReadonlyMap<string, number>;
 
@@ -31,7 +33,7 @@ const SNAPSHOT_FAULTS = ["snapshots-unreadable", "snapshot-missing"];
  * @throws StartRejectedError or DiskError if a file is inaccessible or has a newer format, because it may well be intact
  */
 export async function readTree(
-  disk: Disk,
+  disk: ReadOnlyDisk,
   directory: DataDirectory,
   all: FileLengths,
 ): Promise<ReadableTree> {
@@ -62,7 +64,7 @@ export async function readTree(
 }
 
 async function tryRecovery(
-  disk: Disk,
+  disk: ReadOnlyDisk,
   directory: DataDirectory,
   files: FileLengths,
   isEmptySnapshotTrusted: boolean,

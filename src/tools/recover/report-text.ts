@@ -1,6 +1,7 @@
 import { epochOf, type Zxid, zxidText } from "../../protocol/zxid.ts";
+import type { SetState } from "../../storage/set-aside/set-names.ts";
 import { isLoss, type Loss, lossOf } from "./losses.ts";
-import type { MemberReport } from "./member-report.ts";
+import { type MemberReport, type SetReport, withHistory } from "./member-report.ts";
 
 /** What keeping one member would lose. */
 export interface Choice {
@@ -9,6 +10,13 @@ export interface Choice {
 }
 
 const RANGES_SHOWN = 8;
+
+const STATE_TEXTS: Readonly<Record<SetState, string>> = {
+  doubtful: "DOUBTFUL: the ensemble lacks txns that may have been acknowledged to clients",
+  acknowledged: "doubtful, and acknowledged by an operator",
+  uncommitted: "the ensemble lacks no committed txn of it",
+  unknown: "replaced by a snapshot that may or may not contain its txns",
+};
 
 /** Lists the members that can be kept, each compared with all members. */
 export function choicesOf(members: readonly MemberReport[]): Choice[] {
@@ -44,7 +52,38 @@ export function memberLines(member: MemberReport): string[] {
     }),
     ...(damage.length === 0 ? ["none found"] : damage).map((text) => row("damage", text)),
     ...notes.map((text) => row("note", text)),
+    ...(member.setAside ?? []).flatMap(setLines),
   ];
+}
+
+function setLines({ name, state, after, tree, txns, damage }: SetReport): string[] {
+  const dropped = txns
+    .filter(({ last }) => last > after)
+    .map(({ first, last }) => ({ first: Math.max(first, after + 1) as Zxid, last }));
+  return [
+    `  set aside as ${name}${state === null ? "" : ` (${STATE_TEXTS[state]})`}`,
+    `    ${tree === null ? "no complete tree" : `${tree.znodes} znodes at ${zxidText(tree.lastZxid)}`}` +
+      (dropped.length === 0 ? "" : `, txns ${rangesText(dropped)}`),
+    ...(tree === null ? damage.slice(0, 1) : damage).map((text) => `    damaged: ${text}`),
+  ];
+}
+
+/** Compares the histories that an operator may want to return to with the members' present data. */
+export function setChoiceLines(members: readonly MemberReport[]): string[] {
+  return members.flatMap((member) =>
+    (member.setAside ?? []).flatMap((set) => {
+      if (set.state !== "doubtful" && set.state !== "unknown") return [];
+      const history = withHistory(member, set);
+      const subject = `Returning to ${set.name} of server ${member.id} (--keep ${member.id} --from ${set.name})`;
+      const gain = lossOf(member, history);
+      if (set.state === "unknown" && !isLoss(gain)) return [];
+      const losses = members.map((holder) => lossOf(history, holder));
+      return [
+        `Server ${member.id} has set aside txns that its present data lacks${gain.txns > 0 ? `: ${rangesText(gain.ranges)}` : ""}.`,
+        ...(set.tree === null ? [] : lossLines(subject, losses)),
+      ];
+    }),
+  );
 }
 
 /** Describes what a choice loses. `subject` is the start of the sentence, such as "Keeping server 1". */
@@ -62,15 +101,18 @@ export function lossLines(subject: string, losses: readonly Loss[]): string[] {
 }
 
 function describeLoss({ holder, txns, ranges, snapshotZxid, isDiverged }: Loss): string[] {
-  const shown = ranges.slice(0, RANGES_SHOWN).map(rangeText).join(", ");
-  const more = ranges.length > RANGES_SHOWN ? ` and ${ranges.length - RANGES_SHOWN} more ranges` : "";
   const lines = [
-    txns > 0 && `  ${count(txns)} that server ${holder} can read: ${shown}${more}`,
+    txns > 0 && `  ${count(txns)} that server ${holder} can read: ${rangesText(ranges)}`,
     isDiverged && `    The histories have diverged: server ${holder} has other txns under the same zxids.`,
     snapshotZxid !== null &&
       `  an unknown number of txns that only the snapshot ${zxidText(snapshotZxid)} of server ${holder} holds`,
   ];
   return lines.filter((line) => line !== false);
+}
+
+function rangesText(ranges: Loss["ranges"]): string {
+  const more = ranges.length > RANGES_SHOWN ? ` and ${ranges.length - RANGES_SHOWN} more ranges` : "";
+  return ranges.slice(0, RANGES_SHOWN).map(rangeText).join(", ") + more;
 }
 
 function count(txns: number): string {

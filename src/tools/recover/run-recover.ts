@@ -11,10 +11,12 @@ import {
 import { holderOf } from "../../storage/directory/directory-holder.ts";
 import { createNodeDisk } from "../../storage/node-disk.ts";
 import { createNodeLockSystem } from "../../storage/node-lock-system.ts";
+import { listSets, SetAside } from "../../storage/set-aside/set-aside.ts";
+import { setName } from "../../storage/set-aside/set-names.ts";
 import { StartRejectedError } from "../../storage/start-rejected-error.ts";
 import { type Terminal, ToolkitError } from "../toolkits/toolkit.ts";
-import { type InspectedMember, inspectMember } from "./inspect-member.ts";
-import { MemberFiles, replacedPrefix } from "./member-files.ts";
+import { type InspectedMember, inspectMember, loadSet } from "./inspect-member.ts";
+import { MemberFiles } from "./member-files.ts";
 import { formatReports, type MemberReport } from "./member-report.ts";
 import {
   isMember,
@@ -27,7 +29,7 @@ import {
   type RecoveryPlan,
   servers,
 } from "./plan.ts";
-import { choicesOf, lossLines, memberLines, missingIds } from "./report-text.ts";
+import { choicesOf, lossLines, memberLines, missingIds, setChoiceLines } from "./report-text.ts";
 import { loadSeed } from "./seed.ts";
 import { makeSingleVoter } from "./single-voter.ts";
 import { resolveSources } from "./sources.ts";
@@ -36,6 +38,7 @@ import { resolveSources } from "./sources.ts";
 export interface RecoverCommandOptions extends Partial<KeepOptions> {
   readonly seed?: string;
   readonly discard?: readonly number[];
+  readonly acknowledge?: boolean;
   readonly json?: boolean;
   readonly yes?: boolean;
   readonly dryRun?: boolean;
@@ -56,6 +59,7 @@ export async function runRecover(
   const isChoice = validate(options);
   const disk = createNodeDisk();
   const { local, remote } = resolveSources(paths, options.dataLogDir, flags);
+  if (options.acknowledge) return await acknowledge(disk, local, terminal);
   const changed =
     isChoice && !options.dryRun ? local.filter(({ id }) => options.discard?.includes(id) ?? true) : [];
   const locks: DataDirectory[] = [];
@@ -69,7 +73,9 @@ export async function runRecover(
       const isRunning = !changed.includes(member) && (await isInUse(disk, member));
       const { report, database } = await inspectMember(disk, member, isRunning);
       members.push(report);
-      if (member.id === options.keep) kept = database;
+      if (member.id !== options.keep) continue;
+      const { directory } = member;
+      kept = options.from === undefined ? database : await loadSet({ disk, directory }, options.from);
     }
     members.sort((a, b) => a.id - b.id);
     if (isChoice) return await choose(disk, { local, members }, kept, options, terminal);
@@ -85,6 +91,8 @@ export async function runRecover(
 /** Returns whether the options make a choice. */
 function validate({
   keep,
+  from,
+  acknowledge,
   seed,
   discard,
   without,
@@ -95,13 +103,35 @@ function validate({
 }: RecoverCommandOptions): boolean {
   const choices = [keep, seed, discard].filter((choice) => choice !== undefined).length;
   if (choices > 1) throw new ToolkitError("Use only one of --keep, --seed and --discard.");
+  if (acknowledge && (choices > 0 || json || dryRun))
+    throw new ToolkitError("--acknowledge cannot be combined with a choice, --json or --dry-run.");
+  if (keep === undefined && from !== undefined) throw new ToolkitError("--from needs --keep.");
   if (keep === undefined && (without !== undefined || forceNewCluster))
     throw new ToolkitError("--without and --force-new-cluster need --keep.");
-  if (choices === 0 && (yes || dryRun))
+  if (choices === 0 && !acknowledge && (yes || dryRun))
     throw new ToolkitError("--yes and --dry-run need --keep, --seed or --discard.");
   if (choices === 1 && json)
     throw new ToolkitError("--json only reports. Leave it out to carry out a choice.");
   return choices === 1;
+}
+
+/** Ends the reports about the members' doubtful sets. Their servers may be running, and notice it by themselves. */
+async function acknowledge(
+  disk: Disk,
+  members: readonly InspectedMember[],
+  terminal: Terminal,
+): Promise<number> {
+  if (members.length === 0)
+    throw new ToolkitError("--acknowledge needs the zoo.cfg or data directory of a member.");
+  for (const { id, directory } of members) {
+    const doubtful = (await listSets({ disk, directory })).filter(({ state }) => state === "doubtful");
+    if (doubtful.length === 0) terminal.out(`Server ${id} has no doubtful txns to acknowledge.\n`);
+    for (const { name } of doubtful) {
+      await new SetAside({ disk, directory }, name).acknowledge();
+      terminal.out(`Server ${id}: acknowledged ${name}. Its files may now be purged.\n`);
+    }
+  }
+  return 0;
 }
 
 async function lock(disk: Disk, { id, directory }: InspectedMember): Promise<DataDirectory> {
@@ -129,6 +159,7 @@ function overview(members: readonly MemberReport[]): string {
   const lines = [
     ...members.flatMap((member) => [...memberLines(member), ""]),
     ...choices.flatMap(({ keep, losses }) => lossLines(`Keeping server ${keep}`, losses)),
+    ...setChoiceLines(members),
     ...(choices.length === 0 ? ["None of these servers has readable data."] : []),
     ...(missing.length > 0
       ? [`Not compared: ${servers(missing)}. Add the output of --json from there.`]
@@ -176,8 +207,9 @@ async function carryOut(
   { members }: RecoveryInput,
   terminal: Terminal,
 ): Promise<void> {
-  const prefix = replacedPrefix(Date.now());
-  const filesOf = ({ directory }: InspectedMember): MemberFiles => new MemberFiles(disk, directory, prefix);
+  const set = setName("replaced", Date.now());
+  const prefix = `${set}.`;
+  const filesOf = ({ directory }: InspectedMember): MemberFiles => new MemberFiles(disk, directory, set);
   for (const member of plan.seed?.members ?? []) {
     const path = await filesOf(member).install(plan.seed!.database, isMember(member));
     terminal.out(`Server ${member.id} starts from ${path}\n`);

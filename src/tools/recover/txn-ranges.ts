@@ -10,6 +10,10 @@ const TXN_HEADER_BYTES = 32;
 export class TxnRanges {
   readonly #ranges: { readonly first: Zxid; last: Zxid; readonly hashes: number[] }[] = [];
 
+  get last(): Zxid | undefined {
+    return this.#ranges.at(-1)?.last;
+  }
+
   add({ zxid, bytes }: LogRecord): void {
     const range = this.#ranges.at(-1);
     if (range !== undefined && zxid <= range.last) return;

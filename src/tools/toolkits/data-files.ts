@@ -1,6 +1,9 @@
-import { existsSync, readdirSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import { logNames, snapshotNames } from "../../storage/directory/file-names.ts";
+import { parseDrop } from "../../storage/set-aside/set-aside.ts";
+import { type SetFiles, setsIn } from "../../storage/set-aside/set-names.ts";
 import { type EntryFilter, isLater } from "./entry-filter.ts";
 import { ToolkitError } from "./toolkit.ts";
 
@@ -17,6 +20,26 @@ export function logFilesAt(place: string, { from, to }: EntryFilter): string[] {
       return !(to && isLater(log, to)) && !(from && next && isLater(from, next));
     })
     .map(({ name }) => join(directory, name));
+}
+
+/** A set of set-aside files, with the logs that may hold txns above `after`. */
+export interface SetAsideLogs extends SetFiles {
+  readonly after: Zxid;
+  readonly logs: readonly string[];
+}
+
+/** Returns the sets in the directories among `places`. Markers are in dataDir, and logs in dataLogDir. */
+export function setsAt(places: readonly string[]): SetAsideLogs[] {
+  const directories = places.map(directoryAt).filter((directory) => directory !== undefined);
+  const paths = new Map(directories.flatMap((at) => readdirSync(at).map((name) => [name, join(at, name)])));
+  return setsIn([...paths.keys()]).map((set) => {
+    const pathOf = (file: string): string => paths.get(`${set.name}.${file}`)!;
+    const after = set.state ? parseDrop(set.state, readFileSync(pathOf(set.state), "utf8")).after : ZXID_ZERO;
+    const logs = logNames(set.files).filter(
+      (_, at, all) => !((all[at + 1]?.zxid ?? Number.NaN) <= after + 1),
+    );
+    return { ...set, after, logs: logs.map(({ name }) => pathOf(name)) };
+  });
 }
 
 /** Returns `place` if it is a file, and the newest snapshot in it if it is a directory. */

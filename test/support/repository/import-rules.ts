@@ -74,10 +74,11 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
 /** The folders of storage. The log and the snapshots do not import each other, and recovery reads both. */
 const MAY_IMPORT_IN_STORAGE: Record<string, readonly string[]> = {
   directory: [],
-  log: ["directory"],
-  snapshot: ["directory"],
+  "set-aside": ["directory"],
+  log: ["directory", "set-aside"],
+  snapshot: ["directory", "set-aside"],
   recovery: ["directory", "log", "snapshot"],
-  repair: ["directory", "log", "recovery"],
+  repair: ["directory", "set-aside", "log", "recovery"],
 };
 
 const NO_THIRD_PARTY = new Set(["base", "protocol", "core", "client", "recipes", "actions"]);

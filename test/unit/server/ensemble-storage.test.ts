@@ -13,6 +13,7 @@ import { type DatabaseServer, ServedSnapshot } from "../../../src/server/disk/se
 import { SnapshotWorker } from "../../../src/server/disk/snapshot-worker.ts";
 import { StorageManager } from "../../../src/server/disk/storage-manager.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
+import { livePaths, setsOn } from "../../support/data/set-aside.ts";
 import { logBytes, newDisk, range, zx } from "../../support/data/storage.ts";
 import { createBody, logged } from "../../support/data/tree.ts";
 
@@ -150,7 +151,9 @@ describe("installSnapshot", () => {
     await clock.runUntil(installing);
     expect(failures).toEqual([]);
     // The one that was being written holds more than the leader has.
-    expect(disk.paths().filter((path) => path.includes("snapshot"))).toEqual(["/data/version-2/snapshot.5"]);
+    expect(livePaths(disk).filter((path) => path.includes("snapshot"))).toEqual([
+      "/data/version-2/snapshot.5",
+    ]);
     expect((await restart()).lastZxid).toBe(5);
   });
 
@@ -196,7 +199,9 @@ describe("truncate", () => {
     const done = await perform({ kind: "truncate", zxid: zx(10) });
     const { tree } = (done as Extract<JobDone, { kind: "recovered" }>).database;
     expect(Buffer.from(tree.data(tree.lookup("/n5"))!).toString()).toBe("5");
-    expect(disk.paths().filter((path) => path.includes("snapshot"))).toEqual(["/data/version-2/snapshot.0"]);
+    expect(livePaths(disk).filter((path) => path.includes("snapshot"))).toEqual([
+      "/data/version-2/snapshot.0",
+    ]);
   });
 
   it("F27: removes a snapshot above the truncation point, whose txns do not return after a restart (ZOOKEEPER-4837)", async () => {
@@ -239,6 +244,32 @@ describe("truncate", () => {
     await append(11);
     expect(persisted.at(-1)).toBe(11);
   });
+});
+
+it.each(["truncate", "installSnapshot"] as const)(
+  "%s reports only doubtful txns, also after a restart",
+  async (kind) => {
+    const drop = (zxid: number, evidence: "uncommitted" | "doubtful") =>
+      perform({
+        kind,
+        zxid: zx(zxid),
+        database: fromLeader(range(1, zxid)),
+        dropped: { after: zx(zxid), evidence },
+      });
+    await drop(8, "uncommitted");
+    expect(storage.setAside.doubtful).toEqual([]);
+    await drop(5, "doubtful");
+    expect(storage.setAside.doubtful).toMatchObject([{ after: 5, last: 8 }]);
+    await restart();
+    expect(storage.setAside.doubtful).toMatchObject([{ after: 5, last: 8 }]);
+    expect(setsOn(disk).map(({ state }) => state)).toEqual(["uncommitted", "doubtful"]);
+  },
+);
+
+it("a new member's first snapshot sets nothing aside", async () => {
+  await open(newDisk());
+  await perform({ kind: "installSnapshot", zxid: zx(7), database: fromLeader(range(1, 7)) });
+  expect(disk.paths()).toEqual(["/data/version-2/snapshot.7"]);
 });
 
 it("reload finds what is on the disk", async () => {

@@ -11,6 +11,7 @@ import type { LogHole } from "../../../src/storage/repair/log-hole.ts";
 import { purge } from "../../../src/storage/retention.ts";
 import { completeInstall } from "../../../src/storage/snapshot/snapshot-install.ts";
 import { SnapshotStore } from "../../../src/storage/snapshot/snapshot-store.ts";
+import { livePaths } from "../../support/data/set-aside.ts";
 import {
   cleanTail,
   logBytes,
@@ -38,11 +39,8 @@ async function leaveUnnamed(disk: VirtualDisk, path: string): Promise<void> {
   await file.close();
 }
 
-async function damagedFiles(disk: VirtualDisk, dataLogDir?: string): Promise<DamagedFiles> {
-  return new DamagedFiles(
-    { disk, directory: await openDirectory(disk, "/data", dataLogDir), recordBytesMax: 4096 },
-    0,
-  );
+async function damagedFiles(disk: VirtualDisk): Promise<DamagedFiles> {
+  return new DamagedFiles({ disk, directory: await openDirectory(disk), recordBytesMax: 4096 }, 0);
 }
 
 test("a settled log keeps its name", async () => {
@@ -73,35 +71,21 @@ test("a repaired log stays repaired", async () => {
   expect(Buffer.from(disk.reboot("lost").get(LOG)!).toString()).toBe("abcd");
 });
 
-test("a log is moved aside durably, and only once the leader's snapshot has a durable name", async () => {
-  const [log, install] = ["/logs/version-2/log.1", `${DIRECTORY}/install.snapshot.5`];
-  const disk = diskWith(log);
-  disk.put(`${DIRECTORY}/snapshot.0`, Buffer.alloc(1));
-  const files = await damagedFiles(disk, "/logs");
-  await leaveUnnamed(disk, install);
-  // The step is interrupted between the two directories.
-  disk.inject({ operation: "rename", path: /snapshot\.0/, code: "EIO" });
-  await expect(files.moveReplacedAside()).rejects.toMatchObject({ code: "EIO" });
-  const paths = disk.reboot("lost").paths();
-  expect(paths).toContain(install);
-  expect(paths).not.toContain(log);
-});
-
-test("a resumed install deletes the log only once the leader's snapshot has a durable name", async () => {
+test("a resumed install moves the log only once the leader's snapshot has a durable name", async () => {
   const disk = diskWith("/logs/version-2/log.1");
   const directory = await openDirectory(disk, "/data", "/logs");
   await leaveUnnamed(disk, `${DIRECTORY}/install.snapshot.5`);
-  // The step is interrupted after the log is deleted.
-  disk.inject({ operation: "rename", code: "EIO" });
+  // The step is interrupted after the log is moved.
+  disk.inject({ operation: "rename", path: /snapshot\.5/, code: "EIO" });
   await expect(completeInstall({ disk, directory })).rejects.toMatchObject({ code: "EIO" });
-  expect(disk.reboot("lost").paths()).toEqual([`${DIRECTORY}/install.snapshot.5`]);
+  expect(livePaths(disk.reboot("lost"))).toEqual([`${DIRECTORY}/install.snapshot.5`]);
 });
 
 test("an installed snapshot keeps its name, and the log in another directory does not reappear", async () => {
   const disk = diskWith("/logs/version-2/log.1");
   disk.put(`${DIRECTORY}/install.snapshot.5`, Buffer.alloc(1));
   await completeInstall({ disk, directory: await openDirectory(disk, "/data", "/logs") });
-  expect(disk.reboot("lost").paths()).toEqual([`${DIRECTORY}/snapshot.5`]);
+  expect(livePaths(disk.reboot("lost"))).toEqual([`${DIRECTORY}/snapshot.5`]);
 });
 
 test("after a resumed install, a log that a killed process has deleted does not reappear", async () => {
@@ -109,7 +93,7 @@ test("after a resumed install, a log that a killed process has deleted does not 
   disk.put(`${DIRECTORY}/install.snapshot.5`, Buffer.alloc(1));
   await disk.remove("/logs/version-2/log.1");
   await completeInstall({ disk, directory: await openDirectory(disk, "/data", "/logs") });
-  expect(disk.reboot("lost").paths()).toEqual([`${DIRECTORY}/snapshot.5`]);
+  expect(livePaths(disk.reboot("lost"))).toEqual([`${DIRECTORY}/snapshot.5`]);
 });
 
 test("txns that a killed process has truncated do not return after a recovery without them", async () => {
@@ -118,10 +102,10 @@ test("txns that a killed process has truncated do not return after a recovery wi
   await recoverZxids(disk, { directory });
   disk.put("/logs/version-2/log.1", logBytes([1]));
   // The truncation is interrupted after it has deleted the only log file.
-  disk.inject({ operation: "syncDirectory", code: "EIO", times: 1 });
+  disk.inject({ operation: "syncDirectory", path: /logs/, code: "EIO", skip: 1, times: 1 });
   await expect(truncateLog({ disk, directory, zxid: ZXID_ZERO })).rejects.toMatchObject({ code: "EIO" });
   expect((await recoverZxids(disk, { directory })).lastZxid).toBe(0);
-  expect(disk.reboot("lost").paths()).toEqual([`${DIRECTORY}/snapshot.0`]);
+  expect(livePaths(disk.reboot("lost"))).toEqual([`${DIRECTORY}/snapshot.0`]);
 });
 
 test("a purged snapshot does not reappear", async () => {

@@ -10,11 +10,13 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { listLog } from "../../../src/cli/toolkits/list-log.ts";
 import { loadConfig } from "../../../src/config/load.ts";
 import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { SafetyFiles } from "../../../src/server/ensemble/safety/safety-files.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { openDataDirectory } from "../../../src/storage/directory/data-directory.ts";
+import { truncateLog } from "../../../src/storage/log/log-truncate.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import type { MemberReport } from "../../../src/tools/recover/member-report.ts";
 import { type RecoverCommandOptions, runRecover } from "../../../src/tools/recover/run-recover.ts";
@@ -355,5 +357,53 @@ describe("nothing changes", () => {
     const dataDir = newDirectory();
     cpSync(member(1).path(""), join(dataDir, "version-2"), { recursive: true });
     expect((await recover([dataDir], { discard: [0], yes: true })).stderr).toContain("no other voter");
+  });
+});
+
+describe("set-aside txns", () => {
+  /** Server 1 has lost its last four txns to a leader. */
+  async function truncated(): Promise<{ fixture: DataFixture; set: string }> {
+    const fixture = member(1);
+    const disk = createNodeDisk();
+    const directory = await openDataDirectory({ disk, dataDir: fixture.dataDir });
+    const drop = { state: "doubtful", after: 5 as Zxid, last: 9 as Zxid } as const;
+    await truncateLog({ disk, directory, zxid: 5 as Zxid, drop });
+    await directory.release();
+    return { fixture, set: (await reportOf(fixture)).setAside![0]!.name };
+  }
+
+  it("are shown, also from a report", async () => {
+    const { fixture, set } = await truncated();
+    const { stdout } = await recover([await reportFile(fixture)]);
+    expect(stdout).toContain(`set aside as ${set} (DOUBTFUL`);
+    expect(stdout).toContain("Server 1 has set aside txns that its present data lacks: 0x6 to 0x9.");
+    expect(stdout).toContain(`(--keep 1 --from ${set}) loses no txn`);
+  });
+
+  it("are printed by menagerie log", async () => {
+    const { fixture, set } = await truncated();
+    const list = (setAside: boolean) =>
+      runTool((terminal) => listLog([fixture.dataDir], { setAside }, terminal));
+    expect((await list(true)).stdout.match(/\/n\d/g)).toEqual(["/n6", "/n7", "/n8", "/n9"]);
+    const { stdout, stderr } = await list(false);
+    expect(stdout).not.toContain("/n6");
+    expect(stderr).toContain(set);
+  });
+
+  it("return with --from, even if the member's other files are gone", async () => {
+    const { fixture, set } = await truncated();
+    fixture.remove("log.", "snapshot.");
+    const options = { keep: 1, without: [2, 3], yes: true };
+    expect((await recover([fixture], { ...options, from: "dropped.1" })).stderr).toContain(`only ${set}`);
+    await recover([fixture], { ...options, from: set });
+    expect((await reportOf(fixture)).tree!.znodes).toBe(ZNODES);
+  });
+
+  it("are kept when they are acknowledged", async () => {
+    const { fixture } = await truncated();
+    await recover([fixture], { acknowledge: true });
+    expect((await reportOf(fixture)).setAside).toMatchObject([
+      { state: "acknowledged", tree: { znodes: ZNODES } },
+    ]);
   });
 });

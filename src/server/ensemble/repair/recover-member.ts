@@ -25,7 +25,6 @@ export async function recoverMember(
   const createRepair = async () =>
     new (await modulesOf(ports).dataRepair()).DataRepair(storageFactory, directory, ports);
   const interrupted = (await epochs.isFenced()) ? await createRepair() : undefined;
-  await interrupted?.damagedFiles.moveReplacedAside();
   const canRepair = hasOtherVoters(config) && (await remembersEpochs(epochs));
   const diagnosis = await diagnose(storageFactory.recover(directory, canRepair));
   if (diagnosis.damage !== undefined && canRepair) {

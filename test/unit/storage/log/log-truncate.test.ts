@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
 import { TruncationError, truncateLog } from "../../../../src/storage/log/log-truncate.ts";
+import { livePaths } from "../../../support/data/set-aside.ts";
 import {
   contentsOf,
   logBytes,
@@ -94,7 +95,7 @@ describe("truncateLog", () => {
       "snapshot.1e.gz",
     ]);
     await truncate(disk, 12);
-    expect(disk.paths()).toEqual([`${DIR}/log.1`, `${DIR}/snapshot.0`, `${DIR}/snapshot.a`]);
+    expect(livePaths(disk)).toEqual([`${DIR}/log.1`, `${DIR}/snapshot.0`, `${DIR}/snapshot.a`]);
   });
 
   it("does nothing when nothing is above the truncation point", async () => {

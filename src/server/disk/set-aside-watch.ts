@@ -1,0 +1,149 @@
+import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import { pathIn, snapshotNames } from "../../storage/directory/file-names.ts";
+import { listSets, type ServerFiles, SetAside } from "../../storage/set-aside/set-aside.ts";
+import { type SetFiles, setName } from "../../storage/set-aside/set-names.ts";
+import { isExpendable, surplusSets } from "../../storage/set-aside/set-retention.ts";
+import type { StoragePorts } from "./storage-factory.ts";
+
+const CHECK_INTERVAL_MS = 1000;
+/** Expendable sets are deleted once a disk has less room than this and two snapshots. */
+const RESERVE_BYTES = 128 * 1024 * 1024;
+
+type MeasureDisk = (directory: string) => Promise<{ readonly freeBytes: number } | null>;
+
+/** Set-aside txns that may have been acknowledged to a client. They lie above `after`, up to `last`. */
+export interface DoubtfulSet {
+  readonly name: string;
+  readonly after: Zxid;
+  readonly last: Zxid;
+}
+
+/**
+ * Looks after a running server's set-aside files. It reports the doubtful sets until an operator acknowledges them, and
+ * deletes expendable ones before they fill the disk. It does no I/O while there are none.
+ */
+export class SetAsideWatch {
+  readonly #files: ServerFiles;
+  readonly #ports: Pick<StoragePorts, "clock" | "timer" | "log">;
+  #sets: readonly SetFiles[] = [];
+  #doubtful: readonly DoubtfulSet[] = [];
+  #measure: MeasureDisk | undefined;
+  #isStarted = false;
+  #cancel: (() => void) | undefined;
+  /** Checks and changes run one at a time, so that a check never sees a set in the making. */
+  #running: Promise<unknown> = Promise.resolve();
+
+  constructor(files: ServerFiles, ports: Pick<StoragePorts, "clock" | "timer" | "log">) {
+    this.#files = files;
+    this.#ports = ports;
+  }
+
+  get doubtful(): readonly DoubtfulSet[] {
+    return this.#doubtful;
+  }
+
+  /** Reads the sets that the directories hold at startup. */
+  load(): Promise<void> {
+    return this.#refresh();
+  }
+
+  /** Starts the checks, and returns a function that stops them. @param measure undefined if the disk is not real */
+  start(measure: MeasureDisk | undefined): () => Promise<void> {
+    this.#measure = measure;
+    this.#isStarted = true;
+    this.#schedule(0);
+    return async () => {
+      this.#isStarted = false;
+      this.#cancel?.();
+      await this.#running;
+    };
+  }
+
+  /** Runs work that may set files aside, then reports its set and deletes the surplus ones. */
+  change(work: (set: SetAside) => Promise<void>): Promise<void> {
+    return this.#inTurn(async () => {
+      const { clock, log } = this.#ports;
+      const name = setName("dropped", clock.now().wallMs, this.#sets);
+      await work(new SetAside(this.#files, name));
+      await this.#refresh();
+      if (this.#sets.some((set) => set.name === name && isExpendable(set)))
+        log.info({ files: `${name}.*` }, "the previous history of this server is set aside in version-2");
+      for (const set of surplusSets(this.#sets)) await this.#remove(set);
+      this.#schedule(0);
+    });
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    const done = this.#running.then(work);
+    this.#running = done.catch(() => undefined);
+    return done;
+  }
+
+  #schedule(delayMs: number): void {
+    const isNeeded =
+      this.#doubtful.length > 0 || (this.#measure !== undefined && this.#sets.some(isExpendable));
+    this.#cancel?.();
+    if (!this.#isStarted || !isNeeded) return;
+    this.#cancel = this.#ports.timer.after(delayMs, () => {
+      // A failing disk stops the server at its next write, with a better message than this check could give.
+      void this.#inTurn(() => this.#check())
+        .catch(() => undefined)
+        .then(() => this.#schedule(CHECK_INTERVAL_MS));
+    });
+  }
+
+  async #check(): Promise<void> {
+    if (this.#doubtful.length > 0) await this.#refresh();
+    if (!this.#sets.some(isExpendable) || !(await this.#isShortOfSpace())) return;
+    await this.#refresh();
+    const isValuable = ({ state }: SetFiles): number => Number(state === "unknown");
+    for (const set of this.#sets.filter(isExpendable).sort((a, b) => isValuable(a) - isValuable(b))) {
+      await this.#remove(set);
+      this.#ports.log.warn(
+        { files: `${set.name}.*` },
+        "deleted set-aside files, because the disk is almost full",
+      );
+      if (!(await this.#isShortOfSpace())) return;
+    }
+  }
+
+  async #isShortOfSpace(): Promise<boolean> {
+    const { disk, directory } = this.#files;
+    const { snapDir, logDir } = directory;
+    const freeIn = async (folder: string) =>
+      (await this.#measure?.(folder))?.freeBytes ?? Number.POSITIVE_INFINITY;
+    if ((await freeIn(logDir)) < RESERVE_BYTES) return true;
+    const [newest] = snapshotNames(await disk.list(snapDir));
+    const snapshotBytes = (newest && (await disk.size(pathIn(snapDir, newest.name)))) ?? 0;
+    return (await freeIn(snapDir)) < RESERVE_BYTES + 2 * snapshotBytes;
+  }
+
+  async #remove(set: SetFiles): Promise<void> {
+    await new SetAside(this.#files, set.name).remove(set.files);
+    this.#sets = this.#sets.filter((other) => other !== set);
+  }
+
+  async #refresh(): Promise<void> {
+    this.#sets = await listSets(this.#files);
+    const doubtful: DoubtfulSet[] = [];
+    for (const { name, state } of this.#sets) {
+      if (state !== "doubtful") continue;
+      doubtful.push(this.#doubtful.find((set) => set.name === name) ?? (await this.#report(name)));
+    }
+    for (const { name } of this.#doubtful.filter((set) => !doubtful.includes(set)))
+      this.#ports.log.info({ files: `${name}.*` }, "an operator has acknowledged the set-aside txns");
+    this.#doubtful = doubtful;
+  }
+
+  async #report(name: string): Promise<DoubtfulSet> {
+    const { after, last } = await new SetAside(this.#files, name).readDrop("doubtful");
+    const range = last > after ? ` They follow ${zxidText(after)} and end with ${zxidText(last)}.` : "";
+    this.#ports.log.error(
+      { files: `${name}.*` },
+      `this server has set aside txns that the ensemble lacks and that may have been acknowledged to clients.${range} ` +
+        "Read them with `menagerie log --set-aside`. Then return to them or run `menagerie recover --acknowledge`. " +
+        "See docs/guides/recovery.md",
+    );
+    return { name, after, last };
+  }
+}

@@ -1,0 +1,17 @@
+import type { DiskFile } from "../../base/ports.ts";
+import { writeAtomically } from "../directory/atomic-file.ts";
+import { pathIn } from "../directory/file-names.ts";
+import type { ServerFiles } from "../set-aside/set-aside.ts";
+
+/** Creates or replaces a log file atomically and durably. Hard links to the old file keep their content. */
+export async function replaceLog(
+  { disk, directory: { logDir } }: ServerFiles,
+  name: string,
+  write: (file: DiskFile) => Promise<void>,
+): Promise<void> {
+  // Apache and older tools would take `log.<zxid>.tmp` for a log file, so the new file starts under another name.
+  const draft = `mended.${name}`;
+  await writeAtomically(disk, logDir, draft, write);
+  await disk.rename(pathIn(logDir, draft), pathIn(logDir, name));
+  await disk.syncDirectory(logDir);
+}

@@ -1,0 +1,171 @@
+import { Buffer } from "node:buffer";
+import { type Disk, DiskError, type DiskFile } from "../../base/ports.ts";
+import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
+import { writeAtomically } from "../directory/atomic-file.ts";
+import { type DataDirectory, settleNames } from "../directory/data-directory.ts";
+import { fileChunks } from "../directory/file-chunks.ts";
+import { isLogFileName, pathIn } from "../directory/file-names.ts";
+import { type SetFiles, type SetState, setsIn } from "./set-names.ts";
+
+/** A server's files. */
+export interface ServerFiles {
+  readonly disk: Disk;
+  readonly directory: DataDirectory;
+}
+
+/** What a set's marker says about the txns that have left the member's history. */
+export interface Drop {
+  readonly state: SetState;
+  /** The txns up to here are known to remain in the history. */
+  readonly after: Zxid;
+  /** The last txn of the old history, or 0 if that is unknown. */
+  readonly last: Zxid;
+}
+
+export const UNKNOWN_DROP: Drop = { state: "unknown", after: ZXID_ZERO, last: ZXID_ZERO };
+
+/** The errors of file systems that have no hard links, such as FAT and most SMB and FUSE mounts. */
+const NO_LINKS = new Set(["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "EMLINK", "EISDIR", "EINVAL"]);
+
+/**
+ * One set of files that a truncation, a snapshot install, a repair or `menagerie recover` keeps instead of destroying
+ * them. Each file stays in its directory and keeps its format, and its name gets the set's name as a prefix.
+ */
+export class SetAside {
+  readonly name: string;
+  readonly #disk: Disk;
+  readonly #directory: DataDirectory;
+
+  constructor({ disk, directory }: ServerFiles, name: string) {
+    this.#disk = disk;
+    this.#directory = directory;
+    this.name = name;
+  }
+
+  /** The path that the file with this original name has in the set. */
+  pathOf(file: string): string {
+    return pathIn(this.#directoryOf(file), `${this.name}.${file}`);
+  }
+
+  async has(file: string): Promise<boolean> {
+    return (await this.#disk.size(this.pathOf(file))) !== undefined;
+  }
+
+  /** Moves files into the set. They are durable in the order given. */
+  async moveInOrder(files: readonly string[]): Promise<void> {
+    for (const file of files) await this.move([file]);
+  }
+
+  /** Moves files into the set, durably. It needs no space. */
+  async move(files: readonly string[]): Promise<void> {
+    for (const file of files) await this.#disk.rename(this.#originalPathOf(file), this.pathOf(file));
+    for (const directory of new Set(files.map((file) => this.#directoryOf(file))))
+      await this.#disk.syncDirectory(directory);
+  }
+
+  /** Adds a hard link to a file, which is durable after {@link mark}. Returns false if the file system has none. */
+  async link(file: string): Promise<boolean> {
+    if (this.#disk.link === undefined) return false;
+    try {
+      await this.#disk.link(this.#originalPathOf(file), this.pathOf(file));
+      return true;
+    } catch (error) {
+      if (error instanceof DiskError && NO_LINKS.has(error.code)) return false;
+      throw error;
+    }
+  }
+
+  /** Adds a durable copy of a file, or of its first `bytes`. */
+  copy(file: string, bytes?: number): Promise<void> {
+    return this.write(file, (to) => copyBytes(this.#disk, this.#originalPathOf(file), to, { end: bytes }));
+  }
+
+  /** Adds a new file, durably and atomically. */
+  write(file: string, content: (to: DiskFile) => Promise<void>): Promise<void> {
+    return writeAtomically(this.#disk, this.#directoryOf(file), `${this.name}.${file}`, content);
+  }
+
+  /** Makes the set durable and then writes its marker, whose name starts with `prefix` if it is still pending. */
+  async mark({ state, after, last }: Drop, prefix = ""): Promise<void> {
+    const { snapDir } = this.#directory;
+    await settleNames(this.#disk, this.#directory);
+    const file = await this.#disk.create(pathIn(snapDir, `${prefix}${this.name}.${state}`));
+    try {
+      await file.write(Buffer.from(`${JSON.stringify({ after, last })}\n`), 0);
+      await file.sync();
+    } catch (error) {
+      // The name says all that is essential.
+      if (!isDiskFull(error)) throw error;
+    } finally {
+      await file.close();
+    }
+    await this.#disk.syncDirectory(snapDir);
+  }
+
+  /** Reads the marker. A crash or a full disk can leave it without zxids. */
+  async readDrop(state: SetState): Promise<Drop> {
+    const bytes = await this.#disk.readFile(this.pathOf(state)).catch(unlessMissing);
+    return parseDrop(state, Buffer.from(bytes ?? []).toString());
+  }
+
+  /** Records that an operator knows about a doubtful set. */
+  async acknowledge(): Promise<void> {
+    await this.#disk.rename(this.pathOf("doubtful"), this.pathOf("acknowledged"));
+    await this.#disk.syncDirectory(this.#directory.snapDir);
+  }
+
+  /** Deletes files of the set, and returns their paths. Another process may be deleting them too. */
+  async remove(files: readonly string[]): Promise<string[]> {
+    // Snapshots go before logs, because a snapshot without its log would pass for complete data.
+    const order = (file: string): number => (file.startsWith("snapshot.") ? 0 : isLogFileName(file) ? 1 : 2);
+    const paths = files.toSorted((a, b) => order(a) - order(b)).map((file) => this.pathOf(file));
+    for (const path of paths) await this.#disk.remove(path).catch(unlessMissing);
+    await settleNames(this.#disk, this.#directory);
+    return paths;
+  }
+
+  #originalPathOf(file: string): string {
+    return pathIn(this.#directoryOf(file), file);
+  }
+
+  #directoryOf(file: string): string {
+    return isLogFileName(file) ? this.#directory.logDir : this.#directory.snapDir;
+  }
+}
+
+/** Lists a server's sets, oldest first. */
+export async function listSets({ disk, directory }: ServerFiles): Promise<SetFiles[]> {
+  const names: string[][] = [];
+  for (const folder of new Set([directory.snapDir, directory.logDir]))
+    names.push((await disk.list(folder).catch(unlessMissing)) ?? []);
+  return setsIn(names.flat());
+}
+
+/** Parses a marker's content. Zxids that it lacks are 0. */
+export function parseDrop(state: SetState, text: string): Drop {
+  const [, after = 0, last = 0] = /^\{"after":(\d{1,16}),"last":(\d{1,16})[,}]/.exec(text) ?? [];
+  return { state, after: Number(after) as Zxid, last: Number(last) as Zxid };
+}
+
+/** Copies the bytes from `start` to `end` of a file to the position `at` of another. */
+export async function copyBytes(
+  disk: Disk,
+  path: string,
+  to: DiskFile,
+  range: { readonly start?: number; readonly end?: number | undefined; readonly at?: number } = {},
+): Promise<void> {
+  const { start = 0, end = Number.POSITIVE_INFINITY, at = 0 } = range;
+  for await (const { bytes, position } of fileChunks(disk, path, start)) {
+    if (position >= end) return;
+    await to.write(bytes.subarray(0, Math.min(bytes.length, end - position)), at + position - start);
+  }
+}
+
+export function isDiskFull(error: unknown): boolean {
+  return error instanceof DiskError && (error.code === "ENOSPC" || error.code === "EDQUOT");
+}
+
+/** Handles a rejection: a missing file gives undefined, and every other error is thrown again. */
+export function unlessMissing(error: unknown): undefined {
+  if (!(error instanceof DiskError && error.code === "ENOENT")) throw error;
+}

@@ -1,0 +1,32 @@
+import { listSets, type ServerFiles, SetAside } from "./set-aside.ts";
+import type { SetFiles } from "./set-names.ts";
+
+/** How many expendable sets of one state are kept. Frequent truncations thus cannot evict what a snapshot replaced. */
+export const SETS_PER_STATE_MAX = 5;
+/** A purge leaves younger sets alone, so that an operator has time to notice a loss that no member could see. */
+export const SET_AGE_MIN_MS = 7 * 24 * 3_600_000;
+
+/** Whether a server may delete a set. Doubtful sets, and those of a repair or a recovery, are left to the operator. */
+export function isExpendable({ kind, state }: SetFiles): boolean {
+  return kind === "dropped" && state !== "doubtful";
+}
+
+/** Selects the expendable sets that exceed {@link SETS_PER_STATE_MAX}. */
+export function surplusSets(sets: readonly SetFiles[]): SetFiles[] {
+  const expendable = sets.filter(isExpendable);
+  return expendable.filter(
+    (set, at) =>
+      expendable.slice(at + 1).filter(({ state }) => state === set.state).length >= SETS_PER_STATE_MAX,
+  );
+}
+
+/** Deletes the expendable sets that are older than {@link SET_AGE_MIN_MS}, and returns the paths of their files. */
+export async function purgeSets(files: ServerFiles, nowMs: number): Promise<string[]> {
+  const removed: string[] = [];
+  for (const set of await listSets(files)) {
+    // A set without a marker may be in the making, and turn out to be doubtful.
+    if (isExpendable(set) && set.state !== undefined && nowMs - set.wallMs >= SET_AGE_MIN_MS)
+      removed.push(...(await new SetAside(files, set.name).remove(set.files)));
+  }
+  return removed;
+}

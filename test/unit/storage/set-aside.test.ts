@@ -1,0 +1,147 @@
+import { describe, expect, it, vi } from "vitest";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
+import type { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
+import { SetAsideWatch } from "../../../src/server/disk/set-aside-watch.ts";
+import { SILENT_LOG } from "../../../src/server/start-server.ts";
+import { truncateLog } from "../../../src/storage/log/log-truncate.ts";
+import { purge } from "../../../src/storage/retention.ts";
+import { type Drop, SetAside } from "../../../src/storage/set-aside/set-aside.ts";
+import { type SetState, setName } from "../../../src/storage/set-aside/set-names.ts";
+import { SET_AGE_MIN_MS, SETS_PER_STATE_MAX } from "../../../src/storage/set-aside/set-retention.ts";
+import { livePaths, setsOn, zxidsInSet } from "../../support/data/set-aside.ts";
+import { logBytes, newDisk, openDirectory, payloadOf, range, zx } from "../../support/data/storage.ts";
+import { HISTORY_LAST, writeHistory } from "../../support/data/storage-history.ts";
+
+const DIR = "/data/version-2";
+const ALL = range(1, HISTORY_LAST);
+const drop = (state: SetState): Drop => ({ state, after: zx(55), last: zx(HISTORY_LAST) });
+
+describe("a truncation", () => {
+  it("writes only the dropped records and the marker", async () => {
+    const files = await writeHistory([20, 40]);
+    const { disk } = files;
+    await truncateLog({ ...files, zxid: zx(55), drop: drop("uncommitted") });
+    const [set] = setsOn(disk);
+    const isLinked = (file: string): boolean =>
+      disk.durableFiles.get(`${DIR}/${file}`) === disk.durableFiles.get(`${DIR}/${set!.name}.${file}`);
+    expect(set!.files.filter((file) => !isLinked(file))).toEqual(["log.38", "uncommitted"]);
+    expect(Buffer.from(disk.get(`${DIR}/${set!.name}.log.38`)!)).toEqual(logBytes(range(56, 60), payloadOf));
+  });
+
+  it("leaves a history that outlasts the member's own files", async () => {
+    const files = await writeHistory([20, 40, 60]);
+    await truncateLog({ ...files, zxid: zx(55) });
+    for (const path of livePaths(files.disk)) await files.disk.remove(path);
+    expect(await zxidsInSet(files.disk, setsOn(files.disk)[0]!)).toEqual(ALL);
+  });
+
+  it("does not shorten a file that an earlier set shares", async () => {
+    const files = await writeHistory([20, 40]);
+    for (const zxid of [55, 50, 47]) await truncateLog({ ...files, zxid: zx(zxid) });
+    const histories = await Promise.all(setsOn(files.disk).map((set) => zxidsInSet(files.disk, set)));
+    expect(histories).toEqual([ALL, range(1, 55), range(1, 50)]);
+  });
+
+  it.each<[SetState, string[]]>([
+    ["uncommitted", ["log.38", "uncommitted"]],
+    ["doubtful", ["doubtful", "log.10", "log.1f", "log.2e", "log.38", "snapshot.14", "snapshot.28"]],
+  ])("without hard links copies what %s txns need", async (state, kept) => {
+    const files = await writeHistory([20, 40]);
+    files.disk.inject({ operation: "link", code: "EPERM" });
+    await truncateLog({ ...files, zxid: zx(55), drop: drop(state) });
+    const [set] = setsOn(files.disk);
+    expect(set!.files).toEqual(kept);
+    if (state === "doubtful") expect(await zxidsInSet(files.disk, set!)).toEqual(ALL);
+  });
+
+  it("on a full disk drops uncommitted txns as Apache does, and never doubtful ones", async () => {
+    const files = await writeHistory([20, 40]);
+    const { disk } = files;
+    const [paths, log] = [disk.paths(), disk.get(`${DIR}/log.2e`)];
+    const onDiskFull = vi.fn();
+    disk.capacityBytes = disk.usedBytes;
+    const truncate = (state: SetState) =>
+      truncateLog({ ...files, zxid: zx(55), drop: drop(state), onDiskFull });
+    await expect(truncate("doubtful")).rejects.toMatchObject({ code: "ENOSPC" });
+    expect([disk.paths(), disk.get(`${DIR}/log.2e`)]).toEqual([paths, log]);
+    await truncate("uncommitted");
+    expect(onDiskFull).toHaveBeenCalledOnce();
+    expect(disk.paths()).toEqual(paths);
+    expect(Buffer.from(disk.get(`${DIR}/log.2e`)!)).toEqual(logBytes(range(46, 55), payloadOf));
+  });
+});
+
+function putSet(disk: VirtualDisk, name: string, state?: SetState): string {
+  disk.put(`${DIR}/${name}.log.1`, logBytes([1]));
+  if (state !== undefined) disk.put(`${DIR}/${name}.${state}`, Buffer.from('{"after":3,"last":9}\n'));
+  return name;
+}
+
+it("a purge deletes only old sets that nobody needs to look at", async () => {
+  const disk = newDisk();
+  const kept = [
+    putSet(disk, setName("dropped", 1), "doubtful"),
+    putSet(disk, setName("damaged", 2), "unknown"),
+    putSet(disk, setName("replaced", 3)),
+    putSet(disk, setName("dropped", 11), "uncommitted"),
+  ];
+  for (const [at, state] of (["uncommitted", "unknown", "acknowledged"] as const).entries())
+    putSet(disk, setName("dropped", 8 + at), state);
+  const directory = await openDirectory(disk);
+  const { removed } = await purge({ disk, directory, snapRetainCount: 3, nowMs: SET_AGE_MIN_MS + 10 });
+  expect(setsOn(disk).map(({ name }) => name)).toEqual(kept);
+  expect(removed).toHaveLength(6);
+});
+
+describe("a running server", () => {
+  async function watching(disk: VirtualDisk, freeBytes?: () => number) {
+    const clock = new VirtualClock();
+    const log = { ...SILENT_LOG, error: vi.fn() };
+    const files = { disk, directory: await openDirectory(disk) };
+    const watch = new SetAsideWatch(files, { clock, timer: clock, log });
+    await watch.load();
+    watch.start(freeBytes && (async () => ({ freeBytes: freeBytes() })));
+    const wait = () => clock.runUntil(new Promise<void>((resolve) => clock.after(3000, resolve)));
+    return { watch, log, files, wait };
+  }
+
+  it("reports a doubtful set from an earlier run once, until it is acknowledged", async () => {
+    const disk = newDisk();
+    const name = putSet(disk, setName("dropped", 1), "doubtful");
+    const { watch, log, files, wait } = await watching(disk);
+    await wait();
+    expect(watch.doubtful).toEqual([{ name, after: 3, last: 9 }]);
+    expect(log.error).toHaveBeenCalledOnce();
+    await new SetAside(files, name).acknowledge();
+    await wait();
+    expect(watch.doubtful).toEqual([]);
+    expect((await watching(disk.reboot("lost"))).watch.doubtful).toEqual([]);
+  });
+
+  it("keeps a bounded number of sets, and ordinary ones never evict the others", async () => {
+    const disk = newDisk();
+    const kept = [
+      putSet(disk, setName("dropped", 1), "doubtful"),
+      putSet(disk, setName("dropped", 2), "unknown"),
+    ];
+    const { watch, log } = await watching(disk);
+    const made: string[] = [];
+    for (const _ of range(1, 20))
+      await watch.change(async (set) => void made.push(putSet(disk, set.name, "uncommitted")));
+    expect(setsOn(disk).map(({ name }) => name)).toEqual([...kept, ...made.slice(-SETS_PER_STATE_MAX)]);
+    expect(log.error).toHaveBeenCalledOnce();
+  });
+
+  it("frees a filling disk, the least valuable set first, and never deletes a doubtful one", async () => {
+    const disk = newDisk();
+    const states = ["doubtful", "unknown", "uncommitted"] as const;
+    for (const [at, state] of states.entries()) putSet(disk, setName("dropped", at), state);
+    let setsThatFit = 3;
+    const { wait } = await watching(disk, () => (setsOn(disk).length > setsThatFit ? 0 : 2 ** 40));
+    for (const count of [3, 2, 0]) {
+      setsThatFit = count;
+      await wait();
+      expect(setsOn(disk).map(({ state }) => state)).toEqual(states.slice(0, Math.max(1, count)));
+    }
+  });
+});
