@@ -1,6 +1,6 @@
 import type { Clock, Rng, Timer } from "../base/ports.ts";
-import type { ServerAddress } from "./connect-string.ts";
 import type { LinkFailure, LoginResult, LoginStep } from "./machine/ready.ts";
+import type { Target } from "./machine/server-list.ts";
 import type { ClientLog } from "./options.ts";
 
 /** One connection to a server, as the client uses it. */
@@ -12,6 +12,8 @@ export interface ClientLink {
 
 /** Receives a link's events in order. It is never called before `dial` has returned, or after `closed`. */
 export interface ClientLinkHandler {
+  /** The server's name has been looked up, and stands for this many servers. */
+  resolved?(servers: number): void;
   opened(): void;
   /** The bytes are valid only during the call. */
   received(bytes: Uint8Array): void;
@@ -39,6 +41,6 @@ export interface ClientPorts {
   readonly login?: ExternalLogin | undefined;
   /** Creates a Kerberos login for an additional connection. */
   readonly newLogin?: (() => ExternalLogin) | undefined;
-  dial(server: ServerAddress, handler: ClientLinkHandler): ClientLink;
+  dial(server: Target, handler: ClientLinkHandler): ClientLink;
   md5(bytes: Uint8Array): Uint8Array;
 }

@@ -1,6 +1,7 @@
 import { string } from "../base/arguments/index.ts";
 import type { Clock, Rng, Timer } from "../base/ports.ts";
 import { nextTick, TIMEOUT_MS_MAX } from "../base/real-time.ts";
+import { AddressOrder } from "../transport/address-order.ts";
 import type { TlsConnectionOptions } from "../transport/dial-options.ts";
 import { dial } from "../transport/dialer.ts";
 import { lookupSrv } from "../transport/srv-lookup.ts";
@@ -50,16 +51,23 @@ const rng: Rng = {
   bytes: (length) => crypto().randomFillSync(new Uint8Array(length)),
 };
 
-function nodePorts({ tls, sasl, log = SILENT }: ResolvedOptions, { clock, timer }: ClientTime): ClientPorts {
+function nodePorts(
+  { tls, sasl, serverOrder, log = SILENT }: ResolvedOptions,
+  { clock, timer }: ClientTime,
+): ClientPorts {
   const tlsOptions = tls === undefined ? undefined : dialOptions(tls);
   const newLogin = sasl?.mechanism === "GSSAPI" ? () => new KerberosLogin(sasl) : undefined;
+  const order = new AddressOrder(serverOrder === "asListed" ? undefined : rng.uint32);
   return {
     clock,
     timer,
     microtask: (callback) => void RESOLVED.then(callback),
     rng,
     log,
-    dial: ({ host, port }, handler) => dial({ host, port, tls: tlsOptions }, handler),
+    dial({ host, port, addressIndex = 0 }, handler) {
+      const lookup = order.lookupFrom(addressIndex, (servers) => handler.resolved?.(servers));
+      return dial({ host, port, tls: tlsOptions, lookup }, handler);
+    },
     login: newLogin?.(),
     newLogin,
     md5: (bytes) => crypto().createHash("md5").update(bytes).digest(),

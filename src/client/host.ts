@@ -1,8 +1,8 @@
 import type { ClientLink, ClientPorts } from "./client-ports.ts";
-import type { ServerAddress } from "./connect-string.ts";
 import { Deliverer } from "./deliverer.ts";
 import type { ClientMachine } from "./machine/client-machine.ts";
 import type { ClientInput, Delivery, LoginStep } from "./machine/ready.ts";
+import type { Target } from "./machine/server-list.ts";
 import type { ClientState, GapEvent, WatchEvent } from "./types.ts";
 
 /** How long a server may take to answer `isro`. */
@@ -120,10 +120,11 @@ export class Host {
     }
   }
 
-  #dial(link: number, server: ServerAddress): void {
+  #dial(link: number, server: Target): void {
     this.#link?.close();
     this.#linkNumber = link;
     this.#link = this.#ports.dial(server, {
+      resolved: (servers) => this.#arrived({ kind: "resolved", link, servers }),
       opened: () => this.#arrived({ kind: "opened", link }),
       received: (bytes) => this.#arrived({ kind: "received", link, bytes }),
       closed: (failure) => this.#arrived({ kind: "lost", link, failure }),
@@ -131,7 +132,7 @@ export class Host {
   }
 
   /** Sends `isro` on a separate connection. The server answers `rw`, `ro`, `null` or nothing. */
-  #probe(server: ServerAddress): void {
+  #probe(server: Target): void {
     this.#endProbe?.();
     let answer = "";
     const end = (): void => {

@@ -10,8 +10,8 @@ const READ_BYTES = 64 * 1024;
 let readBuffer: Buffer | undefined;
 
 /**
- * Opens a connection. The name is resolved again each time, and all its addresses are tried (Node's happy eyeballs), so
- * a server that moved is found.
+ * Opens a connection. The name is resolved again each time, so a server that moved is found. Its addresses are tried in
+ * the order of the lookup, until one accepts (Node's happy eyeballs).
  */
 export function dial(options: DialOptions, handler: LinkHandler): Link {
   const link = new SocketLink(handler);

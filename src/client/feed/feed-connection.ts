@@ -105,6 +105,7 @@ export class FeedConnection {
       if (this.#current?.link === link) this.#lost();
     };
     const link = dial({
+      resolved: (servers) => handler.resolved?.(servers),
       opened: () => handler.opened(),
       received: (bytes) => this.#received(frames, bytes, handler),
       closed(failure) {

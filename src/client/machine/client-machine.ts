@@ -92,6 +92,9 @@ export class ClientMachine {
         this.#auth.expire(nowMs, this.#attempts.lastFailure);
         life.tick(nowMs);
         break;
+      case "resolved":
+        if (input.link === life.link) life.resolved(input.servers);
+        break;
       case "opened":
         if (input.link === life.link) life.opened(nowMs);
         break;

@@ -15,6 +15,7 @@ import { closedError } from "./pending-calls.ts";
 import { ReadOnlySearch } from "./read-only-search.ts";
 import type { ClientReady, LinkFailure, LoginResult, LoginStep } from "./ready.ts";
 import { authRequiredMessage, type RequestFlow } from "./request-flow.ts";
+import type { Target } from "./server-list.ts";
 import { readConnectResponse, writeConnectRequest } from "./session-handshake.ts";
 
 /** How long `close` waits for the server to end the session. */
@@ -39,7 +40,7 @@ export class ConnectionLife {
   /** These fields are collected for the next `Ready`. */
   dial: ClientReady["dial"] = null;
   hangUp = 0;
-  probe: ServerAddress | null = null;
+  probe: Target | null = null;
   login: ClientReady["login"] = null;
   readonly #options: ClientMachineOptions;
   readonly #flow: RequestFlow;
@@ -50,7 +51,9 @@ export class ConnectionLife {
   #frames: FrameReader;
   #phase: Phase = "waiting";
   #link = 0;
-  #server: ServerAddress | undefined;
+  #server: Target | undefined;
+  /** The server whose probe ended last. The next probe goes to its successor. */
+  #probed: Target | undefined;
   #hasSeenReadWrite: boolean;
   #isReadOnlyServer = false;
   #dialAtMs = 0;
@@ -149,7 +152,8 @@ export class ConnectionLife {
     }
     if (nowMs >= this.#liveness.pingAtMs(this.#flow.quietSinceMs)) this.#flow.ping(nowMs);
     this.#checkSession(nowMs);
-    if (this.#search.isDue(nowMs)) this.probe = this.#attempts.list.after(this.#server!) ?? null;
+    if (this.#search.isDue(nowMs))
+      this.probe = this.#attempts.list.after(this.#probed ?? this.#server!, this.#server!) ?? null;
   }
 
   #attemptTimeout(): LinkFailure {
@@ -175,6 +179,14 @@ export class ConnectionLife {
     this.#attemptEndsMs = nowMs + this.#attempts.timeoutMs;
     this.dial = { link: ++this.#link, server };
     this.#frames = new FrameReader(this.#options.replyBytesMax);
+  }
+
+  /** More servers mean less time for each, beginning with this attempt. */
+  resolved(servers: number): void {
+    if (this.#phase !== "dialing") return;
+    const beganMs = this.#attemptEndsMs - this.#attempts.timeoutMs;
+    this.#attempts.list.resolved(this.#server!.host, servers);
+    this.#attemptEndsMs = beganMs + this.#attempts.timeoutMs;
   }
 
   opened(nowMs: number): void {
@@ -372,12 +384,14 @@ export class ConnectionLife {
     this.login = null;
     this.#awaitsLoginStep = false;
     this.#search.stop();
+    this.#probed = undefined;
     this.#isMoving = false;
   }
 
   // Server list
 
-  probed(server: ServerAddress, isReadWrite: boolean, nowMs: number): void {
+  probed(server: Target, isReadWrite: boolean, nowMs: number): void {
+    this.#probed = server;
     if (!isReadWrite || this.#phase !== "serving" || !this.#isReadOnlyServer) return;
     this.#attempts.list.prefer(server);
     this.#isMoving = true;

@@ -2,6 +2,7 @@ import type { ServerAddress } from "../connect-string.ts";
 import type { ConnectionFailure } from "../errors.ts";
 import type { ClientState, GapEvent, WatchEvent } from "../types.ts";
 import type { Call } from "./call.ts";
+import type { Target } from "./server-list.ts";
 import type { Watcher, WatchTableName } from "./watch-registry.ts";
 
 /** The reason why a link ended, as the dialer describes it. */
@@ -27,6 +28,8 @@ export type LoginResult =
 export type ClientInput =
   | Call
   | { readonly kind: "tick" }
+  /** The name that the link is dialing stands for this many servers. */
+  | { readonly kind: "resolved"; readonly link: number; readonly servers: number }
   /** The requested link is open: TCP is connected, and any TLS handshake is complete. */
   | { readonly kind: "opened"; readonly link: number }
   /** Bytes, valid during the step only. */
@@ -34,7 +37,7 @@ export type ClientInput =
   | { readonly kind: "lost"; readonly link: number; readonly failure: LinkFailure }
   | { readonly kind: "login"; readonly link: number; readonly result: LoginResult }
   /** The result of a probe: whether that server is connected to a quorum. */
-  | { readonly kind: "probed"; readonly server: ServerAddress; readonly isReadWrite: boolean }
+  | { readonly kind: "probed"; readonly server: Target; readonly isReadWrite: boolean }
   /** The application has cancelled the call. */
   | { readonly kind: "withdrawn"; readonly call: Call; readonly reason: unknown }
   | {
@@ -65,9 +68,9 @@ export interface ClientReady {
   /** Close this link after sending `output`. Its later events are ignored. */
   readonly hangUp: number;
   /** Open a link with this number. */
-  readonly dial: { readonly link: number; readonly server: ServerAddress } | null;
+  readonly dial: { readonly link: number; readonly server: Target } | null;
   /** Send `isro` to this server and report the reply with a `probed` input. */
-  readonly probe: ServerAddress | null;
+  readonly probe: Target | null;
   /** Perform this step and report its result with a `login` input. */
   readonly login: { readonly link: number; readonly step: LoginStep } | null;
   readonly deliveries: readonly Delivery[];

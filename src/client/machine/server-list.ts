@@ -1,15 +1,24 @@
 import type { Rng } from "../../base/ports.ts";
 import { formatAddress, type ServerAddress } from "../connect-string.ts";
 
+/** One server. A name with several addresses stands for several. */
+export interface Target extends ServerAddress {
+  /** Which of the name's addresses to use. It is absent for the first. */
+  readonly addressIndex?: number;
+}
+
 /** Chooses the next server, round robin. The list is shuffled once to spread clients evenly (client-protocol 10.1). */
 export class ServerList {
   readonly #rng: Rng;
   readonly #isShuffled: boolean;
   #servers: ServerAddress[];
-  #at = -1;
+  /** The number of addresses of each name that has been looked up. */
+  readonly #addressCounts = new Map<string, number>();
+  /** The server that was chosen last. */
+  #last: Target | undefined;
   #triesOfRound = 0;
   /** Servers to try first after the list changed, see {@link update}. */
-  #preferred: ServerAddress[] = [];
+  #preferred: Target[] = [];
 
   constructor(servers: readonly ServerAddress[], rng: Rng, isShuffled: boolean) {
     this.#rng = rng;
@@ -18,7 +27,7 @@ export class ServerList {
   }
 
   get size(): number {
-    return this.#servers.length;
+    return this.#servers.reduce((sum, server) => sum + this.#addressCount(server), 0);
   }
 
   get servers(): readonly ServerAddress[] {
@@ -27,19 +36,19 @@ export class ServerList {
 
   /** Whether every server was tried since the last {@link succeeded}, or since the last time this was true. */
   get isRoundDone(): boolean {
-    return this.#triesOfRound >= this.#servers.length;
+    return this.#triesOfRound >= this.size;
   }
 
-  next(): ServerAddress {
+  next(): Target {
     if (this.isRoundDone) this.#triesOfRound = 0;
     this.#triesOfRound++;
-    const preferred = this.#preferred.shift();
-    if (preferred !== undefined) {
-      this.#at = this.#indexOf(preferred);
-      return preferred;
-    }
-    this.#at = (this.#at + 1) % this.#servers.length;
-    return this.#servers[this.#at]!;
+    this.#last = this.#preferred.shift() ?? this.#successorOf(this.#last);
+    return this.#last;
+  }
+
+  /** Records how many addresses a name has. */
+  resolved(host: string, addresses: number): void {
+    this.#addressCounts.set(host, addresses);
   }
 
   /** Records a successful connection, so that the next connection loss starts a new round. */
@@ -49,16 +58,20 @@ export class ServerList {
   }
 
   /** Makes `server` the next one. */
-  prefer(server: ServerAddress): void {
+  prefer(server: Target): void {
     this.#preferred = [server];
   }
 
   /**
-   * Returns the server after `server` without advancing, for probing while connected. Undefined if there is no other.
+   * Returns the server after `server` without advancing, for probing while connected to `current`. Undefined if there
+   * is no other.
    */
-  after(server: ServerAddress): ServerAddress | undefined {
-    if (this.#servers.length < 2) return undefined;
-    return this.#servers[(this.#indexOf(server) + 1) % this.#servers.length];
+  after(server: Target, current: Target = server): Target | undefined {
+    if (this.size < 2) return undefined;
+    const next = this.#successorOf(server);
+    const isCurrent =
+      this.#indexOf(next) === this.#indexOf(current) && next.addressIndex === current.addressIndex;
+    return isCurrent ? this.#successorOf(next) : next;
   }
 
   /**
@@ -66,11 +79,13 @@ export class ServerList {
    * clients end up evenly distributed (ZOOKEEPER-1355). When the ensemble grows, only the new servers' share of the
    * clients moves. When it shrinks, servers that already have clients receive fewer of the displaced ones.
    */
-  update(servers: readonly ServerAddress[], current: ServerAddress | undefined): boolean {
+  update(servers: readonly ServerAddress[], current: Target | undefined): boolean {
     const old = new Set(this.#servers.map(formatAddress));
     const before = this.#servers.length;
     this.#servers = this.#ordered(servers);
-    this.#at = -1;
+    this.#last = undefined;
+    for (const host of this.#addressCounts.keys())
+      if (!servers.some((server) => server.host === host)) this.#addressCounts.delete(host);
     this.#triesOfRound = 0;
     const kept = this.#servers.filter((server) => old.has(formatAddress(server)));
     const added = this.#servers.filter((server) => !old.has(formatAddress(server)));
@@ -81,7 +96,7 @@ export class ServerList {
     if (stays) {
       const isMoving = after > before && this.#chance(1 - before / after);
       if (isMoving) this.#preferred = this.#shuffled(added);
-      else this.#at = this.#indexOf(current);
+      else this.#last = current;
       return isMoving;
     }
     const keptShare =
@@ -90,6 +105,18 @@ export class ServerList {
         : (kept.length * (before - after)) / (after * (before - kept.length));
     this.#preferred = this.#shuffled(this.#chance(keptShare) ? kept : added);
     return true;
+  }
+
+  #successorOf(target: Target | undefined): Target {
+    if (target === undefined) return this.#servers[0]!;
+    const at = this.#indexOf(target);
+    const addressIndex = (target.addressIndex ?? 0) + 1;
+    if (at >= 0 && addressIndex < this.#addressCount(target)) return { ...target, addressIndex };
+    return this.#servers[(at + 1) % this.#servers.length]!;
+  }
+
+  #addressCount({ host }: ServerAddress): number {
+    return this.#addressCounts.get(host) ?? 1;
   }
 
   #chance(probability: number): boolean {
@@ -101,7 +128,9 @@ export class ServerList {
   }
 
   #ordered(servers: readonly ServerAddress[]): ServerAddress[] {
-    return this.#isShuffled ? this.#shuffled(servers) : [...servers];
+    // A server that is listed twice would be its own successor.
+    const distinct = [...new Map(servers.map((server) => [formatAddress(server), server])).values()];
+    return this.#isShuffled ? this.#shuffled(distinct) : distinct;
   }
 
   #shuffled(servers: readonly ServerAddress[]): ServerAddress[] {

@@ -40,6 +40,21 @@ describe("the server list", () => {
     expect(list("a").after(named("a")[0]!)).toBeUndefined();
   });
 
+  it("counts each address of a name as a server, in rounds and in probes", () => {
+    const servers = list("ab");
+    const first = servers.next();
+    servers.resolved("a", 3);
+    const text = ({ host, addressIndex = 0 }: { host: string; addressIndex?: number }) => host + addressIndex;
+    const round = Array.from({ length: 4 }, () => `${text(servers.next())} ${servers.isRoundDone}`);
+    expect(round).toEqual(["a1 false", "a2 false", "b0 true", "a0 false"]);
+    let probed = first;
+    const probes = Array.from({ length: 4 }, () => {
+      probed = servers.after(probed, first)!;
+      return text(probed);
+    });
+    expect(probes).toEqual(["a1", "a2", "b0", "a1"]);
+  });
+
   it.each([
     ["abc", "abcde", "growing"],
     ["abc", "abcdef", "doubling"],
