@@ -154,7 +154,7 @@ export interface NetListener {
 }
 
 export interface PeerDialOptions {
-  /** A host name is resolved again for every dial. */
+  /** A host name is resolved again for every dial. If that fails or is slow, its previous addresses are used. */
   readonly to: Endpoint;
   readonly timeoutMs: number;
   readonly hasTcpKeepAlive?: boolean;
@@ -173,4 +173,6 @@ export interface Network {
     opened: (link: NetLink) => NetLinkHandler,
     failed: (reason: string) => void,
   ): () => void;
+  /** Looks a host up ahead of a dial, which uses the result if the name service has failed by then. Rejects if it fails. */
+  refreshName?(host: string): Promise<void>;
 }

@@ -2,6 +2,7 @@ import type { Clock, Disk, Log, Network, Rng, Timer } from "../base/ports.ts";
 import type { Config } from "../config/config.ts";
 import { OversizeMetrics } from "../metrics/prometheus/oversize-metrics.ts";
 import { createNodeDisk, diskSpace, fileDescriptors } from "../storage/node-disk.ts";
+import { SERVER_ADDRESSES } from "../transport/address-cache.ts";
 import { BacklogBudget, defaultBacklogBytes } from "../transport/backlog-budget.ts";
 import { listenForClients } from "../transport/client-listener.ts";
 import { createNodeNetwork } from "../transport/node-network.ts";
@@ -11,6 +12,7 @@ import { ProcessBudget, processMemory } from "./memory/process-budget.ts";
 import { nodeClock, nodeRng, nodeTimer } from "./node-ports.ts";
 import type { RunningServer } from "./running-server.ts";
 import { ServerRun } from "./server-run.ts";
+import { warnOfLoopback } from "./startup/loopback-name.ts";
 import { prepareStart } from "./startup/prepare-start.ts";
 import { startFailure } from "./startup/start-failure.ts";
 
@@ -75,6 +77,7 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     const dashboard = ports.dashboard as AdminPorts["dashboard"];
     const system = { measureDisk, dashboard, disk, clock, timer, rng, log, network, listen, fileDescriptors };
     const { clientTls } = await prepareStart(config, system);
+    if (ports.network === undefined) void warnOfLoopback(config, SERVER_ADDRESSES.resolve, log);
     const member = config.ensemble.isDistributed ? await import("./ensemble/member-start.ts") : undefined;
     const join = config.joining && (await import("./joining/index.ts"));
     const joinPorts = join && { ...system, seeds: join.nodeSeeds(config, disk) };

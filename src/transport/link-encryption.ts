@@ -1,8 +1,8 @@
 import type { Buffer } from "node:buffer";
-import { lookup } from "node:dns/promises";
 import type { Socket } from "node:net";
 import { certificateMatchesHost } from "../base/certificate-hosts.ts";
 import type { CertificateNames } from "../base/certificate-names.ts";
+import { SERVER_ADDRESSES } from "./address-cache.ts";
 import { hostRejection } from "./tls/host-verification.ts";
 import { handshakeRejection } from "./tls/rejection.ts";
 import { readRejectionNote, rejectionNote } from "./tls/rejection-note.ts";
@@ -110,8 +110,8 @@ export class LinkEncryption {
 export async function certifiesAny(names: CertificateNames, hosts: readonly string[]): Promise<boolean> {
   if (hosts.some((host) => certificateMatchesHost(names, host))) return true;
   for (const host of hosts) {
-    for (const { address } of await lookup(host, { all: true }).catch(() => []))
-      if ((await hostRejection(names, { address })) === undefined) return true;
+    for (const address of await SERVER_ADDRESSES.resolve(host).catch(() => []))
+      if ((await hostRejection(names, { address }, SERVER_ADDRESSES.resolve)) === undefined) return true;
   }
   return false;
 }

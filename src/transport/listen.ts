@@ -1,6 +1,5 @@
-import { lookup } from "node:dns/promises";
-import { isIPv6, type Server } from "node:net";
-import { networkInterfaces } from "node:os";
+import type { Server } from "node:net";
+import { SERVER_ADDRESSES, usableAddresses } from "./address-cache.ts";
 import { endpointText } from "./endpoint-text.ts";
 
 export interface ListenOptions {
@@ -38,8 +37,8 @@ const CHOICES_MAX = 10;
  * @throws the system's error when no address can be bound
  */
 export async function listenAt(options: ListenOptions): Promise<BoundPort> {
-  const { host, port, resolve = resolveAll } = options;
-  const addresses = host === null || isEvery(host) ? [undefined] : await resolve(host);
+  const { host, port, resolve = SERVER_ADDRESSES.refresh } = options;
+  const addresses = host === null || isEvery(host) ? [undefined] : usableAddresses(await resolve(host));
   for (let choice = 1; ; choice++) {
     const attempt = await bindEach(options, addresses);
     const isTaken = attempt.errors.some(({ code }) => code === "EADDRINUSE");
@@ -92,18 +91,6 @@ function bind(
 
 function addressOf(server: Server): { readonly address: string; readonly port: number } {
   return server.address() as { address: string; port: number };
-}
-
-async function resolveAll(host: string): Promise<readonly string[]> {
-  const found = await lookup(host, { all: true });
-  const addresses = [...new Set(found.map(({ address }) => address))];
-  // A container's host name can resolve to an IPv6 address even if the container has no IPv6.
-  const usable = hasIpv6() ? addresses : addresses.filter((address) => !isIPv6(address));
-  return usable.length > 0 ? usable : addresses;
-}
-
-function hasIpv6(): boolean {
-  return Object.values(networkInterfaces()).some((of) => of?.some(({ family }) => family === "IPv6"));
 }
 
 function isEvery(host: string): boolean {

@@ -1,8 +1,16 @@
 import { Buffer } from "node:buffer";
-import { connect as connectTcp, createServer, type OnReadOpts, type Socket } from "node:net";
+import {
+  connect as connectTcp,
+  createServer,
+  isIP,
+  type LookupFunction,
+  type OnReadOpts,
+  type Socket,
+} from "node:net";
 import type { NetLink, NetLinkHandler, NetListener, Network, PeerDialOptions } from "../base/ports.ts";
 import { clearTimeout, setTimeout } from "../base/real-time.ts";
 import { SharedReader } from "./accepted-socket.ts";
+import { SERVER_ADDRESSES, usableAddresses } from "./address-cache.ts";
 import { endpointText } from "./endpoint-text.ts";
 import type { LinkEncryption, SocketReady } from "./link-encryption.ts";
 import { cannotListen, listenAt } from "./listen.ts";
@@ -14,7 +22,7 @@ const READ_BYTES = 64 * 1024;
 
 type Serve = (link: NetLink) => NetLinkHandler;
 
-/** TCP between servers, optionally with TLS. Nagle's algorithm is off, and every dial resolves its name again. */
+/** TCP between servers, optionally with TLS. Nagle's algorithm is off, and names go through {@link SERVER_ADDRESSES}. */
 export function createNodeNetwork(encryption?: LinkEncryption): Network {
   return new NodeNetwork(encryption);
 }
@@ -28,6 +36,7 @@ class NodeNetwork implements Network {
   readonly #reader = new SharedReader();
   readonly #buffer = Buffer.allocUnsafeSlow(READ_BYTES);
   readonly #encryption: LinkEncryption | undefined;
+  readonly #boundHosts = new Set<string | null>();
 
   constructor(encryption: LinkEncryption | undefined) {
     this.#encryption = encryption;
@@ -43,12 +52,15 @@ class NodeNetwork implements Network {
       host,
       port,
       backlog,
+      // The first port waits for the name service. A leader's port must not.
+      resolve: this.#boundHosts.has(host) ? SERVER_ADDRESSES.resolve : SERVER_ADDRESSES.refresh,
       create: () => createServer(options, (socket) => this.#accept(socket, handshakes, accepted)),
       // An error of a bound listener, such as a lack of descriptors, costs one connection. The peer will dial again.
       failed() {},
     }).catch((error: NodeJS.ErrnoException) => {
       throw new Error(cannotListen(host ?? "*", port, error), { cause: error });
     });
+    this.#boundHosts.add(host);
     return {
       ...listener,
       close() {
@@ -68,6 +80,10 @@ class NodeNetwork implements Network {
     };
     let giveUp = connectWithin(options, {}, connected, failed);
     return () => giveUp();
+  }
+
+  async refreshName(host: string): Promise<void> {
+    await SERVER_ADDRESSES.refresh(host);
   }
 
   #dialPlain(
@@ -107,6 +123,17 @@ class NodeNetwork implements Network {
   }
 }
 
+const lookup: LookupFunction = (name, { all }, done) => {
+  SERVER_ADDRESSES.resolve(name).then(
+    (addresses) => {
+      const found = usableAddresses(addresses).map((address) => ({ address, family: isIP(address) }));
+      if (all) done(null, found);
+      else done(null, found[0]!.address, found[0]!.family);
+    },
+    (error) => done(error, []),
+  );
+};
+
 /** Opens a TCP connection. Returns a function that gives the attempt up, unless it has succeeded already. */
 function connectWithin(
   { to: { host, port }, timeoutMs, hasTcpKeepAlive = false }: PeerDialOptions,
@@ -115,7 +142,7 @@ function connectWithin(
   failed: (reason: string) => void,
 ): () => void {
   const where = endpointText(host, port);
-  const socket = connectTcp({ host, port, noDelay: true, keepAlive: hasTcpKeepAlive, ...reading });
+  const socket = connectTcp({ host, port, lookup, noDelay: true, keepAlive: hasTcpKeepAlive, ...reading });
   let isOver = false;
   const abandon = (reason?: string): void => {
     if (isOver) return;

@@ -8,6 +8,7 @@ import {
   type InitialMessage,
 } from "../../protocol/election-wire.ts";
 import { ElectionPeer } from "./election-peer.ts";
+import { NameRefresh } from "./name-refresh.ts";
 import { type BindAddress, PortListener } from "./port-listener.ts";
 import { dialableHost } from "./wildcard-hosts.ts";
 
@@ -56,6 +57,7 @@ export class ElectionNetwork {
   readonly #options: ElectionNetworkOptions;
   readonly #network: Network;
   readonly #listener: PortListener;
+  readonly #names: NameRefresh;
   readonly #peers = new Map<number, ElectionPeer>();
   /** The links that wait for their initial message, oldest first, each with the function that cancels its timeout. */
   readonly #handshakes = new Map<NetLink, () => void>();
@@ -69,6 +71,7 @@ export class ElectionNetwork {
     this.#options = options;
     if (options.own !== undefined) this.#own = electionAddresses(options.own);
     this.#network = options.secured?.(() => this.#initialMessage()) ?? options.network;
+    this.#names = new NameRefresh({ ...options, hosts: () => this.#linkedHosts() });
     this.#listener = new PortListener({
       network: this.#network,
       timer: options.timer,
@@ -100,6 +103,7 @@ export class ElectionNetwork {
    */
   async listen(): Promise<void> {
     this.#isListening = true;
+    this.#names.run();
     await this.#listener.listen(this.#bindAddresses());
   }
 
@@ -131,6 +135,7 @@ export class ElectionNetwork {
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#names.stop();
     for (const link of [...this.#handshakes.keys()]) this.#endHandshake(link, undefined);
     for (const peer of this.#peers.values()) peer.close();
     await this.#listener.close();
@@ -187,6 +192,12 @@ export class ElectionNetwork {
     return distinct(addresses.map(({ host, port }) => ({ host: dialableHost(host), port })));
   }
 
+  #linkedHosts(): string[] {
+    return [...this.#own, ...this.linkedPeers.flatMap((sid) => this.#addressesOf(sid))].map(
+      ({ host }) => host,
+    );
+  }
+
   #accepted(link: NetLink): NetLinkHandler {
     const { timer, readTimeoutMs } = this.#options;
     const reader = new ElectionWireReader(true);
@@ -236,7 +247,9 @@ export class ElectionNetwork {
     if (dialer.sid > this.#options.sid) {
       this.#handshakes.get(link)?.();
       this.#handshakes.delete(link);
-      return this.#peer(dialer.sid).accept(link, reader);
+      const handler = this.#peer(dialer.sid).accept(link, reader);
+      this.#names.run();
+      return handler;
     }
     this.#endHandshake(link, undefined);
     this.#peer(dialer.sid).dialBack(distinct([...dialer.addresses, ...this.#addressesOf(dialer.sid)]));

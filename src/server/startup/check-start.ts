@@ -3,11 +3,13 @@ import type { Disk, Log } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import { inspectDataDirectory } from "../../storage/directory/data-directory.ts";
 import { createNodeDisk } from "../../storage/node-disk.ts";
+import { SERVER_ADDRESSES } from "../../transport/address-cache.ts";
 import { checkAdminTls } from "../admin/admin-tls.ts";
 import { directoryOptionsOf } from "../disk/open-storage.ts";
 import { closeCredentials, openCredentials } from "../ensemble/security/quorum-credentials.ts";
 import { nodeClock, nodeRng, nodeTimer } from "../node-ports.ts";
 import { openMetricsTls } from "../observability/metrics-tls.ts";
+import { warnOfLoopback } from "./loopback-name.ts";
 import { prepareStart } from "./prepare-start.ts";
 import { startFailure } from "./start-failure.ts";
 
@@ -27,6 +29,7 @@ export async function checkStart(config: Config, log: Log): Promise<void> {
     closeCredentials(await openCredentials(config, ports));
     (await openMetricsTls(config.metrics, ports))?.close();
     await checkBackups(config, disk, log);
+    await warnOfLoopback(config, SERVER_ADDRESSES.resolve, log);
     await inspectDataDirectory(directoryOptionsOf(config, disk));
   } catch (error) {
     throw startFailure(error, config);

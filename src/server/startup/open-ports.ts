@@ -2,7 +2,9 @@ import type { Config } from "../../config/config.ts";
 import type { TlsStoresConfig } from "../../config/config-security.ts";
 import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
 import { memberOf } from "../../core/quorum/membership.ts";
+import { SERVER_ADDRESSES } from "../../transport/address-cache.ts";
 import { endpointText } from "../../transport/endpoint-text.ts";
+import { areLoopback } from "./loopback-name.ts";
 
 /** The ports that a server has bound; null for those that it does not have. */
 export interface BoundPorts {
@@ -42,7 +44,7 @@ function describe({ name, host, port, encryption, needsCertificate, login }: End
   const needs = [encryption === "TLS" && needsCertificate ? "certificate" : undefined, login].filter(Boolean);
   const authentication = needs.length === 0 ? "no authentication" : `${needs.join(" and ")} required`;
   const address = host === null || isAnyAddress(host) ? "*" : host;
-  const reach = /^(localhost|127(\.\d+){3}|[0:]+:1)$/i.test(address) ? "this machine" : "network";
+  const reach = areLoopback(SERVER_ADDRESSES.known(address) ?? [address]) ? "this machine" : "network";
   return `${name} ${endpointText(address, port!)} (${reach}, ${encryption}, ${authentication})`;
 }
 

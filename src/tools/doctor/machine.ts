@@ -1,6 +1,6 @@
-import { lookup } from "node:dns/promises";
 import { type Stats, type StatsFs, statfsSync, statSync } from "node:fs";
 import { wallMs } from "../../base/real-time.ts";
+import { resolveBySystem } from "../../transport/address-cache.ts";
 
 /** What the doctor queries from the machine besides the contents of files. Tests use it to simulate a full disk. */
 export interface HostMachine {
@@ -8,7 +8,8 @@ export interface HostMachine {
   /** Undefined if the path cannot be reached. */
   stat(path: string): Stats | undefined;
   volume(path: string): StatsFs | undefined;
-  resolves(host: string): Promise<boolean>;
+  /** Empty if the name cannot be resolved. */
+  addressesOf(host: string): Promise<readonly string[]>;
   /** Called with the doctor's next step, to show progress. */
   onStep?(step: string): void;
 }
@@ -18,7 +19,7 @@ export const THIS_MACHINE: HostMachine = {
   nowMs: wallMs,
   stat: (path) => unlessFailing(() => statSync(path)),
   volume: (path) => unlessFailing(() => statfsSync(path)),
-  resolves: (host) => lookup(host).then(Boolean, () => false),
+  addressesOf: (host) => resolveBySystem(host).catch(() => []),
 };
 
 /** Whether the mode of a file gives every user this right. Modes mean nothing on Windows. */

@@ -1,4 +1,3 @@
-import { lookup } from "node:dns/promises";
 import {
   canonicalHost,
   certificateHosts,
@@ -6,10 +5,8 @@ import {
   isAddressText,
 } from "../../base/certificate-hosts.ts";
 import type { CertificateNames } from "../../base/certificate-names.ts";
+import { type ResolveHost, resolveBySystem, SERVER_ADDRESSES } from "../address-cache.ts";
 import { oneLine, type Rejection } from "./rejection.ts";
-
-/** Returns all addresses of a name. */
-export type ResolveHost = (name: string) => Promise<readonly string[]>;
 
 /** The host that a certificate must have been issued for. One match is enough. */
 export interface ExpectedHost {
@@ -33,17 +30,17 @@ const LOOKUPS_MAX = 16;
 export async function hostRejection(
   names: CertificateNames,
   { host, address, knownHosts = [] }: ExpectedHost,
-  resolve: ResolveHost = resolveBySystem,
+  // Members must recognise each other while the name service is down. A client whose name is withdrawn is refused.
+  resolve: ResolveHost = knownHosts.length > 0 ? SERVER_ADDRESSES.resolve : resolveBySystem,
 ): Promise<Rejection | undefined> {
   const fits = (candidate: string | undefined) =>
     candidate !== undefined && certificateMatchesHost(names, candidate);
   if (fits(host) || fits(address)) return undefined;
   const hosts = certificateHosts(names);
-  if (
-    address !== undefined &&
-    (await anyResolvesTo(address, [...knownHosts.filter(fits), ...hosts], resolve))
-  )
-    return undefined;
+  // A member that is gone may have no address, and its lookup may hang, so the one that had this address comes first.
+  const hadAddress = (name: string) => Number(SERVER_ADDRESSES.known(name)?.includes(address ?? "") ?? false);
+  const candidates = [...knownHosts.filter(fits), ...hosts].sort((a, b) => hadAddress(b) - hadAddress(a));
+  if (address !== undefined && (await anyResolvesTo(address, candidates, resolve))) return undefined;
   const detail = `it names ${oneLine(hosts.join(", ")) || "no host"}, not ${canonicalHost(host ?? address ?? "")}`;
   return {
     code: "WRONG_HOST",
@@ -63,8 +60,4 @@ async function anyResolvesTo(
     if (addresses.map(canonicalHost).includes(canonicalHost(address))) return true;
   }
   return false;
-}
-
-async function resolveBySystem(name: string): Promise<string[]> {
-  return (await lookup(name, { all: true })).map(({ address }) => address);
 }

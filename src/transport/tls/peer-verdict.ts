@@ -1,9 +1,10 @@
 import { X509Certificate } from "node:crypto";
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
+import type { ResolveHost } from "../address-cache.ts";
 import type { Encryption } from "../client-connection.ts";
 import { chainRejection, type Trust, UNSUPPORTED_EXTENSION } from "./chain-validation.ts";
 import { certificateNames } from "./client-certificate.ts";
-import { type ExpectedHost, hostRejection, type ResolveHost } from "./host-verification.ts";
+import { type ExpectedHost, hostRejection } from "./host-verification.ts";
 import { certificateRejection, type Rejection } from "./rejection.ts";
 
 /** What the other side of a handshake must present. */

@@ -1,10 +1,10 @@
 import { isIP, type Socket } from "node:net";
 import { connect, TLSSocket } from "node:tls";
 import { canonicalHost } from "../../base/certificate-hosts.ts";
+import type { ResolveHost } from "../address-cache.ts";
 import { holdFirstBytes } from "./first-bytes.ts";
 import { HANDSHAKE_MS, TlsHandshake } from "./handshake.ts";
 import { HandshakeQueue } from "./handshake-queue.ts";
-import type { ResolveHost } from "./host-verification.ts";
 import { type PeerRules, peerVerdict } from "./peer-verdict.ts";
 import { CLOSED, type Rejection } from "./rejection.ts";
 import type { AcceptObserver, HandshakeObserver, TlsAcceptor } from "./tls-acceptor.ts";

@@ -121,6 +121,7 @@ const FAULTS: Record<string, Entries | ((fixture: ConfigFixture) => Entries | un
   "config-encoding": (fixture) => void (fixture.encode = (text) => `\ufeff${text}`),
   "data-in-tmp": { dataLogDir: "/tmp/menagerie-doctor-never-made" },
   "purge-off": { "autopurge.purgeInterval": undefined },
+  "own-host-loopback": { "server.1": line("debian") },
   "host-unresolved": { "server.3": line("zk3.invalid") },
   "dynamic-file-outdated": (fixture) => {
     fixture.write("zoo.cfg.dynamic.200000005", textOf(voters(5)));

@@ -32,7 +32,8 @@ export function machineWith(volume: Partial<StatsFs> = {}): HostMachine {
   return {
     ...THIS_MACHINE,
     volume: () => ({ ...largeVolume, ...volume }),
-    resolves: async (host) => !host.endsWith(".invalid"),
+    addressesOf: async (host) =>
+      host.endsWith(".invalid") ? [] : [host === "debian" ? "127.0.1.1" : "192.0.2.1"],
   };
 }
 

@@ -7,6 +7,7 @@ import { loadConfig, loadSettings } from "../../../config/load.ts";
 import { SILENT_LOG } from "../../../server/start-server.ts";
 import { checkStart } from "../../../server/startup/check-start.ts";
 import { ServerFailure } from "../../../server/startup/exit-code.ts";
+import { loopbackProblem } from "../../../server/startup/loopback-name.ts";
 import { type Examination, forEachNamed, runChecks } from "../check.ts";
 import { examineData } from "../data/examine-data.ts";
 import type { HostMachine } from "../machine.ts";
@@ -72,7 +73,7 @@ async function load(
 async function hostFacts(file: string, config: Config, machine: HostMachine): Promise<HostFacts> {
   const servers = config.ensemble.membership?.servers ?? [];
   const hosts = servers.flatMap(({ addresses }) => addresses.map(({ host }) => host));
-  const resolved = await Promise.all(hosts.map((host) => machine.resolves(host)));
+  const resolved = await Promise.all(hosts.map((host) => machine.addressesOf(host)));
   return {
     file,
     config,
@@ -80,6 +81,10 @@ async function hostFacts(file: string, config: Config, machine: HostMachine): Pr
     bytes: await readFile(file),
     settings: loadSettings(file),
     siblings: await readdir(dirname(file)).catch(() => []),
-    unresolvedHosts: hosts.filter((_, at) => !resolved[at]),
+    unresolvedHosts: hosts.filter((_, at) => resolved[at]!.length === 0),
+    loopbackProblem: await loopbackProblem(
+      config,
+      async (host) => resolved[hosts.indexOf(host)] ?? machine.addressesOf(host),
+    ),
   };
 }

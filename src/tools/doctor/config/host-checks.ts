@@ -4,6 +4,7 @@ import { hideSecrets } from "../../../config/hide-secrets.ts";
 import { versionOfFileName } from "../../../config/membership.ts";
 import type { FileSettings } from "../../../config/settings.ts";
 import { sameMembers } from "../../../core/quorum/membership.ts";
+import { LOOPBACK_ADVICE } from "../../../server/startup/loopback-name.ts";
 import type { Check } from "../check.ts";
 import { allowsEveryone, type HostMachine } from "../machine.ts";
 
@@ -16,6 +17,7 @@ export interface HostFacts {
   /** The names in the file's directory. */
   readonly siblings: readonly string[];
   readonly unresolvedHosts: readonly string[];
+  readonly loopbackProblem: string | undefined;
   readonly machine: HostMachine;
 }
 
@@ -57,6 +59,14 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
     meaning: "This server cannot connect to that member, and cannot follow it if it becomes leader.",
     fix: "Correct the name or its DNS record. In Kubernetes, set publishNotReadyAddresses on the service.",
     find: ({ unresolvedHosts }) => unresolvedHosts.map((host) => `${host} has no address.`),
+  },
+  {
+    id: "own-host-loopback",
+    level: "warning",
+    when: "The host of this server's own line resolves only to loopback, and that of another member does not.",
+    meaning: "The other members cannot connect to this server. Debian maps a machine's name to 127.0.1.1.",
+    fix: `${LOOPBACK_ADVICE}.`,
+    find: ({ loopbackProblem }) => loopbackProblem,
   },
   {
     id: "dynamic-file-outdated",
