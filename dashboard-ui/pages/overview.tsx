@@ -133,7 +133,12 @@ function Totals({ members }: { members: readonly MemberStatus[] }) {
 }
 
 /** A member's own view of the ensemble. During a partition these sentences contradict each other. */
-function describeView({ role, leaderId, numbers }: MemberStatus, members: readonly MemberStatus[]): string {
+function describeView(
+  { role, safety, leaderId, numbers }: MemberStatus,
+  members: readonly MemberStatus[],
+): string {
+  if (safety?.state === "halted") return `Halted by server ${safety.server}, not serving clients`;
+  if (safety !== undefined) return "Stays out with its files untouched, not serving clients";
   if (role === "standalone") return "Standalone, without replication";
   if (role === "looking") return "No leader, not serving clients";
   if (role === "read-only") return "No leader, serving reads only";
@@ -148,6 +153,8 @@ function describeView({ role, leaderId, numbers }: MemberStatus, members: readon
   return `${role === "observer" ? "Observes" : "Follows"} ${leader}`;
 }
 
+const SAFETY_STATES = { halted: ["Halted", "bad"], "staying-out": ["Stays out", "bad"] } as const;
+
 interface MemberCardProps {
   member: MemberStatus;
   members: readonly MemberStatus[];
@@ -156,7 +163,7 @@ interface MemberCardProps {
 
 function MemberCard({ member, members, onTransfer }: MemberCardProps) {
   const { name, address, role, reportedRole, problem, disk, numbers } = member;
-  const [label, tone] = ROLES[reportedRole ?? role];
+  const [label, tone] = member.safety ? SAFETY_STATES[member.safety.state] : ROLES[reportedRole ?? role];
   const frame = {
     title: name,
     note: name !== address && address,

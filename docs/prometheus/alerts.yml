@@ -11,12 +11,35 @@ groups:
           description: Start the server. If it has ended by itself, the last line of its log says why.
 
       - alert: MenagerieNoQuorum
-        expr: menagerie_writable == 0
+        expr: menagerie_writable == 0 unless on (job, instance) menagerie_safety_state
         for: 30s
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has no quorum and accepts no writes"
           description: Check that a majority of the servers runs, and that they can reach each other.
+
+      - alert: MenagerieHalted
+        expr: menagerie_safety_state{state="halted"} == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "Server {{ $labels.server }} has halted {{ $labels.instance }} to protect data"
+          description: "{{ $labels.next_step }}"
+
+      - alert: MenagerieServerStaysOut
+        expr: menagerie_safety_state{state="staying-out"} == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "Server {{ $labels.server }} ({{ $labels.instance }}) stays out of the ensemble: {{ $labels.reason }}"
+          description: "{{ $labels.next_step }}"
+
+      - alert: MenagerieDoubtfulTxns
+        expr: set_aside_doubtful > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has set aside txns that may have been acknowledged"
+          description: >-
+            Read the txns with menagerie log --set-aside. Repeat the writes that matter, or return to that history with
+            menagerie recover. Then run menagerie recover --acknowledge. See docs/guides/recovery.md.
 
       - alert: MenagerieFollowerMissing
         expr: synced_followers < quorum_size - 1

@@ -74,6 +74,8 @@ export interface QuorumStatus {
   readonly isJoining?: boolean;
   /** Set while this member is halted or stays out. */
   readonly safety?: SafetyStatus | undefined;
+  /** The sets of txns that it has set aside, that may have been acknowledged, and that wait for an operator. */
+  readonly doubtfulSets?: number;
   readonly zabState: ZabState;
   /** `orst`: counters of the observers' connections. */
   resetObserverStatistics(): void;

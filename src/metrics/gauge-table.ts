@@ -99,7 +99,15 @@ export const BACKUP_GAUGES = {
   },
 } as const satisfies Record<string, GaugeRow>;
 
-export const GAUGES = { ...SERVER_GAUGES, ...QUORUM_GAUGES, ...BACKUP_GAUGES } as const;
+/** Gauges of the files that a member has set aside. */
+export const SET_ASIDE_GAUGES = {
+  set_aside_doubtful: {
+    fedBy: "ensemble",
+    help: "sets of set-aside txns that may have been acknowledged to clients, until `menagerie recover --acknowledge`",
+  },
+} as const satisfies Record<string, GaugeRow>;
+
+export const GAUGES = { ...SERVER_GAUGES, ...QUORUM_GAUGES, ...BACKUP_GAUGES, ...SET_ASIDE_GAUGES } as const;
 
 export type ServerGaugeName = keyof typeof SERVER_GAUGES;
 export type QuorumGaugeName = keyof typeof QUORUM_GAUGES;

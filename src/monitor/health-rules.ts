@@ -1,4 +1,5 @@
 /** The conditions and thresholds by which the doctor, `top`, `migrate` and the dashboard judge running servers. */
+import type { ReportedSafety } from "../admin/safety-report.ts";
 import type { MemberRole, MemberStatus } from "./types.ts";
 
 const GIB = 1024 ** 3;
@@ -8,14 +9,34 @@ export function isServing({ role }: MemberStatus): boolean {
   return ["leader", "follower", "observer", "standalone"].includes(role);
 }
 
-/** Whether the server answers but has no leader. */
-export function isLeaderless({ role }: MemberStatus): boolean {
-  return role === "looking" || role === "read-only";
+/** Whether the server answers but has no leader, although it wants one. */
+export function isLeaderless({ role, safety }: MemberStatus): boolean {
+  return safety === undefined && (role === "looking" || role === "read-only");
 }
 
-/** Whether some servers answer, but none of them has a leader. */
+/** Whether some servers answer, but none of them has a leader, and no halt explains that. */
 export function lacksQuorum(members: readonly MemberStatus[]): boolean {
-  return members.some(isLeaderless) && !members.some(isServing);
+  return (
+    members.some(isLeaderless) && !members.some(isServing) && safetyStates(members, "halted").length === 0
+  );
+}
+
+/** The halts, or the members that stay out. Each server that causes one appears once, with its own report if it has one. */
+export function safetyStates(
+  members: readonly MemberStatus[],
+  state: ReportedSafety["state"],
+): ReportedSafety[] {
+  const byCause = new Map<number, ReportedSafety>();
+  for (const { safety, serverId } of members) {
+    if (safety?.state === state && (!byCause.has(safety.server) || serverId === safety.server))
+      byCause.set(safety.server, safety);
+  }
+  return [...byCause.values()];
+}
+
+/** Whether the server has set aside txns that may have been acknowledged, and waits for an operator. */
+export function hasDoubtfulTxns({ numbers }: MemberStatus): boolean {
+  return (numbers.set_aside_doubtful ?? 0) > 0;
 }
 
 /** The servers without a leader, if others have one. */

@@ -1,3 +1,4 @@
+import { fieldsInSrvr, safetyIn } from "../admin/safety-report.ts";
 import {
   FourLetterWordRejectedError,
   hexOf,
@@ -24,7 +25,7 @@ interface ServerStats {
 const USED = new RegExp(
   "^(znode_count|watch_count|ephemerals_count|approximate_data_size|num_alive_connections|outstanding_requests|" +
     "avg_latency|uptime|synced_followers|quorum_size|digest_mismatches_count|(open|max)_file_descriptor_count|" +
-    "connection_request_count|p99_propagation_latency|(cnt|p50|p95|p99)_(read|update)latency|" +
+    "set_aside_doubtful|connection_request_count|p99_propagation_latency|(cnt|p50|p95|p99)_(read|update)latency|" +
     "(cnt|sum|avg|max)_(fsynctime|snapshottime|jvm_pause_time_ms))$",
 );
 
@@ -40,12 +41,14 @@ export async function readByCommands(member: Member): Promise<Reading> {
   ]);
   const version = typeof monitor.version === "string" ? monitor.version : undefined;
   const numbers = numbersOf(Object.entries(monitor));
-  if (stats === undefined) return { role: "looking", version, numbers };
+  const safety = safetyIn(monitor);
+  if (stats === undefined) return { role: "looking", version, numbers, safety };
   const { server_state, last_processed_zxid, data_dir_size, log_dir_size } = stats.server_stats;
   return {
     role: roleOf(server_state),
     version,
     numbers,
+    safety,
     serverId: config?.server_id,
     leaderId: leader?.leader_id,
     zxid: hexOf(last_processed_zxid),
@@ -69,7 +72,9 @@ export async function readByFourLetterWords(member: Member): Promise<Reading> {
       numbers: {},
     };
   }
-  if (isNotServing(text)) return { role: "looking", numbers: {} };
+  const fields = fieldsInSrvr(text);
+  const safety = safetyIn(fields);
+  if (isNotServing(text)) return { role: "looking", numbers: numbersOf(Object.entries(fields)), safety };
   const srvr = pairsOf(text, ": ");
   if (!srvr.has("Mode"))
     return { role: "unreachable", problem: "the response is not from ZooKeeper", numbers: {} };
@@ -83,7 +88,9 @@ export async function readByFourLetterWords(member: Member): Promise<Reading> {
     zxid: /^0x[0-9a-f]+$/.exec(srvr.get("Zxid") ?? "")?.[0],
     serverId: conf.has("serverId") ? Number(conf.get("serverId")) : undefined,
     dataBytes: totalBytes(Number(conf.get("dataDirSize")), Number(conf.get("dataLogSize"))),
+    safety,
     numbers: numbersOf([
+      ...Object.entries(fields),
       ["znode_count", srvr.get("Node count")],
       ["num_alive_connections", srvr.get("Connections")],
       ["outstanding_requests", srvr.get("Outstanding")],

@@ -1,5 +1,6 @@
 /** What the monitor reports. Times are milliseconds since 1970. Session ids and zxids are hexadecimal, with `0x`. */
 import type { LoadSample } from "../admin/insights.ts";
+import type { ReportedSafety } from "../admin/safety-report.ts";
 import type { ClientTraffic, PathTraffic, SessionTraffic, TrafficUsage } from "../admin/top-traffic.ts";
 
 /** `looking` responds but does not serve. `unknown` has not responded yet, or does not disclose its role. */
@@ -18,6 +19,8 @@ export interface MemberStatus {
   readonly name: string;
   readonly address: string;
   readonly role: MemberRole;
+  /** Set while it is halted or stays out. */
+  readonly safety?: ReportedSafety | undefined;
   /** Why the server could not be queried. */
   readonly problem?: string | undefined;
   /** For an unreachable server: its role according to the other members, if they report it as serving. */
@@ -45,6 +48,8 @@ export interface MemberStatus {
 
 /** Something that an operator should know, and what to do about it. */
 export interface HealthFinding {
+  /** The id of the doctor's check for the same condition, if there is one. */
+  readonly id?: string;
   readonly level: "bad" | "warn" | "info";
   /** Set if this is the state of the whole ensemble, such as "No quorum". */
   readonly status?: string;

@@ -1,5 +1,6 @@
 import type { AdminView } from "../admin-view.ts";
 import { javaDouble } from "../java-number.ts";
+import { safetyFields } from "../safety-report.ts";
 import type { WordReply } from "./word.ts";
 
 /** `mntr`: `zk_<name>TAB<value>`; tools want the version and the state first. */
@@ -14,4 +15,9 @@ export function* mntr(view: AdminView): WordReply {
   for (const { name, value, isDecimal } of view.monitorValues()) {
     yield `zk_${name}\t${isDecimal ? javaDouble(value) : value}\n`;
   }
+}
+
+/** The lines of a member that is halted or stays out. */
+export function mntrSafety(view: AdminView): WordReply {
+  return safetyFields(view.quorum()?.safety).map(([name, value]) => `zk_${name}\t${value}\n`);
 }

@@ -43,7 +43,11 @@ export async function runFourLetterWord(
   const entry = wordNamed(word);
   if (entry === undefined || argument.length < (entry.argumentBytes ?? 0)) return;
   const answer = mustReject(entry, view) ? [notServing(entry)] : await entry.answer(view, argument);
-  await writeInChunks(answer, options.nextTurn, write);
+  await writeInChunks(concatenated(answer, entry.appendix?.(view) ?? []), options.nextTurn, write);
+}
+
+function* concatenated(...parts: readonly WordReply[]): WordReply {
+  for (const part of parts) yield* part;
 }
 
 function wordNamed(word: string): FourLetterWord | undefined {

@@ -1,6 +1,7 @@
 import { zxidToHex } from "../../protocol/zxid.ts";
 import type { AdminView } from "../admin-view.ts";
 import { javaDouble, roundToFourDigits } from "../java-number.ts";
+import { safetyLines } from "../safety-report.ts";
 import { shortConnectionLine } from "./connection-line.ts";
 import type { WordReply } from "./word.ts";
 
@@ -17,6 +18,12 @@ export function* stat(view: AdminView): WordReply {
   for (const connection of view.connections()) yield `${shortConnectionLine(connection)}\n`;
   yield "\n";
   yield* numbers(view);
+}
+
+/** The lines of a member that is halted, stays out or has doubtful txns. Only `srvr` is allowed by default. */
+export function srvrSafety(view: AdminView): WordReply {
+  const quorum = view.quorum();
+  return safetyLines(quorum?.safety, quorum?.doubtfulSets);
 }
 
 function* head(view: AdminView): WordReply {

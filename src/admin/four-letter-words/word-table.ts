@@ -2,8 +2,8 @@ import { zxidToHex } from "../../protocol/zxid.ts";
 import { conf } from "./conf.ts";
 import { fullConnectionLine } from "./connection-line.ts";
 import { dump } from "./dump.ts";
-import { mntr } from "./mntr.ts";
-import { srvr, stat } from "./server-statistics.ts";
+import { mntr, mntrSafety } from "./mntr.ts";
+import { srvr, srvrSafety, stat } from "./server-statistics.ts";
 import { gtmk, stmk } from "./trace-mask.ts";
 import { wchc, wchp, wchs } from "./watches.ts";
 import type { FourLetterWord } from "./word.ts";
@@ -67,7 +67,7 @@ export const FOUR_LETTER_WORDS = {
     },
   },
   /** All [metrics](metrics.md) in a fixed order, each as `zk_NAME`, a tab and the value. */
-  mntr: { whileNotServing: "line", answer: mntr },
+  mntr: { whileNotServing: "line", answer: mntr, appendix: mntrSafety },
   /** `imok`, even without a quorum, so it is not a useful health check. */
   ruok: { whileNotServing: "answers", answer: () => ["imok"] },
   /** Resets latencies, packet counts, counters, summaries and proposal sizes. */
@@ -79,9 +79,9 @@ export const FOUR_LETTER_WORDS = {
     },
   },
   /** Version, latency, packets, connections, zxid, mode and znode count. A leader adds proposal sizes. */
-  srvr: { whileNotServing: "line", answer: srvr },
+  srvr: { whileNotServing: "line", answer: srvr, appendix: srvrSafety },
   /** The output of `srvr`, and a short line for each connection. */
-  stat: { whileNotServing: "line", answer: stat },
+  stat: { whileNotServing: "line", answer: stat, appendix: srvrSafety },
   /** Sets the trace mask to the 8 big-endian bytes that follow the command, and returns it. */
   stmk: { whileNotServing: "answers", argumentBytes: 8, answer: stmk },
   /** The paths that each session watches, excluding child watches. */

@@ -12,6 +12,8 @@ export interface FourLetterWord {
   readonly whileNotServing: "line" | "bare" | "answers";
   /** Bytes that belong to the word and follow it (only `stmk`: 8). */
   readonly argumentBytes?: number;
+  /** Lines that follow the response, whether the server is serving or not. */
+  appendix?(view: AdminView): WordReply;
   /** Builds the response. `argument` has exactly {@link argumentBytes} bytes. */
   answer(view: AdminView, argument: Uint8Array): WordReply | Promise<WordReply>;
 }

@@ -1,4 +1,5 @@
 import type { AdminView } from "../admin-view.ts";
+import { safetyFields, safetyText } from "../safety-report.ts";
 import type { JsonFields } from "./json.ts";
 
 type HealthCheck = (view: AdminView) => { readonly status: number; readonly body: JsonFields };
@@ -8,9 +9,10 @@ export const HEALTH_CHECKS: Readonly<Record<string, HealthCheck>> = {
   // A server without a quorum is alive, because restarting it would not help.
   "/health/live": () => ({ status: 200, body: { live: true } }),
   "/health/ready": (view) => {
-    const reason = whyNotReady(view);
+    const safety = view.quorum()?.safety;
+    const reason = safety === undefined ? whyNotReady(view) : safetyText(safety);
     if (reason === undefined) return { status: 200, body: { ready: true, state: view.serverState() } };
-    return { status: 503, body: { ready: false, reason } };
+    return { status: 503, body: { ready: false, reason, ...Object.fromEntries(safetyFields(safety)) } };
   },
 };
 

@@ -25,11 +25,11 @@ export function ensembleStatus({
     await Promise.all((await ensemble.monitors()).map((monitor) => monitor.refresh()));
     const { members, findings } = await ensemble.overview();
     const isHealthy = members.every(({ role }) => SERVING.includes(role));
-    const rows = members.map(({ address, serverId, role, zxid, numbers, version }) =>
+    const rows = members.map(({ address, serverId, role, safety, zxid, numbers, version }) =>
       [
         address,
         serverId,
-        role,
+        safety?.state ?? role,
         zxid,
         znodeCountOf(numbers),
         numbers.num_alive_connections,

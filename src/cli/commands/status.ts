@@ -1,5 +1,7 @@
 import { NOT_SERVING } from "../../admin/not-serving.ts";
+import { fieldsInSrvr, NEXT_STEPS, safetyIn, safetyText } from "../../admin/safety-report.ts";
 import { ConfigError } from "../../config/config-error.ts";
+import { printable } from "../../tools/printable.ts";
 import { queryOverTls, sendFourLetterWord } from "../../transport/four-letter-client.ts";
 import { type ClientPortAddress, locateClientPort } from "../client-port.ts";
 import { isZooKeeper, pidFileOf, readPid } from "../pid-file.ts";
@@ -30,12 +32,14 @@ export const status: ServerVerb = async ({ environment, output }) => {
     return undefined;
   });
   const mode = answer?.split("\n").find((line) => line.startsWith("Mode: "));
-  if (mode !== undefined) {
-    output.out(`${mode}\n`);
-    return 0;
-  }
-  output.out(`${await explain(answer, found, environment)}\n`);
-  return 1;
+  const fields = fieldsInSrvr(answer ?? "");
+  const safety = safetyIn(fields);
+  if (mode !== undefined) output.out(`${mode}\n`);
+  if (safety !== undefined) output.out(`${printable(safetyText(safety))}\n`);
+  else if (mode === undefined) output.out(`${await explain(answer, found, environment)}\n`);
+  if ("set_aside_doubtful" in fields)
+    output.out(`It has set aside txns that may have been acknowledged. ${NEXT_STEPS.doubtful}\n`);
+  return mode === undefined ? 1 : 0;
 };
 
 /** The server's response to `srvr`. Rejects when there is none. */

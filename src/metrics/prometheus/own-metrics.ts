@@ -29,6 +29,8 @@ export interface OwnReadings {
   readonly serverId: number;
   /** The role in which the server answers clients, or null while it does not. */
   readonly role: string | null;
+  /** Set while the member is halted or stays out. */
+  readonly safety?: Labels | undefined;
   /** Null while the server has no current tree. */
   readonly highSequenceCounter: number | null;
   /** Undefined on a standalone server. */
@@ -54,6 +56,12 @@ export function ownMetrics(readings: OwnReadings): ExportedMetric[] {
       help: "1 while the server accepts writes, 0 while it has no quorum",
       type: "gauge",
       samples: [{ value: role === null || role === "read-only" ? 0 : 1 }],
+    },
+    {
+      name: "menagerie_safety_state",
+      help: "1 while the member is halted or stays out, and absent otherwise (labels: state, reason, server, next_step)",
+      type: "gauge",
+      samples: readings.safety === undefined ? [] : [{ labels: readings.safety, value: 1 }],
     },
     {
       name: "menagerie_high_sequence_counter",

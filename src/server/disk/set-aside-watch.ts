@@ -1,3 +1,4 @@
+import { NEXT_STEPS } from "../../admin/safety-report.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { pathIn, snapshotNames } from "../../storage/directory/file-names.ts";
 import { listSets, type ServerFiles, SetAside } from "../../storage/set-aside/set-aside.ts";
@@ -141,8 +142,7 @@ export class SetAsideWatch {
     this.#ports.log.error(
       { files: `${name}.*` },
       `this server has set aside txns that the ensemble lacks and that may have been acknowledged to clients.${range} ` +
-        "Read them with `menagerie log --set-aside`. Then return to them or run `menagerie recover --acknowledge`. " +
-        "See docs/guides/recovery.md",
+        NEXT_STEPS.doubtful,
     );
     return { name, after, last };
   }

@@ -32,6 +32,7 @@ export function connectMemberClients(context: ServerContext, options: MemberClie
     wantedRole: context.config.joining?.own.peerType,
     clientAddress: clients.port === null ? null : { host: clients.address ?? "0.0.0.0", port: clients.port },
     traffic: (link) => links.traffic(link),
+    doubtfulSets: () => context.storage.setAside.doubtful.length,
   });
   return createClientServices({
     ...context,

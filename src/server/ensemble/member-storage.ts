@@ -54,6 +54,7 @@ export function connectMemberStorage(context: DiskContext, options: MemberStorag
     createWorker: (log, policy) => createLogWorker(context, { log, policy }, snapshots, persisted),
   });
   const durable = createDurableQueue(context, options, storageManager);
+  context.metrics.registry.registerGauges({ set_aside_doubtful: () => storage.setAside.doubtful.length });
   const { oraclePath } = context.config.ensemble;
   const oracle = oraclePath === null ? undefined : new OracleFile(oraclePath, ports.disk, ports.log);
   return {

@@ -30,6 +30,7 @@ export interface MemberViewDeps {
   /** The role that a server with `member.seeds` wants. */
   readonly wantedRole?: ServerSpec["peerType"] | undefined;
   readonly traffic: (link: LinkId) => LinkTraffic;
+  readonly doubtfulSets?: () => number;
 }
 
 /** The ensemble's state, as four-letter words and the AdminServer show it. */
@@ -130,6 +131,10 @@ export class MemberView implements QuorumStatus {
     const { peer, wantedRole } = this.#deps;
     if (wantedRole === undefined) return false;
     return !this.isVoting && memberOf(peer.view.committed, peer.sid)?.peerType !== wantedRole;
+  }
+
+  get doubtfulSets(): number {
+    return this.#deps.doubtfulSets?.() ?? 0;
   }
 
   get safety(): SafetyStatus | undefined {

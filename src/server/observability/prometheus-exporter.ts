@@ -1,12 +1,14 @@
 import type { AdminView } from "../../admin/admin-view.ts";
 import { ADMIN_LIMITS_DEFAULT } from "../../admin/http/limits.ts";
 import { createMetricsPage } from "../../admin/http/metrics-page.ts";
+import { NEXT_STEPS } from "../../admin/safety-report.ts";
 import { TOP_ENTRIES_MAX } from "../../admin/top-traffic.ts";
 import { performance } from "../../base/real-time.ts";
 import { Summary } from "../../base/summary.ts";
 import { MENAGERIE_VERSION } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
 import { type MetricsPorts, metricsPorts } from "../../config/metrics-ports.ts";
+import { SET_ASIDE_GAUGES } from "../../metrics/gauge-table.ts";
 import type { MetricsRegistry } from "../../metrics/metrics-registry.ts";
 import { apacheMetric } from "../../metrics/prometheus/apache-metrics.ts";
 import type { OversizeMetrics } from "../../metrics/prometheus/oversize-metrics.ts";
@@ -37,7 +39,7 @@ export interface ExportedServer {
   readonly system: StoragePorts &
     Pick<GaugeSources, "fileDescriptors"> & { readonly oversizeMetrics?: OversizeMetrics };
   readonly registry: MetricsRegistry;
-  readonly view: Pick<AdminView, "isServing" | "serverState">;
+  readonly view: Pick<AdminView, "isServing" | "serverState" | "quorum">;
   readonly traffic: TrafficMeter;
   readonly highSequenceCounter: () => number;
   readonly holds?: OwnReadings["holds"];
@@ -121,9 +123,16 @@ export class PrometheusExporter {
     const isServing = view.isServing();
     for (const family of registry.families()) {
       // Without a quorum there is no current tree, and a `znode_count` of an empty one would look like lost data.
-      if (isServing || family.type !== "gauge") yield apacheMetric(family);
+      if (isServing || family.type !== "gauge" || family.name in SET_ASIDE_GAUGES) yield apacheMetric(family);
     }
+    const safety = view.quorum()?.safety;
     yield* ownMetrics({
+      safety: safety && {
+        state: safety.state,
+        reason: safety.reason,
+        server: safety.server,
+        next_step: NEXT_STEPS[safety.state],
+      },
       version: MENAGERIE_VERSION,
       serverId: config.files.serverId,
       role: isServing ? view.serverState() : null,

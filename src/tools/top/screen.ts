@@ -35,7 +35,7 @@ type Columns<Row> = Readonly<Record<string, (row: Row) => string | number | unde
 const SERVER_COLUMNS: Columns<MemberStatus> = {
   ID: (server) => server.serverId,
   SERVER: (server) => server.name,
-  ROLE: (server) => server.role,
+  ROLE: (server) => server.safety?.state ?? server.role,
   CONNS: ({ numbers }) => numbers.num_alive_connections,
   QUEUED: ({ numbers }) => numbers.outstanding_requests,
   "AVG MS": ({ numbers }) => numbers.avg_latency && Math.round(numbers.avg_latency * 10) / 10,
@@ -74,6 +74,14 @@ function trafficLines({ traffic }: TopSample, view: View): Line[] {
   ];
 }
 
+/** The advice for the worst finding, if it is critical. There is no room for more. */
+function adviceLines({ findings: [worst] }: TopSample, { columns }: View): Line[] {
+  if (worst?.level !== "bad") return [];
+  const lines =
+    worst.advice.match(new RegExp(`\\S.{0,${Math.max(columns - 1, 0)}}(?=\\s|$)|\\S+`, "g")) ?? [];
+  return lines.map((text) => ({ text }));
+}
+
 function clipped(name: string): string {
   return name.length <= NAME_CHARS_MAX ? name : `${name.slice(0, NAME_CHARS_MAX - 3)}...`;
 }
@@ -84,6 +92,7 @@ export function screenOf(sample: TopSample, view: View): Line[] {
   const head: Line[] = [
     { text: summaryOf(sample) },
     ...findings.map(({ title }): Line => ({ text: title, style: "alert" })),
+    ...adviceLines(sample, view),
     { text: "" },
     ...table(SERVER_COLUMNS, members, view.columns),
     { text: "" },

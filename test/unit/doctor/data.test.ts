@@ -71,6 +71,7 @@ const IN_FILES: Faults = {
     utimesSync(fixture.write("snapshot.9.tmp", "ZKSN").path("snapshot.9.tmp"), 1, 1),
   "install-unfinished": (fixture) =>
     renameSync(fixture.snapshot().path("snapshot.9"), fixture.path("install.snapshot.9")),
+  "doubtful-txns-kept": (fixture) => fixture.write("dropped.20260101T000000000Z.doubtful", ""),
   "damaged-files-kept": (fixture) => fixture.write("damaged.20260101T000000Z.log.1", "x"),
   "replaced-files-kept": (fixture) => fixture.write("replaced.20260101T000000Z.log.1", "x"),
   "snapshots-piling-up": (fixture) =>

@@ -1,7 +1,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { safetyLines } from "../../../src/admin/safety-report.ts";
 import { type ConnectOptions, connectLazily } from "../../../src/client/index.ts";
+import type { SafetyStatus } from "../../../src/core/zab/lineage/safety-status.ts";
 import type { Member } from "../../../src/monitor/member.ts";
 import { memberAt } from "../../../src/monitor/remote-member.ts";
 import {
@@ -236,10 +238,24 @@ function edited(role: string, values: Record<string, string | number>): () => Pr
   };
 }
 
+const SAFETY = { reason: "other-ensemble", server: 2, detail: "the data differs" } as const;
+
+/** Members whose `srvr` reports a safety status. The scenario tests cause real ones. */
+function reporting(members: Member[], safety: SafetyStatus): Member[] {
+  return members.map((member) => ({
+    ...member,
+    word: async (word) => (await member.word(word)) + safetyLines(safety).join(""),
+  }));
+}
+
 const APACHE = { "Zookeeper version": "3.9.4-0123abc, built on 2025-08-19 19:55 UTC" };
 
 /** These faults need another release, a bug, hours of load or a broken machine. */
 const EDITED: Faults = {
+  "ensemble-halted": () => examine(reporting(running(lost), { ...SAFETY, state: "halted" })),
+  "server-stays-out": () =>
+    examine([leaderOf(healthy), ...reporting(running(lost), { ...SAFETY, state: "staying-out" })]),
+  "doubtful-txns": edited("follower", { zk_set_aside_doubtful: 1 }),
   "follower-without-vote": edited("leader", { zk_synced_non_voting_followers: 1 }),
   "releases-differ": edited("follower", APACHE),
   "server-behind": edited("follower", { Zxid: "0x1" }),

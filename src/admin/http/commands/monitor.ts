@@ -1,4 +1,5 @@
 import type { AdminView } from "../../admin-view.ts";
+import { safetyFields } from "../../safety-report.ts";
 import type { AdminCommand } from "../command.ts";
 import { Decimal, type JsonValue } from "../json.ts";
 
@@ -18,6 +19,7 @@ function* monitorFields(view: AdminView): Iterable<readonly [string, JsonValue]>
   if (quorum !== null) {
     yield ["peer_state", quorum.peerState];
     if (quorum.observerMasterId !== null) yield ["observer_master_id", quorum.observerMasterId];
+    yield* safetyFields(quorum.safety);
   }
   for (const { name, value, isDecimal } of view.monitorValues())
     yield [name, isDecimal ? new Decimal(value) : value];

@@ -1,4 +1,5 @@
 import type { StatsFs } from "node:fs";
+import { CONDITIONS } from "../../../monitor/conditions.ts";
 import { isNearlyFull } from "../../../monitor/health-rules.ts";
 import {
   installNames,
@@ -9,6 +10,7 @@ import {
   pathIn,
   snapshotNames,
 } from "../../../storage/directory/file-names.ts";
+import { setsIn } from "../../../storage/set-aside/set-names.ts";
 import type { Check } from "../check.ts";
 import { allowsEveryone } from "../machine.ts";
 import { HOUR_MS, MIB, mebibytes } from "../units.ts";
@@ -20,8 +22,7 @@ const ON_NETWORK: Readonly<Record<number, string>> = { 26985: "NFS", 4283649346:
 const OVERLAY = 0x794c7630;
 
 /** What to do about a disk that fills up. */
-export const MAKE_ROOM =
-  "Run menagerie purge, set autopurge.purgeInterval, or enlarge the disk. Never delete logs by hand.";
+export const MAKE_ROOM = CONDITIONS["server-disk-nearly-full"].fix;
 
 /** The checks of names, permissions and file systems. */
 export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
@@ -159,6 +160,16 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     fix: "Start Menagerie once before you copy this directory or start Apache on it.",
     find: ({ entries }) =>
       installNames(entries.map(({ name }) => name)).map(({ name }) => `${name} is waiting.`),
+  },
+  {
+    ...CONDITIONS["doubtful-txns"],
+    id: "doubtful-txns-kept",
+    level: "error",
+    when: "The directory holds set-aside txns that may have been acknowledged, and no operator has acknowledged that.",
+    find: ({ entries }) =>
+      setsIn(entries.map(({ name }) => name)).map(
+        ({ name, state }) => state === "doubtful" && `${name} holds txns that may have been acknowledged.`,
+      ),
   },
   {
     id: "damaged-files-kept",

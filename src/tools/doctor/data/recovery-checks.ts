@@ -1,12 +1,9 @@
+import { RESYNC } from "../../../monitor/conditions.ts";
 import { counterOf, EPOCH_MAX, epochOf, zxidText } from "../../../protocol/zxid.ts";
 import { LOG_HEADER_BYTES } from "../../../storage/log/log-format.ts";
 import type { Check } from "../check.ts";
 import type { DataFacts } from "./data-facts.ts";
 
-/** How to replace the data of one member with that of the leader. */
-export const RESYNC =
-  "Stop this member, and compare it with the others by menagerie recover. Use its --discard only while the others " +
-  "serve without this one; see docs/guides/recovery.md.";
 const REPAIR =
   "Do not delete or cut files. Start all members: a Menagerie member repairs this from its peers. If it stays " +
   "damaged, or is standalone or Apache's, run menagerie recover; see docs/guides/recovery.md.";

@@ -1,10 +1,14 @@
+import { type ReportedSafety, safetyDetail, safetyTitle } from "../../../admin/safety-report.ts";
+import { condition, RESYNC } from "../../../monitor/conditions.ts";
 import {
   conflictingLeaders,
+  hasDoubtfulTxns,
   isBehind,
   isLeaderless,
   isServing,
   lacksQuorum,
   notJoined,
+  safetyStates,
   standaloneAmong,
   votersInSyncIfFewer,
 } from "../../../monitor/health-rules.ts";
@@ -13,7 +17,6 @@ import type { MemberRole, MemberStatus } from "../../../monitor/types.ts";
 import type { Check } from "../check.ts";
 import { voterCount, votingText } from "../config/membership-checks.ts";
 import type { OptionValues } from "../config/option-values.ts";
-import { RESYNC } from "../data/recovery-checks.ts";
 import type { ServerFacts } from "./server-checks.ts";
 
 type Servers = readonly ServerFacts[];
@@ -31,31 +34,43 @@ const FEATURES: Readonly<Record<string, (options: OptionValues) => number | bool
 /** The checks of roles, and those that compare servers with each other. */
 export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
   {
-    id: "server-unreachable",
+    ...condition("ensemble-halted"),
+    level: "error",
+    when: "A member reports a safety halt.",
+    find: (servers) => safetyStates(servers, "halted").map(safetyProblem),
+  },
+  {
+    ...condition("server-stays-out"),
+    level: "error",
+    when: "A member refuses to join because of its data.",
+    find: (servers) => safetyStates(servers, "staying-out").map(safetyProblem),
+  },
+  {
+    ...condition("doubtful-txns"),
+    level: "error",
+    when: "A member has set aside txns that may have been acknowledged, and no operator has acknowledged that.",
+    find: (servers) =>
+      servers
+        .filter(hasDoubtfulTxns)
+        .map(({ name }) => `${name} has set aside txns that may have been acknowledged.`),
+  },
+  {
+    ...condition("server-unreachable"),
     level: "error",
     when: "A server does not answer as ZooKeeper does.",
-    meaning: "It is down or hangs, the address is not its client port, or the port needs TLS.",
-    fix: "Run the doctor on its zoo.cfg, and start it. For a TLS port, use --client-configuration.",
     find: (servers) =>
       withRole(servers, "unreachable", "unknown").map(({ name, problem }) => `${name}: ${problem}.`),
   },
   {
-    id: "no-quorum",
+    ...condition("no-quorum"),
     level: "error",
     when: "Servers answer, but none of them has a leader.",
-    meaning: "No client of these servers can write or open a session.",
-    fix:
-      "Start the members that are down, and check the quorum and election ports between all of them. " +
-      "If they stop for safety, or a majority is lost permanently, run menagerie recover.",
     find: (servers) => lacksQuorum(servers) && servers.filter(isLeaderless).map(roleText),
   },
   {
-    id: "server-not-joined",
+    ...condition("server-not-joined"),
     level: "error",
     when: "A server runs without a leader while others have one.",
-    meaning:
-      "It serves no clients, although it answers ruok. It may be cut off, syncing, or repairing its data.",
-    fix: "Read its log. Check its quorum and election ports, and that initLimit is long enough for a snapshot.",
     find: (servers) => withRole(notJoined(servers), "looking").map(roleText),
   },
   {
@@ -67,31 +82,21 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     find: (servers) => withRole(servers, "read-only").map(roleText),
   },
   {
-    id: "several-leaders",
+    ...condition("several-leaders"),
     level: "error",
     when: "Several servers lead in both readings.",
-    meaning: "If this lasts longer than syncLimit, they are separate ensembles with separate data.",
-    fix:
-      "Compare their server lines. Stop the clients and save both trees before you merge the servers " +
-      "with menagerie recover.",
     find: (servers) => conflictingLeaders(servers, ({ before }) => before.role).map(roleText),
   },
   {
-    id: "standalone-among-members",
+    ...condition("standalone-among-members"),
     level: "error",
     when: "One of several servers is standalone.",
-    meaning: "It replicates nothing. Clients with this list of servers see different trees.",
-    fix:
-      "If it is meant to be alone, examine it alone. If the others are an ensemble with the right data, back this " +
-      "server up, stop it, give it the ensemble's server lines, and empty it by menagerie recover with --discard.",
     find: (servers) => standaloneAmong(servers).map(roleText),
   },
   {
-    id: "voters-missing",
+    ...condition("voters-missing"),
     level: "warning",
     when: "The leader has fewer followers in sync than the membership has.",
-    meaning: "The ensemble survives fewer failures than planned, and perhaps none.",
-    fix: "Bring the missing voters back before you restart any other.",
     find: (servers) =>
       withRole(servers, "leader").map((leader) => {
         const { numbers, membership } = leader;
@@ -168,11 +173,9 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     find: (servers) => differences(servers, releaseOf),
   },
   {
-    id: "server-behind",
+    ...condition("server-behind"),
     level: "warning",
     when: "In the second reading, a member has not reached the leader's zxid of the first.",
-    meaning: "Its clients read old data and get their watch events late.",
-    fix: "Check its disk, its CPU and its network to the leader.",
     find: (servers) =>
       withRole(servers, "leader").flatMap((leader) =>
         servers.map(
@@ -234,6 +237,10 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
 
 function withRole(servers: Servers, ...roles: readonly MemberRole[]): Servers {
   return servers.filter(({ role }) => roles.includes(role));
+}
+
+function safetyProblem(safety: ReportedSafety): string {
+  return `${safetyTitle(safety)}. ${safetyDetail(safety)}`;
 }
 
 function roleText({ name, role }: MemberStatus): string {

@@ -1,4 +1,5 @@
 import { WARNING_FULLNESS } from "../../../core/memory/memory-guard.ts";
+import { condition } from "../../../monitor/conditions.ts";
 import {
   hasDigestMismatch,
   hasRequestBacklog,
@@ -9,8 +10,6 @@ import {
 import { isApache, releaseOf, type ServerReport } from "../../../monitor/server-state.ts";
 import { COUNTER_MAX } from "../../../protocol/zxid.ts";
 import type { Check } from "../check.ts";
-import { MAKE_ROOM } from "../data/directory-checks.ts";
-import { RESYNC } from "../data/recovery-checks.ts";
 import { MIB, mebibytes } from "../units.ts";
 import type { ServerDetails } from "./read-server.ts";
 
@@ -24,12 +23,9 @@ export interface ServerFacts extends ServerDetails {
 /** The checks of one server that is serving. */
 export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
   {
-    id: "digest-mismatch",
+    ...condition("digest-mismatch"),
     level: "error",
     when: "A server has counted a digest mismatch since its start.",
-    meaning:
-      "Its tree differs from the leader's. If all followers report this, the leader is the one that is wrong.",
-    fix: `If several members report this, back up each and compare the trees first. For the wrong member: ${RESYNC}`,
     find: (server) =>
       hasDigestMismatch(server) && `digest_mismatches_count is ${server.numbers.digest_mismatches_count}.`,
   },
@@ -73,22 +69,18 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
       `Its zxid is ${server.zxid}.`,
   },
   {
-    id: "server-disk-nearly-full",
+    ...condition("server-disk-nearly-full"),
     level: "warning",
     when: "Menagerie's AdminServer reports less than 10 % and less than 10 GiB of free space.",
-    meaning: "A server stops when it cannot write its log.",
-    fix: MAKE_ROOM,
     find: ({ disk }) =>
       disk !== undefined &&
       isNearlyFull(disk.freeBytes, disk.totalBytes) &&
       `Its disk has ${mebibytes(disk.freeBytes)} free.`,
   },
   {
-    id: "descriptors-nearly-used",
+    ...condition("descriptors-nearly-used"),
     level: "warning",
     when: "A server uses over 85 % of its file descriptors.",
-    meaning: "At the limit it can neither accept a client nor open its next log.",
-    fix: "Raise the limit (ulimit -n, or LimitNOFILE), or find the leaking client with menagerie top.",
     find: (server) =>
       isShortOfDescriptors(server) &&
       `It uses ${server.numbers.open_file_descriptor_count} of ${server.numbers.max_file_descriptor_count} descriptors.`,
@@ -135,21 +127,17 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     find: ({ environment }) => environment.get("user.name") === "root" && "Its user is root.",
   },
   {
-    id: "requests-queued",
+    ...condition("requests-queued"),
     level: "warning",
     when: "At least 500 requests are waiting in both readings.",
-    meaning: "Requests arrive faster than the server answers them.",
-    fix: "Find the busiest clients with menagerie top, and check the disks of the voters.",
     find: (server) =>
       [server, server.before].every(hasRequestBacklog) &&
       `${server.numbers.outstanding_requests} requests are waiting.`,
   },
   {
-    id: "fsync-slow",
+    ...condition("fsync-slow"),
     level: "warning",
     when: "Syncs of the log take over 100 ms on average.",
-    meaning: "Every write waits for the disks of a quorum. Longer stalls cause elections.",
-    fix: "Give dataLogDir a device of its own, and check the I/O limits of its volume.",
     find: slow("fsynctime", 100, "A sync"),
   },
   {
@@ -169,11 +157,9 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     find: slow("readlatency", 200, "A read"),
   },
   {
-    id: "pause-longer-than-session",
+    ...condition("pause-longer-than-session"),
     level: "warning",
     when: "Since its start, a server with jvm.pause.monitor has paused for longer than minSessionTimeout.",
-    meaning: "Such a pause can expire sessions and drop the server from the quorum.",
-    fix: "Check its heap, swapping, CPU limits and snapshots of its virtual machine.",
     find: ({ numbers: { max_jvm_pause_time_ms: ms = 0 }, options: { sessions } }) =>
       sessions.timeoutMinMs > 0 && ms > sessions.timeoutMinMs && `It has paused for ${ms} ms.`,
   },
@@ -223,11 +209,9 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     find: rising("connection_rejected"),
   },
   {
-    id: "reconnect-storm",
+    ...condition("reconnect-storm"),
     level: "warning",
     when: "Over 20 clients per second connected between the readings.",
-    meaning: "Clients reconnect in a loop, or open a session for each operation.",
-    fix: "Find them with menagerie top. connection_throttle_tokens protects the server meanwhile.",
     find: rising("connection_request_count", STORM_PER_S),
   },
   {

@@ -1,0 +1,77 @@
+// How every interface reports a halt, a member that stays out, and doubtful txns (decision 44).
+import type { SafetyStatus } from "../core/zab/lineage/safety-status.ts";
+
+type SafetyState = SafetyStatus["state"];
+
+/** The least destructive next step in each state. No step changes a file before the operator has compared the data. */
+export const NEXT_STEPS: Readonly<Record<SafetyState | "doubtful", string>> = {
+  halted:
+    "Delete no files. Compare the members with menagerie recover, and keep the history that loses least. To serve " +
+    "meanwhile without the missing txns, stop the server that causes the halt. See docs/guides/recovery.md.",
+  "staying-out":
+    "Delete no files. Check dataDir, dataLogDir, myid and the server lines of all members, because the serving ones " +
+    "may be the wrong ones. If all are right, compare the members with menagerie recover. See docs/guides/recovery.md.",
+  doubtful:
+    "Read the txns with menagerie log --set-aside. Repeat the writes that matter, or return to that history with " +
+    "menagerie recover. Then run menagerie recover --acknowledge. See docs/guides/recovery.md.",
+};
+
+/** A safety status as another process reports it. A later release may have further reasons. */
+export type ReportedSafety = Omit<SafetyStatus, "reason"> & { readonly reason: string };
+
+/** Names the state and the server that causes it, in a sentence without its full stop. */
+export function safetyTitle({ state, server }: ReportedSafety): string {
+  return state === "halted"
+    ? `Server ${server} has halted the ensemble to protect data`
+    : `Server ${server} stays out of the ensemble to protect its data`;
+}
+
+/** The evidence, as a sentence. */
+export function safetyDetail({ detail }: ReportedSafety): string {
+  return detail.replace(/^./, (first) => first.toUpperCase()).replace(/(?<=[^.])$/, ".");
+}
+
+/** The state, its evidence and the next step. */
+export function safetyText(safety: ReportedSafety): string {
+  return `${safetyTitle(safety)}. ${safetyDetail(safety)} ${NEXT_STEPS[safety.state]}`;
+}
+
+/** The fields that `mntr`, `/commands/monitor` and `/health/ready` have while a member is in such a state. */
+export function safetyFields(safety: SafetyStatus | undefined): [name: string, value: string | number][] {
+  if (safety === undefined) return [];
+  return Object.entries({
+    safety_state: safety.state,
+    safety_reason: safety.reason,
+    safety_server: safety.server,
+    safety_detail: safety.detail.replace(/\s+/g, " "),
+    safety_next_step: NEXT_STEPS[safety.state],
+  });
+}
+
+/** The lines that `srvr` adds, such as `Safety state: halted`. A healthy member adds none. */
+export function safetyLines(safety: SafetyStatus | undefined, doubtfulSets = 0): string[] {
+  return [
+    ...safetyFields(safety),
+    ...(doubtfulSets > 0 ? [["set_aside_doubtful", doubtfulSets] as const] : []),
+  ].map(([name, value]) => `${name[0]!.toUpperCase()}${name.slice(1).replaceAll("_", " ")}: ${value}\n`);
+}
+
+/** Reads the lines of {@link safetyLines} back into fields. */
+export function fieldsInSrvr(text: string): Record<string, string> {
+  const lines = [...text.matchAll(/^((?:Safety|Set aside) [a-z ]+): (.*)$/gm)];
+  return Object.fromEntries(
+    lines.map(([, label, value]) => [label!.toLowerCase().replaceAll(" ", "_"), value!]),
+  );
+}
+
+/** Reads the fields of {@link safetyFields}. */
+export function safetyIn(fields: Readonly<Record<string, unknown>>): ReportedSafety | undefined {
+  const {
+    safety_state: state,
+    safety_reason: reason,
+    safety_server: server,
+    safety_detail: detail = "",
+  } = fields;
+  if (state !== "halted" && state !== "staying-out") return undefined;
+  return { state, reason: String(reason), server: Number(server), detail: String(detail) };
+}
