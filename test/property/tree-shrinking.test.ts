@@ -68,8 +68,31 @@ it.each([1, 2])("a store follows its model while it grows and shrinks, and ends 
   expect(store.index.bytes).toBeLessThanOrEqual(16 * 1024);
 });
 
+it.each([1, 2])("a few scattered survivors keep their numbers but not their chunks (seed %i)", (seed) => {
+  const rng = createPrng(seed);
+  const store = new NumberedStore(seed);
+  let living: number[] = [];
+  for (let wave = 0, next = 0; wave < 3; wave++) {
+    for (let left = 8 * CHUNK_ROWS; left > 0; left--) {
+      store.add(next);
+      living.push(next++);
+    }
+    for (const keptOneIn of [3, 5]) {
+      living = living.filter((n) => rng.below(keptOneIn) === 0 || store.remove(n));
+      const rows = living.map((n) => store.lookup(`/${n}`));
+      while (store.rows.isSparse) store.rows.pack();
+      store.expectExactly(living);
+      expect(living.map((n) => store.lookup(`/${n}`)).join()).toBe(rows.join());
+      let inUse = 0;
+      for (let row = 0; row < 12 * CHUNK_ROWS; row++) if (store.rows.isInUse(row)) inUse++;
+      expect(inUse).toBe(living.length + 1);
+      expect(store.rows.bytes).toBeLessThan(1.2 * store.rows.bytesUsed + 2 * CHUNK_ROWS * (44 + 64));
+    }
+  }
+});
+
 it("a table keeps one empty chunk, and never releases it while it is in use again", () => {
-  const table = new RowTable(0, 1);
+  const table = new RowTable(0, 1, 0);
   const rows = Array.from({ length: FIRST_CHUNK_ROWS }, () => table.allocate());
   table.free(table.allocate());
   const spare = table.ints[1];

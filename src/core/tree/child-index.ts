@@ -9,8 +9,8 @@ const SLOTS = 2048;
 /** The load factor at which a segment is split or enlarged, to keep probe sequences short. */
 const LOAD_MAX = 0.75;
 /** A segment is halved below this load factor, until it has {@link SLOTS_MIN} slots. */
-const LOAD_MIN = 0.125;
-const SLOTS_MIN = 64;
+const LOAD_MIN = 0.25;
+const SLOTS_MIN = 16;
 /** The number of low hash bits that select a slot within a segment. The bits above them index the directory. */
 const SLOT_BITS = 11;
 const DEPTH_MAX = 32 - SLOT_BITS;

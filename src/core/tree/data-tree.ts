@@ -7,6 +7,7 @@ import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { TreeMemory } from "../memory/memory-budget.ts";
 import { AclCache } from "./acl-cache.ts";
 import { TxnApplier } from "./apply-txn.ts";
+import { Compaction } from "./compaction.ts";
 import { DigestTracker } from "./digest-tracker.ts";
 import { INDEX_ENTRY_BYTES, SET_ENTRIES_MAX } from "./memory-costs.ts";
 import { OwnerRules } from "./owner.ts";
@@ -42,6 +43,7 @@ export class DataTree extends ZnodeReader {
   readonly digests: DigestTracker;
   /** Fills the tree from a snapshot. */
   readonly loader: TreeLoader;
+  readonly compaction: Compaction;
   readonly #owners: OwnerIndex;
   readonly #changes: TreeChanges;
   readonly #applier: TxnApplier;
@@ -50,6 +52,7 @@ export class DataTree extends ZnodeReader {
     const ownerRules = new OwnerRules(options);
     super(new ZnodeStore(options.hashSeed), new AclCache(), ownerRules);
     const { store, acls } = this;
+    this.compaction = new Compaction(store.rows, store.arena);
     this.#owners = new OwnerIndex(ownerRules);
     this.digests = new DigestTracker(options);
     this.quota = new QuotaRegistry(store, options);

@@ -1,5 +1,5 @@
 import { invariant } from "../../base/invariant.ts";
-import { CHUNK_BITS, CHUNK_MASK, RowTable } from "./row-table.ts";
+import { CHUNK_BITS, RowTable } from "./row-table.ts";
 import { NO_NODE, type NodeRef } from "./tree-types.ts";
 
 /** Fields that need more than 32 bits. Those from `mzxid` on are in the extension. */
@@ -45,6 +45,8 @@ const EXTENSION_INTS = 10;
 /** The last int of a row. If it is negative, its complement is the extension. Otherwise it holds packed fields. */
 const REST = 6;
 const FREE = -2;
+/** Packing a chunk takes up to a tenth of a millisecond. */
+const PACKS_PER_STEP = 4;
 
 /**
  * How the ints of the extension are packed while there is none: a field is `((rest >> SHIFT) & MASK) + EMPTY`. The data
@@ -77,8 +79,8 @@ export class RowStat {
  * saves a fifth of a server's memory for a large tree of small znodes (docs/internals/decisions/0005).
  */
 export class NodeRows {
-  readonly #rows = new RowTable(ROW_DOUBLES, ROW_INTS);
-  readonly #extensions = new RowTable(EXTENSION_DOUBLES, EXTENSION_INTS);
+  readonly #rows = new RowTable(ROW_DOUBLES, ROW_INTS, FREE);
+  readonly #extensions = new RowTable(EXTENSION_DOUBLES, EXTENSION_INTS, FREE);
   readonly #ints = this.#rows.ints;
   readonly #doubles = this.#rows.doubles;
   #count = 0;
@@ -98,12 +100,25 @@ export class NodeRows {
     return this.#rows.bytesUsed + this.#extensions.bytesUsed;
   }
 
+  /** Whether {@link pack} has work to do. */
+  get isSparse(): boolean {
+    return this.#rows.isSparse || this.#extensions.isSparse;
+  }
+
+  /** Gives back some of the memory of free rows, if there is much of it. */
+  pack(): void {
+    for (let i = 0; i < PACKS_PER_STEP; i++) {
+      this.#rows.pack();
+      this.#extensions.pack();
+    }
+  }
+
   /** Allocates a row with no links, null data, the open ACL, and 0 in all other fields. */
   allocate(): NodeRef {
     const row = this.#rows.allocate();
     this.#count++;
     const ints = this.#ints[row >> CHUNK_BITS]!;
-    const at = (row & CHUNK_MASK) * ROW_INTS;
+    const at = this.#rows.at(row) * ROW_INTS;
     for (let field = 0; field < ROW_INTS; field++) ints[at + field] = field <= IntField.parent ? NO_NODE : 0;
     this.#setCreation(row, 0, 0);
     return row;
@@ -124,26 +139,28 @@ export class NodeRows {
 
   /** A faster {@link int} for the fields that are never in the extension. */
   fixed(row: NodeRef, field: FixedField): number {
-    return this.#ints[row >> CHUNK_BITS]![(row & CHUNK_MASK) * ROW_INTS + field]!;
+    return this.#ints[row >> CHUNK_BITS]![this.#rows.at(row) * ROW_INTS + field]!;
   }
 
   /** A faster {@link setInt} for the fields that are never in the extension. */
   setFixed(row: NodeRef, field: FixedField, value: number): void {
-    this.#ints[row >> CHUNK_BITS]![(row & CHUNK_MASK) * ROW_INTS + field] = value;
+    this.#ints[row >> CHUNK_BITS]![this.#rows.at(row) * ROW_INTS + field] = value;
   }
 
   int(row: NodeRef, field: IntField): number {
     const value =
-      this.#ints[row >> CHUNK_BITS]![(row & CHUNK_MASK) * ROW_INTS + (field < REST ? field : REST)]!;
+      this.#ints[row >> CHUNK_BITS]![this.#rows.at(row) * ROW_INTS + (field < REST ? field : REST)]!;
     if (field < REST) return value;
     const column = field - ROW_INTS;
     if (value >= 0) return ((value >> SHIFT[column]!) & MASK[column]!) + EMPTY[column]!;
-    return this.#extensions.ints[~value >> CHUNK_BITS]![(~value & CHUNK_MASK) * EXTENSION_INTS + column]!;
+    return this.#extensions.ints[~value >> CHUNK_BITS]![
+      this.#extensions.at(~value) * EXTENSION_INTS + column
+    ]!;
   }
 
   setInt(row: NodeRef, field: IntField, value: number): void {
     const ints = this.#ints[row >> CHUNK_BITS]!;
-    const at = (row & CHUNK_MASK) * ROW_INTS;
+    const at = this.#rows.at(row) * ROW_INTS;
     if (field < REST) {
       ints[at + field] = value;
       return;
@@ -156,36 +173,37 @@ export class NodeRows {
       return;
     }
     const extension = rest < 0 ? ~rest : this.#extend(row);
-    this.#extensions.ints[extension >> CHUNK_BITS]![(extension & CHUNK_MASK) * EXTENSION_INTS + column] =
-      value;
+    this.#extensions.ints[extension >> CHUNK_BITS]![
+      this.#extensions.at(extension) * EXTENSION_INTS + column
+    ] = value;
   }
 
   double(row: NodeRef, field: DoubleField): number {
     const rest = field < ROW_DOUBLES ? 0 : this.fixed(row, REST);
     if (rest >= 0)
-      return this.#doubles[row >> CHUNK_BITS]![(row & CHUNK_MASK) * ROW_DOUBLES + originOf(field)]!;
-    const at = (~rest & CHUNK_MASK) * EXTENSION_DOUBLES - ROW_DOUBLES;
+      return this.#doubles[row >> CHUNK_BITS]![this.#rows.at(row) * ROW_DOUBLES + originOf(field)]!;
+    const at = this.#extensions.at(~rest) * EXTENSION_DOUBLES - ROW_DOUBLES;
     return this.#extensions.doubles[~rest >> CHUNK_BITS]![at + field]!;
   }
 
   /** Sets a field. Set czxid before mzxid and pzxid, and ctime before mtime, because those may change along with it. */
   setDouble(row: NodeRef, field: DoubleField, value: number): void {
     if (field < ROW_DOUBLES) {
-      this.#doubles[row >> CHUNK_BITS]![(row & CHUNK_MASK) * ROW_DOUBLES + field] = value;
+      this.#doubles[row >> CHUNK_BITS]![this.#rows.at(row) * ROW_DOUBLES + field] = value;
       return;
     }
     const rest = this.fixed(row, REST);
     if (rest >= 0 && value === this.double(row, field)) return;
     const extension = rest < 0 ? ~rest : this.#extend(row);
-    const at = (extension & CHUNK_MASK) * EXTENSION_DOUBLES - ROW_DOUBLES;
+    const at = this.#extensions.at(extension) * EXTENSION_DOUBLES - ROW_DOUBLES;
     this.#extensions.doubles[extension >> CHUNK_BITS]![at + field] = value;
   }
 
   /** Reads the whole stat, which is faster than reading it field by field. */
   readStat(row: NodeRef, stat: RowStat): void {
     const creation = this.#doubles[row >> CHUNK_BITS]!;
-    stat.czxid = creation[(row & CHUNK_MASK) * ROW_DOUBLES + DoubleField.czxid]!;
-    stat.ctime = creation[(row & CHUNK_MASK) * ROW_DOUBLES + DoubleField.ctime]!;
+    stat.czxid = creation[this.#rows.at(row) * ROW_DOUBLES + DoubleField.czxid]!;
+    stat.ctime = creation[this.#rows.at(row) * ROW_DOUBLES + DoubleField.ctime]!;
     const rest = this.fixed(row, REST);
     if (rest >= 0) {
       stat.mzxid = stat.pzxid = stat.czxid;
@@ -194,12 +212,12 @@ export class NodeRows {
       return;
     }
     const doubles = this.#extensions.doubles[~rest >> CHUNK_BITS]!;
-    const doublesAt = (~rest & CHUNK_MASK) * EXTENSION_DOUBLES - ROW_DOUBLES;
+    const doublesAt = this.#extensions.at(~rest) * EXTENSION_DOUBLES - ROW_DOUBLES;
     stat.mzxid = doubles[doublesAt + DoubleField.mzxid]!;
     stat.mtime = doubles[doublesAt + DoubleField.mtime]!;
     stat.pzxid = doubles[doublesAt + DoubleField.pzxid]!;
     const ints = this.#extensions.ints[~rest >> CHUNK_BITS]!;
-    const at = (~rest & CHUNK_MASK) * EXTENSION_INTS - ROW_INTS;
+    const at = this.#extensions.at(~rest) * EXTENSION_INTS - ROW_INTS;
     stat.version = ints[at + IntField.version]!;
     stat.cversion = ints[at + IntField.cversion]!;
     stat.aversion = ints[at + IntField.aversion]!;
@@ -223,8 +241,8 @@ export class NodeRows {
 
   #setCreation(row: NodeRef, czxid: number, ctime: number): void {
     const creation = this.#doubles[row >> CHUNK_BITS]!;
-    creation[(row & CHUNK_MASK) * ROW_DOUBLES + DoubleField.czxid] = czxid;
-    creation[(row & CHUNK_MASK) * ROW_DOUBLES + DoubleField.ctime] = ctime;
+    creation[this.#rows.at(row) * ROW_DOUBLES + DoubleField.czxid] = czxid;
+    creation[this.#rows.at(row) * ROW_DOUBLES + DoubleField.ctime] = ctime;
   }
 
   /** Gives the row an extension with the values that its fields have now, and returns it. */
@@ -232,7 +250,7 @@ export class NodeRows {
     const extension = this.#extensions.allocate();
     const ints = this.#extensions.ints[extension >> CHUNK_BITS]!;
     const doubles = this.#extensions.doubles[extension >> CHUNK_BITS]!;
-    const index = extension & CHUNK_MASK;
+    const index = this.#extensions.at(extension);
     for (let i = 0; i < EXTENSION_INTS; i++) {
       ints[index * EXTENSION_INTS + i] = this.int(row, (ROW_INTS + i) as IntField);
     }

@@ -1,67 +1,59 @@
 import { invariant } from "../../base/invariant.ts";
-import { bytesAt, copyBytes } from "./copy-bytes.ts";
+import { RETURNABLE_FROM_BYTES, releaseBlock } from "./blocks.ts";
+import { bytesAt } from "./copy-bytes.ts";
+import { LargePayloads } from "./large-payloads.ts";
 import { LARGE_PAYLOAD_BYTES } from "./memory-costs.ts";
 import { CLASS_COUNT, classOfLength, SLOT_BYTES_MAX, slotBytesOf } from "./size-class.ts";
+import { Slab } from "./slab.ts";
 
-/** An opaque handle to a payload: a slot in a slab if >= 0, or a separately allocated block if < 0. */
+/** An opaque handle to a payload: a slot in a slab if >= 0, or a large payload if < 0. */
 export type PayloadRef = number;
 
-const SLAB_BYTES = 256 * 1024;
-/** The first slab of each size class is small. Otherwise an empty tree would reserve almost a megabyte. */
-const FIRST_SLAB_BYTES = SLOT_BYTES_MAX;
+const SLAB_BYTES_MIN = SLOT_BYTES_MAX;
+const SLAB_BYTES_MAX = 256 * 1024;
+/** Smaller slabs would lose too much by being rounded up to whole pages. */
+const RETURNABLE_SLAB_BYTES_MIN = 64 * 1024;
 const SLOT_BITS = 15; // 256 KiB in slots of at least 8 bytes
 const SLOT_MASK = (1 << SLOT_BITS) - 1;
 const SLABS_MAX = 1 << (31 - SLOT_BITS);
 const NONE = -1;
 
-/** A block of memory divided into slots of one size. */
-interface Slab {
-  readonly bytes: Uint8Array;
-  /** The same memory. The buffer is kept here because asking a typed array for it is a slow call. */
-  readonly buffer: ArrayBuffer;
-  readonly view: DataView;
-  readonly sizeClass: number;
-  readonly slotBytes: number;
-  readonly slots: number;
-  /** First free slot; each free slot holds the number of the next one in its first four bytes. */
-  freeHead: number;
-  /** The first slot that has never been used. */
-  fresh: number;
-  used: number;
-  /** This slab's index in its size class's `#withRoom` list, or NONE if the slab is full. */
-  roomAt: number;
-}
-
 /**
- * Stores the data and names of all znodes outside the JavaScript heap. Small payloads go into slab slots, and large
- * ones get their own allocation. Freed slots are reused, and empty slabs are released. Zero-length payloads are not
- * supported, so the caller must handle them.
+ * Stores the data and names of all znodes outside the JavaScript heap. Small payloads go into slab slots. Freed slots
+ * are reused, empty slabs are released, and `compaction.ts` empties sparse ones. Zero-length payloads are not supported,
+ * so the caller must handle them.
  */
 export class PayloadArena {
+  readonly large: LargePayloads = new LargePayloads();
+  /** The bytes of all slots that have ever been freed. */
+  freedBytes = 0;
   readonly #slabs: (Slab | undefined)[] = [];
   readonly #unusedSlabNumbers: number[] = [];
-  /** By size class: numbers of the slabs that have a free slot. */
-  readonly #withRoom: number[][] = Array.from({ length: CLASS_COUNT }, () => []);
-  /** The size classes that have had a slab. */
-  readonly #begun = new Set<number>();
-  readonly #large: (Uint8Array | undefined)[] = [];
-  readonly #unusedLarge: number[] = [];
-  #bytesReserved = 0;
-  /** The bytes of all slots and large payloads that are in use. */
-  #bytesUsed = 0;
+  /** By size class: the slabs that have a free slot and are not being evacuated. */
+  readonly #withRoom: Slab[][] = Array.from({ length: CLASS_COUNT }, () => []);
+  /** By size class: the slots in use. */
+  readonly #slotsUsed = new Int32Array(CLASS_COUNT);
+  #slabBytes = 0;
+  #slotBytesUsed = 0;
+  #evacuating = 0;
 
   /** The total memory allocated, in bytes, including free slots. */
   get bytesReserved(): number {
-    return this.#bytesReserved;
+    return this.#slabBytes + this.large.bytesReserved;
   }
 
+  /** The bytes of all slots and large payloads that are in use. */
   get bytesUsed(): number {
-    return this.#bytesUsed;
+    return this.#slotBytesUsed + this.large.bytesUsed;
+  }
+
+  get freeSlotBytes(): number {
+    return this.#slabBytes - this.#slotBytesUsed;
   }
 
   /** The estimated size of the objects that describe the large payloads. */
   get heapBytes(): number {
-    return (this.#large.length - this.#unusedLarge.length) * LARGE_PAYLOAD_BYTES;
+    return this.large.count * LARGE_PAYLOAD_BYTES;
   }
 
   /** The share of the slab numbers that is in use. It leaves a margin for members whose slabs are less full. */
@@ -69,57 +61,73 @@ export class PayloadArena {
     return (this.#slabs.length - this.#unusedSlabNumbers.length) / (SLABS_MAX * 0.875);
   }
 
+  /** Whether any slab still has payloads to {@link evacuate}. */
+  get isEvacuating(): boolean {
+    return this.#evacuating > 0;
+  }
+
   /** Allocates `length` bytes, which must be more than 0. The contents are not initialized. */
   allocate(length: number): PayloadRef {
-    if (length > SLOT_BYTES_MAX) return this.#allocateLarge(length);
+    if (length > SLOT_BYTES_MAX) return ~this.large.allocate(length, false);
     const sizeClass = classOfLength(length);
     const room = this.#withRoom[sizeClass]!;
-    const number = room.length > 0 ? room[room.length - 1]! : this.#addSlab(sizeClass);
-    const slab = this.#slabs[number]!;
-    const slot = takeSlot(slab);
-    this.#bytesUsed += slab.slotBytes;
+    const slab = room.length > 0 ? room[room.length - 1]! : this.#addSlab(sizeClass);
+    const slot = slab.take();
+    this.#slotsUsed[sizeClass]!++;
+    this.#slotBytesUsed += slab.slotBytes;
     if (slab.used === slab.slots) {
       room.pop();
       slab.roomAt = NONE;
     }
-    return (number << SLOT_BITS) | slot;
+    return (slab.number << SLOT_BITS) | slot;
   }
 
   /** Stores a copy of `bytes`, which must not be empty. */
   store(bytes: Uint8Array): PayloadRef {
-    const ref = this.allocate(bytes.length);
+    return this.#fill(this.allocate(bytes.length), bytes);
+  }
+
+  /** Replaces a payload of `length` bytes by a copy of `bytes`, which must not be empty, in place if possible. */
+  replace(ref: PayloadRef, length: number, bytes: Uint8Array): PayloadRef {
+    const isLarge = bytes.length > SLOT_BYTES_MAX;
+    const fits =
+      ref < 0 || isLarge ? length === bytes.length : classOfLength(length) === classOfLength(bytes.length);
+    if (fits) return this.#fill(ref, bytes);
+    this.free(ref);
+    return ref < 0 && isLarge
+      ? this.#fill(~this.large.allocate(bytes.length, true), bytes)
+      : this.store(bytes);
+  }
+
+  #fill(ref: PayloadRef, bytes: Uint8Array): PayloadRef {
     this.bytesOf(ref).set(bytes, this.offsetOf(ref));
     return ref;
   }
 
-  /** Whether a payload of `from` bytes may be overwritten in place by one of `to` bytes. */
-  fits(from: number, to: number): boolean {
-    if (from > SLOT_BYTES_MAX || to > SLOT_BYTES_MAX) return from === to;
-    return classOfLength(from) === classOfLength(to);
-  }
-
   free(ref: PayloadRef): void {
     if (ref < 0) {
-      this.#freeLarge(~ref);
+      this.large.free(~ref);
       return;
     }
-    const number = ref >> SLOT_BITS;
-    const slab = this.#slabs[number];
-    invariant(slab !== undefined, () => `payload ${ref} is in no slab`);
-    putSlot(slab, ref & SLOT_MASK);
-    this.#bytesUsed -= slab.slotBytes;
-    const room = this.#withRoom[slab.sizeClass]!;
-    if (slab.roomAt === NONE) {
-      slab.roomAt = room.length;
-      room.push(number);
+    const slab = this.#slabs[ref >> SLOT_BITS];
+    invariant(slab !== undefined, "a payload that is in no slab was freed");
+    slab.free(ref & SLOT_MASK);
+    this.#slotsUsed[slab.sizeClass]!--;
+    this.#slotBytesUsed -= slab.slotBytes;
+    if (slab.isEvacuating) {
+      if (slab.used === 0) this.#removeSlab(slab);
+      return;
     }
+    this.freedBytes += slab.slotBytes;
+    const room = this.#withRoom[slab.sizeClass]!;
+    if (slab.roomAt === NONE) slab.roomAt = room.push(slab) - 1;
     // Keep the last slab with free slots, or creating and deleting one znode would allocate a slab every time.
-    if (slab.used === 0 && room.length > 1) this.#removeSlab(number, slab, room);
+    if (slab.used === 0 && room.length > 1) this.#removeSlab(slab);
   }
 
   /** Returns the block that contains the payload. Use {@link offsetOf} to find it there. */
   bytesOf(ref: PayloadRef): Uint8Array {
-    return ref < 0 ? this.#large[~ref]! : this.#slabs[ref >> SLOT_BITS]!.bytes;
+    return ref < 0 ? this.large.view(~ref) : this.#slabs[ref >> SLOT_BITS]!.bytes;
   }
 
   /** Returns the payload's offset within {@link bytesOf}. */
@@ -127,91 +135,110 @@ export class PayloadArena {
     return ref < 0 ? 0 : (ref & SLOT_MASK) * this.#slabs[ref >> SLOT_BITS]!.slotBytes;
   }
 
-  /** A view of the payload; valid until it is freed or overwritten. */
+  /** A view of the payload; valid until it is freed, overwritten or moved. */
   view(ref: PayloadRef, length: number): Uint8Array {
-    if (ref < 0) return this.#large[~ref]!;
-    const slab = this.#slabs[ref >> SLOT_BITS]!;
-    return new Uint8Array(slab.buffer, (ref & SLOT_MASK) * slab.slotBytes, length);
+    return ref < 0 ? this.large.view(~ref) : this.#slabs[ref >> SLOT_BITS]!.view(ref & SLOT_MASK, length);
   }
 
   /** Like {@link store}, for `length` bytes from offset `from` of `source`. */
   storeRange(source: DataView, from: number, length: number): PayloadRef {
     const ref = this.allocate(length);
-    if (ref < 0) this.#large[~ref]!.set(bytesAt(source, from, length));
-    else copyBytes(source, from, this.#slabs[ref >> SLOT_BITS]!.view, this.offsetOf(ref), length);
+    if (ref < 0) this.large.view(~ref).set(bytesAt(source, from, length));
+    else this.#slabs[ref >> SLOT_BITS]!.copyIn(ref & SLOT_MASK, source, from, length);
     return ref;
   }
 
   /** Copies the payload, which has `length` bytes, to offset `to` of `target`. */
   copyOut(ref: PayloadRef, length: number, target: DataView, to: number): void {
-    if (ref < 0) bytesAt(target, to, length).set(this.#large[~ref]!);
-    else copyBytes(this.#slabs[ref >> SLOT_BITS]!.view, this.offsetOf(ref), target, to, length);
+    if (ref < 0) bytesAt(target, to, length).set(this.large.view(~ref));
+    else this.#slabs[ref >> SLOT_BITS]!.copyOut(ref & SLOT_MASK, length, target, to);
   }
 
-  #allocateLarge(length: number): PayloadRef {
-    const index = this.#unusedLarge.pop() ?? this.#large.length;
-    this.#large[index] = new Uint8Array(length);
-    this.#bytesReserved += length;
-    this.#bytesUsed += length;
-    return ~index;
-  }
-
-  #freeLarge(index: number): void {
-    const block = this.#large[index];
-    invariant(block !== undefined, `large payload ${index} is freed twice`);
-    this.#bytesReserved -= block.length;
-    this.#bytesUsed -= block.length;
-    this.#large[index] = undefined;
-    this.#unusedLarge.push(index);
-  }
-
-  #addSlab(sizeClass: number): number {
-    const number = this.#unusedSlabNumbers.pop() ?? this.#slabs.length;
-    invariant(number < SLABS_MAX, `more than ${SLABS_MAX} slabs of ${SLAB_BYTES} bytes of small payloads`);
-    const slotBytes = slotBytesOf(sizeClass);
-    const room = this.#withRoom[sizeClass]!;
-    const buffer = new ArrayBuffer(this.#begun.has(sizeClass) ? SLAB_BYTES : FIRST_SLAB_BYTES);
-    this.#begun.add(sizeClass);
-    this.#slabs[number] = {
-      bytes: new Uint8Array(buffer),
-      buffer,
-      view: new DataView(buffer),
-      sizeClass,
-      slotBytes,
-      slots: Math.floor(buffer.byteLength / slotBytes),
-      freeHead: NONE,
-      fresh: 0,
-      used: 0,
-      roomAt: room.length,
-    };
-    room.push(number);
-    this.#bytesReserved += buffer.byteLength;
-    return number;
-  }
-
-  #removeSlab(number: number, slab: Slab, room: number[]): void {
-    const last = room.pop()!;
-    if (last !== number) {
-      room[slab.roomAt] = last;
-      this.#slabs[last]!.roomAt = slab.roomAt;
+  /**
+   * Closes the sparse slabs to new payloads, if emptying them would gain at least `gainBytesMin`. The owners of all
+   * payloads must then be passed to {@link evacuate}.
+   */
+  beginEvacuation(gainBytesMin: number): void {
+    const sparse = this.#withRoom.flatMap((_, sizeClass) => this.#sparseSlabs(sizeClass));
+    if (sparse.reduce((sum, slab) => sum + (slab.slots - slab.used) * slab.slotBytes, 0) < gainBytesMin)
+      return;
+    for (const slab of sparse) {
+      this.#closeSlab(slab);
+      slab.isEvacuating = true;
+      this.#evacuating++;
+      if (slab.used === 0) this.#removeSlab(slab);
     }
-    this.#slabs[number] = undefined;
-    this.#unusedSlabNumbers.push(number);
-    this.#bytesReserved -= slab.buffer.byteLength;
   }
-}
 
-function takeSlot(slab: Slab): number {
-  slab.used++;
-  const slot = slab.freeHead;
-  if (slot === NONE) return slab.fresh++;
-  slab.freeHead = slab.view.getInt32(slot * slab.slotBytes, true);
-  return slot;
-}
+  /** Moves the payload if its slab is being evacuated, and returns where it is now. */
+  evacuate(ref: PayloadRef, length: number): PayloadRef {
+    if (ref < 0 || !this.#slabs[ref >> SLOT_BITS]!.isEvacuating) return ref;
+    const moved = this.store(this.view(ref, length));
+    this.free(ref);
+    return moved;
+  }
 
-function putSlot(slab: Slab, slot: number): void {
-  invariant(slab.used > 0 && slot < slab.fresh, () => `slot ${slot} is not in use`);
-  slab.view.setInt32(slot * slab.slotBytes, slab.freeHead, true);
-  slab.freeHead = slot;
-  slab.used--;
+  /** The slabs that are not needed if the fullest ones take all payloads. One that is far too large is among them. */
+  #sparseSlabs(sizeClass: number): Slab[] {
+    const room = this.#withRoom[sizeClass]!;
+    // Sorting plain numbers is several times faster than sorting with a comparator.
+    const byFullness = Int32Array.from(
+      room,
+      (slab, at) => (((slab.used / slab.slots) * 0x7fff) << 16) | at,
+    ).sort();
+    const spareSlots = this.#slotsOfNewSlab(sizeClass);
+    let needed = room.reduce((sum, { used }) => sum + used, 0);
+    const sparse: Slab[] = [];
+    for (const key of byFullness.reverse()) {
+      const slab = room[key & 0xffff]!;
+      if (needed > 0 && slab.slots <= needed + spareSlots) needed -= slab.slots;
+      else sparse.push(slab);
+    }
+    return sparse;
+  }
+
+  /** Slabs grow with their size class, so that a rarely used class does not reserve much. */
+  #slotsOfNewSlab(sizeClass: number): number {
+    const slotBytes = slotBytesOf(sizeClass);
+    const bytes = Math.min(
+      SLAB_BYTES_MAX,
+      Math.max(SLAB_BYTES_MIN, (this.#slotsUsed[sizeClass]! * slotBytes) / 2),
+    );
+    return Math.floor(bytes / slotBytes);
+  }
+
+  #addSlab(sizeClass: number): Slab {
+    const number = this.#unusedSlabNumbers.pop() ?? this.#slabs.length;
+    invariant(
+      number < SLABS_MAX,
+      `more than ${SLABS_MAX} slabs of ${SLAB_BYTES_MAX} bytes of small payloads`,
+    );
+    const slots = this.#slotsOfNewSlab(sizeClass);
+    const bytes = slots * slotBytesOf(sizeClass);
+    const isReturnable = this.#slabBytes >= RETURNABLE_FROM_BYTES && bytes >= RETURNABLE_SLAB_BYTES_MIN;
+    const slab = new Slab(number, sizeClass, slots, isReturnable);
+    this.#slabs[number] = slab;
+    slab.roomAt = this.#withRoom[sizeClass]!.push(slab) - 1;
+    this.#slabBytes += bytes;
+    return slab;
+  }
+
+  #closeSlab(slab: Slab): void {
+    const room = this.#withRoom[slab.sizeClass]!;
+    const last = room.pop()!;
+    if (last !== slab) {
+      room[slab.roomAt] = last;
+      last.roomAt = slab.roomAt;
+    }
+    slab.roomAt = NONE;
+  }
+
+  #removeSlab(slab: Slab): void {
+    if (slab.isEvacuating) this.#evacuating--;
+    else this.#closeSlab(slab);
+    this.#slabs[slab.number] = undefined;
+    this.#unusedSlabNumbers.push(slab.number);
+    this.#slabBytes -= slab.slots * slab.slotBytes;
+    releaseBlock(slab.buffer);
+  }
 }

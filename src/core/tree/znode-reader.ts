@@ -124,7 +124,7 @@ export class ZnodeReader {
     return ttlMsOf(this.store.rows.int(n, IntField.ownerHi), this.store.rows.int(n, IntField.ownerLo));
   }
 
-  /** Returns a view of the data that is valid until the next txn is applied. Copy it to keep it longer. */
+  /** Returns a view of the data that is valid until the next txn or step of compaction. Copy it to keep it longer. */
   data(n: NodeRef): Uint8Array | null {
     return this.store.data(n);
   }

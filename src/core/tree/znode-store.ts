@@ -180,9 +180,12 @@ export class ZnodeStore {
     const { rows, arena } = this;
     const oldLength = rows.int(row, IntField.dataLength);
     const length = data === null ? -1 : data.length;
-    if (oldLength > 0 && length > 0 && arena.fits(oldLength, length)) {
-      const ref = rows.fixed(row, IntField.dataRef);
-      arena.bytesOf(ref).set(data!, arena.offsetOf(ref));
+    if (oldLength > 0 && length > 0) {
+      rows.setFixed(
+        row,
+        IntField.dataRef,
+        arena.replace(rows.fixed(row, IntField.dataRef), oldLength, data!),
+      );
     } else {
       if (oldLength > 0) arena.free(rows.fixed(row, IntField.dataRef));
       if (length > 0) rows.setFixed(row, IntField.dataRef, arena.store(data!));
@@ -199,7 +202,7 @@ export class ZnodeStore {
     this.dataBytes += length;
   }
 
-  /** A view of the data, valid until the next change of any znode. */
+  /** A view of the data, valid until the next change of any znode or step of compaction. */
   data(row: NodeRef): Uint8Array | null {
     const length = this.rows.int(row, IntField.dataLength);
     if (length > 0) return this.arena.view(this.rows.fixed(row, IntField.dataRef), length);
@@ -211,7 +214,7 @@ export class ZnodeStore {
     return Math.max(0, this.rows.int(row, IntField.dataLength));
   }
 
-  /** A view of the name in UTF-8, valid until the next change of any znode. */
+  /** A view of the name in UTF-8, valid as long as one of the data. */
   nameView(row: NodeRef): Uint8Array {
     const length = this.rows.int(row, IntField.nameLength);
     return length === 0 ? EMPTY : this.arena.view(this.rows.fixed(row, IntField.nameRef), length);

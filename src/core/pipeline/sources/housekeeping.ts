@@ -10,13 +10,16 @@ import type { Stage } from "../stage.ts";
 import { ownRequest } from "./own-request.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
+/** The time from one step of compaction to the next, in which requests are served. */
+const COMPACTION_PAUSE_MS = 1;
 
-/** Runs the timed tasks: it expires sessions, closes idle connections and deletes empty containers. */
+/** Runs the timed tasks: it expires sessions, closes idle connections, deletes empty containers and compacts. */
 export class Housekeeping {
   readonly #context: Context;
   readonly #next: Stage;
   /** Defined only on a server that creates txns: a standalone server or a leader. */
   readonly #reaper: ContainerReaper | undefined;
+  #compactAtMs = 0;
 
   constructor(context: Context, next: Stage) {
     this.#context = context;
@@ -37,8 +40,9 @@ export class Housekeeping {
 
   /** When {@link tick} has something to do next, on the monotonic clock; Infinity = never. */
   get nextDeadline(): number {
-    const { sessions, connections, leases } = this.#context;
+    const { sessions, connections, database, leases } = this.#context;
     return Math.min(
+      database.tree.compaction.isDue ? this.#compactAtMs : NEVER,
       sessions.nextDeadline,
       connections.silent.nextDeadline,
       leases?.nextDeadline ?? NEVER,
@@ -50,6 +54,7 @@ export class Housekeeping {
     const { sessions, connections, leases, turn } = this.#context;
     for (const session of sessions.takeExpired(turn.elapsedMs)) this.#expire(session);
     connections.closeSilent();
+    this.#compact();
     this.#context.memory.check();
     leases?.tick();
     const reaper = this.#reaper;
@@ -57,6 +62,12 @@ export class Housekeeping {
     for (const path of reaper.step(turn)) {
       this.#next.take(ownRequest(turn, deleteContainer, null, (body) => body.writeString(path)));
     }
+  }
+
+  #compact(): void {
+    const { database, turn } = this.#context;
+    this.#compactAtMs = turn.elapsedMs + COMPACTION_PAUSE_MS;
+    if (database.tree.compaction.isDue) database.tree.compaction.step();
   }
 
   #expire(session: TrackedSession): void {

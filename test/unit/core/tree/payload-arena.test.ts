@@ -41,22 +41,24 @@ describe("PayloadArena", () => {
       expect(isFilled(arena.view(refs[i]!, length), length, i + 1)).toBe(true);
   });
 
-  it("starts each size class with a small slab", () => {
+  it("starts each size class with a small slab, and lets its slabs grow with it", () => {
     const arena = new PayloadArena();
-    const refs = [100, 8192].map((length) => arena.store(filled(length, 1)));
-    expect(arena.bytesReserved).toBe(2 * 8192);
-    arena.store(filled(8192, 2));
-    expect(arena.bytesReserved).toBe(2 * 8192 + 256 * 1024);
-    expect(isFilled(arena.view(refs[1]!, 8192), 8192, 1)).toBe(true);
+    for (const length of [128, 8192, 8192]) arena.store(filled(length, 1));
+    expect(arena.bytesReserved).toBe(3 * 8192);
+    for (let count = 0; count < 2000; count++) {
+      arena.store(filled(1024, 1));
+      expect(arena.freeSlotBytes).toBeLessThan(2 * 8192 + Math.min(256 * 1024, arena.bytesUsed / 2));
+    }
   });
 
   it("reuses freed slots before it allocates memory", () => {
     const arena = new PayloadArena();
-    for (const ref of Array.from({ length: 1000 }, () => arena.store(filled(100, 1)))) arena.free(ref);
-    expect(arena.bytesReserved).toBe(256 * 1024);
-    const again = Array.from({ length: 2600 }, () => arena.store(filled(97, 2)));
-    expect(arena.bytesReserved).toBe(256 * 1024);
-    expect(new Set(again).size).toBe(2600);
+    const refs = Array.from({ length: 1000 }, () => arena.store(filled(100, 1)));
+    const reserved = arena.bytesReserved;
+    const freed = refs.filter((_, at) => at % 2 === 0);
+    for (const ref of freed) arena.free(ref);
+    expect(new Set(freed.map(() => arena.store(filled(97, 2)))).size).toBe(500);
+    expect(arena.bytesReserved).toBe(reserved);
   });
 
   it("releases empty slabs, but keeps one spare", () => {
@@ -66,6 +68,17 @@ describe("PayloadArena", () => {
     for (const ref of refs) arena.free(ref);
     expect(arena.bytesReserved).toBe(256 * 1024);
   });
+
+  it.each([1000, 50_000])(
+    "returns the blocks of many payloads of %i bytes without a garbage collection",
+    (length) => {
+      const arena = new PayloadArena();
+      const refs = Array.from({ length: 20e6 / length }, () => arena.store(filled(length, 1)));
+      const { buffer } = arena.bytesOf(refs[refs.length / 2]!);
+      for (const ref of refs) arena.free(ref);
+      expect(buffer.byteLength).toBe(0);
+    },
+  );
 
   it("reuses the number of a released slab for another size class", () => {
     const arena = new PayloadArena();
@@ -84,13 +97,20 @@ describe("PayloadArena", () => {
     expect(arena.store(filled(20_000, 1))).toBe(ref);
   });
 
-  it("reports which payloads can be overwritten in place", () => {
+  it.each([
+    [97, 100, true],
+    [97, 101, false],
+    [9000, 9000, true],
+    [9000, 9001, false],
+    [8192, 9000, false],
+    [9000, 8192, false],
+  ])("replaces %i bytes by %i, in place: %s", (from, to, isInPlace) => {
     const arena = new PayloadArena();
-    expect(arena.fits(97, 100)).toBe(true);
-    expect(arena.fits(97, 101)).toBe(false);
-    expect(arena.fits(9000, 9000)).toBe(true);
-    expect(arena.fits(9000, 9001)).toBe(false);
-    expect(arena.fits(8192, 9000)).toBe(false);
+    const ref = arena.store(filled(from, 1));
+    const block = arena.bytesOf(ref);
+    const replaced = arena.replace(ref, from, filled(to, 2));
+    expect(arena.bytesOf(replaced) === block).toBe(isInPlace);
+    expect(isFilled(arena.view(replaced, to), to, 2)).toBe(true);
   });
 
   it("detects a large payload that is freed twice", () => {

@@ -1,0 +1,28 @@
+/**
+ * The blocks of memory that a large tree is made of. An ordinary ArrayBuffer is freed only by a full garbage collection,
+ * and then stays in the C allocator's heap. A resizable one has its own pages, which shrinking returns to the system at
+ * once. It is slower to create views of, so only large trees use it.
+ */
+
+/** A structure that is smaller than this uses ordinary blocks. */
+export const RETURNABLE_FROM_BYTES: number = 4 * 1024 * 1024;
+
+/** The part of ES2024 that Node.js 20 has. */
+interface ResizableBuffer extends ArrayBuffer {
+  readonly resizable: boolean;
+  resize(bytes: number): void;
+}
+const Resizable = ArrayBuffer as unknown as new (
+  bytes: number,
+  options: { maxByteLength: number },
+) => ResizableBuffer;
+
+/** Views of the block must be given a length, because those that track the buffer's length are slow. */
+export function allocateBlock(bytes: number, isReturnable: boolean): ArrayBuffer {
+  return isReturnable ? new Resizable(bytes, { maxByteLength: bytes }) : new ArrayBuffer(bytes);
+}
+
+/** Gives up a block. No view of it may be used afterwards. */
+export function releaseBlock(block: ArrayBufferLike): void {
+  if ((block as ResizableBuffer).resizable) (block as ResizableBuffer).resize(0);
+}
