@@ -1,4 +1,5 @@
 import { type Disk, DiskError, type DiskReader } from "../base/ports.ts";
+import type { MemoryClaim } from "../base/working-memory.ts";
 import { pathIn } from "../storage/directory/file-names.ts";
 import { HistoryUnavailableError } from "./history-errors.ts";
 
@@ -13,6 +14,8 @@ export interface HistoryFiles {
   readonly savesIndex?: boolean;
   /** The most memory for one copy of a subtree. By default there is no limit. */
   readonly copyBytesMax?: number;
+  /** Is told how much memory the copies take. It may throw. */
+  readonly claim?: Pick<MemoryClaim, "grow">;
   /** Called with the reason why a part of the index could not be saved. Results stay correct without it. */
   readonly onSaveFailed?: (error: DiskError) => void;
   /** Called with the number of log files that have been scanned. */

@@ -1,4 +1,5 @@
 import type { Timer } from "../base/ports.ts";
+import type { MemoryClaim } from "../base/working-memory.ts";
 import { counterOf, type Zxid } from "../protocol/zxid.ts";
 import type { LogRecord } from "../storage/log/log-format.ts";
 import { HistoryUnavailableError } from "./history-errors.ts";
@@ -31,9 +32,14 @@ export class HistoryReader {
   readonly index: LogIndex;
   readonly #options: TimeMachineOptions;
 
-  constructor(options: TimeMachineOptions) {
+  constructor(options: TimeMachineOptions, index: LogIndex = new LogIndex(options)) {
     this.#options = options;
-    this.index = new LogIndex(options);
+    this.index = index;
+  }
+
+  /** Returns a reader of the same files whose copies of subtrees count towards `claim`. */
+  within(claim: MemoryClaim): HistoryReader {
+    return new HistoryReader({ ...this.#options, claim }, this.index);
   }
 
   /** Lists the files as they are now. `copyBytesMax` limits each subtree that is loaded from them. */

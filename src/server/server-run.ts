@@ -35,6 +35,8 @@ export interface ServerSystem extends StoragePorts, BackgroundPorts, ModulePorts
   readonly fileDescriptors: ServerContext["fileDescriptors"];
   /** What the client ports count for the Prometheus exporter. */
   readonly oversizeMetrics?: OversizeMetrics;
+  /** Called before the server accepts clients. */
+  readonly assembled?: (server: AssembledServer) => void;
 }
 
 /** How long a failed server may take to release its resources, in ms. */
@@ -122,6 +124,7 @@ export class ServerRun implements RunningServer {
       clientsMoved: (to) => this.#clientPort.move(to),
       failed: (exitCode, what, error) => this.#fail(exitCode, what, error),
     });
+    system.assembled?.(this.#server);
     const ports = {
       config,
       clients: this.#server,

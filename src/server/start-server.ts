@@ -3,10 +3,8 @@ import type { Config } from "../config/config.ts";
 import { OversizeMetrics } from "../metrics/prometheus/oversize-metrics.ts";
 import { createNodeDisk, diskSpace, fileDescriptors } from "../storage/node-disk.ts";
 import { SERVER_ADDRESSES } from "../transport/address-cache.ts";
-import { BacklogBudget, defaultBacklogBytes } from "../transport/backlog-budget.ts";
 import { listenForClients } from "../transport/client-listener.ts";
 import { createNodeNetwork } from "../transport/node-network.ts";
-import { SocketBudget } from "../transport/socket-budget.ts";
 import type { AdminPorts } from "./admin/admin-context.ts";
 import { ProcessBudget, processMemory } from "./memory/process-budget.ts";
 import { nodeClock, nodeRng, nodeTimer } from "./node-ports.ts";
@@ -63,8 +61,8 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
   const memory = processMemory();
   const budget = new ProcessBudget(config.tree.memoryBytesMax, memory);
   try {
-    const sockets = new SocketBudget(fileDescriptors()?.max ?? -1);
-    const backlogs = new BacklogBudget(config.clients.backlogBytesMax ?? defaultBacklogBytes(memory.bytes));
+    const sockets = budget.sockets(fileDescriptors()?.max ?? -1);
+    const backlogs = budget.backlogs(config.clients.backlogBytesMax);
     const oversizeMetrics = new OversizeMetrics();
     const oversize = {
       isAnswered: config.clients.answersOversizeRequests,
@@ -87,6 +85,8 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     server = await ServerRun.recover(admitted, {
       ...system,
       budget,
+      workingMemory: memory.arbiter,
+      assembled: ({ machine, gateway }) => budget.servesClients({ machine, gateway, log }),
       oversizeMetrics,
       prepareMember: member?.prepareMember,
     });

@@ -19,10 +19,15 @@ export class BacklogBudget {
   readonly #bytesMax: number;
   /** The backlogs in the order in which they began. A Map keeps the place of a key whose value changes. */
   readonly #backlogs = new Map<BacklogHolder, number>();
+  readonly #grew: (bytes: number) => void;
   #bytes = 0;
 
-  /** @param bytesMax 0 means no limit */
-  constructor(bytesMax: number) {
+  /**
+   * @param bytesMax 0 means no limit
+   * @param grew tells the owner of the process's memory, which may call {@link shed}
+   */
+  constructor(bytesMax: number, grew: (bytes: number) => void = () => {}) {
+    this.#grew = grew;
     this.#bytesMax = bytesMax || Number.POSITIVE_INFINITY;
   }
 
@@ -33,17 +38,25 @@ export class BacklogBudget {
 
   /** Records the size of a connection's backlog, where 0 ends it. That may close this or other connections. */
   set(holder: BacklogHolder, bytes: number): void {
-    this.#bytes += bytes - (this.#backlogs.get(holder) ?? 0);
+    const growth = bytes - (this.#backlogs.get(holder) ?? 0);
+    this.#bytes += growth;
     if (bytes === 0) this.#backlogs.delete(holder);
     else this.#backlogs.set(holder, bytes);
-    while (this.#bytes > this.#bytesMax) this.#shedOldest();
+    while (this.#bytes > this.#bytesMax) this.#shedOldest(`limit maxClientBacklogBytes = ${this.#bytesMax}`);
+    if (growth > 0) this.#grew(growth);
   }
 
-  #shedOldest(): void {
+  /** Closes connections until the backlogs are `bytes` smaller. */
+  shed(bytes: number, cause: string): void {
+    const bytesMax = Math.max(0, this.#bytes - bytes);
+    while (this.#bytes > bytesMax) this.#shedOldest(cause);
+  }
+
+  #shedOldest(cause: string): void {
     const [holder, bytes] = this.#backlogs.entries().next().value!;
     const reason =
-      `unread replies and incomplete requests take ${this.#bytes} bytes (limit maxClientBacklogBytes = ` +
-      `${this.#bytesMax}), and the ${bytes} bytes of this client have waited longest`;
+      `unread replies and incomplete requests take ${this.#bytes} bytes (${cause}), ` +
+      `and the ${bytes} bytes of this client have waited longest`;
     this.#backlogs.delete(holder);
     this.#bytes -= bytes;
     holder.shed(reason);

@@ -8,10 +8,15 @@ const FILES_RESERVED = 128;
 export class SocketBudget {
   readonly #filesMax: number;
   readonly #socketsMax: number;
+  readonly #memoryShortage: (sockets: number) => string | undefined;
   #sockets = 0;
 
-  /** @param filesMax how many files the process may have open; -1 if that is unlimited or unknown */
-  constructor(filesMax: number) {
+  /**
+   * @param filesMax how many files the process may have open; -1 if that is unlimited or unknown
+   * @param memoryShortage returns why there is no memory for more than this many sockets, if that is so
+   */
+  constructor(filesMax: number, memoryShortage: (sockets: number) => string | undefined = () => undefined) {
+    this.#memoryShortage = memoryShortage;
     this.#filesMax = filesMax;
     this.#socketsMax =
       filesMax < 0 ? Number.POSITIVE_INFINITY : Math.max(filesMax - FILES_RESERVED, filesMax >>> 1);
@@ -23,8 +28,9 @@ export class SocketBudget {
       const limit = `a limit of ${this.#filesMax} open files leaves room for ${this.#socketsMax} clients`;
       return `too many connections: ${limit}; raise it (ulimit -n)`;
     }
-    this.#sockets++;
-    return undefined;
+    const shortage = this.#memoryShortage(this.#sockets);
+    if (shortage === undefined) this.#sockets++;
+    return shortage;
   }
 
   /** One counted socket is closed. */

@@ -1,3 +1,4 @@
+import type { MemoryClaim } from "../../base/working-memory.ts";
 import { type ChangeEvent, type FeedScope, isInScope } from "../../protocol/feed.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import { childOf, nameOf, parentOf } from "../../protocol/path.ts";
@@ -9,6 +10,10 @@ import { NO_NODE } from "../tree/tree-types.ts";
 import { imageBytes, imageOf, type ZnodeImage } from "./change-span.ts";
 import type { ReadAccess } from "./read-access.ts";
 
+/** The memory of one name in a list of children. Short lists are not counted. */
+const NAME_BYTES = 80;
+const COUNTED_NAMES_MIN = 10_000;
+
 /**
  * Yields a subtree exactly as it was at one zxid, in slices, while it continues to change. A znode is copied only
  * before its first change (copy on write), so the walk neither stops the server nor doubles its memory.
@@ -18,6 +23,7 @@ export class StateWalk {
   readonly #database: Database;
   readonly #scope: FeedScope;
   readonly #time: number;
+  readonly #claim: MemoryClaim | undefined;
   /** The znodes that have changed since the walk began, as they were then. Undefined means that one did not exist. */
   readonly #saved = new Map<string, ZnodeImage | undefined>();
   /** The names of those znodes, by their parent. */
@@ -28,8 +34,12 @@ export class StateWalk {
   #reason: string | undefined;
   #savedBytes = 0;
 
-  /** @param reason for the `reset` event */
-  constructor(database: Database, scope: FeedScope, time: number, reason: string) {
+  /**
+   * @param reason for the `reset` event
+   * @param claim for long lists of children. If it throws, so does {@link read}.
+   */
+  constructor(database: Database, scope: FeedScope, time: number, reason: string, claim?: MemoryClaim) {
+    this.#claim = claim;
     this.zxid = database.lastProcessedZxid;
     this.#database = database;
     this.#scope = scope;
@@ -80,6 +90,8 @@ export class StateWalk {
   #descend(parent: string): void {
     const { tree } = this.#database;
     const node = tree.lookup(parent);
+    const count = node === NO_NODE ? 0 : tree.numChildren(node);
+    if (count >= COUNTED_NAMES_MIN) this.#claim?.grow(count * NAME_BYTES);
     const present = node === NO_NODE ? [] : tree.childNames(node);
     const saved = this.#savedNames.get(parent);
     this.#levels.push({

@@ -29,11 +29,11 @@ export interface LoadedSubtree {
 
 /** Loads the znodes of a scope. Returns undefined if the snapshot is damaged, unfinished or gone. */
 export async function loadSnapshot(
-  { disk, directory, copyBytesMax }: HistoryFiles,
+  { disk, directory, copyBytesMax, claim }: HistoryFiles,
   file: SnapshotName,
   held: Held,
 ): Promise<LoadedSubtree | undefined> {
-  const tree = new PartialTree(held, copyBytesMax);
+  const tree = new PartialTree(held, copyBytesMax, claim);
   if (file === EMPTY_SNAPSHOT) {
     plantSystemZnodes(tree);
     tree.loaded();

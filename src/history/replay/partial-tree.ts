@@ -1,3 +1,4 @@
+import type { MemoryClaim } from "../../base/working-memory.ts";
 import { ancestorAclsOf } from "../../core/access/historical-acls.ts";
 import { OPEN_ACL_ID } from "../../core/tree/acl-cache.ts";
 import { DataTree } from "../../core/tree/data-tree.ts";
@@ -28,6 +29,9 @@ const EFFECTS: Readonly<Record<number, Pick<HistoricalChange, "kind" | "cause">>
 
 /** An estimate of the memory for a znode, without its path and its data. */
 const ZNODE_BYTES = 100;
+/** What a walk needs for each child of the znode that it is in. Short lists are not counted. */
+const LISTED_CHILD_BYTES = 200;
+const LISTED_CHILDREN_MIN = 10_000;
 
 /** The znodes that a {@link PartialTree} keeps. */
 export interface Held extends Scope {
@@ -50,10 +54,13 @@ export class PartialTree {
   // itself.
   readonly #tree = new DataTree({ hasDigest: false, hasExtendedTypes: false, emulate353TTLNodes: false });
   readonly #bytesMax: number;
+  readonly #claim: Pick<MemoryClaim, "grow"> | undefined;
+  #claimedBytes = 0;
   #hasAncestors = false;
 
   /** @param bytesMax if the znodes need more memory, loading or applying throws a HistoryError */
-  constructor(held: Held, bytesMax = Infinity) {
+  constructor(held: Held, bytesMax = Infinity, claim?: Pick<MemoryClaim, "grow">) {
+    this.#claim = claim;
     this.held = held;
     this.#bytesMax = bytesMax;
     this.#tree.loader.begin();
@@ -142,7 +149,10 @@ export class PartialTree {
   /** The names of a znode's children, unsorted. */
   childNames(path: string): readonly string[] {
     const row = this.#tree.lookup(path);
-    return row === NO_NODE ? [] : this.#tree.childNames(row);
+    if (row === NO_NODE) return [];
+    const count = this.#tree.numChildren(row);
+    if (count >= LISTED_CHILDREN_MIN) this.#claim?.grow(count * LISTED_CHILD_BYTES);
+    return this.#tree.childNames(row);
   }
 
   /** A znode's ACL, or null if it does not exist. */
@@ -182,7 +192,10 @@ export class PartialTree {
   }
 
   #checkSize(): void {
-    if (this.#tree.approximateDataBytes + this.#tree.nodeCount * ZNODE_BYTES <= this.#bytesMax) return;
+    const bytes = this.#tree.approximateDataBytes + this.#tree.nodeCount * ZNODE_BYTES;
+    this.#claim?.grow(Math.max(0, bytes - this.#claimedBytes));
+    this.#claimedBytes = Math.max(bytes, this.#claimedBytes);
+    if (bytes <= this.#bytesMax) return;
     throw new HistoryError(
       "BADARGUMENTS",
       `The subtree needs more than ${this.#bytesMax} bytes of memory, which is a server's limit for this query. Query a smaller subtree, or read the files with --data-dir`,

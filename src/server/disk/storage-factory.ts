@@ -1,5 +1,6 @@
 import type { Clock, Disk, Log, Rng, Timer } from "../../base/ports.ts";
 import { Summary } from "../../base/summary.ts";
+import type { WorkingMemory } from "../../base/working-memory.ts";
 import type { Config } from "../../config/config.ts";
 import { fixedBudget, type MemoryBudget } from "../../core/memory/memory-budget.ts";
 import { Database, type DatabaseOptions } from "../../core/tree/database.ts";
@@ -21,6 +22,8 @@ export interface StoragePorts {
   readonly log: Log;
   /** The memory of a real machine. Without it, only a configured `treeMemoryLimit` applies. */
   readonly budget?: MemoryBudget;
+  /** What that memory leaves to background work. By default there is no limit. */
+  readonly workingMemory?: WorkingMemory;
 }
 
 /** Receives the measurements of the storage for the metrics. */

@@ -1,4 +1,5 @@
 import type { Clock, Log, Timer } from "../../base/ports.ts";
+import type { WorkingMemory } from "../../base/working-memory.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import { ChangeRecorder } from "../../core/feed/change-recorder.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
@@ -25,6 +26,7 @@ export interface FeedHubOptions {
   readonly log: Log;
   readonly readersMax: number;
   readonly limits: FeedLimits;
+  readonly memory?: WorkingMemory | undefined;
 }
 
 /** Somebody who wants to follow the feed. */
@@ -54,7 +56,7 @@ export class FeedHub {
   constructor(options: FeedHubOptions) {
     this.#options = options;
     this.#turns = new ReaderTurns(options.timer);
-    this.#walks = new StateWalks(options.clock, options.limits);
+    this.#walks = new StateWalks(options.clock, options.limits, options.memory);
   }
 
   /** Adds a reader, which must be closed after use. @throws FeedEndedError */

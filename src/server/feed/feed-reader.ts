@@ -1,4 +1,5 @@
 import type { Clock, Log } from "../../base/ports.ts";
+import { MemoryShortageError } from "../../base/working-memory.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import type { ChangeRecorder } from "../../core/feed/change-recorder.ts";
 import type { ChangeSpan } from "../../core/feed/change-span.ts";
@@ -92,6 +93,8 @@ export class FeedReader {
 
   #fail(error: unknown): void {
     if (error instanceof FeedEndedError) this.close(error);
+    if (error instanceof MemoryShortageError)
+      this.close(new FeedEndedError("BUSY", `${error.message}. Try again later, or use another server.`));
     if (this.#end !== undefined) return;
     this.#options.log.warn({ err: error }, "the change feed could not be read");
     this.close(

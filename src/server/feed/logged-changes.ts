@@ -1,3 +1,4 @@
+import { MemoryShortageError, UNLIMITED_MEMORY, type WorkingMemory } from "../../base/working-memory.ts";
 import type { RecordedChange } from "../../core/feed/change-span.ts";
 import { LoggedSpan } from "../../core/feed/logged-span.ts";
 import { HistoryUnavailableError } from "../../history/history-errors.ts";
@@ -9,21 +10,28 @@ import type { ReadHistory } from "./historical-spans.ts";
 const KINDS = { create: "created", setData: "dataChanged", setACL: "aclChanged", delete: "deleted" } as const;
 
 /** Gives the feed the changes that are older than those in its memory. */
-export function loggedChanges(historyReader: HistoryReader): ReadHistory {
+export function loggedChanges(
+  historyReader: HistoryReader,
+  memory: WorkingMemory = UNLIMITED_MEMORY,
+): ReadHistory {
   return async ({ path, isRecursive }, after, through, bytesMax) => {
     // This fails while the server has no quorum or its disk lags. That is temporary, so it is no reason for a reset.
     await historyReader.open();
     const span = new LoggedSpan(after);
     const depth = isRecursive ? Number.POSITIVE_INFINITY : 0;
+    const claim = memory.claim("change feed");
     try {
-      for await (const changes of historyReader.changes({ path, depth, after, through })) {
+      for await (const changes of historyReader.within(claim).changes({ path, depth, after, through })) {
         const { zxid, timeMs: time, session, cause } = changes[0]!;
         span.add({ zxid, time, session, changes: changes.map(recorded) }, cause === "sessionEnd");
         if (span.bytes >= bytesMax) break;
       }
     } catch (error) {
-      if (error instanceof HistoryUnavailableError) return error.message;
+      if (error instanceof HistoryUnavailableError || error instanceof MemoryShortageError)
+        return error.message;
       throw error;
+    } finally {
+      claim.release();
     }
     if (span.bytes < bytesMax) span.through = through;
     await addLaterAcls(span, historyReader);

@@ -19,7 +19,8 @@ export function startFeed(
   const hub = new FeedHub({
     machine,
     hold: context.hold,
-    readHistorical: loggedChanges(history.reader),
+    readHistorical: loggedChanges(history.reader, ports.workingMemory),
+    memory: ports.workingMemory,
     clock: ports.clock,
     timer: ports.timer,
     log: ports.log,

@@ -1,4 +1,5 @@
 import type { Clock } from "../../base/ports.ts";
+import { type MemoryClaim, UNLIMITED_MEMORY, type WorkingMemory } from "../../base/working-memory.ts";
 import { StateWalk } from "../../core/feed/state-walk.ts";
 import type { Database } from "../../core/tree/database.ts";
 import type { FeedScope } from "../../protocol/feed.ts";
@@ -10,8 +11,11 @@ export class StateWalks {
   readonly #limits: FeedLimits;
   /** When each walk was last read. The oldest walk comes first. */
   readonly #usedAtMs = new Map<StateWalk, number>();
+  readonly #memory: WorkingMemory;
+  readonly #claims = new Map<StateWalk, MemoryClaim>();
 
-  constructor(clock: Clock, limits: FeedLimits) {
+  constructor(clock: Clock, limits: FeedLimits, memory: WorkingMemory = UNLIMITED_MEMORY) {
+    this.#memory = memory;
     this.#clock = clock;
     this.#limits = limits;
   }
@@ -24,7 +28,9 @@ export class StateWalks {
       if (idle === undefined) return undefined;
       this.end(idle[0]);
     }
-    const walk = new StateWalk(database, scope, wallMs, reason);
+    const claim = this.#memory.claim("change feed", () => this.end(walk));
+    const walk: StateWalk = new StateWalk(database, scope, wallMs, reason, claim);
+    this.#claims.set(walk, claim);
     this.#usedAtMs.set(walk, elapsedMs);
     return walk;
   }
@@ -38,6 +44,8 @@ export class StateWalks {
 
   end(walk: StateWalk): void {
     walk.stop();
+    this.#claims.get(walk)?.release();
+    this.#claims.delete(walk);
     this.#usedAtMs.delete(walk);
   }
 

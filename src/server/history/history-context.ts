@@ -1,5 +1,6 @@
 import type { AdminView } from "../../admin/admin-view.ts";
 import type { Clock, Disk, Log, Timer } from "../../base/ports.ts";
+import type { WorkingMemory } from "../../base/working-memory.ts";
 import type { Config } from "../../config/config.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -11,7 +12,13 @@ import type { AuditLog } from "../logging/audit-log.ts";
 /** What history needs from the running server. */
 export interface HistoryContext {
   readonly config: Config;
-  readonly ports: { readonly disk: Disk; readonly clock: Clock; readonly timer: Timer; readonly log: Log };
+  readonly ports: {
+    readonly disk: Disk;
+    readonly clock: Clock;
+    readonly timer: Timer;
+    readonly log: Log;
+    readonly workingMemory?: WorkingMemory;
+  };
   readonly storage: { readonly directory: DataDirectory; readonly recovered: { readonly lastZxid: Zxid } };
   readonly view: Pick<AdminView, "isServing" | "serverState">;
   readonly hold?: HoldGate | undefined;

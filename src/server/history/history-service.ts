@@ -1,4 +1,5 @@
 import { DiskError } from "../../base/ports.ts";
+import { MemoryShortageError, UNLIMITED_MEMORY } from "../../base/working-memory.ts";
 import { ReadPolicy } from "../../core/access/read-policy.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import type { Connection } from "../../core/pipeline/connections/connection.ts";
@@ -22,6 +23,7 @@ import { WireQueries } from "./wire-queries.ts";
 const QUERIES_MAX = 4;
 /** The most memory for the copies of one query. Every client may send one, so this must not grow with the tree. */
 const QUERY_BYTES_MAX = 256 * 1024 * 1024;
+const MEMORY_ADVICE = "Try again later, query a smaller subtree, or read the files with --data-dir";
 
 /** The history of a running server. It authorises and runs clients' queries. The feed and backups share its reader. */
 export class HistoryService {
@@ -44,21 +46,34 @@ export class HistoryService {
    * @throws SyntaxError if the query is not JSON
    */
   open(connection: Connection, json: string): QueryPages {
-    return new QueryPages(this.#context, connection, this.#run(decodeQuery(json), connection.ids));
+    const lines = this.#run(decodeQuery(json), connection.ids, (error) => pages.abort(error));
+    const pages: QueryPages = new QueryPages(this.#context, connection, lines);
+    return pages;
   }
 
   /** Runs the query of a client with the identities `ids`. The last line says whether the result is complete. */
-  async *#run(query: HistoryQuery, ids: readonly AuthId[]): AsyncGenerator<HistoryLine | ClosingLine, void> {
+  async *#run(
+    query: HistoryQuery,
+    ids: readonly AuthId[],
+    evicted: (error: Error) => void,
+  ): AsyncGenerator<HistoryLine | ClosingLine, void> {
     let closing: ClosingLine = { type: "end" };
+    const claim = (this.#context.ports.workingMemory ?? UNLIMITED_MEMORY).claim("history query", evicted);
     try {
-      yield* this.#withinLimits(this.#authorizedLines(query, ids));
-    } catch (error) {
+      yield* this.#withinLimits(this.#authorizedLines(query, ids, this.reader.within(claim)));
+    } catch (thrown) {
+      const error =
+        thrown instanceof MemoryShortageError
+          ? new HistoryError("BUSY", `${thrown.message}. ${MEMORY_ADVICE}`)
+          : thrown;
       if (!(error instanceof HistoryError || error instanceof DiskError)) throw error;
       closing = {
         type: "error",
         code: error instanceof HistoryError ? error.code : "UNAVAILABLE",
         message: error.message,
       };
+    } finally {
+      claim.release();
     }
     yield closing;
   }
@@ -84,12 +99,16 @@ export class HistoryService {
   }
 
   /** Authorises the query: {@link ReadPolicy} decides for each znode whether `ids` may see it. */
-  async *#authorizedLines(query: HistoryQuery, ids: readonly AuthId[]): AsyncGenerator<HistoryLine> {
+  async *#authorizedLines(
+    query: HistoryQuery,
+    ids: readonly AuthId[],
+    reader: HistoryReader,
+  ): AsyncGenerator<HistoryLine> {
     const { ports, machine } = this.#context;
     // If the journal cannot be written, the result only lacks some names.
     await this.maintenance.saveWriters().catch(() => undefined);
     yield* runQuery(query, {
-      machine: this.reader,
+      machine: reader,
       viewer: new ReadPolicy(machine, ids),
       findActor: await this.maintenance.journal.finder(),
       bytesMax: QUERY_BYTES_MAX,

@@ -12,6 +12,8 @@ export class QueryPages {
   readonly #context: HistoryContext;
   readonly #connection: Connection;
   #lines: AsyncGenerator<object, void> | undefined;
+  /** The line with which an aborted query has ended. */
+  #lastLine: Promise<IteratorResult<object, void>> | undefined;
   #unsent = Buffer.alloc(0);
   #stopWatching = (): void => {};
 
@@ -27,7 +29,9 @@ export class QueryPages {
     const machine = this.#context.machine();
     let text = "";
     while (this.#lines !== undefined && this.#unsent.length + text.length < PAGE_BYTES) {
-      const { value, done } = await this.#lines.next();
+      const line = this.#lastLine ?? this.#lines.next();
+      this.#lastLine = undefined;
+      const { value, done } = await line;
       // ACLs are checked against the current tree, and a member has none during an election.
       if (this.#context.machine() !== machine) {
         this.close();
@@ -40,6 +44,12 @@ export class QueryPages {
     this.#unsent = bytes.subarray(PAGE_BYTES);
     this.#watchClient(0);
     return bytes.length === 0 ? null : bytes.subarray(0, PAGE_BYTES);
+  }
+
+  /** Throws an error into the query, so that it frees its memory even while the client requests no page. */
+  abort(error: Error): void {
+    // It rejects only if the query has already yielded its last line.
+    this.#lastLine ??= this.#lines?.throw(error).catch(() => ({ done: true, value: undefined }));
   }
 
   close(): void {

@@ -1,9 +1,22 @@
 import { footprintOf, type MemoryBudget, type TreeMemory } from "../../core/memory/memory-budget.ts";
+import { BacklogBudget, defaultBacklogBytes } from "../../transport/backlog-budget.ts";
+import { SocketBudget } from "../../transport/socket-budget.ts";
+import { type ClientsContext, CONNECTION_BYTES, watchMemory } from "./client-memory.ts";
 import { oldGenerationBytes } from "./heap-size.ts";
 import { machineMemoryBytes } from "./machine-memory.ts";
+import { type ClientMemory, MemoryArbiter } from "./memory-arbiter.ts";
+import { processMeter } from "./memory-meter.ts";
 
 const MIB = 1024 * 1024;
 const CODE_HEAP_BYTES = 16 * MIB;
+
+/** What Node.js and its garbage take, whatever the size of the tree. */
+export const RUNTIME_BYTES: number = 160 * MIB;
+/** The share of the memory for the runtime and the tree. The rest is for clients, replication and background work. */
+export const TREE_SHARE = 0.75;
+/** What sessions and watches take beyond this share of the memory is deducted from the tree's default limit. */
+const CLIENT_SHARE = 1 / 8;
+const CHECK_MS = 100;
 
 /** The memory of a process, and the servers that run in it. */
 export interface ProcessMemory {
@@ -11,25 +24,26 @@ export interface ProcessMemory {
   /** The limit of the old generation of the JavaScript heap. */
   readonly heapBytes: number;
   readonly servers: Set<{ measure(): TreeMemory | undefined }>;
+  readonly arbiter: MemoryArbiter;
 }
 
-/** Two copies of this package in one process share its memory too, so the list of servers belongs to the process. */
+/** Two copies of this package in one process share its memory too, so these belong to the process. */
 const SERVERS = Symbol.for("menagerie.servers-sharing-memory");
+const ARBITER = Symbol.for("menagerie.memory-arbiter");
 
 /** Describes this process. */
 export function processMemory(): ProcessMemory {
-  const holder = process as { [SERVERS]?: ProcessMemory["servers"] };
-  holder[SERVERS] ??= new Set();
+  const holder = process as { [SERVERS]?: ProcessMemory["servers"]; [ARBITER]?: MemoryArbiter };
   const bytes = machineMemoryBytes();
-  return { bytes, heapBytes: oldGenerationBytes(bytes), servers: holder[SERVERS] };
+  const limit = { bytes, heapBytes: oldGenerationBytes(bytes) };
+  holder[SERVERS] ??= new Set();
+  holder[ARBITER] ??= new MemoryArbiter(limit, processMeter(bytes));
+  return { ...limit, servers: holder[SERVERS], arbiter: holder[ARBITER] };
 }
 
-/**
- * The default of `treeMemoryLimit`. The rest is for Node.js itself, free slots, sessions, watches, writes in flight, and
- * garbage that has not been collected.
- */
+/** The default of `treeMemoryLimit`. */
 export function defaultTreeBytes(memoryBytes: number): number {
-  return Math.floor(Math.max(memoryBytes * 0.75 - 160 * MIB, memoryBytes / 8));
+  return Math.floor(Math.max(memoryBytes * TREE_SHARE - RUNTIME_BYTES, memoryBytes / 8));
 }
 
 /** One server's share of the memory of its process. */
@@ -37,8 +51,11 @@ export class ProcessBudget implements MemoryBudget {
   readonly bufferBytesMax: number;
   readonly #memory: ProcessMemory;
   readonly #limitBytes: number | null;
+  readonly #clientMemories: ClientMemory[] = [];
+  readonly #checks: NodeJS.Timeout;
   /** It is held weakly, because a tree that is being replaced must be freed before its successor is complete. */
   #tree: WeakRef<{ memory(): TreeMemory }> | undefined;
+  #clientBytes = (): number => 0;
 
   /** @param limitBytes `treeMemoryLimit`: null for the default, 0 for none */
   constructor(limitBytes: number | null, memory: ProcessMemory) {
@@ -46,11 +63,45 @@ export class ProcessBudget implements MemoryBudget {
     this.#memory = memory;
     this.bufferBytesMax = Math.floor(memory.bytes / 64);
     memory.servers.add(this);
+    // Memory is real even if the server has a virtual clock.
+    this.#checks = setInterval(() => memory.arbiter.check(), CHECK_MS).unref();
+  }
+
+  /** Creates the budget for the unread replies and incomplete requests of this server's clients. */
+  backlogs(bytesMax: number | null): BacklogBudget {
+    const { arbiter, bytes } = this.#memory;
+    const backlogs = new BacklogBudget(bytesMax ?? defaultBacklogBytes(bytes), (growth) =>
+      arbiter.clientsGrew(growth),
+    );
+    this.#addClients({
+      isOnHeap: false,
+      bytes: () => backlogs.bytes,
+      shed: (...args) => backlogs.shed(...args),
+    });
+    return backlogs;
+  }
+
+  /** Creates the budget for this server's client sockets. */
+  sockets(filesMax: number): SocketBudget {
+    return new SocketBudget(filesMax, (sockets) =>
+      this.#memory.arbiter.isCriticalWith(sockets * CONNECTION_BYTES)
+        ? `too many connections: the server has ${sockets}, and has nearly used up its memory`
+        : undefined,
+    );
+  }
+
+  /** Includes the sessions and watches of the server, once it has been assembled. */
+  servesClients(context: ClientsContext): void {
+    const watches = watchMemory(context);
+    this.#addClients(watches);
+    this.#clientBytes = () => watches.bytes() + context.gateway.size * CONNECTION_BYTES;
   }
 
   treeBytesMax(): number {
     if (this.#limitBytes !== null) return this.#limitBytes || Number.POSITIVE_INFINITY;
-    return Math.max(1, defaultTreeBytes(this.#memory.bytes) - this.#sumOfOthers(footprintOf));
+    const { bytes } = this.#memory;
+    const clientBytes = Math.max(0, this.#clientBytes() - Math.floor(bytes * CLIENT_SHARE));
+    return Math.max(1, defaultTreeBytes(bytes) - clientBytes - this.#sumOfOthers(footprintOf));
   }
 
   get heapBytesMax(): number {
@@ -69,7 +120,14 @@ export class ProcessBudget implements MemoryBudget {
 
   /** Leaves the memory to the other servers. Call it when the server has ended. */
   release(): void {
+    clearInterval(this.#checks);
     this.#memory.servers.delete(this);
+    for (const clients of this.#clientMemories) this.#memory.arbiter.clients.delete(clients);
+  }
+
+  #addClients(clients: ClientMemory): void {
+    this.#clientMemories.push(clients);
+    this.#memory.arbiter.clients.add(clients);
   }
 
   #sumOfOthers(bytesOf: (memory: TreeMemory) => number): number {

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { oldGenerationOf } from "../../../src/server/memory/heap-size.ts";
 import { hardLimitBytes } from "../../../src/server/memory/machine-memory.ts";
-import { defaultTreeBytes, ProcessBudget } from "../../../src/server/memory/process-budget.ts";
+import { defaultTreeBytes, ProcessBudget, processMemory } from "../../../src/server/memory/process-budget.ts";
 
 const MIB = 1024 * 1024;
 
@@ -53,7 +53,7 @@ it("the default leaves room for the rest of the process", () => {
 });
 
 it("servers in one process share the default until they stop", () => {
-  const memory = { bytes: 1024 * MIB, heapBytes: 1024 * MIB, servers: new Set<ProcessBudget>() };
+  const memory = { ...processMemory(), bytes: 1024 * MIB, servers: new Set<ProcessBudget>() };
   const [first, second, own] = [null, null, 5].map((limit) => new ProcessBudget(limit, memory));
   const tree = {
     memory: () => ({ usedBytes: 100 * MIB, reservedBytes: 0, heapBytes: 0, structureFullness: 0 }),
@@ -62,4 +62,5 @@ it("servers in one process share the default until they stop", () => {
   expect([first, second, own].map((each) => each!.treeBytesMax())).toEqual([608 * MIB, 508 * MIB, 5]);
   first!.release();
   expect(second!.treeBytesMax()).toBe(608 * MIB);
+  for (const each of [second, own]) each!.release();
 });

@@ -1,0 +1,188 @@
+import {
+  BACKGROUND_WORK,
+  type BackgroundWork,
+  type MemoryClaim,
+  MemoryShortageError,
+  type WorkingMemory,
+} from "../../base/working-memory.ts";
+import type { MemoryMeter, MemoryUsage } from "./memory-meter.ts";
+
+const MIB = 1024 * 1024;
+
+/** A level of memory use, as shares of the process's memory and of its heap. */
+interface Level {
+  readonly share: number;
+  readonly heapShare: number;
+}
+/** Background work ends here. The rest is kept for bursts of client traffic and replication. */
+export const WORK_LEVEL: Level = { share: 0.85, heapShare: 0.75 };
+/** Above this, the process is about to be killed, so even clients have to give up memory. */
+export const CRITICAL_LEVEL: Level = { share: 0.92, heapShare: 0.85 };
+
+/** Work that stays below this size is always allowed, so that small queries and backups never fail. */
+const SMALL_CLAIM_BYTES = 4 * MIB;
+/** The process is measured again after this much announced growth. */
+const UNMEASURED_BYTES_MAX = MIB;
+/** Clients that hold less than this share of the memory or heap are not the cause of a shortage, and are left alone. */
+const CLIENT_SHARE_MIN = 1 / 16;
+/** Garbage is collected again after growth by this share of the memory or heap, or after this time. */
+const GARBAGE_SHARE = 1 / 64;
+const COLLECTION_AGE_MS_MAX = 5_000;
+
+/** Memory that clients hold, and that can be taken from them as a last resort. */
+export interface ClientMemory {
+  readonly isOnHeap: boolean;
+  bytes(): number;
+  /** Frees at least `bytes`, and logs `reason`. */
+  shed(bytes: number, reason: string): void;
+}
+
+interface Claim {
+  readonly work: BackgroundWork;
+  readonly evicted: ((error: MemoryShortageError) => void) | undefined;
+  bytes: number;
+  error?: MemoryShortageError;
+}
+
+/**
+ * The owner of a process's memory. It measures the process instead of adding up estimates, so the tree, sessions,
+ * watches, buffers and fragmentation all count. In a shortage it first collects garbage, then stops background work, and
+ * only then takes memory from clients. It never takes any from the tree or from replication.
+ */
+export class MemoryArbiter implements WorkingMemory {
+  /** In the order in which they are shed. */
+  readonly clients = new Set<ClientMemory>();
+  readonly #limit: MemoryUsage;
+  readonly #meter: MemoryMeter;
+  readonly #claims = new Set<Claim>();
+  #unmeasuredBytes = 0;
+  /** The lowest usage since the last collection. Undefined if work has ended since, which leaves garbage. */
+  #live: MemoryUsage | undefined;
+  #collectedMs = 0;
+  #isCritical = false;
+
+  constructor(limit: MemoryUsage, meter: MemoryMeter) {
+    this.#limit = limit;
+    this.#meter = meter;
+  }
+
+  freeBytes(): number {
+    return Math.max(0, Math.floor(this.#limit.bytes * WORK_LEVEL.share - this.#measure(WORK_LEVEL).bytes));
+  }
+
+  claim(work: BackgroundWork, evicted?: (error: MemoryShortageError) => void): MemoryClaim {
+    const claim: Claim = { work, evicted, bytes: 0 };
+    this.#claims.add(claim);
+    return { grow: (bytes) => this.#grow(claim, bytes), release: () => this.#release(claim) };
+  }
+
+  /** Notes that clients hold `bytes` more. A burst can be over the limit before the next regular {@link check}. */
+  clientsGrew(bytes: number): void {
+    this.#unmeasuredBytes += bytes;
+    if (this.#unmeasuredBytes >= 4 * UNMEASURED_BYTES_MAX) this.check();
+  }
+
+  /** Whether the process is about to run out of memory, and `bytes` are a considerable part of it. */
+  isCriticalWith(bytes: number): boolean {
+    return this.#isCritical && bytes > this.#floorBytes(true);
+  }
+
+  /** Measures the process, and resolves a shortage. It has to be called regularly. */
+  check(): void {
+    const hasWork = [...this.#claims].some(({ bytes }) => bytes > SMALL_CLAIM_BYTES);
+    const usage = this.#measure(hasWork ? WORK_LEVEL : CRITICAL_LEVEL);
+    const freedBytes = this.#evict(this.#shortageOf(usage, WORK_LEVEL), BACKGROUND_WORK.length);
+    this.#isCritical = this.#shortageOf(usage, CRITICAL_LEVEL) > freedBytes;
+    if (this.#isCritical) this.#shedClients(usage);
+  }
+
+  #grow(claim: Claim, bytes: number): void {
+    if (claim.error !== undefined) throw claim.error;
+    claim.bytes += bytes;
+    this.#unmeasuredBytes += bytes;
+    if (claim.bytes <= SMALL_CLAIM_BYTES || this.#unmeasuredBytes < UNMEASURED_BYTES_MAX) return;
+    const shortage = this.#shortageOf(this.#measure(WORK_LEVEL, bytes, true), WORK_LEVEL, bytes);
+    if (shortage <= 0 || this.#evict(shortage, BACKGROUND_WORK.indexOf(claim.work)) >= shortage) return;
+    throw this.#end(claim, shortage);
+  }
+
+  #release(claim: Claim): void {
+    if (this.#claims.delete(claim) && claim.bytes > SMALL_CLAIM_BYTES) this.#live = undefined;
+  }
+
+  /** Stops work below a rank, the least important and then the newest first. Returns how much that frees. */
+  #evict(shortage: number, belowRank: number): number {
+    let freedBytes = 0;
+    for (const work of BACKGROUND_WORK.slice(0, belowRank)) {
+      for (const claim of [...this.#claims].reverse()) {
+        if (freedBytes >= shortage) return freedBytes;
+        if (claim.work !== work || claim.bytes <= SMALL_CLAIM_BYTES) continue;
+        const error = this.#end(claim, shortage - freedBytes);
+        freedBytes += claim.bytes;
+        claim.evicted?.(error);
+      }
+    }
+    return freedBytes;
+  }
+
+  #end(claim: Claim, shortage: number): MemoryShortageError {
+    const needs = `The ${claim.work} needs at least ${mebibytes(claim.bytes)} of memory`;
+    const spare = `the server can spare ${mebibytes(Math.max(0, claim.bytes - shortage), Math.floor)}`;
+    claim.error = new MemoryShortageError(`${needs}, but ${spare} of its ${this.#limitText}`);
+    this.#release(claim);
+    return claim.error;
+  }
+
+  /** Sheds down to the level of background work, so that the next burst does not find the process at its limit. */
+  #shedClients(usage: MemoryUsage): void {
+    const isHeapOnly = usage.bytes <= this.#limit.bytes * CRITICAL_LEVEL.share;
+    const reason = `the server has nearly used up its ${this.#limitText}`;
+    let shortage = this.#shortageOf(usage, WORK_LEVEL);
+    for (const clients of this.clients) {
+      const bytes = Math.min(shortage, clients.bytes() - this.#floorBytes(clients.isOnHeap));
+      if (bytes <= 0 || (isHeapOnly && !clients.isOnHeap)) continue;
+      shortage -= bytes;
+      this.#live = undefined;
+      clients.shed(bytes, reason);
+    }
+  }
+
+  /** Measures the process. If `addedBytes` more would exceed the level, garbage is collected first. */
+  #measure(level: Level, addedBytes = 0, isRequest = false): MemoryUsage {
+    this.#unmeasuredBytes = 0;
+    const usage = this.#meter.measure();
+    const live = this.#live;
+    if (live !== undefined && usage.bytes < live.bytes) this.#live = usage;
+    if (this.#shortageOf(usage, level, addedBytes) <= 0) return usage;
+    const isStale =
+      (isRequest || this.#isCritical) && this.#meter.nowMs() - this.#collectedMs > COLLECTION_AGE_MS_MAX;
+    const hasGrown = (part: keyof MemoryUsage) =>
+      usage[part] - live![part] > this.#limit[part] * GARBAGE_SHARE;
+    // The growth since the last collection may be garbage, so it must not cost anybody their memory.
+    if (live !== undefined && !isStale && !hasGrown("bytes") && !hasGrown("heapBytes")) return live;
+    this.#meter.collect();
+    this.#collectedMs = this.#meter.nowMs();
+    this.#live = this.#meter.measure();
+    return this.#live;
+  }
+
+  #shortageOf({ bytes, heapBytes }: MemoryUsage, { share, heapShare }: Level, addedBytes = 0): number {
+    const limit = this.#limit;
+    return Math.max(bytes + addedBytes - limit.bytes * share, heapBytes - limit.heapBytes * heapShare);
+  }
+
+  #floorBytes(isOnHeap: boolean): number {
+    const { bytes, heapBytes } = this.#limit;
+    return (isOnHeap ? Math.min(bytes, heapBytes) : bytes) * CLIENT_SHARE_MIN;
+  }
+
+  get #limitText(): string {
+    const { bytes, heapBytes } = this.#limit;
+    const isHeapShort = (this.#live?.heapBytes ?? 0) > heapBytes * WORK_LEVEL.heapShare;
+    return isHeapShort ? `JavaScript heap of ${mebibytes(heapBytes)} (ZK_SERVER_HEAP)` : mebibytes(bytes);
+  }
+}
+
+function mebibytes(bytes: number, round = Math.ceil): string {
+  return `${round(bytes / MIB)} MiB`;
+}

@@ -1,0 +1,96 @@
+import { expect, it } from "vitest";
+import type { BackgroundWork } from "../../../src/base/working-memory.ts";
+import { MemoryArbiter } from "../../../src/server/memory/memory-arbiter.ts";
+
+const MIB = 1024 * 1024;
+
+/** A process with 1000 MiB, of which `used.tree` are taken. All figures are in MiB. */
+function start(tree: number) {
+  const used: Record<string, number> = { tree, garbage: 0 };
+  const events: string[] = [];
+  const sum = () => Object.values(used).reduce((a, b) => a + b) * MIB;
+  const meter = {
+    measure: () => ({ bytes: sum(), heapBytes: (used.watches ?? 0) * MIB }),
+    collect() {
+      used.garbage = 0;
+      events.push("collected");
+    },
+    nowMs: () => 0,
+  };
+  const arbiter = new MemoryArbiter({ bytes: 1000 * MIB, heapBytes: 400 * MIB }, meter);
+  const work = (name: BackgroundWork, mib: number) => {
+    const claim = arbiter.claim(name, () => {
+      used[name] = 0;
+      events.push(`evicted ${name}`);
+    });
+    claim.grow(mib * MIB);
+    used[name] = mib;
+    return claim;
+  };
+  for (const name of ["replies", "watches"]) {
+    arbiter.clients.add({
+      isOnHeap: name === "watches",
+      bytes: () => (used[name] ?? 0) * MIB,
+      shed(bytes) {
+        used[name]! -= bytes / MIB;
+        events.push(`shed ${bytes / MIB} of ${name}`);
+      },
+    });
+  }
+  return { arbiter, used, events, work, actions: () => events.filter((event) => event !== "collected") };
+}
+
+it("rejects work that does not fit with what it needs, but not because of garbage", () => {
+  const { used, work } = start(750);
+  used.garbage = 90;
+  work("history query", 60);
+  expect(() => work("history query", 50)).toThrow(
+    "The history query needs at least 50 MiB of memory, but the server can spare 40 MiB of its 1000 MiB",
+  );
+});
+
+it("allows small work even in a process that is full", () => {
+  const { arbiter, work, actions } = start(900);
+  work("backup", 3).grow(1);
+  arbiter.check();
+  expect(actions()).toEqual([]);
+});
+
+it("a backup displaces a history query, but not the reverse", () => {
+  const { work, actions } = start(750);
+  const query = work("history query", 90);
+  work("backup", 30);
+  expect(() => query.grow(0)).toThrow("needs at least 90 MiB");
+  expect(() => work("history query", 90)).toThrow("needs");
+  expect(actions()).toEqual(["evicted history query"]);
+});
+
+it("stops background work before it takes anything from clients", () => {
+  const { arbiter, used, work, actions } = start(600);
+  work("backup", 30);
+  work("history query", 200);
+  used.replies = 200;
+  arbiter.clientsGrew(200 * MIB);
+  expect(actions()).toEqual(["evicted history query"]);
+  used.replies = 300;
+  arbiter.check();
+  expect(actions().slice(1)).toEqual(["evicted backup"]);
+  used.replies = 330;
+  arbiter.check();
+  expect(actions().slice(2)).toEqual(["shed 80 of replies"]);
+});
+
+it("neither harms clients nor keeps collecting when the tree itself is too large", () => {
+  const { arbiter, used, events } = start(950);
+  Object.assign(used, { replies: 20, watches: 10 });
+  for (let i = 0; i < 10; i++) arbiter.check();
+  expect(events).toEqual(["collected"]);
+  expect([10, 100].map((mib) => arbiter.isCriticalWith(mib * MIB))).toEqual([false, true]);
+});
+
+it("a full heap costs watches, not replies", () => {
+  const { arbiter, used, actions } = start(100);
+  Object.assign(used, { replies: 200, watches: 350 });
+  arbiter.check();
+  expect(actions()).toEqual(["shed 50 of watches"]);
+});
