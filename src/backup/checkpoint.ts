@@ -31,6 +31,12 @@ export interface Checkpoint extends Position {
   readonly damage?: string;
 }
 
+/** The figures by which restored data is compared with a checkpoint. */
+export interface Totals extends Pick<Checkpoint, "zxid" | "znodes" | "sessions" | "digest"> {
+  /** Whether a txn has created a znode whose parent does not exist. */
+  readonly hasOrphan?: boolean;
+}
+
 /** Describes a database as it is at `timeMs`. */
 export function checkpointOf(database: Database, timeMs: number): Checkpoint {
   const { tree } = database;
@@ -48,7 +54,7 @@ export function checkpointOf(database: Database, timeMs: number): Checkpoint {
 }
 
 /** The creations of the top-level znodes that clients have made. */
-export function topCreations({ tree }: Database): Creation[] {
+function topCreations({ tree }: Database): Creation[] {
   const root = tree.lookup("/");
   return tree
     .childNames(root)
@@ -57,10 +63,13 @@ export function topCreations({ tree }: Database): Creation[] {
     .filter(({ czxid }) => czxid > 0);
 }
 
-/** Describes how a restored database differs from a checkpoint, or returns undefined if it does not. */
-export function mismatchOf(database: Database, expected: Checkpoint): string | undefined {
-  const { zxid, znodes, sessions, digest } = checkpointOf(database, expected.timeMs);
+/** Describes how restored data differs from a checkpoint, or returns undefined if it does not. */
+export function mismatchOf(
+  { zxid, znodes, sessions, digest, hasOrphan }: Totals,
+  expected: Checkpoint,
+): string | undefined {
   if (zxid !== expected.zxid) return `zxid ${zxidText(zxid)} instead of ${zxidText(expected.zxid)}`;
+  if (hasOrphan) return "a znode without its parent";
   if (znodes !== expected.znodes) return `${znodes} znodes instead of ${expected.znodes}`;
   if (sessions !== expected.sessions) return `${sessions} sessions instead of ${expected.sessions}`;
   if (expected.digest === null || digest === expected.digest) return undefined;

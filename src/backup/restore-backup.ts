@@ -15,7 +15,7 @@ import {
   type Part,
 } from "./backup-archive.ts";
 import { BackupRejectedError, damaged } from "./backup-rejected-error.ts";
-import { mismatchOf, type Position, positionText } from "./checkpoint.ts";
+import { checkpointOf, mismatchOf, type Position, positionText } from "./checkpoint.ts";
 import { seriesOf } from "./format/part-name.ts";
 import { decodeTxns, type Txns } from "./format/txn-stream.ts";
 import { decodeSnapshot, FIELD_BYTES_MAX } from "./snapshot-stream.ts";
@@ -79,7 +79,7 @@ function requireTxn(wanted: Zxid, reached: Position): void {
 }
 
 /** Restores a full backup and the incremental ones after it. `at` must lie within the last. @throws BackupRejectedError */
-export async function restoreChain(
+async function restoreChain(
   archive: BackupArchive,
   chain: readonly Part[],
   at?: PointInTime,
@@ -121,15 +121,20 @@ async function restorePart(
   try {
     const database = before?.database ?? (await decodeSnapshot(content, part.to.zxid));
     const early = before && (await applyUntil(at, before, decodeTxns(content, where)));
-    const mismatch = early === undefined ? mismatchOf(database, part.to) : undefined;
+    const mismatch = early === undefined ? mismatchOf(checkpointOf(database, 0), part.to) : undefined;
     if (mismatch !== undefined) throw damaged("broken", where, `restoring it gives ${mismatch}`);
     const timeMs = at !== undefined && "timeMs" in at ? at.timeMs : (early ?? part.to).timeMs;
     return { database, position: { zxid: database.lastProcessedZxid, timeMs } };
   } catch (error) {
-    if (error instanceof NewerSnapshotError)
-      throw new BackupRejectedError("newer-format", `${where} needs a newer release: ${error.message}`);
-    throw error instanceof JuteError ? damaged("broken", where, error.message) : error;
+    throw decodingError(error, where);
   }
+}
+
+/** Converts an error in the content of a part into its rejection. Other errors stay as they are. */
+export function decodingError(error: unknown, where: string): unknown {
+  if (error instanceof NewerSnapshotError)
+    return new BackupRejectedError("newer-format", `${where} needs a newer release: ${error.message}`);
+  return error instanceof JuteError ? damaged("broken", where, error.message) : error;
 }
 
 /** Applies the txns up to `at`, and reads the others to verify them. Returns where it stopped, if it left any out. */

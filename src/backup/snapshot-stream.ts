@@ -5,6 +5,7 @@ import { JuteWriter } from "../protocol/jute-writer.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { SnapshotDecoder } from "../storage/snapshot/snapshot-decoder.ts";
 import { SnapshotEncoder } from "../storage/snapshot/snapshot-format.ts";
+import type { SnapshotSource } from "../storage/snapshot/snapshot-port.ts";
 import type { Chunks } from "./format/byte-stream.ts";
 
 /** The limit for one txn or znode. The `jute.maxbuffer` of the server that wrote it is not known here. */
@@ -39,7 +40,12 @@ export function snapshotBytesOf({ tree }: Database): number {
 
 /** Yields a database as a snapshot file. The database must not change meanwhile. */
 export async function* encodeSnapshot(database: Database): Chunks {
-  const encoder = new SnapshotEncoder(database.snapshotSource(), { isLastZxidWritten: true });
+  yield* encodeSource(database.snapshotSource());
+}
+
+/** Yields a snapshot file. */
+export async function* encodeSource(source: SnapshotSource): Chunks {
+  const encoder = new SnapshotEncoder(source, { isLastZxidWritten: true });
   const out = new JuteWriter(2 * SLICE_BYTES);
   for (let isDone = false; !isDone; out.reset()) {
     isDone = encoder.step(out, SLICE_BYTES);

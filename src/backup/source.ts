@@ -12,8 +12,12 @@ export interface Source {
   readonly name: string;
   /** Describes the current data. */
   checkpoint(): Promise<Checkpoint>;
-  /** Copies the current data at exactly one zxid. */
-  snapshot(): Promise<{ readonly checkpoint: Checkpoint; readonly chunks: Chunks }>;
+  /** Streams the current data at exactly one zxid. `close` frees a stream that is not read to its end. */
+  snapshot(): Promise<{
+    readonly checkpoint: Checkpoint;
+    readonly chunks: Chunks;
+    readonly close?: () => void;
+  }>;
   /** Yields all txns of a range. @throws BackupRejectedError of the kind `log-gone` if the log does not have them all */
   txns(after: Zxid, through: Zxid): Txns;
 }

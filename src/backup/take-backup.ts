@@ -1,6 +1,6 @@
 import type { Rng } from "../base/ports.ts";
-import type { Database } from "../core/tree/database.ts";
-import { epochOf, type Zxid, zxidText } from "../protocol/zxid.ts";
+import { UNLIMITED_MEMORY, type WorkingMemory } from "../base/working-memory.ts";
+import { type Zxid, zxidText } from "../protocol/zxid.ts";
 import {
   type BackupArchive,
   type Catalog,
@@ -10,13 +10,14 @@ import {
   type Part,
 } from "./backup-archive.ts";
 import { BackupRejectedError, damagedSource, isRejection } from "./backup-rejected-error.ts";
-import { type Checkpoint, type Creation, mismatchOf, topCreations } from "./checkpoint.ts";
+import { type Checkpoint, type Creation, mismatchOf } from "./checkpoint.ts";
 import { nextFullName, nextIncrementName } from "./format/part-name.ts";
 import { encodeTxns, type Txns } from "./format/txn-stream.ts";
 import { counted } from "./progress.ts";
-import { restoreChain } from "./restore-backup.ts";
 import { prune } from "./retention.ts";
 import type { Source } from "./source.ts";
+import { NewTxns } from "./verify/new-txns.ts";
+import { type VerifiedSeries, verifySeries } from "./verify/verify-series.ts";
 
 const START_OVER =
   'If this is the right data, run "menagerie backup --full" once without --keep, or use another location';
@@ -45,27 +46,28 @@ export interface BackupResult {
 
 /**
  * Adds the source's new txns to the archive, or a full backup where that is due or necessary. It succeeds only if the
- * stored backup has been restored in memory and equals the source. Only then are old backups removed. A partial backup,
+ * stored backup has been read back and replayed to the source's digest. Only then are old backups removed. A partial backup,
  * which the result's `checkpoint.damage` shows, never removes or continues another.
  *
- * @throws BackupRejectedError, DiskError
+ * @throws BackupRejectedError, DiskError, MemoryShortageError
  */
 export async function takeBackup(
   source: Source,
   archive: BackupArchive,
   rng: Rng,
   policy: BackupPolicy = {},
+  memory: WorkingMemory = UNLIMITED_MEMORY,
 ): Promise<BackupResult> {
-  const run = new BackupRun(source, archive, rng, await archive.catalog());
+  const run = new BackupRun(source, archive, rng, await archive.catalog(), memory);
   const checkpoint = await run.take(policy);
   const removed = await run.prune(policy, checkpoint);
   return { checkpoint, added: run.added, removed, warnings: run.warnings };
 }
 
-/** The newest series of a location, restored to its end. */
-interface Series {
+/** The newest series of a location, verified together with the source's txns after it. */
+interface Series extends VerifiedSeries {
   readonly chain: Part[];
-  readonly database: Database;
+  readonly txns: NewTxns;
 }
 
 class BackupRun {
@@ -77,9 +79,11 @@ class BackupRun {
   readonly #catalog: Catalog;
   /** The catalog without partial backups, which say nothing about the data that a source should have. */
   readonly #complete: Catalog;
+  readonly #memory: WorkingMemory;
   #hasDiverged = false;
 
-  constructor(source: Source, archive: BackupArchive, rng: Rng, catalog: Catalog) {
+  constructor(source: Source, archive: BackupArchive, rng: Rng, catalog: Catalog, memory: WorkingMemory) {
+    this.#memory = memory;
     this.#source = source;
     this.#archive = archive;
     this.#rng = rng;
@@ -88,23 +92,24 @@ class BackupRun {
   }
 
   async take({ isFull, keepCount, fullIntervalMs = 0, allowsPartial }: BackupPolicy): Promise<Checkpoint> {
-    const series = await this.#restoreNewest();
     const now = await this.#source.checkpoint();
     if (now.damage !== undefined) {
       if (!allowsPartial) throw damagedSource(this.#source.name, now.damage);
       return this.#addFull(true);
     }
+    // After a partial backup, only a new series can become the newest one.
+    const isContinued = !isFull && this.#complete.at(-1) === this.#catalog.at(-1);
+    const series = await this.#verifyNewest(now, isContinued);
     // A nightly "--full --keep" must not replace the good backups with those of a server that has lost its data.
     if (!isFull || keepCount !== undefined) this.#requireRelated(series, now);
     if (series === undefined) return this.#addFull();
-    // After a partial backup, only a new series can become the newest one.
-    if (!isFull && this.#complete.at(-1) === this.#catalog.at(-1)) {
+    if (isContinued) {
       if (!(await this.#catchUp(series, now))) return this.#addFull();
       if (fullIntervalMs === 0 || now.timeMs - series.chain[0]!.to.timeMs < fullIntervalMs) return now;
     }
     const full = await this.#addFull();
     // This closes the gap between the old series and the new one, so that every point in time can be restored.
-    await this.#extend(series, full).catch((error) => {
+    await this.#closeGap(series.chain, full).catch((error) => {
       if (!isRejection(error, "log-gone", "diverged", "foreign")) throw error;
       this.#hasDiverged = error.kind !== "log-gone";
       this.warnings.push(
@@ -121,12 +126,11 @@ class BackupRun {
     return prune(this.#archive, [...this.#catalog, ...this.added], retention, warn);
   }
 
-  async #restoreNewest(): Promise<Series | undefined> {
+  async #verifyNewest(now: Checkpoint, isContinued: boolean): Promise<Series | undefined> {
     const newest = this.#complete.at(-1);
     if (newest === undefined) return undefined;
     try {
-      const chain = this.#archive.chainTo(newest, this.#catalog);
-      return { chain, database: (await restoreChain(this.#archive, chain)).database };
+      return await this.#verify(this.#archive.chainTo(newest, this.#catalog), now, isContinued);
     } catch (error) {
       if (!isDamage(error)) throw error;
       this.warnings.push(`A full backup was needed, because ${error.message}`);
@@ -134,10 +138,30 @@ class BackupRun {
     }
   }
 
+  /** Verifies the stored parts, and with `isContinued` replays the source's txns up to `to` after them. */
+  async #verify(chain: Part[], to: Checkpoint, isContinued: boolean): Promise<Series> {
+    const after = chain.at(-1)!.to.zxid;
+    const hasTxns = isContinued && to.zxid > after;
+    const txns = new NewTxns(hasTxns ? () => this.#source.txns(after, to.zxid) : async function* () {});
+    const next = hasTxns ? { txns, znodes: to.znodes } : undefined;
+    const verified = await verifySeries(this.#archive, chain, {
+      memory: this.#memory,
+      sought: to.oldest,
+      next,
+    });
+    return { ...verified, chain, txns };
+  }
+
+  async #closeGap(chain: Part[], full: Checkpoint): Promise<void> {
+    this.#requireReached(chain.at(-1)!.to.zxid, full);
+    await this.#extend(await this.#verify(chain, full, true), full);
+  }
+
   /** Brings the series up to `now`. Returns false if the source no longer has the txns for that. */
   async #catchUp(series: Series, now: Checkpoint): Promise<boolean> {
     try {
-      if (mismatchOf(series.database, now) !== undefined) await this.#extend(series, now);
+      if (now.zxid !== series.chain.at(-1)!.to.zxid || mismatchOf(series.totals, now) !== undefined)
+        await this.#extend(series, now);
       return true;
     } catch (error) {
       if (!isRejection(error, "log-gone")) throw error;
@@ -151,59 +175,54 @@ class BackupRun {
   async #addFull(allowsPartial = false): Promise<Checkpoint> {
     const archive = this.#archive;
     archive.progress("Copying the tree");
-    const { checkpoint: to, chunks } = await this.#source.snapshot();
-    // A running server can find damage at any time.
-    if (to.damage !== undefined && !allowsPartial) throw damagedSource(this.#source.name, to.damage);
-    const name = nextFullName(this.#catalog.at(-1)?.name, this.#rng);
-    const header = { name, parent: null, from: { zxid: to.zxid, timeMs: to.timeMs }, to };
-    const content = counted(chunks, "Writing a full backup", to.snapshotBytes, archive.progress);
-    this.added.push(await archive.add(header, content, (part) => restoreChain(archive, [part])));
-    return to;
+    const { checkpoint: to, chunks, close } = await this.#source.snapshot();
+    try {
+      // A running server can find damage at any time.
+      if (to.damage !== undefined && !allowsPartial) throw damagedSource(this.#source.name, to.damage);
+      const name = nextFullName(this.#catalog.at(-1)?.name, this.#rng);
+      const header = { name, parent: null, from: { zxid: to.zxid, timeMs: to.timeMs }, to };
+      const content = counted(chunks, "Writing a full backup", to.snapshotBytes, archive.progress);
+      const verify = (part: Part) => verifySeries(archive, [part], { memory: this.#memory });
+      this.added.push(await archive.add(header, content, verify));
+      return to;
+    } finally {
+      close?.();
+    }
   }
 
-  async #extend({ chain, database }: Series, to: Checkpoint): Promise<void> {
+  async #extend(series: Series, to: Checkpoint): Promise<void> {
+    const { chain, txns } = series;
     const {
       name: parent,
       to: { zxid, timeMs },
     } = chain.at(-1)!;
-    this.#requireReached(zxid, to);
+    this.#requireContinuation(series, to);
     const header = { name: nextIncrementName(parent, this.#rng), parent, from: { zxid, timeMs }, to };
-    const part = await this.#archive.add(
-      header,
-      encodeTxns(this.#checkedTxns(database, to)),
-      async (stored) => {
-        // The txns were restored on their way to the store. Reading verifies that it holds the same bytes.
-        for await (const _piece of this.#archive.read(stored, "Reading the backup back"));
-      },
-    );
+    const part = await this.#archive.add(header, encodeTxns(this.#reported(txns)), async (stored) => {
+      // The txns have been replayed already. Reading verifies that the store holds the same bytes.
+      for await (const _piece of this.#archive.read(stored, "Reading the backup back"));
+    });
     chain.push(part);
     this.added.push(part);
   }
 
-  /** Applies the new txns to the restored data as they pass. If they do not fit it, the part is never completed. */
-  async *#checkedTxns(database: Database, to: Checkpoint): Txns {
-    const after = database.lastProcessedZxid;
-    const total = epochOf(after) === epochOf(to.zxid) ? to.zxid - after : undefined;
-    let [count, hasAgreed] = [0, false];
-    for await (const txn of this.#source.txns(after, to.zxid)) {
-      database.replay(txn);
-      const verdict = database.validateLastTxn();
-      hasAgreed ||= verdict === "agrees";
-      // The source did continue the backups, but its log lacks the end of an epoch, which zxids do not show.
-      if (hasAgreed && verdict === "differs")
-        throw new BackupRejectedError(
-          "log-gone",
-          `Txns before ${zxidText(database.lastProcessedZxid)} are missing`,
-        );
-      if (count === 0 && verdict === "differs") {
-        throw this.#diverged(
-          `its txn ${zxidText(database.lastProcessedZxid)} was made for other data than theirs`,
-        );
-      }
-      this.#archive.progress("Writing the new txns", ++count, total);
+  async *#reported(txns: NewTxns): Txns {
+    let count = 0;
+    for await (const txn of txns.read()) {
+      this.#archive.progress("Writing the new txns", ++count, txns.count);
       yield txn;
     }
-    const mismatch = mismatchOf(database, to);
+  }
+
+  /** Rejects new txns that do not fit the series, or do not lead to `to`. */
+  #requireContinuation({ txns, digests, totals }: Series, to: Checkpoint): void {
+    if (digests.first?.index === 0 && digests.firstVerdict === "differs")
+      throw this.#diverged(`its txn ${zxidText(digests.first.zxid)} was made for other data than theirs`);
+    if (txns.failure !== undefined) throw txns.failure;
+    // The source did continue the backups, but its log lacks the end of an epoch, which zxids do not show.
+    if (digests.firstVerdict === "agrees" && !digests.laterAgree)
+      throw new BackupRejectedError("log-gone", `Txns before ${zxidText(to.zxid)} are missing`);
+    const mismatch = mismatchOf(totals, to);
     if (mismatch !== undefined) throw this.#diverged(`continuing them gives ${mismatch}`);
   }
 
@@ -222,10 +241,8 @@ class BackupRun {
 
   /** A znode that is older than the last backup must be in it, or have been brought back from an earlier one. */
   #requireKnown(oldest: Creation, series: Series | undefined): void {
-    const known = [
-      ...(series ? topCreations(series.database) : []),
-      ...this.#complete.filter(isReadable).map(({ to }) => to.oldest),
-    ];
+    if (series?.hasSought) return;
+    const known = this.#complete.filter(isReadable).map(({ to }) => to.oldest);
     if (known.some((creation) => creation?.czxid === oldest.czxid && creation.ctime === oldest.ctime)) return;
     const problem = `The backups in ${this.#archive.store.location} are foreign to ${this.#source.name}`;
     throw new BackupRejectedError("foreign", `${problem}: they lack its oldest znode. ${START_OVER}`);

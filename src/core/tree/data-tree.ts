@@ -8,7 +8,9 @@ import type { TreeMemory } from "../memory/memory-budget.ts";
 import { AclCache } from "./acl-cache.ts";
 import { TxnApplier } from "./apply-txn.ts";
 import { Compaction } from "./compaction.ts";
+import { DIGEST_VERSION } from "./digest.ts";
 import { DigestTracker } from "./digest-tracker.ts";
+import { ExactSnapshotSource } from "./exact-snapshot-source.ts";
 import { INDEX_ENTRY_BYTES, SET_ENTRIES_MAX } from "./memory-costs.ts";
 import { OwnerRules } from "./owner.ts";
 import { OwnerIndex } from "./owner-index.ts";
@@ -182,7 +184,25 @@ export class DataTree extends ZnodeReader {
 
   /** Starts a snapshot of the tree and the given sessions at `lastProcessedZxid`. */
   snapshotSource(sessions: SnapshotDeps["sessions"]): TreeSnapshotSource {
-    return new TreeSnapshotSource({
+    return new TreeSnapshotSource(this.#snapshotDeps(sessions));
+  }
+
+  /** Like {@link snapshotSource}, for a snapshot that shows no later txn. `grow` is told what memory it takes. */
+  exactSnapshotSource(
+    sessions: SnapshotDeps["sessions"],
+    grow: (bytes: number) => void,
+  ): ExactSnapshotSource {
+    const digest = { zxid: this.lastProcessedZxid, version: DIGEST_VERSION, treeDigest: this.treeDigest() };
+    return new ExactSnapshotSource({
+      ...this.#snapshotDeps(sessions),
+      digest: () => (this.digests.isEnabled ? digest : undefined),
+      ephemeralRowsOf: (session) => this.ephemeralRowsOf(session),
+      grow,
+    });
+  }
+
+  #snapshotDeps(sessions: SnapshotDeps["sessions"]): SnapshotDeps {
+    return {
       reader: this,
       store: this.store,
       acls: this.acls,
@@ -190,7 +210,7 @@ export class DataTree extends ZnodeReader {
       zxid: this.lastProcessedZxid,
       lastProcessedZxid: () => this.lastProcessedZxid,
       digest: () => (this.digests.isEnabled ? this.digests.last() : undefined),
-    });
+    };
   }
 
   /** The rows of all containers. This set and {@link ttlZnodes} can be iterated while the tree changes. */

@@ -89,9 +89,20 @@ export class TreeSnapshotSource implements RemovalObserver {
     if (row === this.#next) this.#next = this.#parts.store.nextAfterSubtree(row, this.#parts.store.root);
   }
 
+  /** Whether the walk writes the znode that it has reached. */
+  protected takes(_row: NodeRef): boolean {
+    return true;
+  }
+
+  /** Writes a znode that must precede the rest of the walk. Returns false if there is none. */
+  protected writeAhead(_out: JuteWriter): boolean {
+    return false;
+  }
+
   #writePart(out: JuteWriter, bytesMax: number): void {
     if (this.#sessionsWritten < this.#sessions.length) this.#writeSession(out);
     else if (this.#aclsWritten < this.#acls.length) this.#writeAcl(out);
+    else if (this.writeAhead(out)) return;
     else if (this.#next !== NO_NODE) this.#writeNodes(out, bytesMax);
     else {
       out.writeString("/");
@@ -130,7 +141,7 @@ export class TreeSnapshotSource implements RemovalObserver {
         // Siblings are in creation order, so all later siblings are new too and can be skipped.
         row = store.nextAfterSubtree(store.parent(row), store.root);
       } else {
-        encoder.add(row);
+        if (this.takes(row)) encoder.add(row);
         row = store.nextInWalk(row, store.root);
       }
     } while (row !== NO_NODE && encoder.length < bytesMax);

@@ -3,15 +3,18 @@ import { openArchive } from "../../backup/open-archive.ts";
 import { type BackupResult, takeBackup } from "../../backup/take-backup.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import type { ServerBackupContext } from "./backup-context.ts";
+import { CrashMarker } from "./crash-marker.ts";
 import { serverSource } from "./server-source.ts";
 
 /** How often a member checks whether it has become the leader. */
 const ROLE_CHECK_MS = 5_000;
 const RETRY_MS = 300_000;
+const CRASH_DELAY_MS_MAX = 24 * 3_600_000;
 
 /**
  * Takes a backup immediately, and then after every `backup.interval`. Only a leader or a standalone server does, so all
  * members can have the same configuration. A failed backup is logged and retried; it never stops the server.
+ * If the process has ended during a backup, the next one waits, and twice as long each time that this recurs.
  *
  * @returns a function that stops the schedule and cancels a running backup
  */
@@ -26,6 +29,7 @@ class BackupSchedule {
   readonly #context: ServerBackupContext;
   readonly #location: string;
   readonly #stopped = new AbortController();
+  readonly #marker: CrashMarker;
   #running: Promise<void>;
   #cancelTimer = (): void => {};
   #store: BackupStore | undefined;
@@ -39,7 +43,8 @@ class BackupSchedule {
       backup_last_success_time: () => this.#lastSuccessMs / 1000,
       backup_failures: () => this.#failures,
     });
-    this.#running = this.#run();
+    this.#marker = new CrashMarker(context.ports.disk, context.config.files.dataDir);
+    this.#running = this.#start();
   }
 
   async stop(): Promise<void> {
@@ -49,15 +54,33 @@ class BackupSchedule {
     await this.#running;
   }
 
-  async #run(): Promise<void> {
-    const { config, ports, view } = this.#context;
-    const isInCharge = view.isServing() && ["leader", "standalone"].includes(view.serverState());
-    if (!isInCharge) this.#failures = 0;
-    const waitMs = isInCharge ? await this.#attempt() : ROLE_CHECK_MS;
+  async #start(): Promise<void> {
+    const { config, ports } = this.#context;
+    const crashes = await this.#marker.crashes();
+    if (crashes === 0) return this.#run();
+    const delayMs = Math.min(
+      CRASH_DELAY_MS_MAX,
+      Math.min(RETRY_MS, config.backup.intervalMs) * 2 ** (crashes - 1),
+    );
+    this.#failures = crashes;
+    const fields = { location: this.#location, crashes, delayMs };
+    ports.log.warn(fields, "the server ended during its last backup, so the next one is delayed");
+    this.#runAfter(delayMs);
+  }
+
+  #runAfter(delayMs: number): void {
     if (this.#stopped.signal.aborted) return;
-    this.#cancelTimer = ports.timer.after(Math.min(waitMs, config.backup.intervalMs), () => {
+    this.#cancelTimer = this.#context.ports.timer.after(delayMs, () => {
       this.#running = this.#run();
     });
+  }
+
+  async #run(): Promise<void> {
+    const { config, view } = this.#context;
+    const isInCharge = view.isServing() && ["leader", "standalone"].includes(view.serverState());
+    if (!isInCharge) this.#failures = 0;
+    const waitMs = isInCharge ? await this.#marker.during(() => this.#attempt()) : ROLE_CHECK_MS;
+    this.#runAfter(Math.min(waitMs, config.backup.intervalMs));
   }
 
   /** Returns the time until the next attempt, in ms. */
@@ -67,7 +90,9 @@ class BackupSchedule {
     try {
       const archive = await openArchive({ ...config.backup, location }, ports, () => signal.throwIfAborted());
       this.#store = archive.store;
-      this.#succeeded(await takeBackup(serverSource(this.#context), archive, ports.rng, config.backup));
+      this.#succeeded(
+        await takeBackup(serverSource(this.#context), archive, ports.rng, config.backup, ports.workingMemory),
+      );
       return config.backup.intervalMs;
     } catch (error) {
       this.#failures++;

@@ -10,14 +10,17 @@ import {
 import type { HttpCaller } from "../../admin/dashboard-host.ts";
 import { NO_QUORUM, NOT_SERVING } from "../../admin/not-serving.ts";
 import type { Disk } from "../../base/ports.ts";
+import { type MemoryClaim, MemoryShortageError, UNLIMITED_MEMORY } from "../../base/working-memory.ts";
 import { hasRequiredLogin } from "../../core/access/admission-policy.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { isNamedAdministrator } from "../admin/authorize-caller.ts";
 import type { ServerBackupContext } from "./backup-context.ts";
-import { copyExactly } from "./exact-snapshot.ts";
+import { ExactSnapshot } from "./exact-snapshot.ts";
 
 type Command = "snapshot" | "restore";
 
+const RESTORE_ADVICE =
+  "Nothing was changed. A running server holds both trees during a restore: give it more memory, or restore into its data directory";
 const READ_BYTES = 256 * 1024;
 
 /** Runs the commands for backups. `snapshot` and `restore` run one at a time and within their rate limits. */
@@ -52,11 +55,13 @@ export class BackupService implements Backups {
     const { config, ports, storage, machine, view, snapshots } = this.#context;
     return this.#run("snapshot", config.admin.allowsSnapshot, caller, async () => {
       await this.#requireSpace(machine().database.tree.approximateDataBytes);
+      const { checkedSnapshot } = await import("./checked-snapshot.ts");
       const { path, zxid, bytes } = await snapshots.onRequest(async () => {
         if (!view.isServing()) throw new BackupError(503, NOT_SERVING);
         if (view.serverState() === "read-only") throw new BackupError(503, NO_QUORUM);
-        const { copy } = await copyExactly(machine, storage.storageFactory, ports);
-        return storage.snapshots.write(copy.snapshotSource());
+        const snapshot = new ExactSnapshot(machine, ports);
+        const checked = checkedSnapshot(snapshot, { znodes: machine().database.tree.nodeCount });
+        return storage.snapshots.write(checked).finally(() => snapshot.close());
       });
       return { zxid, bytes, read: () => readFile(ports.disk, path) };
     });
@@ -67,7 +72,8 @@ export class BackupService implements Backups {
     return this.#run("restore", config.admin.allowsRestore, caller, async () => {
       const startedMs = ports.clock.now().elapsedMs;
       this.#requireRestorable();
-      const { database, bytes, warnings } = await this.#receive(stream);
+      const claim = (ports.workingMemory ?? UNLIMITED_MEMORY).claim("restore");
+      const { database, bytes, warnings } = await this.#receive(stream, claim).finally(() => claim.release());
       const snapshotZxid = database.lastProcessedZxid;
       await this.#requireSpace(bytes);
       this.#requireRestorable();
@@ -89,18 +95,21 @@ export class BackupService implements Backups {
     return answerBackup(this.#context, query);
   }
 
-  async #receive(stream: AsyncIterable<Uint8Array>) {
+  async #receive(stream: AsyncIterable<Uint8Array>, claim: MemoryClaim) {
     const { config, storage } = this.#context;
     const { readBackup } = await import("./read-backup.ts");
     const database = storage.storageFactory.createDatabase();
     const limits = {
       fieldBytesMax: storage.storageFactory.fieldBytesMax,
       bytesMax: config.admin.restoreBytesMax,
+      claim,
     };
     try {
       return { database, ...(await readBackup(stream, database, limits)) };
     } catch (error) {
       if (error instanceof BackupError) throw error;
+      if (error instanceof MemoryShortageError)
+        throw new BackupError(507, `${error.message}. ${RESTORE_ADVICE}`);
       throw new BackupError(
         500,
         `The snapshot cannot be read, and nothing was changed: ${(error as Error).message}`,

@@ -1,67 +1,101 @@
-import type { Clock, Timer } from "../../base/ports.ts";
-import type { Database, TxnObserver } from "../../core/tree/database.ts";
-import { JuteWriter } from "../../protocol/jute-writer.ts";
-import { encodeTxn } from "../../protocol/txn.ts";
-import { SnapshotDecoder } from "../../storage/snapshot/snapshot-decoder.ts";
-import { type DatabaseServer, ServedSnapshot } from "../disk/served-snapshot.ts";
-import type { StorageFactory } from "../disk/storage-factory.ts";
+import type { Timer } from "../../base/ports.ts";
+import { type MemoryClaim, UNLIMITED_MEMORY, type WorkingMemory } from "../../base/working-memory.ts";
+import type { TxnObserver } from "../../core/tree/database.ts";
+import type { ExactSnapshotSource } from "../../core/tree/exact-snapshot-source.ts";
+import type { JuteWriter } from "../../protocol/jute-writer.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
+import type { SnapshotSource, ZxidDigest } from "../../storage/snapshot/snapshot-port.ts";
+import { type DatabaseServer, SnapshotAbandonedError } from "../disk/served-snapshot.ts";
 
-const SLICE_BYTES = 64 * 1024;
-const TXNS_PER_TURN = 256;
+const CHECK_MS = 500;
+/** A reader that takes nothing for this long has gone. */
+const IDLE_MS_MAX = 600_000;
 
 /**
- * Copies the data at exactly one zxid, while the server continues serving.
+ * The data at exactly one zxid, streamed while the server continues serving. Close it after use.
  *
  * An ordinary snapshot is fuzzy: it can hold half of a multi, and only the log makes it consistent. A backup leaves the
- * server without the log. So we copy the tree, and apply the txns that came in the meantime to the copy.
- *
- * @throws SnapshotAbandonedError if `served` changes while the tree is copied
+ * server without the log.
  */
-export async function copyExactly(
-  served: () => DatabaseServer,
-  storageFactory: StorageFactory,
-  { clock, timer }: { readonly clock: Clock; readonly timer: Timer },
-): Promise<{ readonly copy: Database; readonly timeMs: number }> {
-  const nextTurn = () => new Promise<void>((resolve) => timer.soon(resolve));
-  const copy = storageFactory.createDatabase();
-  const { txns, digest } = await copyFuzzily(served, copy, storageFactory.fieldBytesMax, nextTurn);
-  const timeMs = clock.now().wallMs;
-  copy.beginFuzziness();
-  for (const [index, txn] of txns.entries()) {
-    copy.replay(txn);
-    if (index % TXNS_PER_TURN === 0) await nextTurn();
-  }
-  copy.endFuzziness();
-  if (!copy.tree.treeDigest().equals(digest)) throw new Error("the copy of the tree differs from the tree");
-  return { copy, timeMs };
-}
+export class ExactSnapshot implements SnapshotSource {
+  readonly zxid: Zxid;
+  readonly #digest: ZxidDigest | undefined;
+  readonly #served: () => DatabaseServer;
+  readonly #timer: Timer;
+  readonly #claim: MemoryClaim;
+  /** These are dropped at the end, so that a stalled reader cannot keep a tree alive that the server has replaced. */
+  #open: { readonly server: DatabaseServer; readonly source: ExactSnapshotSource } | undefined;
+  #failure: unknown;
+  #idleMs = 0;
+  #cancelCheck: () => void;
 
-/** Returns the txns that were applied during the copy, and the digest of the tree after them. */
-async function copyFuzzily(
-  served: () => DatabaseServer,
-  copy: Database,
-  fieldBytesMax: number,
-  nextTurn: () => Promise<void>,
-) {
-  const { database } = served();
-  const source = new ServedSnapshot(served(), served);
-  const decoder = new SnapshotDecoder(copy, { isBare: true, fieldBytesMax });
-  const slice = new JuteWriter(2 * SLICE_BYTES);
-  const txns: Uint8Array[] = [];
-  const collect: TxnObserver = (txn, sink) => {
-    txns.push(encodeTxn(txn));
-    return sink;
-  };
-  database.observers.add(collect);
-  try {
-    for (let isDone = false; !isDone; slice.reset()) {
-      await nextTurn();
-      isDone = source.writeNext(slice, SLICE_BYTES);
-      decoder.take(slice.bytes());
-    }
-  } finally {
-    database.observers.delete(collect);
+  constructor(
+    served: () => DatabaseServer,
+    {
+      timer,
+      workingMemory = UNLIMITED_MEMORY,
+    }: { readonly timer: Timer; readonly workingMemory?: WorkingMemory },
+  ) {
+    const server = served();
+    const { tree, sessions, observers } = server.database;
+    this.#served = served;
+    this.#timer = timer;
+    this.#claim = workingMemory.claim("backup", (error) => this.close(error));
+    const source = tree.exactSnapshotSource(sessions.values(), (bytes) => this.#claim.grow(bytes));
+    this.#open = { server, source };
+    this.zxid = source.zxid;
+    this.#digest = source.digest();
+    observers.add(this.#observe);
+    this.#cancelCheck = timer.after(CHECK_MS, this.#check);
   }
-  copy.snapshotLoaded(source.zxid);
-  return { txns, digest: database.tree.treeDigest() };
+
+  /** @throws SnapshotAbandonedError if the server has changed its role, MemoryShortageError */
+  writeNext(out: JuteWriter, bytesMax: number): boolean {
+    this.#closeIfAbandoned();
+    if (this.#open === undefined) throw this.#failure;
+    this.#idleMs = 0;
+    const isDone = this.#open.source.writeNext(out, bytesMax);
+    if (isDone) this.close();
+    return isDone;
+  }
+
+  digest(): ZxidDigest | undefined {
+    return this.#digest;
+  }
+
+  lastProcessedZxid(): Zxid {
+    return this.zxid;
+  }
+
+  /** Frees the snapshot. A later {@link writeNext} throws `failure`. */
+  close(failure: unknown = new Error("the snapshot has been closed")): void {
+    this.#failure ??= failure;
+    this.#open?.source.abandon();
+    this.#open?.server.database.observers.delete(this.#observe);
+    this.#open = undefined;
+    this.#claim.release();
+    this.#cancelCheck();
+  }
+
+  /** This runs while a txn is applied, where an exception would stop the server. */
+  readonly #observe: TxnObserver = (txn, sink) => {
+    try {
+      return this.#open?.source.beforeTxn(txn, sink) ?? sink;
+    } catch (error) {
+      this.close(error);
+      return sink;
+    }
+  };
+
+  readonly #check = (): void => {
+    this.#cancelCheck = this.#timer.after(CHECK_MS, this.#check);
+    this.#idleMs += CHECK_MS;
+    if (this.#idleMs >= IDLE_MS_MAX) this.close(new Error(`the snapshot was not read for ${IDLE_MS_MAX} ms`));
+    this.#closeIfAbandoned();
+  };
+
+  #closeIfAbandoned(): void {
+    if (this.#open !== undefined && this.#open.server !== this.#served())
+      this.close(new SnapshotAbandonedError("the server changed its role while it wrote the snapshot"));
+  }
 }

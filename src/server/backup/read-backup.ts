@@ -1,4 +1,5 @@
 import { BackupError } from "../../admin/backups.ts";
+import type { MemoryClaim } from "../../base/working-memory.ts";
 import { OPEN_ACL_ID } from "../../core/tree/acl-cache.ts";
 import type { Database } from "../../core/tree/database.ts";
 import { DIGEST_VERSION } from "../../core/tree/digest.ts";
@@ -23,6 +24,8 @@ export interface BackupLimits {
   readonly fieldBytesMax: number;
   /** For the whole snapshot, after decompression. */
   readonly bytesMax: number;
+  /** For the memory of the new tree. */
+  readonly claim?: MemoryClaim;
 }
 
 /**
@@ -33,17 +36,20 @@ export interface BackupLimits {
 export async function readBackup(
   stream: AsyncIterable<Uint8Array>,
   database: Database,
-  { fieldBytesMax, bytesMax }: BackupLimits,
+  { fieldBytesMax, bytesMax, claim }: BackupLimits,
 ): Promise<{ readonly bytes: number; readonly warnings: readonly string[] }> {
   const sink = new BackupSink(database);
   const decoder = new SnapshotDecoder(sink, { fieldBytesMax });
-  let bytes = 0;
+  let [bytes, claimedBytes] = [0, 0];
   await decompress(stream, (chunk) => {
     bytes += chunk.length;
     if (bytes > bytesMax) {
       throw new BackupError(413, `The snapshot is larger than admin.restore.maxBytes (${bytesMax} bytes)`);
     }
     decoder.push(chunk);
+    const growth = Math.max(0, database.tree.memory().reservedBytes - claimedBytes);
+    claimedBytes += growth;
+    claim?.grow(growth);
   });
   decoder.finish();
   return { bytes, warnings: sink.finish(decoder.lastZxid) };

@@ -3,43 +3,43 @@ import { NO_QUORUM } from "../../admin/not-serving.ts";
 import { type Checkpoint, checkpointOf } from "../../backup/checkpoint.ts";
 import type { Chunks } from "../../backup/format/byte-stream.ts";
 import { encodeTxnsOrGap } from "../../backup/format/txn-stream.ts";
-import { encodeSnapshot } from "../../backup/snapshot-stream.ts";
+import { encodeSource } from "../../backup/snapshot-stream.ts";
 import { loggedTxns, type Source } from "../../backup/source.ts";
 import type { Timer } from "../../base/ports.ts";
-import type { Database } from "../../core/tree/database.ts";
 import { SnapshotAbandonedError } from "../disk/served-snapshot.ts";
 import type { ServerBackupContext } from "./backup-context.ts";
-import { copyExactly } from "./exact-snapshot.ts";
+import { ExactSnapshot } from "./exact-snapshot.ts";
 
 /** The committed data of this server, as the source of a backup. */
 export function serverSource(context: ServerBackupContext): Source {
-  const { ports, storage, view, machine, snapshots, history } = context;
-  const requireQuorum = (): void => {
+  const { ports, view, machine, history } = context;
+  const checkpoint = (): Checkpoint => {
     if (!view.isServing() || view.serverState() === "read-only") throw new BackupError(503, NO_QUORUM);
-  };
-  const copyTree = () => {
-    requireQuorum();
-    return copyExactly(machine, storage.storageFactory, ports);
-  };
-  const describe = (database: Database, timeMs: number): Checkpoint => {
-    const { mismatches } = machine().database.tree.digests;
+    const { database } = machine();
+    const { mismatches } = database.tree.digests;
     const damage = `the server's tree has differed from the digests in its log (mismatches: ${mismatches}).`;
-    return { ...checkpointOf(database, timeMs), ...(mismatches > 0 && { damage }) };
+    return { ...checkpointOf(database, ports.clock.now().wallMs), ...(mismatches > 0 && { damage }) };
   };
   return {
     name: "this server",
-    async checkpoint() {
-      requireQuorum();
-      return describe(machine().database, ports.clock.now().wallMs);
-    },
+    checkpoint: async () => checkpoint(),
     async snapshot() {
-      const { copy, timeMs } = await snapshots.exclusively(copyTree).catch((error) => {
-        throw error instanceof SnapshotAbandonedError ? new BackupError(503, NO_QUORUM) : error;
-      });
-      return { checkpoint: describe(copy, timeMs), chunks: encodeSnapshot(copy) };
+      const now = checkpoint();
+      const snapshot = new ExactSnapshot(machine, ports);
+      return { checkpoint: now, chunks: chunksOf(snapshot), close: () => snapshot.close() };
     },
     txns: (after, through) => loggedTxns(history.reader, after, through),
   };
+}
+
+async function* chunksOf(snapshot: ExactSnapshot): Chunks {
+  try {
+    yield* encodeSource(snapshot);
+  } catch (error) {
+    throw error instanceof SnapshotAbandonedError ? new BackupError(503, NO_QUORUM) : error;
+  } finally {
+    snapshot.close();
+  }
 }
 
 /** Answers the admin command `backup`. */
