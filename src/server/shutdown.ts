@@ -1,61 +1,130 @@
 import type { Timer } from "../base/ports.ts";
+import type { Connection } from "../core/pipeline/connections/connection.ts";
+import type { ClientConnection } from "../transport/client-connection.ts";
 import type { AssembledServer } from "./assembled-server.ts";
 
 type ShutdownContext = Pick<AssembledServer, "gateway" | "machine" | "ensemble">;
 
-/** How long a shutdown waits for clients that do not read their responses, in ms. */
+/** How long a shutdown waits for released clients to close their side, in ms. */
 const CLOSE_MAX_MS = 2_000;
+/** A client whose output has been blocked for this long is disconnected. */
+const UNREAD_MAX_MS = 1_000;
+/** How long a leader's replies can delay its hand-over, and how long that can delay the release of its clients. */
+const STEP_MAX_MS = 250;
+/** The longest wait for a connection's replies, as a fraction of its session timeout. Its pings are not read. */
+const SESSION_WAIT_MAX = 1 / 3;
 /** Clients are released in up to this many groups, so that they do not all reconnect at once. */
 const RELEASE_GROUPS_MAX = 100;
 /** The delay between two groups, and between two checks of the accepted requests. */
 const PAUSE_MS = 5;
 
 /**
- * Answers the accepted requests, hands over the leadership, and releases the clients. Reading must be paused. The
- * replies come first, so that they do not depend on the hand-over. They can delay it for only half of the limit,
- * because a client that does not read its replies would otherwise prevent it.
+ * Hands over the leadership, and releases each client as soon as its own accepted requests are answered. Reading must
+ * be paused. A leader hands over first if that is quick, so that its clients reconnect to a settled ensemble.
  *
- * @param limitMs the limit for the first two steps together
+ * @param limitMs the limit for the hand-over and the replies
  */
 export async function finishClients(context: ShutdownContext, timer: Timer, limitMs: number): Promise<void> {
-  context.ensemble?.beginStop();
-  let isOver = false;
-  const answer = async (): Promise<void> => {
-    await turnEnded(timer);
-    while (!isOver && hasUnanswered(context)) await pause(timer);
+  const { ensemble, gateway } = context;
+  ensemble?.beginStop();
+  const release = new ClientRelease(context, timer);
+  const resign = async (): Promise<void> => {
+    const isLeading = (): boolean => context.machine().role === "leader";
+    for (let ms = 0; ms < STEP_MAX_MS && isLeading() && release.awaitsReplies; ms += PAUSE_MS)
+      await pause(timer);
+    await ensemble?.resign();
   };
   const finish = async (): Promise<void> => {
-    const answered = answer();
-    await within(timer, limitMs / 2, answered);
-    if (!isOver) await context.ensemble?.resign();
-    await answered;
-    // The last replies are sent at the end of their turn.
     await turnEnded(timer);
+    const resigned = resign();
+    await within(timer, 2 * STEP_MAX_MS, resigned);
+    await Promise.all([resigned, release.done()]);
   };
   await within(timer, limitMs, finish());
-  isOver = true;
-  await releaseInGroups(context, timer);
-  const areClosed = await within(timer, CLOSE_MAX_MS, context.gateway.closeAll());
-  if (!areClosed) context.gateway.destroyAll();
+  release.stopWaiting();
+  await release.done();
+  if (!(await within(timer, CLOSE_MAX_MS, gateway.closeAll()))) gateway.destroyAll();
 }
 
-function hasUnanswered({ machine, ensemble }: ShutdownContext): boolean {
-  const { outstandingRequests, connections } = machine();
-  if (outstandingRequests > 0 || ensemble?.holdsClients() === true) return true;
-  // Requests that wait for a client limit or for their session are not counted yet, but can still take effect.
-  for (const { isLimited, held } of connections.values()) if (isLimited || held.length > 0) return true;
-  return false;
-}
+/** Releases the connections of a server that stops. No connection waits for another one's requests or client. */
+class ClientRelease {
+  readonly #context: ShutdownContext;
+  readonly #timer: Timer;
+  /** For each connection with pending output: how many requests were unanswered, and since when that has not changed. */
+  readonly #unread = new Map<ClientConnection, { readonly queued: number; readonly sinceMs: number }>();
+  #waitedMs = 0;
+  #done: Promise<void> | undefined;
 
-async function releaseInGroups({ gateway }: ShutdownContext, timer: Timer): Promise<void> {
-  const connections = [...gateway.connections()];
-  const groupSize = Math.ceil(connections.length / RELEASE_GROUPS_MAX);
-  for (const [at, connection] of connections.entries()) {
-    if (at > 0 && at % groupSize === 0) await pause(timer);
-    // The connections of an embedder's own `listen` port may lack this method.
-    if (connection.release === undefined) connection.close();
-    else connection.release();
+  constructor(context: ShutdownContext, timer: Timer) {
+    this.#context = context;
+    this.#timer = timer;
   }
+
+  /** Whether a request waits for this server, and not for its own client. */
+  get awaitsReplies(): boolean {
+    return [...this.#context.machine().connections.values()].some(
+      (each) => hasUnanswered(each) && !each.isOutputFull,
+    );
+  }
+
+  /** Starts the release if it has not begun. Resolves when every connection is released. */
+  done(): Promise<void> {
+    return (this.#done ??= this.#run());
+  }
+
+  stopWaiting(): void {
+    this.#waitedMs = Number.POSITIVE_INFINITY;
+  }
+
+  async #run(): Promise<void> {
+    const left = new Set(this.#context.gateway.connections());
+    const groupSize = Math.ceil(left.size / RELEASE_GROUPS_MAX);
+    while (left.size > 0) {
+      const group: ClientConnection[] = [];
+      for (const connection of left) {
+        if (this.#hasStoppedReading(connection)) connection.destroy();
+        else if (!this.#isFinished(connection)) continue;
+        if (group.push(connection) === groupSize) break;
+      }
+      // The last replies are sent at the end of their turn.
+      await turnEnded(this.#timer);
+      for (const connection of group) {
+        left.delete(connection);
+        // The connections of an embedder's own `listen` port may lack this method.
+        if (connection.release === undefined) connection.close();
+        else connection.release();
+      }
+      if (left.size > 0) await pause(this.#timer);
+      this.#waitedMs += PAUSE_MS;
+    }
+  }
+
+  #isFinished({ id, outputBytes }: ClientConnection): boolean {
+    if (this.#waitedMs === Number.POSITIVE_INFINITY) return true;
+    // A hold hides the connections, and ends by its own limits.
+    if (this.#context.ensemble?.holdsClients() === true) return false;
+    const connection = this.#context.machine().connections.get(id);
+    if (connection === undefined || !(hasUnanswered(connection) || outputBytes > 0)) return true;
+    return this.#waitedMs >= connection.silenceLimitMs * SESSION_WAIT_MAX;
+  }
+
+  #hasStoppedReading(connection: ClientConnection): boolean {
+    if (!(connection.outputBytes > 0)) {
+      this.#unread.delete(connection);
+      return false;
+    }
+    // Watch events add to the output, so its size does not show whether the client reads.
+    const queued = this.#context.machine().connections.get(connection.id)?.queue.length ?? 0;
+    const known = this.#unread.get(connection);
+    if (known?.queued === queued) return this.#waitedMs - known.sinceMs >= UNREAD_MAX_MS;
+    this.#unread.set(connection, { queued, sinceMs: this.#waitedMs });
+    return false;
+  }
+}
+
+/** Requests that wait for a client limit or for their session are not counted yet, but can still take effect. */
+function hasUnanswered({ outstanding, queue, isLimited, held }: Connection): boolean {
+  return outstanding > 0 || queue.length > 0 || isLimited || held.length > 0;
 }
 
 function turnEnded(timer: Timer): Promise<void> {

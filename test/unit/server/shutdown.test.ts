@@ -12,22 +12,77 @@ const timer: Timer = {
   soon: (callback) => void setTimeout(callback, 0),
 };
 
-it("a leader hands over although a client never takes its replies", async () => {
-  vi.useFakeTimers();
-  onTestFinished(() => void vi.useRealTimers());
-  const steps: string[] = [];
-  const context = {
-    machine: () => ({ outstandingRequests: 1, connections: new Map() }),
-    ensemble: { beginStop() {}, holdsClients: () => false, resign: async () => steps.push("resign") },
-    gateway: { connections: () => [], closeAll: async () => steps.push("close") },
-  } as unknown as Parameters<typeof finishClients>[0];
-  const finished = finishClients(context, timer, LIMIT_MS);
+interface Client {
+  /** Unanswered requests, and whether they wait for the client to read. */
+  queue: number[];
+  isOutputFull?: boolean;
+}
 
-  await vi.advanceTimersByTimeAsync(LIMIT_MS / 2 - 1);
-  expect(steps).toEqual([]);
-  await vi.advanceTimersByTimeAsync(LIMIT_MS / 2);
-  expect(steps).toEqual(["resign"]);
-  await vi.advanceTimersByTimeAsync(1);
-  await finished;
-  expect(steps).toEqual(["resign", "close"]);
+/** Stops a server with these clients, whose sessions have a timeout of 6 s. `steps` records what happens when. */
+function stop(role: string, clients: Client[], resignMs = 0) {
+  vi.useFakeTimers({ now: 0 });
+  onTestFinished(() => void vi.useRealTimers());
+  const steps = new Map<string, number>();
+  const step = (name: string) => () => void (steps.has(name) || steps.set(name, Date.now()));
+  const idle = { outstanding: 0, isLimited: false, held: [], silenceLimitMs: 6000 };
+  const connections = new Map(clients.map((client, id) => [id, { ...idle, ...client }]));
+  const sockets = clients.map(({ isOutputFull }, id) => ({
+    id,
+    outputBytes: isOutputFull ? 1e6 : 0,
+    release: step(`release ${id}`),
+    destroy: step(`destroy ${id}`),
+  }));
+  const resign = async () => {
+    step("resign")();
+    await new Promise<void>((resolve) => timer.after(resignMs, resolve));
+  };
+  const context = {
+    machine: () => ({ role, connections }),
+    ensemble: { beginStop() {}, holdsClients: () => false, resign },
+    gateway: { connections: () => sockets, closeAll: async () => step("close")() },
+  } as unknown as Parameters<typeof finishClients>[0];
+  void finishClients(context, timer, LIMIT_MS);
+  return steps;
+}
+
+it.each(["leader", "follower"])(
+  "a client that does not read delays neither a %s's hand-over nor other clients",
+  async (role) => {
+    const steps = stop(role, [{ queue: [1, 2], isOutputFull: true }, { queue: [] }]);
+    await vi.advanceTimersByTimeAsync(20);
+    expect([...steps.keys()]).toEqual(["resign", "release 1"]);
+    await vi.advanceTimersByTimeAsync(1500);
+    expect(steps.get("destroy 0")).toBeGreaterThanOrEqual(1000);
+    expect(steps.has("close")).toBe(true);
+  },
+);
+
+it("a client that reads slowly gets all its replies", async () => {
+  const queue = [1, 2, 3];
+  const steps = stop("follower", [{ queue, isOutputFull: true }]);
+  while (queue.length > 0) {
+    await vi.advanceTimersByTimeAsync(600);
+    queue.pop();
+  }
+  expect([...steps.keys()]).toEqual(["resign"]);
+});
+
+it("a connection is released when its own requests are answered, or after a third of its session timeout", async () => {
+  const queue = [1];
+  const steps = stop("follower", [{ queue: [1] }, { queue }]);
+  await vi.advanceTimersByTimeAsync(700);
+  expect(steps.has("release 1")).toBe(false);
+  queue.pop();
+  await vi.advanceTimersByTimeAsync(20);
+  expect([...steps.keys()]).toEqual(["resign", "release 1"]);
+  await vi.advanceTimersByTimeAsync(2000);
+  expect(steps.get("release 0")).toBeGreaterThanOrEqual(2000);
+});
+
+it("a slow hand-over delays the clients by half a second, and the stop waits for it", async () => {
+  const steps = stop("leader", [{ queue: [] }], 3000);
+  await vi.advanceTimersByTimeAsync(520);
+  expect([...steps.keys()]).toEqual(["resign", "release 0"]);
+  await vi.advanceTimersByTimeAsync(2600);
+  expect(steps.get("close")).toBeGreaterThanOrEqual(3000);
 });
