@@ -3,6 +3,13 @@ import { show } from "../observe/txn-history.ts";
 
 const LOOKING = 0;
 
+function hasSteppedDown(server: number, message: string): boolean {
+  return (
+    message.includes("stepping down for an ordinary election") ||
+    message.includes(`not heard from leader ${server} `)
+  );
+}
+
 /** S17: a server that votes for itself reports the last zxid and the epoch that are on its disk (ZOOKEEPER-2845). */
 export class Votes implements Checker {
   readonly name = "votes";
@@ -21,7 +28,7 @@ export class Votes implements Checker {
   see(seen: Observation, facts: Facts): string | undefined {
     if (seen.kind === "ended") this.#abstaining.delete(seen.server);
     if (seen.kind === "durable" && facts.durable(seen.server).isFenced) this.#abstaining.add(seen.server);
-    if (seen.kind === "logLine" && seen.message.includes("stepping down for an ordinary election")) {
+    if (seen.kind === "logLine" && hasSteppedDown(seen.server, seen.message)) {
       this.#abstaining.add(seen.server);
       this.#unexplained.delete(seen.server);
     }

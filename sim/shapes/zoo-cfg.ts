@@ -15,6 +15,7 @@ export function zooCfgOf(sid: number, membership: string, shape: Shape): string 
     `tickTime=${TICK_MS}`,
     "initLimit=10",
     "syncLimit=5",
+    `leaderChange.detectionTime=${3 * TICK_MS}`,
     "maxClientCnxns=0",
     `snapCount=${shape.snapCount}`,
     `commitLogCount=${shape.commitLogCount}`,

@@ -132,6 +132,14 @@ export const ensembleOptions = {
     importance: "should",
     since: "Menagerie 0.2",
   }),
+  /** How long a quorum must hear nothing from the leader before it elects another. 0 waits for `syncLimit`, as Apache does. */
+  detectionTimeMs: quorumPassThrough({
+    key: "leaderChange.detectionTime",
+    type: millisecondsOrDuration(),
+    default: 1200,
+    importance: "should",
+    since: "Menagerie 0.2",
+  }),
   /** The timeout for opening an election connection. */
   electionConnectTimeoutMs: quorumPassThrough({
     key: "cnxTimeout",

@@ -59,6 +59,11 @@ export function decodeNotification(payload: Uint8Array): Notification {
   return { state, leader, zxid, electionEpoch, peerEpoch, version, config };
 }
 
+/** Whether the sender of a notification is in the state LEADING. It does not validate the rest. */
+export function claimsToLead(payload: Uint8Array): boolean {
+  return payload.length >= BYTES_MIN && PEER_STATES[new JuteReader(payload).readInt()] === "leading";
+}
+
 function readConfig(reader: JuteReader): string {
   const config = reader.readString();
   if (config === null) throw new RangeError("a notification with a configuration of -1 bytes");

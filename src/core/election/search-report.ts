@@ -23,7 +23,7 @@ export function describeSearch(search: ElectionRound, received: ReadonlyMap<numb
   return [
     ...missing,
     ...(silent.length === 0 ? [] : [`no answer from server${silent.length > 1 ? "s" : ""} ${list(silent)}`]),
-    `this server ${describeVote(own, voters)}`,
+    `this server ${own.zxid === ZXID_NONE ? "abstains because its data is missing or damaged" : describeVote(own, voters)}`,
     ...[...received]
       .sort(([a], [b]) => a - b)
       .map(([sid, vote]) => `server ${sid} ${describeVote(vote, voters)}`),
@@ -40,7 +40,8 @@ function describeVote(vote: ElectionVote, voters: ReadonlySet<number>): string {
   if (leader === NO_VOTE) return "is not a voter in its own configuration";
   const candidate = `server ${leader}${voters.has(leader) ? "" : ", which is not a voter here"}`;
   if (state !== "looking") return `${state === "following" ? "follows" : "observes"} ${candidate}`;
-  if (zxid === ZXID_NONE) return "abstains because its data is missing or damaged";
+  // A leader that has stepped down abstains too, for less time than it takes until a search is reported.
+  if (zxid === ZXID_NONE) return "abstains (its own log has the reason)";
   const history = zxid < 0 ? "" : `zxid 0x${zxidToHex(zxid)}, `;
   return `votes for ${candidate} (${history}round ${electionEpoch})`;
 }

@@ -10,7 +10,6 @@ import { Forward } from "./stages/forward.ts";
 import { Limit } from "./stages/limit.ts";
 import { Prepare } from "./stages/prepare.ts";
 import { Propose } from "./stages/propose.ts";
-import { RecordMove } from "./stages/record-move.ts";
 import { RejectWrites } from "./stages/reject-writes.ts";
 import { Respond } from "./stages/respond.ts";
 import { Throttle } from "./stages/throttle.ts";
@@ -28,7 +27,6 @@ const LEARNER: readonly StageClass[] = [
   Throttle, //       waits while too much is in process
   CheckSession, //   keeps the session alive; drops the request if the session has ended
   CheckLeader, //    a bulk write is rejected unless the leader knows it
-  RecordMove, //     a resumed session that syncs leaves a txn, which its previous server will see
   UpgradeSession, // a local session that wants an ephemeral becomes a global one
   Enqueue, //        takes its place in its session's queue
   Forward, //        a write or a sync goes to the leader
@@ -54,7 +52,6 @@ export const CHAINS: Readonly<Record<ServerRole, readonly StageClass[]>> = {
     Limit,
     Throttle,
     CheckSession,
-    RecordMove,
     UpgradeSession,
     Enqueue,
     AwaitEpoch, //     a write waits while the epoch is being changed

@@ -34,7 +34,7 @@ export interface MachineOptions {
   readonly outbox?: Outbox;
   /** The watches of the clients that this machine takes over from an earlier role. */
   readonly watches?: WatchManager | undefined;
-  /** Whether other members may hold the previous connection of a resumed session (`stages/record-move.ts`). */
+  /** Whether other members may hold the previous connection of a resumed session (`sources/move-record.ts`). */
   readonly recordsMoves?: boolean;
   /** Handles SASL authentication. Without it, clients that attempt SASL continue unauthenticated. */
   readonly sasl?: SaslLogin | undefined;

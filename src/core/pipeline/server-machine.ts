@@ -250,6 +250,11 @@ export class ServerMachine {
     return Math.min(this.#housekeeping.nextDeadline, this.#limit.nextDeadline);
   }
 
+  /** When a connection was last closed because no leader had confirmed its session. */
+  get leaseEndedAtMs(): number {
+    return this.#context.leases?.endedAtMs ?? Number.NEGATIVE_INFINITY;
+  }
+
   get role(): ServerRole {
     return this.#context.role;
   }

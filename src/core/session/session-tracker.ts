@@ -42,10 +42,6 @@ export class TrackedSession implements Expiring {
   hasWrittenElsewhere = false;
   /** Whether another server has recorded a move of the session since it connected here. */
   hasMovedElsewhere = false;
-  /** Whether the session was resumed here and has submitted no write since. */
-  isMoveUnrecorded = false;
-  /** Whether the client has numbered its requests from the start again after it resumed the session here. */
-  hasRestartedXids = false;
 
   constructor(id: SessionId, timeoutMs: number, isLocal: boolean) {
     this.id = id;

@@ -148,13 +148,16 @@ export function encodeAckEpoch(lastZxid: Zxid, currentEpoch: number, lost?: Zxid
   return encodeDurable(PacketType.ACKEPOCH, lastZxid, writer.bytes());
 }
 
+/** Encodes a FOLLOWERINFO or OBSERVERINFO. Apache and earlier versions ignore the byte for `holdsClients`. */
 export function encodeLearnerInfo(
   type: number,
   acceptedEpoch: number,
   info: Omit<LearnerInfo, "protocolVersion">,
+  holdsClients = false,
 ): Packet {
-  const writer = new JuteWriter(20);
+  const writer = new JuteWriter(21);
   LearnerInfo.write(writer, { ...info, protocolVersion: PROTOCOL_VERSION_OURS });
+  if (holdsClients) writer.writeBoolean(true);
   return encode(type, makeZxid(acceptedEpoch, 0), writer.bytes());
 }
 
@@ -168,17 +171,23 @@ export const SYNC_PACKET: Packet = encodeBare(PacketType.SYNC, ZXID_ZERO);
 
 /** The data of UPTODATE is an int of flags. Apache sends none, and earlier versions neither send nor read it. */
 const KNOWS_BULK_WRITES = 1;
+const ANSWERS_STATUS_MESSAGES = 2;
 
-/** The UPTODATE that tells a Menagerie learner that it may forward bulk writes. */
+/** The UPTODATE that tells a Menagerie learner that it may forward bulk writes and send status messages. */
 export const UPTODATE_BULK_PACKET: Packet = encode(
   PacketType.UPTODATE,
   ZXID_NONE,
-  Uint8Array.of(0, 0, 0, KNOWS_BULK_WRITES),
+  Uint8Array.of(0, 0, 0, KNOWS_BULK_WRITES | ANSWERS_STATUS_MESSAGES),
 );
 
 /** Whether the data of an UPTODATE says that the leader knows the bulk writes. */
 export function announcesBulkWrites(data: Uint8Array | null): boolean {
   return ((data?.[3] ?? 0) & KNOWS_BULK_WRITES) !== 0;
+}
+
+/** Whether the data of an UPTODATE says that its sender answers status messages on the election port. */
+export function announcesStatusMessages(data: Uint8Array | null): boolean {
+  return ((data?.[3] ?? 0) & ANSWERS_STATUS_MESSAGES) !== 0;
 }
 
 /** Encodes a NEWLEADER. @param membership the configuration as text, or null for a learner older than Zab 1.0 */
@@ -216,11 +225,14 @@ export interface DecodedLearnerInfo {
   readonly protocolVersion: number;
   /** The version of the learner's configuration, or 0 if it sent none. */
   readonly configVersion: Zxid;
+  /** Whether the learner holds clients through this change of leader. */
+  readonly holdsClients: boolean;
 }
 
 /** Decodes the data of FOLLOWERINFO or OBSERVERINFO. @throws JuteError unless it has 8, 12, or at least 20 bytes */
 export function decodeLearnerInfo(data: Uint8Array | null): DecodedLearnerInfo {
-  if (data === null) return { sid: undefined, protocolVersion: 1, configVersion: ZXID_ZERO };
+  if (data === null)
+    return { sid: undefined, protocolVersion: 1, configVersion: ZXID_ZERO, holdsClients: false };
   if (data.length !== 8 && data.length !== 12 && data.length < 20) {
     throw new JuteError(`a LearnerInfo has 8, 12 or 20 bytes, this has ${data.length}`);
   }
@@ -228,7 +240,8 @@ export function decodeLearnerInfo(data: Uint8Array | null): DecodedLearnerInfo {
   const sid = reader.readLong();
   const protocolVersion = data.length === 8 ? 1 : reader.readInt();
   const configVersion = data.length < 20 ? ZXID_ZERO : reader.readZxid();
-  return { sid, protocolVersion, configVersion };
+  const holdsClients = protocolVersion === PROTOCOL_VERSION_OURS && data[20] === 1;
+  return { sid, protocolVersion, configVersion, holdsClients };
 }
 
 /** Returns the data of a packet whose type requires data. @throws JuteError if it is null */

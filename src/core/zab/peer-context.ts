@@ -69,6 +69,8 @@ export class PeerContext {
   hasUnlogged = false;
   /** The server is shutting down, so it declines to become a successor. */
   isStopping = false;
+  /** The leader or observer master that this member has left because it was silent, until it serves again. */
+  silentSid: number | undefined;
   #appended: Zxid;
   #durable: Zxid;
   #jobsPending = 0;

@@ -122,7 +122,7 @@ export interface SnapshotSent {
 
 /**
  * A snapshot or a part of the log is being transferred, in either direction. It is reported about once a second while
- * bytes move, so that the link does not time out.
+ * bytes move, so that the link does not time out. A learner also gets it while a packet arrives in parts.
  */
 export interface LinkProgress {
   readonly kind: "linkProgress";
@@ -262,6 +262,14 @@ export type StorageJob =
   /** Recovers from the disk, because the database in memory can no longer be trusted. */
   | { readonly kind: "reload" };
 
+/** Asks whether the log on disk can bring a learner from `zxid` up to date. Answered with {@link LogInspected}. */
+export interface Inspection {
+  readonly link: LinkId;
+  readonly zxid: Zxid;
+  /** The limit that the leader applies to the result. A log above it is not searched for gaps. */
+  readonly snapshotSizeFactor: number;
+}
+
 export interface Dial {
   readonly link: LinkId;
   readonly host: string;
@@ -285,7 +293,7 @@ export interface PeerReady extends Ready {
    */
   readonly memberships: { readonly committed: Membership; readonly lastSeen: Membership | null } | undefined;
   readonly jobs: readonly StorageJob[];
-  readonly inspections: readonly { readonly link: LinkId; readonly zxid: Zxid }[];
+  readonly inspections: readonly Inspection[];
   /** Election notifications to send. A newer one replaces an unsent one for the same peer. */
   readonly notify: readonly { readonly to: number; readonly payload: Uint8Array }[];
   /** The state has changed: notifications of the former state are not to be repeated. */

@@ -49,6 +49,8 @@ export interface EnsembleOptions {
   readonly leaderServes: boolean;
   /** `leaderChange.holdTime`: how long clients are kept without a leader; 0 = they are disconnected at once. */
   readonly holdTimeMs: number;
+  /** `leaderChange.detectionTime`: how long a quorum must not hear the leader before it is replaced; 0 = `syncLimit`. */
+  readonly detectionTimeMs: number;
   /** The last counter of an epoch, by default 0xfffffffe. Only tests lower it. */
   readonly counterMax?: number;
   /** `readonlymode.enabled`: while there is no leader, clients that allow it are served read-only. */

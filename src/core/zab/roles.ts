@@ -4,6 +4,7 @@ import type { ElectionVote, PeerState } from "../election/vote.ts";
 import { type Membership, sameMembers } from "../quorum/membership.ts";
 import type { Database } from "../tree/database.ts";
 import { BetweenRoles } from "./between-roles.ts";
+import { LeaderMonitor } from "./failure-detection/leader-monitor.ts";
 import { Leader } from "./leader/leader.ts";
 import { Learner } from "./learner/learner.ts";
 import { type AfterReconfig, afterReconfig, type NextRole, roleUnder } from "./next-role.ts";
@@ -33,6 +34,7 @@ export class Roles {
   readonly #delay: SearchDelay;
   readonly #takeover: OracleTakeover | undefined;
   readonly #transfer: LeaderTransfer;
+  readonly #monitor: LeaderMonitor;
   #current: Role | null = null;
   #next: NextRole | undefined;
   /** Why the previous role ended. */
@@ -64,6 +66,12 @@ export class Roles {
       stepDown: (reason) => this.#end(reason, undefined),
       revote: () => this.#election.isLooking && this.#startElection(),
     });
+    this.#monitor = new LeaderMonitor(context, (reason, silentSid) => {
+      // Whatever has silenced this leader may happen again, so another member is the better choice.
+      if (silentSid === sid) this.#transfer.abstain();
+      else context.silentSid = silentSid;
+      this.#end(reason, undefined);
+    });
   }
 
   /** The current role, or null during an election and between roles. */
@@ -85,13 +93,15 @@ export class Roles {
       this.#reportAtMs,
       this.#joinByMs,
       this.#transfer.nextDeadline,
+      this.#monitor.nextDeadline,
       this.#between.nextDeadline,
     );
   }
 
   /** Handles an election notification from another server. */
   notified(from: number, payload: Uint8Array): void {
-    this.#election.receive(from, payload, this.#context.nowMs);
+    if (!this.#monitor.takes(from, payload, this.#current))
+      this.#election.receive(from, payload, this.#context.nowMs);
   }
 
   /** Reports that the election address of server `sid` cannot be reached. */
@@ -113,6 +123,7 @@ export class Roles {
     if (nowMs >= this.#reportAtMs) this.#reportSearch();
     if (nowMs >= this.#joinByMs) this.#checkJoined();
     this.#transfer.tick();
+    this.#monitor.tick(this.#current);
   }
 
   /** Hands the leadership over to `successor`, or to any follower that is ready. */
@@ -166,6 +177,7 @@ export class Roles {
   settle(): void {
     for (;;) {
       this.#goOn();
+      this.#monitor.observe(this.#current);
       if (this.#election.isSilent) return;
       const output = this.#election.take();
       for (const message of output.malformed)
@@ -200,7 +212,7 @@ export class Roles {
       if (next === undefined) this.#look();
       else {
         this.#election.setServing(next.state, next.vote);
-        this.#joinByMs = this.#context.nowMs + this.#context.syncLimitMs;
+        this.#joinByMs = this.#context.nowMs + this.#joinLimitMs;
         this.#enter(next);
       }
     }
@@ -228,6 +240,8 @@ export class Roles {
       this.#readOnlyAtMs = context.nowMs + Math.max(READ_ONLY_DELAY_MIN_MS, context.tickMs);
     }
     this.#startElection();
+    // The election need not wait for that server's vote.
+    if (context.silentSid !== undefined) this.unreachable(context.silentSid);
   }
 
   #startElection(): void {
@@ -238,7 +252,8 @@ export class Roles {
         view: context.view,
         learnerType: context.learnerType,
         lastZxid: context.mayVote && !this.#transfer.abstains ? context.lastZxid : ZXID_NONE,
-        damagedLastZxid: context.extent?.isExact ? context.extent.lastZxid : undefined,
+        damagedLastZxid:
+          this.#transfer.requiredZxid ?? (context.extent?.isExact ? context.extent.lastZxid : undefined),
         currentEpoch: context.currentEpoch,
         isReconfigEnabled: context.options.server.allowsReconfig,
       },
@@ -343,6 +358,7 @@ export class Roles {
   #established(epoch: number): void {
     if (this.#vote === undefined) return;
     this.#delay.served();
+    this.#context.silentSid = undefined;
     this.#takeover?.established();
     // A leader that only moves to a new epoch has not changed its role.
     if (!this.#isEstablished) this.#transfer.established(this.#vote.leader);
@@ -371,12 +387,17 @@ export class Roles {
     this.#end(`leadership was handed over to server ${leader}`, next);
   }
 
+  /** Agreeing on an epoch takes disk writes on both sides, so a named leader gets twice the detection time. */
+  get #joinLimitMs(): number {
+    return Math.min(2 * this.#monitor.detectionTimeMs, this.#context.syncLimitMs);
+  }
+
   /** A named leader may have failed at that moment. An election replaces it sooner than initLimit would. */
   #checkJoined(): void {
     this.#joinByMs = NEVER;
     const role = this.#current;
     if (role?.zabPhase !== "discovery") return;
-    this.#end(`server ${role.leaderSid} has not taken over within syncLimit`, undefined);
+    this.#end(`server ${role.leaderSid} has not taken over within ${this.#joinLimitMs} ms`, undefined);
   }
 
   #end(reason: string, next: NextRole | undefined): void {
@@ -394,6 +415,9 @@ export class Roles {
     if (next !== undefined) return;
     // Stop reporting the old leader now. With a slow disk, the next election may not start for a long time.
     this.#election.stop();
-    this.#between.wait(this.#delay.next(role?.state === "observing"));
+    // The detection of a silent leader has used up most of the time for which an observer can hold its clients.
+    this.#between.wait(
+      this.#delay.next(role?.state === "observing" && this.#context.silentSid === undefined),
+    );
   }
 }

@@ -1,5 +1,6 @@
 // A probe is a REVALIDATE of session 0, which never exists. Every leader answers it, Apache's too, and only after it
 // has read the session activity that was sent before it. In place of a timeout it carries the id of its sender.
+// For a server that answers status messages, a token follows, by which the sender can ask for the probe's result.
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { ZXID_NONE } from "../../protocol/zxid.ts";
@@ -7,11 +8,17 @@ import { encodeWithData, PacketType } from "./packets.ts";
 import type { Packet } from "./peer-io.ts";
 
 /** Encodes the probe of server `sid`. */
-export function encodeProbe(sid: number): Packet {
-  const body = new JuteWriter(12);
+export function encodeProbe(sid: number, token?: number): Packet {
+  const body = new JuteWriter(16);
   body.writeRaw(new Uint8Array(8));
   body.writeInt(sid | 0);
+  if (token !== undefined) body.writeInt(token);
   return encodeWithData(PacketType.REVALIDATE, ZXID_NONE, body.bytes());
+}
+
+/** Returns the token in the data of a probe, if it has one. */
+export function tokenOfProbe(data: Uint8Array): number | undefined {
+  return data.length < 16 ? undefined : new JuteReader(data.subarray(12)).readInt();
 }
 
 /** Encodes the reply to a probe: session 0 is not valid. */

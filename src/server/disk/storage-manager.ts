@@ -2,7 +2,7 @@ import { unreachable } from "../../base/invariant.ts";
 import type { Disk, Log } from "../../base/ports.ts";
 import type { LogEntry } from "../../core/ready.ts";
 import type { Database } from "../../core/tree/database.ts";
-import type { DroppedTxns, JobDone, LinkId, LogInspected, StorageJob } from "../../core/zab/peer-io.ts";
+import type { DroppedTxns, Inspection, JobDone, LogInspected, StorageJob } from "../../core/zab/peer-io.ts";
 import { ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogRecord } from "../../storage/log/log-format.ts";
 import { type InspectedLog, inspectLog } from "../../storage/log/log-inspection.ts";
@@ -99,15 +99,15 @@ export class StorageManager {
     this.#holeThrough = Math.max(this.#holeThrough, through);
   }
 
-  async inspection(link: LinkId, zxid: Zxid): Promise<LogInspected> {
-    return { kind: "logInspected", link, zxid, ...(await this.#inspection(zxid)) };
+  async inspection({ link, zxid, snapshotSizeFactor }: Inspection): Promise<LogInspected> {
+    return { kind: "logInspected", link, zxid, ...(await this.#inspection(zxid, snapshotSizeFactor)) };
   }
 
-  async #inspection(zxid: Zxid): Promise<InspectedLog> {
+  async #inspection(zxid: Zxid, snapshotSizeFactor: number): Promise<InspectedLog> {
     if (zxid < this.#holeThrough) return NOTHING;
     const { disk, storage, log } = this.#options;
     const { directory, storageFactory } = storage;
-    const { recordBytesMax, snapshotSizeFactor } = storageFactory;
+    const { recordBytesMax } = storageFactory;
     const known = { through: this.#log.lastDurableZxid, wholeFrom: this.#wholeFrom };
     try {
       return await inspectLog({ disk, directory, zxid, ...known, recordBytesMax, snapshotSizeFactor });

@@ -33,6 +33,8 @@ const INTRODUCTION_BYTES_MAX = 1024;
 
 /** The interval between progress reports to the state machine during a long transfer. */
 const PROGRESS_MS = 1_000;
+/** The same for a packet that a slow link delivers in parts. It is well below the detection time of a silent leader. */
+const PACKET_PROGRESS_MS = 100;
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
@@ -114,7 +116,10 @@ export class LearnerLink implements NetLinkHandler {
     if (this.#snapshot !== undefined) this.#progress();
     try {
       this.#stream.push(bytes);
-      for (let next = this.#stream.next(); next !== undefined; next = this.#stream.next()) {
+      let next = this.#stream.next();
+      if (next === undefined && this.id < 0 && this.#snapshot === undefined)
+        this.#progress(PACKET_PROGRESS_MS);
+      for (; next !== undefined; next = this.#stream.next()) {
         if (next === SNAPSHOT_END) this.#giveSnapshot();
         else this.#givePacket(next);
         if (this.#isOver) return;
@@ -164,10 +169,10 @@ export class LearnerLink implements NetLinkHandler {
   }
 
   /** Reports, at most once per interval, that a stream is making progress. */
-  #progress(): void {
+  #progress(intervalMs = PROGRESS_MS): void {
     const { clock } = this.#context;
     const { elapsedMs } = clock.now();
-    if (elapsedMs - this.#progressReportedMs < PROGRESS_MS) return;
+    if (elapsedMs - this.#progressReportedMs < intervalMs) return;
     this.#progressReportedMs = elapsedMs;
     this.#reportSoon({ kind: "linkProgress", link: this.id });
   }

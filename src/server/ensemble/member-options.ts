@@ -39,6 +39,7 @@ export function ensembleOptionsOf({ ensemble, files, storage, requests }: Config
     observerMasterPort: ensemble.observerMasterPort,
     leaderServes: ensemble.leaderServes,
     holdTimeMs: ensemble.holdTimeMs,
+    detectionTimeMs: ensemble.detectionTimeMs,
     hasReadOnlyMode: requests.hasReadOnlyMode,
     ...(ensemble.counterMax === undefined ? {} : { counterMax: ensemble.counterMax }),
   };

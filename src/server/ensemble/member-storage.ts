@@ -1,5 +1,5 @@
 import type { Peer } from "../../core/zab/peer.ts";
-import type { DurableSend, LinkId, PeerInput } from "../../core/zab/peer-io.ts";
+import type { DurableSend, Inspection, PeerInput } from "../../core/zab/peer-io.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { EpochFiles } from "../../storage/directory/epoch-files.ts";
 import { createLogWorker, createSnapshotWorker, type DiskContext } from "../disk/create-workers.ts";
@@ -20,7 +20,7 @@ export interface MemberStorage {
   /** Holds an acknowledgement back until what it acknowledges is on disk. */
   readonly durable: DurableQueue;
   /** Checks whether the log can bring a learner up to date from `zxid`, and reports that to the machine. */
-  inspection(link: LinkId, zxid: Zxid): void;
+  inspection(inspection: Inspection): void;
   /** Reads the file of `oraclePath`, and reports the result to the machine. */
   queryOracle(): void;
 }
@@ -61,7 +61,7 @@ export function connectMemberStorage(context: DiskContext, options: MemberStorag
     snapshots,
     storageManager,
     durable,
-    inspection: (link, zxid) => void storageManager.inspection(link, zxid).then(step),
+    inspection: (inspection) => void storageManager.inspection(inspection).then(step),
     queryOracle: () =>
       void oracle?.isGranted().then((isGranted) => step({ kind: "oracleAnswered", isGranted })),
   };

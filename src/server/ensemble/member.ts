@@ -1,6 +1,7 @@
 import type { Instant, Log } from "../../base/ports.ts";
 import { ServerStats } from "../../core/pipeline/accounting/server-stats.ts";
 import type { QuorumView } from "../../core/quorum/quorum-view.ts";
+import { statusIn } from "../../core/zab/failure-detection/status-message.ts";
 import type { StoredLineage } from "../../core/zab/lineage/lineage-tracker.ts";
 import { Peer } from "../../core/zab/peer.ts";
 import type { PeerInput, PeerReady } from "../../core/zab/peer-io.ts";
@@ -72,7 +73,7 @@ export function connectMember(context: ServerContext, start: MemberStart): Assem
     storageManager: storage.storageManager,
     step(input) {
       if (input.kind === "peerUnreachable") exchange.unreachable(input.peer);
-      if (input.kind === "notification") exchange.received(input);
+      if (input.kind === "notification" && statusIn(input.payload) === undefined) exchange.received(input);
       else replica.step(input);
     },
   });
@@ -167,7 +168,7 @@ function perform(
 ): void {
   storage.durable.add(ready);
   if (ready.sendNow.length > 0) network.links.send(ready.sendNow);
-  for (const { link, zxid } of ready.inspections) storage.inspection(link, zxid);
+  for (const inspection of ready.inspections) storage.inspection(inspection);
   if (ready.usesOracle) storage.queryOracle();
   if (ready.memberships !== undefined) {
     moveClientPort(context, network.view.committed, ready.memberships.committed);

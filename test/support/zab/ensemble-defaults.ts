@@ -40,5 +40,6 @@ export const ENSEMBLE_OPTIONS: Omit<EnsembleOptions, "sid"> = {
   observerMasterPort: 0,
   leaderServes: true,
   holdTimeMs: 2000,
+  detectionTimeMs: 1200,
   hasReadOnlyMode: false,
 };

@@ -166,15 +166,20 @@ export class PeerCluster {
     this.settle();
   }
 
-  /** Stalls the server for a while, and queues its inputs. `meanwhile` is called every 500 ms. */
-  stall(sid: number, ms: number, meanwhile: () => void): void {
+  /** Stalls the server for a while, and queues its inputs. `meanwhile` is called every `stepMs`. */
+  stall(sid: number, ms: number, meanwhile: () => void, stepMs = 500): void {
     this.#stalled = sid;
-    for (let passed = 0; passed < ms; passed += 500) {
-      this.advance(500);
+    for (let passed = 0; passed < ms; passed += stepMs) {
+      this.advance(stepMs);
       meanwhile();
     }
     this.#stalled = undefined;
     for (const input of this.#waiting.splice(0)) this.step(sid, input);
+  }
+
+  /** Time passes while no server runs, as when their common host is suspended. */
+  pauseAll(ms: number): void {
+    this.#elapsedMs += ms;
   }
 
   /** An empty tree that a leader sends as its snapshot at `zxid`. */
@@ -270,6 +275,11 @@ export class PeerCluster {
   /** Holds what `from` sends to `to` until {@link release}. It is lost if its link breaks. */
   hold(from: number, ...to: readonly number[]): void {
     for (const sid of to) this.network.links.hold(from, sid);
+  }
+
+  /** Like {@link hold}, and the election port gets nothing from `from` either. */
+  block(from: number, ...to: readonly number[]): void {
+    for (const sid of to) this.network.links.block(from, sid);
   }
 
   /** Delivers all held packets, and stops holding. */

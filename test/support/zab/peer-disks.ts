@@ -15,6 +15,8 @@ type Crashes = (step: ServerStep) => boolean;
  */
 export class PeerDisks {
   /** Servers whose disk writes are not durable until {@link persist}. */
+  /** The size that an inspection reports for any log. A snapshot has 1 MB. */
+  logBytes = 1;
   readonly slow = new Set<number>();
   /** Servers that learn that their epochs are stored only through {@link reportStored}. */
   readonly slowEpochs = new Set<number>();
@@ -149,7 +151,7 @@ export class PeerDisks {
     const { log } = node.store;
     const atOrBelow = log.findLast((entry) => entry.zxid <= zxid)?.zxid;
     const above = log.find((entry) => entry.zxid > zxid)?.zxid;
-    const sizes = { bytes: 1, snapshotBytes: 1_000_000 };
+    const sizes = { bytes: this.logBytes, snapshotBytes: 1_000_000 };
     this.#world.inputLater(node, { kind: "logInspected", link, zxid, atOrBelow, above, ...sizes });
   }
 

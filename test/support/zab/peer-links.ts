@@ -16,6 +16,7 @@ export class PeerLinks {
   readonly #world: PeerWorld;
   readonly #links: PeerLink[] = [];
   readonly #cuts = new Set<string>();
+  readonly #blocked = new Set<string>();
   readonly #muted = new Set<number>();
   /** The directions in which packets are held until {@link release}. */
   readonly #held = new Map<string, (() => void)[]>();
@@ -96,7 +97,18 @@ export class PeerLinks {
     this.#held.set(`${from}-${to}`, []);
   }
 
+  /** Like {@link hold}, and notifications are dropped. */
+  block(from: number, to: number): void {
+    this.hold(from, to);
+    this.#blocked.add(`${from}-${to}`);
+  }
+
+  isBlocked(from: number, to: number): boolean {
+    return this.#blocked.has(`${from}-${to}`);
+  }
+
   release(): void {
+    this.#blocked.clear();
     const held = [...this.#held.values()].flat();
     this.#held.clear();
     for (const arrives of held) this.#world.schedule.add(arrives);

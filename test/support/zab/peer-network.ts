@@ -65,7 +65,7 @@ export class PeerNetwork {
   /** In a random order, a notification replaces an undelivered one between the same two servers. */
   notify(node: PeerNode, to: number, payload: Uint8Array): void {
     const { sid: from, peer } = node;
-    if (this.links.isMuted(from, to)) return;
+    if (this.links.isMuted(from, to) || this.links.isBlocked(from, to)) return;
     const target = this.#world.nodes.get(to);
     const isReachable = (): boolean => target?.peer !== undefined && !this.links.isCut(from, to);
     const wasReachable = isReachable();

@@ -136,8 +136,18 @@ describe("installSnapshot", () => {
     const end = EPOCH_2 + 1;
     await perform({ kind: "installSnapshot", zxid: zx(50), database: fromLeader(range(1, 50)) });
     await append(end);
-    expect(await storageManager.inspection(1, zx(10))).toMatchObject({ atOrBelow: undefined, above: end });
-    expect(await storageManager.inspection(1, zx(end))).toMatchObject({ atOrBelow: end, above: undefined });
+    expect(
+      await storageManager.inspection({ link: 1, zxid: zx(10), snapshotSizeFactor: 0.33 }),
+    ).toMatchObject({
+      atOrBelow: undefined,
+      above: end,
+    });
+    expect(
+      await storageManager.inspection({ link: 1, zxid: zx(end), snapshotSizeFactor: 0.33 }),
+    ).toMatchObject({
+      atOrBelow: end,
+      above: undefined,
+    });
   });
 
   it("waits for a snapshot that is being written, and lets no new one start", async () => {
@@ -298,28 +308,42 @@ describe("reading the log for learners", () => {
     expect(await read(3, 6)).toEqual([4, 5, 6]);
     storageManager.append([{ zxid: zx(11), bytes: txn(11) }]);
     expect(await read(8, 11)).toEqual([9, 10]);
-    expect(await storageManager.inspection(4, zx(9))).toMatchObject({
-      kind: "logInspected",
-      link: 4,
-      zxid: 9,
-      atOrBelow: 9,
-      above: 10,
-    });
+    expect(await storageManager.inspection({ link: 4, zxid: zx(9), snapshotSizeFactor: 0.33 })).toMatchObject(
+      {
+        kind: "logInspected",
+        link: 4,
+        zxid: 9,
+        atOrBelow: 9,
+        above: 10,
+      },
+    );
   });
 
   it("does not offer a range again that could not be read", async () => {
     storageManager.logFailed(zx(5));
-    expect(await storageManager.inspection(1, zx(4))).toMatchObject({
-      atOrBelow: undefined,
-      above: undefined,
-    });
-    expect(await storageManager.inspection(1, zx(5))).toMatchObject({ atOrBelow: 5, above: 6 });
+    expect(await storageManager.inspection({ link: 1, zxid: zx(4), snapshotSizeFactor: 0.33 })).toMatchObject(
+      {
+        atOrBelow: undefined,
+        above: undefined,
+      },
+    );
+    expect(await storageManager.inspection({ link: 1, zxid: zx(5), snapshotSizeFactor: 0.33 })).toMatchObject(
+      {
+        atOrBelow: 5,
+        above: 6,
+      },
+    );
   });
 
   it("fails if a purge has removed the start of the range since the inspection, even if the rest starts an epoch", async () => {
     await perform({ kind: "reload" });
     await append(EPOCH_2 + 1, EPOCH_2 + 2);
-    expect(await storageManager.inspection(1, zx(4))).toMatchObject({ atOrBelow: 4, above: 5 });
+    expect(await storageManager.inspection({ link: 1, zxid: zx(4), snapshotSizeFactor: 0.33 })).toMatchObject(
+      {
+        atOrBelow: 4,
+        above: 5,
+      },
+    );
     expect(await read(4, EPOCH_2 + 2)).toEqual([...range(5, 10), EPOCH_2 + 1, EPOCH_2 + 2]);
     await disk.remove("/data/version-2/log.1");
     await expect(read(4, EPOCH_2 + 2)).rejects.toThrow("it does not have 0x4 any more");
@@ -344,10 +368,16 @@ describe("reading the log for learners", () => {
     ])("%s", async (_, logs) => {
       await openBridged(logs);
       for (const zxid of [4, 10, 30]) {
-        const { atOrBelow, above } = await storageManager.inspection(1, zx(zxid));
+        const { atOrBelow, above } = await storageManager.inspection({
+          link: 1,
+          zxid: zx(zxid),
+          snapshotSizeFactor: 0.33,
+        });
         expect([zxid, atOrBelow, above]).toEqual([zxid, undefined, undefined]);
       }
-      expect(await storageManager.inspection(1, zx(EPOCH_2 + 1))).toMatchObject({
+      expect(
+        await storageManager.inspection({ link: 1, zxid: zx(EPOCH_2 + 1), snapshotSizeFactor: 0.33 }),
+      ).toMatchObject({
         atOrBelow: EPOCH_2 + 1,
         above: end,
       });
@@ -356,11 +386,13 @@ describe("reading the log for learners", () => {
 
   it("offers nothing if the file has been removed meanwhile", async () => {
     await disk.remove("/data/version-2/log.1");
-    expect(await storageManager.inspection(1, zx(4))).toMatchObject({
-      atOrBelow: undefined,
-      above: undefined,
-      bytes: 0,
-    });
+    expect(await storageManager.inspection({ link: 1, zxid: zx(4), snapshotSizeFactor: 0.33 })).toMatchObject(
+      {
+        atOrBelow: undefined,
+        above: undefined,
+        bytes: 0,
+      },
+    );
   });
 });
 

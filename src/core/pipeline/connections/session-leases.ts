@@ -12,8 +12,11 @@ export const LEASE: number = 5 / 6;
 const GRACE = 1 / 6;
 /** How long requests are collected before one confirmation is requested for all of them. */
 const BATCH = 1 / 12;
-/** A confirmation is requested at once when less than this is left of the lease. */
-const RESERVE = 5 / 12;
+/**
+ * A confirmation is requested at once when less than this is left of the lease. It is the time in which a silent leader
+ * must be replaced. The ping of an idle client leaves a half, so those pings are still collected for a moment.
+ */
+const RESERVE = 23 / 48;
 /** Leases that end this close together are ended in one pass, which bounds the number of passes. */
 export const SLACK: number = 1 / 100;
 /** A session is resumed only if the leader has heard from a quorum this recently. */
@@ -49,6 +52,8 @@ export class SessionLeases {
   #requested: Activity[] = [];
   #requestAtMs = NEVER;
   #closeAtMs = NEVER;
+  /** When a connection was last closed because its lease had ended. */
+  endedAtMs: number = Number.NEGATIVE_INFINITY;
 
   constructor(confirm: Confirm, connections: Connections, outbox: Outbox, turn: Turn) {
     this.#confirm = confirm;
@@ -138,6 +143,7 @@ export class SessionLeases {
   #close(session: TrackedSession): void {
     const connection = this.#connections.byId.get(session.connection);
     if (connection === undefined) return;
+    this.endedAtMs = this.#turn.elapsedMs;
     const silentMs = Math.round(this.#turn.elapsedMs - session.confirmedMs);
     this.#outbox.event({
       kind: "connectionExpired",

@@ -17,6 +17,7 @@ import type { ConnectionThrottle } from "../connections/connection-throttle.ts";
 import { RESUME_CONTACT } from "../connections/session-leases.ts";
 import type { Context } from "../context.ts";
 import type { Stage } from "../stage.ts";
+import { moveRecord } from "./move-record.ts";
 import { ownRequest } from "./own-request.ts";
 
 /** A connection that is waiting for the leader to confirm its session. */
@@ -215,14 +216,15 @@ export class Handshakes {
       return;
     }
     session.timeoutMs = timeoutMs;
-    session.hasWrittenElsewhere = session.hasMovedElsewhere = session.hasRestartedXids = false;
-    session.isMoveUnrecorded = !session.isLocal && this.#context.given.recordsMoves === true;
+    session.hasWrittenElsewhere = session.hasMovedElsewhere = false;
     sessions.touch(session, turn.elapsedMs);
     sessions.setOwner(session, OWNER_THIS_SERVER);
     leases?.resumed(session, requestedMs);
     connection.queue = queues.adopt(session);
     this.#attach(connection, session);
     connectAnswers.opened(connection, session, "sessionRenewed");
+    if (!session.isLocal && this.#context.given.recordsMoves === true)
+      this.#next.take(moveRecord(this.#context, connection));
   }
 
   #attach(connection: Connection, session: TrackedSession): void {

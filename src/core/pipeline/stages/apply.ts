@@ -11,8 +11,8 @@ import { AuditTrail } from "../accounting/audit-trail.ts";
 import { countExpired, countWritten } from "../accounting/write-counts.ts";
 import type { Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
+import { isMoveCxid, isMoveRecord } from "../sources/move-record.ts";
 import type { Stage } from "../stage.ts";
-import { isMoveCxid, isMoveRecord } from "./record-move.ts";
 
 /** Applies committed txns to the tree, and starts or ends the sessions that they create or close. */
 export class Apply implements Stage {
@@ -62,7 +62,7 @@ export class Apply implements Stage {
   #noteOwner({ owner, connection, txn }: Request, session: TrackedSession, { err, parts }: TxnResult): void {
     const isOwn = owner === OWNER_THIS_SERVER;
     if (err === ErrorCode.SESSIONMOVED) {
-      // `Respond` closes the connection for a client's own request, but the one of `RecordMove` has none.
+      // `Respond` closes the connection for a client's own request, but a move record has none.
       const { connections } = this.#context;
       const current = isOwn && connection === null ? connections.byId.get(session.connection) : undefined;
       if (current !== undefined) connections.close(current);

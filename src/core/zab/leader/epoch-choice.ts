@@ -85,6 +85,7 @@ export class EpochChoice {
     learner.sid = sid;
     learner.isObserver = type === PacketType.OBSERVERINFO;
     learner.protocolVersion = protocolVersion;
+    learner.holdsClients = info.holdsClients;
     learner.phase = "introduced";
     learners.closeOthersOf(learner);
     if (roll.isRolling) {

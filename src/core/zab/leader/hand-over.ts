@@ -27,6 +27,8 @@ interface HandOverDeps {
   isDrained(): boolean;
   /** Releases the writes that were held. */
   resume(): void;
+  /** Sends a PING to the learners, ahead of the regular one. */
+  ping(): void;
 }
 
 interface Attempt {
@@ -34,7 +36,7 @@ interface Attempt {
   readonly requested: number | undefined;
   /** Why an election is needed, or undefined for a directed hand-over. */
   readonly blocker: string | undefined;
-  /** The followers that have answered the offer, in order, and whether each is willing to lead. */
+  /** The followers that have answered, in order, and whether each is willing to lead. */
   readonly answers: Map<ServedLearner, boolean>;
   successor: ServedLearner | undefined;
   isDraining: boolean;
@@ -70,20 +72,17 @@ export class HandOver {
     } else if (blocker !== undefined && isStopping) {
       listener.declined("rejected", blocker);
     } else {
-      const isDraining = blocker !== undefined;
-      const deadlineMs = nowMs + (isDraining ? DRAIN_MAX_MS : OFFER_MAX_MS);
-      const answers = new Map<ServedLearner, boolean>();
       this.#attempt = {
         listener,
         requested,
         blocker,
-        answers,
+        answers: new Map(),
         successor: undefined,
-        isDraining,
-        deadlineMs,
+        isDraining: false,
+        deadlineMs: nowMs + OFFER_MAX_MS,
       };
-      for (const { isOurs, link } of this.#followers)
-        if (isOurs && !isDraining) out.send(link, SUCCESSION_OFFER);
+      if (blocker !== undefined) this.#deps.ping();
+      else for (const { isOurs, link } of this.#followers) if (isOurs) out.send(link, SUCCESSION_OFFER);
       this.advance();
     }
   }
@@ -92,11 +91,16 @@ export class HandOver {
     this.#attempt?.answers.set(learner, isAvailable);
   }
 
+  /** Apache's followers understand no offer. Before an election, a reply to a PING shows that a follower is running. */
+  pingAnswered(learner: ServedLearner): void {
+    if (this.#attempt?.blocker !== undefined) this.answered(learner, true);
+  }
+
   /** Takes the next step if it is possible. Call it after a packet, a disk write, the loss of a link, and a tick. */
   advance(): void {
     const attempt = this.#attempt;
     if (attempt === undefined) return;
-    const failure = attempt.isDraining ? undefined : this.#chooseSuccessor(attempt);
+    const failure = attempt.isDraining ? undefined : this.#prepare(attempt);
     if (failure !== undefined) this.#abort(attempt, failure);
     else if (attempt.isDraining) this.#drain(attempt);
   }
@@ -141,6 +145,32 @@ export class HandOver {
     return this.#isQuorum(ours, this.#context.sid) ? undefined : "the Menagerie voters are not a quorum";
   }
 
+  #prepare(attempt: Attempt): string | undefined {
+    return attempt.blocker === undefined ? this.#chooseSuccessor(attempt) : this.#awaitElectors(attempt);
+  }
+
+  /** Begins to drain once the followers that have answered can elect a leader without this server. */
+  #awaitElectors(attempt: Attempt): string | undefined {
+    const { answers, requested } = attempt;
+    const running = this.#followers.filter((each) => answers.has(each));
+    const hasCandidate = this.#candidates(requested).some((each) => answers.has(each));
+    if (hasCandidate && this.#isQuorum(running)) this.#beginDrain(attempt);
+    else if (this.#context.nowMs >= attempt.deadlineMs) {
+      const silent = this.#followers.filter((each) => !answers.has(each)).map(({ sid }) => `server ${sid}`);
+      const cause =
+        silent.length === 0
+          ? "a follower has disconnected"
+          : `${silent.join(", ")} failed to answer within ${OFFER_MAX_MS} ms`;
+      return `${cause}, so an election might fail`;
+    }
+    return undefined;
+  }
+
+  #beginDrain(attempt: Attempt): void {
+    attempt.isDraining = true;
+    attempt.deadlineMs = this.#context.nowMs + DRAIN_MAX_MS;
+  }
+
   /** Begins to drain once a successor and a quorum have answered. Returns why that will not happen, if it will not. */
   #chooseSuccessor(attempt: Attempt): string | undefined {
     const { nowMs, sid } = this.#context;
@@ -153,8 +183,7 @@ export class HandOver {
     const answered = [...answers.keys()].filter((each) => this.#isConnected(each));
     attempt.successor = answered.find((each) => candidates.includes(each));
     if (attempt.successor !== undefined && this.#isQuorum(answered, sid)) {
-      attempt.isDraining = true;
-      attempt.deadlineMs = nowMs + DRAIN_MAX_MS;
+      this.#beginDrain(attempt);
     } else if (nowMs >= attempt.deadlineMs) {
       const silent = attempt.successor === undefined ? who : "a quorum";
       return `${silent} failed to answer within ${OFFER_MAX_MS} ms (stalled, or a version without hand-over)`;

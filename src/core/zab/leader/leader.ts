@@ -94,6 +94,7 @@ export class Leader implements Role {
       learners,
       isDrained: () => leadership.proposals?.outstanding.length === 0 && !this.#roll.isRolling,
       resume: () => this.#resumeWrites(),
+      ping: () => learners.ping(this.lastProposed),
     });
     context.out.listen({ quorum: true, observerMaster: false });
     this.#epochChoice.begin();
@@ -256,6 +257,7 @@ export class Leader implements Role {
         this.#requests.touched(data);
         readMemoryReport(data, learner.sid, this.#context);
         this.#syncs.pingAnswered(learner, zxid);
+        this.#handOver.pingAnswered(learner);
         break;
       case PacketType.REQUEST:
         if (isServing) this.#requests.request(learner, requireData(data), authinfo);
@@ -425,7 +427,7 @@ export class Leader implements Role {
    */
   #discountStall(): void {
     const { nowMs, tickMs, server } = this.#context;
-    const isStall = nowMs - this.#lastTickMs > 2 * tickMs;
+    const isStall = nowMs - this.#lastTickMs > tickMs;
     this.#lastTickMs = nowMs;
     if (isStall) server?.sessions.postponeExpiry(nowMs + tickMs, nowMs);
   }

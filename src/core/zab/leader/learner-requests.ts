@@ -10,7 +10,7 @@ import { encodeWithData, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
-import { encodeProbeReply } from "../session-probe.ts";
+import { encodeProbeReply, tokenOfProbe } from "../session-probe.ts";
 import type { Leadership } from "./leadership.ts";
 import type { SyncRounds } from "./sync-rounds.ts";
 
@@ -97,9 +97,10 @@ export class LearnerRequests {
     }
     const { nowMs } = this.#context;
     const sinceMs = session.isZero() ? nowMs : nowMs - Math.max(0, timeoutOrSid) * RESUME_CONTACT;
+    const token = tokenOfProbe(data);
     this.#quorum.whenContactSince(sinceMs, () => {
       if (this.#learners.get(learner.link) !== learner) return;
-      if (session.isZero()) this.#answerProbe(learner, timeoutOrSid);
+      if (session.isZero()) this.#answerProbe(learner, timeoutOrSid, token);
       else this.#answerRevalidation(learner, session, timeoutOrSid);
     });
   }
@@ -108,9 +109,11 @@ export class LearnerRequests {
    * A learner's own probe does not wait for commits, so that a slow disk disconnects no client. A probe that an
    * observer master has forwarded keeps its place, because that master matches replies to requests by their order.
    */
-  #answerProbe(learner: ServedLearner, senderSid: number): void {
-    if (senderSid === (learner.sid | 0)) this.#context.out.send(learner.link, encodeProbeReply());
-    else this.#leadership.proposals?.answer(learner, encodeProbeReply());
+  #answerProbe(learner: ServedLearner, senderSid: number, token: number | undefined): void {
+    if (senderSid === (learner.sid | 0)) {
+      learner.confirmedProbe = token;
+      this.#context.out.send(learner.link, encodeProbeReply());
+    } else this.#leadership.proposals?.answer(learner, encodeProbeReply());
   }
 
   /**

@@ -6,12 +6,13 @@ import type { SessionId } from "../../../protocol/session-id.ts";
 import { ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import type { Request } from "../../pipeline/connections/connection.ts";
 import type { LeaderAccess } from "../../pipeline/machine-options.ts";
+import { LeaderProbes } from "../failure-detection/leader-probes.ts";
 import { writeMemoryReport } from "../memory-report.ts";
 import { encodeClientRequest, encodeWithData, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import { ObserverMaster } from "../serving-learners/observer-master.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
-import { encodeProbe, isProbe } from "../session-probe.ts";
+import { isProbe } from "../session-probe.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import type { ReceivedProposals } from "./received-proposals.ts";
 
@@ -29,8 +30,8 @@ export class ClientRelay implements LeaderAccess {
   /** The origin of each unanswered request, oldest first: an observer, or null for a local client. */
   readonly #syncRequesters = new Fifo<ServedLearner | null>();
   readonly #revalidationRequesters = new Fifo<ServedLearner | null>();
-  /** The callback of each unanswered probe, oldest first. Their replies may overtake those of revalidations. */
-  readonly #probes = new Fifo<() => void>();
+  /** The replies to probes may overtake those of revalidations. */
+  readonly probes: LeaderProbes;
   #pingedZxid: Zxid = ZXID_ZERO;
   #master: ObserverMaster | undefined;
 
@@ -38,6 +39,7 @@ export class ClientRelay implements LeaderAccess {
     this.#context = context;
     this.#link = link;
     this.#proposals = proposals;
+    this.probes = new LeaderProbes(context, link);
   }
 
   /** The observer master, or undefined if this server does not serve observers. */
@@ -88,13 +90,12 @@ export class ClientRelay implements LeaderAccess {
 
   confirmSessions(confirmed: () => void): void {
     this.ping(this.#pingedZxid);
-    this.#probes.push(confirmed);
-    this.#link.send(encodeProbe(this.#context.sid));
+    this.probes.send(confirmed);
   }
 
   revalidated(zxid: Zxid, data: Uint8Array): void {
     if (isProbe(data)) {
-      this.#probes.shift()?.();
+      this.probes.replied();
       return;
     }
     const requester = this.#revalidationRequesters.shift();

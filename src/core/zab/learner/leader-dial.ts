@@ -221,14 +221,16 @@ function leaderOf({ view: { committed, lastSeen } }: PeerContext, leaderSid: num
 
 /** Returns the addresses of the followers that may serve this observer, shuffled. Empty if it must use the leader. */
 function mastersOf(
-  { view, ensemble, options, sid, learnerType }: PeerContext,
+  { view, ensemble, options, sid, learnerType, silentSid }: PeerContext,
   leaderSid: number,
 ): readonly Target[] {
   const port = ensemble.observerMasterPort;
   if (learnerType !== "observer" || port === 0) return [];
   const { committed } = view;
   const { voters } = quorumSystemOf(committed);
-  const masters = committed.servers.filter(({ id }) => voters.has(id) && id !== sid && id !== leaderSid);
+  const masters = committed.servers.filter(
+    ({ id }) => voters.has(id) && ![sid, leaderSid, silentSid].includes(id),
+  );
   return shuffled(masters, (bound) => options.rng.below(bound)).flatMap(({ id, addresses }) =>
     addresses.map(({ host }) => ({ sid: id, host, port })),
   );

@@ -41,6 +41,10 @@ export class LeaderLink {
   hasLineage = false;
   /** The time at which the leader is considered dead if nothing more is received from it. */
   deadlineMs = Number.POSITIVE_INFINITY;
+  /** Whether the other end answers status messages on the election port. */
+  hasStatusMessages = false;
+  /** The last sign that the leader works, for the detection of a silent one. */
+  heardAtMs = 0;
   #id: LinkId = 0;
   #openedAtMs = 0;
 

@@ -6,8 +6,16 @@ import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { MembershipError } from "../../quorum/membership.ts";
 import type { LogEntry } from "../../ready.ts";
+import type { LeaderProbes } from "../failure-detection/leader-probes.ts";
 import { readLineage } from "../lineage/lineage-codec.ts";
-import { announcesBulkWrites, encodeAck, encodeLearnerInfo, PacketType, requireData } from "../packets.ts";
+import {
+  announcesBulkWrites,
+  announcesStatusMessages,
+  encodeAck,
+  encodeLearnerInfo,
+  PacketType,
+  requireData,
+} from "../packets.ts";
 import type { LoggedEntry, PeerContext } from "../peer-context.ts";
 import type { JobDone, LinkAccepted, LinkId, LogInspected, SnapshotReceived } from "../peer-io.ts";
 import type { Role, RoleEnd, SyncMode, ZabPhase } from "../role.ts";
@@ -77,6 +85,15 @@ export class Learner implements Role {
     return this.#relay.master?.observers ?? NO_OBSERVERS;
   }
 
+  get probes(): LeaderProbes {
+    return this.#relay.probes;
+  }
+
+  /** The last sign that the leader works. */
+  get heardAtMs(): number {
+    return this.#link.heardAtMs;
+  }
+
   get zabPhase(): ZabPhase {
     return this.#link.zabPhase;
   }
@@ -120,11 +137,11 @@ export class Learner implements Role {
   linkUp(link: LinkId): void {
     if (!this.#dial.opened(link)) return;
     this.#link.opened(link);
-    const { acceptedEpoch, options, sid, view } = this.#context;
+    const { acceptedEpoch, hold, options, sid, view } = this.#context;
     const type = this.#link.isObserver ? PacketType.OBSERVERINFO : PacketType.FOLLOWERINFO;
     // Configuration versions are meaningless when reconfig is disabled.
     const configVersion = options.server.allowsReconfig ? view.committed.version : ZXID_ZERO;
-    this.#link.send(encodeLearnerInfo(type, acceptedEpoch, { serverid: sid, configVersion }));
+    this.#link.send(encodeLearnerInfo(type, acceptedEpoch, { serverid: sid, configVersion }, hold.isActive));
   }
 
   linkAccepted(input: LinkAccepted): void {
@@ -154,8 +171,12 @@ export class Learner implements Role {
   }
 
   linkProgress(link: LinkId): void {
-    if (link === this.#link.id) this.#link.restartClock();
-    else this.#relay.master?.linkProgress(link);
+    if (link !== this.#link.id) {
+      this.#relay.master?.linkProgress(link);
+      return;
+    }
+    this.#link.restartClock();
+    this.#link.heardAtMs = this.#context.nowMs;
   }
 
   tick(): void {
@@ -177,6 +198,7 @@ export class Learner implements Role {
       return;
     }
     this.#link.restartClock();
+    if (packet.type !== PacketType.PING || this.#trustsPings) this.#link.heardAtMs = this.#context.nowMs;
     try {
       if (this.#holds(packet.type)) this.#held.push(keep(packet));
       else this.#packet(packet);
@@ -185,6 +207,14 @@ export class Learner implements Role {
       if (!(error instanceof JuteError || error instanceof MembershipError)) throw error;
       this.#end.ended(`leader ${this.leaderSid} broke the protocol: ${error.message}`);
     }
+  }
+
+  /**
+   * A leader that cannot receive still sends pings, so they prove nothing while a probe waits. The exception is a
+   * leader of an earlier version, whose reply to a probe may wait for slow disks.
+   */
+  get #trustsPings(): boolean {
+    return !this.probes.isWaiting || (this.#link.isLeaderOurs && !this.#link.hasStatusMessages);
   }
 
   #holds(type: number): boolean {
@@ -324,6 +354,7 @@ export class Learner implements Role {
     const isCommitted = membership !== null && !this.#proposals.isPending(membership.version);
     if (isCommitted && !this.#end.reconfigured(membership, undefined)) return;
     const wasServing = this.isServing;
+    if (!wasServing) this.#link.hasStatusMessages = announcesStatusMessages(data);
     if (!wasServing) this.#serve(announcesBulkWrites(data));
     this.#end.established(this.#epochs.epoch);
     this.#relay.feedObservers(this.#epochs.epoch);

@@ -31,6 +31,11 @@ export class LearnerSync {
   start(learner: ServedLearner, inspection: LogInspection | undefined, learners: ServedLearners): boolean {
     const { currentEpoch, database, ensemble, out } = this.#context;
     const { committed } = database;
+    // A learner that holds clients is only seconds behind, and a snapshot would disconnect them. 0 means no limit.
+    const snapshotSizeFactor = Math.min(
+      ensemble.snapshotSizeFactor,
+      learner.holdsClients ? 0 : Number.POSITIVE_INFINITY,
+    );
     const plan = planSync({
       peer: learner.lastZxid,
       committed: Array.from(committed, ({ zxid }) => zxid),
@@ -41,11 +46,11 @@ export class LearnerSync {
       isHistorySafe: this.#isHistorySafeWith(learner),
       cutsExactly: learner.isOurs,
       inspection,
-      snapshotSizeFactor: ensemble.snapshotSizeFactor,
+      snapshotSizeFactor,
     });
     if (plan.mode === "inspect") {
       learner.phase = "inspecting";
-      out.inspection({ link: learner.link, zxid: learner.lastZxid });
+      out.inspection({ link: learner.link, zxid: learner.lastZxid, snapshotSizeFactor });
       return false;
     }
     if (plan.mode === "wait") {

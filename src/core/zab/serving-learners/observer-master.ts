@@ -21,7 +21,7 @@ import {
 } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { LinkAccepted, LinkId, LogInspected } from "../peer-io.ts";
-import { encodeProbeReply, isProbe } from "../session-probe.ts";
+import { encodeProbeReply, isProbe, tokenOfProbe } from "../session-probe.ts";
 import { LearnerSync } from "./learner-sync.ts";
 import type { ServedLearner } from "./served-learner.ts";
 import { ServedLearners } from "./served-learners.ts";
@@ -104,7 +104,7 @@ export class ObserverMaster {
   }
 
   #introduced(learner: ServedLearner, { type, data }: QuorumPacket): void {
-    const { sid, protocolVersion, configVersion } = decodeLearnerInfo(data);
+    const { sid, protocolVersion, configVersion, holdsClients } = decodeLearnerInfo(data);
     if (type !== PacketType.OBSERVERINFO || sid === undefined || protocolVersion < PROTOCOL_VERSION) {
       this.#learners.close(learner, "an observer master takes observers of Zab 1.0 only");
       return;
@@ -125,6 +125,7 @@ export class ObserverMaster {
     learner.sid = sid;
     learner.isObserver = true;
     learner.protocolVersion = protocolVersion;
+    learner.holdsClients = holdsClients;
     learner.phase = "informed";
     const lineage = learner.isOurs ? this.#context.lineage?.lineage : undefined;
     // A follower may be behind its observer, so it sets no upper bound for the epoch's txns.
@@ -206,9 +207,11 @@ export class ObserverMaster {
 
   #revalidate(learner: ServedLearner, zxid: Zxid, data: Uint8Array): void {
     if (isProbe(data)) {
+      const token = tokenOfProbe(data);
       // The observer's sessions have only reached this follower. Forwarding the probe would overtake them.
       this.#upstream.confirmSessions(() => {
         if (this.#learners.get(learner.link) !== learner) return;
+        learner.confirmedProbe = token;
         this.#context.out.send(learner.link, encodeProbeReply());
       });
       return;

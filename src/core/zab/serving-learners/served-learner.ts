@@ -62,6 +62,10 @@ export class ServedLearner {
   deadlineMs: number;
   /** When the learner last sent something or, before that, when it connected. */
   lastContactMs = 0;
+  /** The token of the learner's last probe that has been confirmed. The reply may still be queued on the link. */
+  confirmedProbe: number | undefined;
+  /** Whether the learner holds clients, which it must disconnect if it gets a snapshot. */
+  holdsClients = false;
   /** When the learner connected, in Unix milliseconds. */
   readonly establishedWallMs: number;
   /** Packets received since the learner connected or the `orst` command reset the count. */

@@ -1,3 +1,4 @@
+import type { Zxid } from "../../../protocol/zxid.ts";
 import { DRAIN_MAX_MS, OFFER_MAX_MS } from "../leader/hand-over.ts";
 import { Leader } from "../leader/leader.ts";
 import { Learner } from "../learner/learner.ts";
@@ -27,6 +28,8 @@ interface Transfer {
   readonly deadlineMs: number;
 }
 
+/** How long a leader that has stepped down is no candidate. The others need about 200 ms to elect one. */
+const ABSTAIN_MAX_MS = 2000;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
@@ -44,13 +47,23 @@ export class LeaderTransfer {
     this.#roles = roles;
   }
 
-  /** Whether this member stays out of the election, so that another one wins. */
+  /** Whether this member is no candidate in the election, so that another one wins. */
   get abstains(): boolean {
     return this.#abstainsUntilMs !== NEVER;
   }
 
+  /** While it abstains, this member still backs a candidate that has this txn, in case a voter has failed. */
+  get requiredZxid(): Zxid | undefined {
+    return this.abstains ? this.#context.lastZxid : undefined;
+  }
+
   get nextDeadline(): number {
     return Math.min(this.#current?.deadlineMs ?? NEVER, this.#abstainsUntilMs);
+  }
+
+  /** Keeps this member from being a candidate for a moment. Call it before its role as the leader ends. */
+  abstain(): void {
+    this.#abstainsUntilMs = this.#context.nowMs + Math.min(ABSTAIN_MAX_MS, this.#context.syncLimitMs);
   }
 
   /** Starts a transfer for this server's operator. During another one it is ignored, and that one's result counts. */
@@ -106,7 +119,7 @@ export class LeaderTransfer {
       directed: (successor) => this.directed(successor),
       needsElection: (reason) => {
         answer({ outcome: "elected", reason });
-        this.#abstainsUntilMs = this.#context.nowMs + this.#context.syncLimitMs;
+        this.abstain();
         this.#roles.stepDown(`stepping down for an ordinary election, because ${reason}`);
       },
     });

@@ -13,7 +13,15 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: "failure",
   },
   {
-    case: "a session reconnects to a member, and then sends `sync` before any write, or restarts its request numbers (xids)",
+    case: "the leader freezes, loses power or is cut off",
+    apache: "elects another after `syncLimit`",
+    menagerie:
+      "[elects another](guides/maintenance.md#leader-changes) once a quorum has not heard from it for 1.2 s. `leaderChange.detectionTime=0` restores Apache's behaviour",
+    why: "writes resume sooner, and the shortest sessions stay connected",
+    check: "failure",
+  },
+  {
+    case: "a session reconnects to a member",
     apache: "consumes no zxid",
     menagerie: "commits a multi that only checks `/`, unless `leaderChange.holdTime=0`",
     why: "this prevents the previous server from submitting the session's old writes to a new leader",

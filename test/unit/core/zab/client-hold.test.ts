@@ -357,6 +357,7 @@ describe("the connection is closed", () => {
   });
 
   test.each([
+    ["only read", get],
     ["written", (client: HarnessClient) => client.request(OpCode.create, zk.createBody("/moved"), 100)],
     ["synced", sync],
   ])("if its client has moved to another server and has %s there", (_name, act) => {
@@ -370,6 +371,18 @@ describe("the connection is closed", () => {
     failOver(cluster, 3);
     expect(stale).toMatchObject({ isClosed: true, frames: [] });
     expect(zk.stat(moved, "/n").version).toBe(0);
+  });
+
+  test("if its client has moved and has sent nothing there yet", () => {
+    const cluster = servingCluster(3);
+    const stale = writerAt(cluster, 1);
+    cluster.hold(1, 3);
+    set(stale, "abandoned");
+    const moved = cluster.open(2);
+    moved.connect(30_000, stale.sessionId, stale.password);
+    failOver(cluster, 3);
+    expect(stale.isClosed).toBe(true);
+    expect(versionSet(moved, set(moved, "new"))).toBe(1);
   });
 
   test("if its client has moved and repeats the xids of its waiting writes, as kazoo does", () => {
@@ -386,6 +399,25 @@ describe("the connection is closed", () => {
     expect(zk.stat(other, "/n").version).toBe(1);
     expect(stale.isClosed).toBe(true);
   });
+});
+
+test("a member that holds clients gets a DIFF from a large log, and one that has restarted gets a snapshot", () => {
+  const cluster = servingCluster(3, 1, { commitLogCount: 2 });
+  cluster.disks.logBytes = 64_000_000;
+  const [held, writer] = [writerAt(cluster, 4), cluster.connect(2)];
+  const fallBehind = (): void => {
+    for (let count = 0; count < 10; count++) versionSet(writer, set(writer, "x"));
+  };
+  cluster.hold(3, 4);
+  fallBehind();
+  failOver(cluster, 3);
+  expect(syncModes(cluster, 4).at(-1)).toBe("DIFF");
+  expect(versionRead(held, get(held))).toBe(10);
+  cluster.kill(4);
+  fallBehind();
+  cluster.start(4);
+  untilServing(cluster, 4);
+  expect(syncModes(cluster, 4).at(-1)).toBe("SNAP");
 });
 
 test("the txn that records a move is not audited, even if the session may not read the root", () => {

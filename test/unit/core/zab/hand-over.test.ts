@@ -194,13 +194,45 @@ describe("with Apache followers", () => {
     expect(results(cluster, 3)).toEqual([{ outcome: "elected", leader: 2, message }]);
   });
 
-  test("the old leader votes again if the others elect no leader", () => {
+  test("the old leader backs the remaining follower if the other one fails during the election", () => {
     const cluster = servingCluster(3);
     treatAsApache(cluster, 1, 2);
     transfer(cluster, 3);
     cluster.kill(2);
+    cluster.until(() => cluster.leader() === 1, 1000);
     untilServing(cluster, 1, 3);
+    expect(results(cluster, 3)).toMatchObject([{ outcome: "elected", leader: 1 }]);
+  });
+
+  test("the old leader is a candidate again after 2 s if no running follower has its last txn", () => {
+    const cluster = servingCluster(3);
+    treatAsApache(cluster, 1, 2);
+    const client = cluster.connect(3);
+    cluster.kill(1);
+    expect(zk.create(client, "/last")).toBe(0);
+    const behind = structuredClone(cluster.store(1).log);
+    cluster.start(1);
+    untilServing(cluster, 1);
+    treatAsApache(cluster, 1);
+    transfer(cluster, 3);
+    cluster.kill(1, 2);
+    cluster.store(1).log = behind;
+    cluster.start(1);
+    cluster.until(() => cluster.leader() === 3, 2500);
     expect(results(cluster, 3)).toMatchObject([{ outcome: "failed", leader: 3 }]);
+  });
+
+  test.each([1, 2])("the leader keeps its role and its writes if follower %i has just frozen", (frozen) => {
+    const cluster = servingCluster(3);
+    treatAsApache(cluster, 1, 2);
+    const client = cluster.connect(3);
+    cluster.mute(frozen);
+    transfer(cluster, 3, 1);
+    expect(zk.create(client, "/meanwhile")).toBe(0);
+    cluster.advance(2000);
+    const message = expect.stringContaining(`server ${frozen} failed to answer`);
+    expect(results(cluster, 3)).toEqual([{ outcome: "failed", leader: 3, message }]);
+    expect(cluster.peer(3).currentEpoch).toBe(1);
   });
 
   test("the leader keeps leading if the followers are not a quorum without it", () => {

@@ -83,7 +83,8 @@ describe("among Java servers", () => {
   });
 
   test("C6: a leader accepts a 12-byte LearnerInfo, pings every half tick, and accepts redundant ACKs", () => {
-    const cluster = servingCluster(4);
+    // The probes of Menagerie followers would cause further pings.
+    const cluster = servingCluster(4, 0, { ensemble: { detectionTimeMs: 0 } });
     cluster.kill(1);
     const info = learnerInfo(1).subarray(0, 12);
     const follower = cluster.connectFakePeer(4).send(FOLLOWERINFO, 0, info).send(ACKEPOCH, 0, int(0));

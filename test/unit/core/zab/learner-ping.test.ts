@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { createPrng } from "../../../../src/base/prng.ts";
 import { ClientRelay } from "../../../../src/core/zab/learner/client-relay.ts";
 import type { LeaderLink } from "../../../../src/core/zab/learner/leader-link.ts";
 import type { ReceivedProposals } from "../../../../src/core/zab/learner/received-proposals.ts";
@@ -19,7 +20,10 @@ function answered(count: number): number[] {
     isClosing: false,
   }));
   const sent: Uint8Array[] = [];
-  const context = { server: { sessions: { takeTouched: () => sessions } } } as unknown as PeerContext;
+  const context = {
+    options: { rng: createPrng(1) },
+    server: { sessions: { takeTouched: () => sessions } },
+  } as unknown as PeerContext;
   const link = { send: (bytes: Uint8Array) => void sent.push(bytes) } as unknown as LeaderLink;
   new ClientRelay(context, link, {} as ReceivedProposals).ping(7 as Zxid);
   return sent.map((bytes) => {

@@ -125,7 +125,7 @@ describe("an ensemble", () => {
   });
 
   test("a leader that was paused polls for session activity before it expires sessions", () => {
-    const cluster = servingCluster(3);
+    const cluster = servingCluster(3, 0, { ensemble: { detectionTimeMs: 0 } });
     const client = cluster.connect(1, 4_000);
     expect(zk.create(client, "/e", { flags: EPHEMERAL })).toBe(0);
     // For 7 s, less than syncLimit, the leader receives and sends nothing, while the client pings its follower.

@@ -23,15 +23,13 @@ interface Layout {
 }
 
 /** The last voter leads, and the observers have the ids after it. */
-function clusterOf({
-  voters,
-  observers = 0,
-  hasMasters = false,
-  hasLocalSessions = false,
-}: Layout): PeerCluster {
+function clusterOf(
+  { voters, observers = 0, hasMasters = false, hasLocalSessions = false }: Layout,
+  detectionTimeMs = 1200,
+): PeerCluster {
   return servingCluster(voters, observers, {
     server: { timeoutMinMs: 100, hasLocalSessions, upgradesLocalSessions: hasLocalSessions },
-    ensemble: { observerMasterPort: hasMasters ? 2191 : 0 },
+    ensemble: { observerMasterPort: hasMasters ? 2191 : 0, detectionTimeMs },
   });
 }
 
@@ -60,8 +58,8 @@ function run(
 function isolate(cluster: PeerCluster, ...sids: readonly number[]): void {
   for (const other of cluster.nodes.keys()) {
     if (sids.includes(other)) continue;
-    cluster.hold(other, ...sids);
-    for (const sid of sids) cluster.hold(sid, other);
+    cluster.block(other, ...sids);
+    for (const sid of sids) cluster.block(sid, other);
   }
 }
 
@@ -72,26 +70,28 @@ const PARTITIONS: readonly [
   layout: Layout,
   sid: number,
   cut: (cluster: PeerCluster) => void,
+  lastStep?: number,
 ][] = [
   ["a follower is cut off", { voters: 3 }, 1, (cluster) => cluster.mute(1)],
-  ["a follower cannot send", { voters: 3 }, 1, (cluster) => cluster.hold(1, 3)],
-  ["a follower cannot receive", { voters: 3 }, 1, (cluster) => cluster.hold(3, 1)],
+  ["a follower cannot send", { voters: 3 }, 1, (cluster) => cluster.block(1, 3)],
+  ["a follower cannot receive", { voters: 3 }, 1, (cluster) => cluster.block(3, 1)],
   [
     "a follower with an upgraded session is cut off",
     { voters: 3, hasLocalSessions: true },
     1,
     (cluster) => cluster.mute(1),
   ],
-  ["an observer cannot send", OBSERVED, 4, (cluster) => cluster.hold(4, 3)],
-  ["an observer cannot send to its master", RELAYED, 4, (cluster) => cluster.hold(4, 1, 2)],
+  ["an observer cannot send", OBSERVED, 4, (cluster) => cluster.block(4, 3)],
+  ["an observer cannot send to its master", RELAYED, 4, (cluster) => cluster.block(4, 1, 2)],
   [
     "an observer's master cannot send",
     RELAYED,
     4,
-    (cluster) => [1, 2].forEach((sid) => void cluster.hold(sid, 3)),
+    (cluster) => [1, 2].forEach((sid) => void cluster.block(sid, 3)),
   ],
   ["the leader is cut off", { voters: 3 }, 3, (cluster) => cluster.mute(3)],
-  ["the leader cannot send", { voters: 3 }, 3, (cluster) => cluster.hold(3, 1, 2)],
+  // The followers' probes show that they still follow, which confirms one more request.
+  ["the leader cannot send", { voters: 3 }, 3, (cluster) => cluster.block(3, 1, 2), 46],
   ["a follower is in a minority with the leader", { voters: 5 }, 1, (cluster) => isolate(cluster, 1, 5)],
   ["an observer is cut off together with the leader", OBSERVED, 4, (cluster) => isolate(cluster, 3, 4)],
 ];
@@ -99,7 +99,7 @@ const PARTITIONS: readonly [
 describe.each(TIMEOUTS_MS)("with a session timeout of %i ms", (timeoutMs) => {
   test.each(PARTITIONS)(
     "the connection closes before the session can expire when %s",
-    (_name, layout, sid, cut) => {
+    (_name, layout, sid, cut, lastStep = 26) => {
       // A busy client, and an idle one that is partitioned just after and just before a ping.
       for (const [pingEvery, stepsAfterPing] of [
         [1, 0],
@@ -111,7 +111,7 @@ describe.each(TIMEOUTS_MS)("with a session timeout of %i ms", (timeoutMs) => {
         run(cluster, [client], 40 + stepsAfterPing, pingEvery);
         expect(client.isClosed).toBe(false);
         cut(cluster);
-        for (let step = stepsAfterPing + 1; step <= 26 && !client.isClosed; step++) {
+        for (let step = stepsAfterPing + 1; step <= lastStep && !client.isClosed; step++) {
           cluster.advance(timeoutMs / STEPS_PER_TIMEOUT);
           if (step % pingEvery === 0 && !client.isClosed) client.request(OpCode.ping);
         }
@@ -138,8 +138,8 @@ describe.each(TIMEOUTS_MS)("with a session timeout of %i ms", (timeoutMs) => {
   );
 });
 
-test("interruptions of a third of the timeout close no connection", () => {
-  const cluster = clusterOf(RELAYED);
+test("interruptions of a third of the timeout close no connection, even without an election", () => {
+  const cluster = clusterOf(RELAYED, 0);
   const clients = [1, 2, 3, 4].map((sid) => holderAt(cluster, sid, 4000));
   run(cluster, clients, 330, 10, (step) => {
     if (step % 33 === 1) isolate(cluster, 3);
@@ -173,7 +173,7 @@ test("a partition spares the sessions that have time left, and the event gives t
 test.each([1, 5])(
   "server %i of a minority with the leader resumes a session only once the quorum is back",
   (sid) => {
-    const cluster = clusterOf({ voters: 5 });
+    const cluster = clusterOf({ voters: 5 }, 0);
     const client = holderAt(cluster, sid, 4000);
     isolate(cluster, 1, 5);
     run(cluster, [client], 26, 10);

@@ -10,6 +10,9 @@ import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/zab/ensemble-default
 import type { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 import { RECONFIG_OPEN, reconfig } from "../../../support/zab/reconfiguring.ts";
 
+/** The followers keep a leader that they do not hear. */
+const PATIENT = { ensemble: { detectionTimeMs: 0 } };
+
 function sync(client: HarnessClient): HarnessClient {
   client.request(OpCode.sync, Uint8Array.from([0, 0, 0, 1, ...bytes("/")]));
   return client;
@@ -28,7 +31,7 @@ describe("a sync", () => {
     ["a follower", 4],
     ["an observer", 6],
   ])("at %s waits until a quorum has confirmed the leader", (_, sid) => {
-    const cluster = servingCluster(5, 1);
+    const cluster = servingCluster(5, 1, PATIENT);
     const client = cluster.connect(sid);
     cluster.hold(5, 1, 2, 3);
     for (const follower of [1, 2, 3]) cluster.hold(follower, 5);
@@ -63,7 +66,7 @@ describe("a sync", () => {
   });
 
   test("is not confirmed by replies that were sent before it arrived", () => {
-    const cluster = servingCluster(3);
+    const cluster = servingCluster(3, 0, PATIENT);
     const [first, second] = [cluster.connect(3), cluster.connect(3)];
     for (const follower of [1, 2]) cluster.hold(follower, 3);
     cluster.advance(TICK_MS);

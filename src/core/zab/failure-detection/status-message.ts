@@ -1,0 +1,52 @@
+// Members exchange these messages on the election port, because it does not depend on the leader and has no queue of
+// txns (decision 48). Each one follows an abstention, which Apache and earlier versions read and ignore.
+import { Buffer } from "node:buffer";
+import { encodeAbstention } from "../../election/notification.ts";
+
+/**
+ * The kinds of messages, by their number on the wire. The first two are queries, and the others are replies.
+ * - `silent`: the sender follows this leader, and has not heard from it for the detection time
+ * - `lagging`: the sender waits for the reply to a probe, and asks which probe was confirmed last
+ * - `leaderless`: the sender has left this leader, or has none
+ * - `confirmed`: the reply to `lagging`, with the token of that probe
+ * - `noted`: any other reply. It shows that the election link works.
+ */
+const KINDS = ["silent", "lagging", "leaderless", "confirmed", "noted"] as const;
+
+/** A message about the leader of one epoch. */
+export interface StatusMessage {
+  readonly kind: (typeof KINDS)[number];
+  readonly leaderSid: number;
+  readonly epoch: number;
+  /** The token of a probe in `confirmed`, otherwise 0. */
+  readonly token: number;
+}
+
+const MAGIC = Buffer.from("\0status1", "latin1");
+const [VERSION_AT, MAGIC_AT, KIND_AT, LEADER_AT, EPOCH_AT, TOKEN_AT, BYTES] = [36, 40, 48, 52, 60, 64, 68];
+
+/** Encodes a message of server `sid` as the payload of a notification. */
+export function encodeStatus(sid: number, { kind, leaderSid, epoch, token }: StatusMessage): Uint8Array {
+  const payload = Buffer.alloc(BYTES);
+  payload.set(encodeAbstention(sid));
+  // Version 1 has no configuration, so nobody mistakes the following bytes for one.
+  payload.writeInt32BE(1, VERSION_AT);
+  payload.set(MAGIC, MAGIC_AT);
+  payload.writeInt32BE(KINDS.indexOf(kind), KIND_AT);
+  payload.writeBigInt64BE(BigInt(leaderSid), LEADER_AT);
+  payload.writeUInt32BE(epoch, EPOCH_AT);
+  payload.writeInt32BE(token, TOKEN_AT);
+  return payload;
+}
+
+/** Returns the message in a notification, or undefined if it has none. A kind of a later version reads as `noted`. */
+export function statusIn(payload: Uint8Array): StatusMessage | undefined {
+  if (payload.length < BYTES || !MAGIC.equals(payload.subarray(MAGIC_AT, KIND_AT))) return undefined;
+  const bytes = Buffer.from(payload.subarray(0, BYTES));
+  return {
+    kind: KINDS[bytes.readInt32BE(KIND_AT)] ?? "noted",
+    leaderSid: Number(bytes.readBigInt64BE(LEADER_AT)),
+    epoch: bytes.readUInt32BE(EPOCH_AT),
+    token: bytes.readInt32BE(TOKEN_AT),
+  };
+}
