@@ -89,6 +89,14 @@ export const DISK_ROWS: readonly Difference[] = [
     check: "always",
   },
   {
+    case: "a leader's truncation or snapshot removes transactions from a member's history",
+    apache: "a truncation deletes them; after a snapshot, the old files stay until a purge",
+    menagerie:
+      "[sets the old history aside](guides/recovery.md#set-aside-transactions) as `dropped.*`, which Apache ignores",
+    why: "the leader may be the one with the wrong data",
+    check: "always",
+  },
+  {
     case: "files named like `log.bak`, `snapshot.old`",
     apache: "count as zxid -1 and are purged",
     menagerie: "left alone",
