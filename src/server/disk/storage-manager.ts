@@ -17,6 +17,7 @@ import { completeInstall, prepareInstall } from "../../storage/snapshot/snapshot
 import type { SnapshotPolicy } from "../../storage/snapshot/snapshot-policy.ts";
 import type { DataRepair } from "../ensemble/repair/data-repair.ts";
 import type { LogWorker } from "./log-worker.ts";
+import { lacksEarlyCreate } from "./lost-create.ts";
 import type { OpenStorage } from "./open-storage.ts";
 import type { SnapshotWorker } from "./snapshot-worker.ts";
 
@@ -125,7 +126,7 @@ export class StorageManager {
       this.#holeThrough = -1;
       switch (job.kind) {
         case "installSnapshot":
-          return await this.#install(job.zxid, job.database, this.#dropOf(job.dropped, ZXID_ZERO));
+          return await this.#install(job.zxid, job.database, job.dropped);
         case "truncate":
           return await this.#truncate(job.zxid, this.#dropOf(job.dropped, job.zxid));
         case "reload":
@@ -146,9 +147,13 @@ export class StorageManager {
     };
   }
 
-  async #install(zxid: Zxid, database: Database, drop: Drop): Promise<JobDone> {
+  async #install(zxid: Zxid, database: Database, dropped: DroppedTxns | undefined): Promise<JobDone> {
     const { disk, storage, snapshots } = this.#options;
     const files = { disk, directory: storage.directory };
+    let drop = this.#dropOf(dropped, ZXID_ZERO);
+    const isUnknown = dropped?.evidence === "unknown" && this.#repair === undefined;
+    if (isUnknown && (await lacksEarlyCreate(files, drop.last, database.tree)))
+      drop = { ...drop, state: "doubtful" };
     await storage.setAside.change(async (set) => {
       await prepareInstall(files, this.#repair?.damagedFiles.set ?? set, drop);
       await storage.snapshots.writeForInstall(database.snapshotSource());

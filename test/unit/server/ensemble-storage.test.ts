@@ -276,6 +276,41 @@ it.each(["truncate", "installSnapshot"] as const)(
   },
 );
 
+describe.each(["log", "snapshot"])("a snapshot without a lineage, against the member's %s", (source) => {
+  const create = (zxid: number, path: string, parentCVersion: number) =>
+    encodeTxn(logged(zxid, createBody(path, Buffer.alloc(0), { parentCVersion })));
+  const remove = (zxid: number, path: string) => encodeTxn(logged(zxid, { type: OpCode.delete, path }));
+  const own = (last: number) => range(1, last).map((zxid) => txn(zxid));
+
+  it.each<[string, string, Uint8Array[]]>([
+    ["that continues the history", "unknown", [...own(10), create(EPOCH_2 + 1, "/new", 11)]],
+    [
+      "in which the old znodes are deleted",
+      "unknown",
+      [...own(10), ...range(1, 10).map((n) => remove(EPOCH_2 + n, `/n${n.toString(16)}`))],
+    ],
+    ["that lacks only the uncommitted end", "unknown", [...own(8), create(EPOCH_2 + 1, "/new", 9)]],
+    ["of an empty ensemble", "doubtful", []],
+    [
+      "of another history with more txns",
+      "doubtful",
+      range(1, 20).map((n) => create(EPOCH_2 + n, `/other${n}`, n)),
+    ],
+  ])("%s is %s", async (_, state, txns) => {
+    if (source === "snapshot")
+      await clock.runUntil(storage.snapshots.write(replayed(own(8)).snapshotSource()));
+    const dropped = { after: zx(0), evidence: "unknown" } as const;
+    await perform({ kind: "installSnapshot", zxid: zx(EPOCH_2 + 20), database: replayed(txns), dropped });
+    expect(setsOn(disk)).toMatchObject([{ state }]);
+  });
+
+  function replayed(txns: readonly Uint8Array[]): Database {
+    const database = storage.storageFactory.createDatabase();
+    for (const bytes of txns) database.replay(bytes);
+    return database;
+  }
+});
+
 it("a new member's first snapshot sets nothing aside", async () => {
   await open(newDisk());
   await perform({ kind: "installSnapshot", zxid: zx(7), database: fromLeader(range(1, 7)) });

@@ -399,6 +399,14 @@ describe("set-aside txns", () => {
     expect((await reportOf(fixture)).tree!.znodes).toBe(ZNODES);
   });
 
+  it("include what an earlier choice has replaced", async () => {
+    const fixture = member(1);
+    await recover([fixture], { discard: [1], yes: true });
+    const from = (await reportOf(fixture)).setAside![0]!.name;
+    await recover([fixture], { keep: 1, from, without: [2, 3], yes: true });
+    expect((await reportOf(fixture)).tree!.znodes).toBe(ZNODES);
+  });
+
   it("are kept when they are acknowledged", async () => {
     const { fixture } = await truncated();
     await recover([fixture], { acknowledge: true });
