@@ -90,10 +90,7 @@ export class AclCache {
   release(slot: number): void {
     if (slot === OPEN_ACL_SLOT) return;
     const entry = this.#entries[slot];
-    invariant(
-      entry !== undefined && entry.references > 0,
-      `ACL slot ${slot} is released more often than acquired`,
-    );
+    invariant(entry !== undefined && entry.references > 0, "an ACL is released more often than acquired");
     if (--entry.references === 0) this.#remove(slot, entry);
   }
 

@@ -108,7 +108,7 @@ export class TxnApplier {
   /** Deletes the paths listed in the txn, whoever owns them now, and then the session's remaining ephemerals. */
   #closeSession(header: TxnHeader, listed: readonly (string | null)[] | null, sink: ChangeSink): void {
     const { clientId: session, zxid } = header;
-    if (listed !== null) {
+    if (listed !== null && !this.#changes.areEphemeralsOf(session, listed)) {
       for (const path of listed) this.#changes.delete(path ?? NO_PATH, zxid, sink);
       const paths = this.#parts.ephemeralsOf(session);
       if (paths.length === 0) return;

@@ -121,12 +121,23 @@ export class ChildIndex {
 
   /** Removes a row, which must be in the index under this parent and name. */
   remove(row: NodeRef, parent: NodeRef, path: string, start: number, end: number): void {
-    const hash = hashName(this.#seed, parent, path, start, end);
+    this.removeHashed(row, hashName(this.#seed, parent, path, start, end));
+  }
+
+  /** The hash of a child of `parent` whose name is the ASCII text in `bytes[start … end)`. */
+  hashOfStoredAscii(parent: NodeRef, bytes: Uint8Array, start: number, end: number): number {
+    let hash = firstHash(this.#seed, parent);
+    for (let i = start; i < end; i++) hash = Math.imul(hash ^ bytes[i]!, FNV_PRIME);
+    return mixed(hash);
+  }
+
+  /** Like {@link remove}, with a hash from {@link hashOfStoredAscii}. */
+  removeHashed(row: NodeRef, hash: number): void {
     const segment = this.#segmentOf(hash);
     const { slots, mask } = segment;
     let hole = hash & mask;
     while (slots[hole * 2 + 1] !== row + 1) {
-      invariant(slots[hole * 2 + 1] !== 0, () => `row ${row} is not in the child index`);
+      invariant(slots[hole * 2 + 1] !== 0, "a row is not in the child index");
       hole = (hole + 1) & mask;
     }
     segment.used--;

@@ -1,10 +1,12 @@
 import { IntField, type NodeRows } from "./node-rows.ts";
 import type { PayloadArena } from "./payload-arena.ts";
 import type { NodeRef } from "./tree-types.ts";
+import type { ZnodeStore } from "./znode-store.ts";
 
 // One step takes about a millisecond. Its work is counted in visited rows.
 const STEP_WORK = 16_384;
 const MOVE_WORK = 8;
+const FREE_WORK = 8;
 const MOVED_BYTES_PER_WORK = 64;
 /** Free slots are tolerated up to this share of the tree, so that a sweep over all rows is worth its cost. */
 const FREE_SHARE_MAX = 1 / 16;
@@ -15,6 +17,7 @@ const FREE_BYTES_MIN = 1024 * 1024;
  * It changes no row number and nothing that a client can see, so snapshots and other walks may span any number of steps.
  */
 export class Compaction {
+  readonly #store: ZnodeStore;
   readonly #rows: NodeRows;
   readonly #arena: PayloadArena;
   /** The next row of the sweep. A slot does not know its znode, so all rows are visited to empty the sparse slabs. */
@@ -22,20 +25,31 @@ export class Compaction {
   /** `PayloadArena.freedBytes` when the slabs were last examined. */
   #examinedAt = 0;
 
-  constructor(rows: NodeRows, arena: PayloadArena) {
-    this.#rows = rows;
-    this.#arena = arena;
+  constructor(store: ZnodeStore) {
+    this.#store = store;
+    this.#rows = store.rows;
+    this.#arena = store.arena;
   }
 
   /** Whether {@link step} has work to do. It takes constant time. */
   get isDue(): boolean {
     const arena = this.#arena;
-    return arena.isEvacuating || arena.large.isFragmented || this.#rows.isSparse || this.#hasSparseSlabs();
+    return (
+      this.#store.retiredCount > 0 ||
+      arena.isEvacuating ||
+      arena.large.isFragmented ||
+      this.#rows.isSparse ||
+      this.#hasSparseSlabs()
+    );
   }
 
   /** Invalidates all views of names and data. */
   step(): void {
     const arena = this.#arena;
+    if (this.#store.retiredCount > 0) {
+      this.#store.freeRetired(STEP_WORK / FREE_WORK);
+      return;
+    }
     if (arena.large.isFragmented) arena.large.compact((STEP_WORK * MOVED_BYTES_PER_WORK) / 2);
     this.#rows.pack();
     if (arena.isEvacuating) this.#sweep();

@@ -54,7 +54,7 @@ export class DataTree extends ZnodeReader {
     const ownerRules = new OwnerRules(options);
     super(new ZnodeStore(options.hashSeed), new AclCache(), ownerRules);
     const { store, acls } = this;
-    this.compaction = new Compaction(store.rows, store.arena);
+    this.compaction = new Compaction(store);
     this.#owners = new OwnerIndex(ownerRules);
     this.digests = new DigestTracker(options);
     this.quota = new QuotaRegistry(store, options);
@@ -141,6 +141,11 @@ export class DataTree extends ZnodeReader {
   /** Like {@link ephemeralsOf}, but builds each path when it is consumed. */
   ephemeralPathsOf(session: SessionId): Iterable<string> {
     return this.store.paths(this.#owners.ephemeralsOf(session));
+  }
+
+  /** Whether the paths of the session's ephemerals have more characters than this, or names of as many bytes. */
+  hasEphemeralPathsOver(session: SessionId, chars: number): boolean {
+    return this.store.pathCharsOf(this.#owners.ephemeralsOf(session), chars) > chars;
   }
 
   ephemeralRowsOf(session: SessionId): Iterable<NodeRef> {

@@ -24,8 +24,8 @@ export class DescendantCounts {
     this.#counts.set(top, count);
   }
 
-  /** Called when `parent` has gained or lost a leaf. A subtree that becomes small is forgotten before its row is. */
-  changed(parent: NodeRef, delta: 1 | -1): void {
+  /** Called when `parent` has gained or lost leaves. A subtree that becomes small is forgotten before its row is. */
+  changed(parent: NodeRef, delta: number): void {
     const counts = this.#counts;
     if (counts.size === 0) return;
     for (let row = parent; row !== NO_NODE; row = this.#rows.fixed(row, IntField.parent)) {

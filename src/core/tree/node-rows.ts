@@ -124,13 +124,18 @@ export class NodeRows {
     return row;
   }
 
+  /** Ends the use of a row. Its other fields stay readable until {@link free}. */
+  retire(row: NodeRef): void {
+    invariant(this.fixed(row, IntField.parent) !== FREE, "a row is retired twice");
+    this.setFixed(row, IntField.parent, FREE);
+    this.#count--;
+  }
+
+  /** Frees a retired row. */
   free(row: NodeRef): void {
-    invariant(this.isInUse(row), () => `row ${row} is freed twice`);
     const rest = this.fixed(row, REST);
     if (rest < 0) this.#extensions.free(~rest);
-    this.setFixed(row, IntField.parent, FREE);
     this.#rows.free(row);
-    this.#count--;
   }
 
   isInUse(row: NodeRef): boolean {

@@ -82,6 +82,13 @@ export class OwnerIndex {
     this.#recent = undefined;
   }
 
+  /** Removes all rows that a session still has. */
+  removeSession(session: SessionId): void {
+    this.#ephemeralCount -= this.ephemeralCountOf(session);
+    this.#sessions.delete(session.key);
+    this.#recent = undefined;
+  }
+
   #sessionOf(hi: number, lo: number): SessionRows | undefined {
     if (this.#recent?.id.hi !== hi || this.#recent.id.lo !== lo)
       this.#recent = this.#sessions.get(new Int64(hi, lo).key);

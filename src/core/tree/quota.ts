@@ -91,6 +91,11 @@ export class QuotaRegistry {
     if (this.#prefixes.size > 0) this.#count(path, -1, -bytes);
   }
 
+  /** Updates usage after the deletion of children that have no quota of their own and are not system znodes. */
+  childrenDeleted(parentPath: string, count: number, bytes: number): void {
+    if (this.#prefixes.size > 0) this.#count(parentPath, -count, -bytes);
+  }
+
   /** Updates usage after a znode's data changes length. */
   resized(path: string, bytesDelta: number): void {
     if (this.#prefixes.size > 0 && bytesDelta !== 0) this.#count(path, 0, bytesDelta);

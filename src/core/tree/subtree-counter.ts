@@ -13,6 +13,11 @@ export class SubtreeCounter {
     this.#all = all;
   }
 
+  /** The subtrees that are being counted. */
+  get tops(): readonly string[] {
+    return this.#subtrees.map(({ top }) => top);
+  }
+
   /** The number at or below `top`. The first call for a subtree visits everything, and later ones nothing. */
   count(top: string): number {
     const known = this.#subtrees.find((subtree) => subtree.top === top);

@@ -4,6 +4,7 @@ import type { SessionId } from "../../protocol/session-id.ts";
 import type { AclCache } from "./acl-cache.ts";
 import type { DigestTracker } from "./digest-tracker.ts";
 import { DoubleField, IntField } from "./node-rows.ts";
+import { BULK_DELETION_MIN, observedRows } from "./observed-rows.ts";
 import type { OwnerIndex } from "./owner-index.ts";
 import { childOf, ROOT_PATH } from "./path.ts";
 import type { QuotaRegistry } from "./quota.ts";
@@ -23,6 +24,22 @@ export interface TreeComponents {
 
 /** The row of the changed znode, or a negative ErrorCode if the change was not fully applied. */
 export type ChangeResult = NodeRef | typeof ErrorCode.NONODE | typeof ErrorCode.NODEEXISTS;
+
+/** The most retired znodes of earlier sessions that may still be waiting to be freed when another session ends. */
+const RETIRED_MAX = 200_000;
+
+/** A parent of the ephemerals of a session that ends. */
+interface LosingParent {
+  readonly row: NodeRef;
+  readonly path: string;
+  readonly prefix: string;
+  /** Whether the deletion of each child must be reported. */
+  isObserved: boolean;
+  reported: number;
+  /** The children that were deleted without a report, and the size of their data. */
+  lost: number;
+  lostBytes: number;
+}
 
 /**
  * The primitive tree mutations that txns are made of. Each keeps the digests, owner index, ACL references and quotas up
@@ -118,21 +135,77 @@ export class TreeChanges {
     return parent;
   }
 
-  /** Deletes all ephemerals of a session. No path is looked up, and consecutive siblings share their parent's work. */
+  /** Deletes all ephemerals of a session. No path is looked up, and only those that somebody observes are built. */
   deleteEphemerals(session: SessionId, zxid: number, sink: ChangeSink): void {
+    const count = this.#owners.ephemeralCountOf(session);
+    if (count === 0) return;
     const store = this.#store;
-    let parent: NodeRef = NO_NODE;
-    let parentPath = "";
-    let prefix = "";
+    // Nothing compacts a tree while it replays a log.
+    store.freeRetired(store.retiredCount - RETIRED_MAX);
+    const observed = observedRows(store, sink, [this.#quota.prefixes, this.ephemerals.tops], count);
+    const parents = new Map<NodeRef, LosingParent>();
+    let parent: LosingParent | undefined;
     for (const row of this.#owners.ephemeralsOf(session)) {
-      if (store.parent(row) !== parent) {
-        parent = store.parent(row);
-        parentPath = store.path(parent);
-        prefix = childOf(parentPath, "");
-        this.#raisePzxid(parent, prefix, prefix.length - 1, zxid);
+      const parentRow = store.parent(row);
+      if (parent?.row !== parentRow) {
+        parent = parents.get(parentRow) ?? this.#beginLoss(parentRow, zxid);
+        parents.set(parentRow, parent);
       }
-      this.#deleteChild(parent, parentPath, row, prefix + store.name(row), prefix.length, sink);
+      if (!parent.isObserved && observed?.has(row) === false && this.#removeUnobserved(parent, row)) continue;
+      this.#deleteChild(
+        parentRow,
+        parent.path,
+        row,
+        parent.prefix + store.name(row),
+        parent.prefix.length,
+        sink,
+      );
+      // The first deletion consumes the one-shot watches on the children.
+      if (observed !== undefined && parent.reported++ === 0)
+        parent.isObserved = parent.path.startsWith("/zookeeper") || sink.watched!.seesChildrenOf(parent.path);
     }
+    this.#owners.removeSession(session);
+    for (const { row, path, lost, lostBytes } of parents.values()) {
+      if (lost === 0) continue;
+      store.descendants.changed(row, -lost);
+      this.ephemerals.changed(path, -lost);
+      this.#quota.childrenDeleted(path, lost, lostBytes);
+    }
+  }
+
+  #beginLoss(row: NodeRef, zxid: number): LosingParent {
+    const path = this.#store.path(row);
+    const prefix = childOf(path, "");
+    this.#raisePzxid(row, prefix, prefix.length - 1, zxid);
+    return { row, path, prefix, isObserved: true, reported: 0, lost: 0, lostBytes: 0 };
+  }
+
+  /** Leaves the owner index, the counters and the quotas to the caller. Returns false if the path is needed after all. */
+  #removeUnobserved(parent: LosingParent, row: NodeRef): boolean {
+    const store = this.#store;
+    if (store.firstChild(row) !== NO_NODE || !store.hasAsciiName(row)) return false;
+    const { rows } = store;
+    const digest = rows.fixed(row, IntField.digest) >>> 0;
+    const aclSlot = rows.int(row, IntField.aclSlot);
+    const bytes = store.dataLength(row);
+    const pathChars = parent.prefix.length + store.nameLength(row);
+    store.retireLeaf(row);
+    if (this.#digests.isEnabled) this.#digests.sum.subtract(digest);
+    this.#acls.release(aclSlot);
+    this.#pathChars -= pathChars;
+    parent.lost++;
+    parent.lostBytes += bytes;
+    return true;
+  }
+
+  /** Whether these are the paths of all ephemerals of a large session, in order. */
+  areEphemeralsOf(session: SessionId, paths: readonly (string | null)[]): boolean {
+    if (paths.length < BULK_DELETION_MIN || paths.length !== this.#owners.ephemeralCountOf(session))
+      return false;
+    let at = 0;
+    for (const row of this.#owners.ephemeralsOf(session))
+      if (this.#store.lookup(paths[at++] ?? "") !== row) return false;
+    return true;
   }
 
   #deleteChild(

@@ -85,6 +85,16 @@ export interface ChangeSink {
   deleted(path: string, aclId: number): void;
   dataChanged(path: string, aclId: number): void;
   childrenChanged(parentPath: string, parentAclId: number): void;
+  /** If it is defined, the sink need not be told of deletions that no watch sees. */
+  readonly watched?: WatchedPaths;
+}
+
+/** What a {@link ChangeSink} is interested in. */
+export interface WatchedPaths {
+  readonly pathCount: number;
+  paths(): Iterable<string>;
+  /** Whether a watch on this znode or an ancestor sees the deletion of any child. */
+  seesChildrenOf(path: string): boolean;
 }
 
 /** A sink that ignores all changes, for replay and other cases without watchers. */
@@ -93,6 +103,7 @@ export const NO_CHANGE_SINK: ChangeSink = {
   deleted() {},
   dataChanged() {},
   childrenChanged() {},
+  watched: { pathCount: 0, paths: () => [], seesChildrenOf: () => false },
 };
 
 /** The result of applying one txn, or one operation of a multi. */

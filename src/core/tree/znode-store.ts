@@ -35,6 +35,10 @@ export class ZnodeStore {
   readonly lists: ChildLists = new ChildLists(this.rows, this.arena);
   readonly descendants: DescendantCounts = new DescendantCounts(this.rows);
   readonly #highCounterRows = new Set<NodeRef>();
+  /** The rows that are removed but not freed, each followed by its former parent. */
+  readonly #retired: NodeRef[] = [];
+  /** Whether any name has ever had a character beyond ASCII. */
+  #hasWideNames = false;
   /** Observers are held weakly, because a snapshot that fails halfway may never unregister itself. */
   readonly #observers = new Set<WeakRef<RemovalObserver>>();
   /**
@@ -136,6 +140,7 @@ export class ZnodeStore {
   addChild(parent: NodeRef, path: string, start: number, end: number): NodeRef {
     const row = this.rows.allocate();
     const length = nameBytes(path, start, end);
+    if (length > end - start) this.#hasWideNames = true;
     if (length > 0) {
       const ref = this.arena.allocate(length);
       writeName(this.arena.bytesOf(ref), this.arena.offsetOf(ref), path, start, end);
@@ -163,15 +168,64 @@ export class ZnodeStore {
 
   /** Removes a childless znode, whose name is `path[start … end)`, and frees its memory. */
   removeLeaf(row: NodeRef, path: string, start: number, end: number): void {
-    const { rows } = this;
-    invariant(row !== this.root && rows.int(row, IntField.numChildren) === 0, "only a leaf can be removed");
+    invariant(row !== this.root && this.firstChild(row) === NO_NODE, "only a leaf can be removed");
+    const parent = this.parent(row);
+    this.index.remove(row, parent, path, start, end);
+    this.descendants.changed(parent, -1);
+    this.#detach(row);
+    this.#free(row);
+  }
+
+  /**
+   * Removes a childless znode with an ASCII name, but leaves most of the work to {@link freeRetired}. The caller must
+   * update {@link descendants}.
+   */
+  retireLeaf(row: NodeRef): void {
+    this.#retired.push(row, this.parent(row));
+    this.#detach(row);
+  }
+
+  get retiredCount(): number {
+    return this.#retired.length / 2;
+  }
+
+  /** Frees the memory of up to `count` retired znodes. */
+  freeRetired(count: number): void {
+    const { arena, index, rows } = this;
+    for (let left = Math.min(count, this.retiredCount); left > 0; left--) {
+      const parent = this.#retired.pop()!;
+      const row = this.#retired.pop()!;
+      const ref = rows.fixed(row, IntField.nameRef);
+      const start = arena.offsetOf(ref);
+      index.removeHashed(
+        row,
+        index.hashOfStoredAscii(parent, arena.bytesOf(ref), start, start + this.nameLength(row)),
+      );
+      this.#free(row);
+    }
+  }
+
+  /** Whether the znode has a name, and it has one byte for each character. */
+  hasAsciiName(row: NodeRef): boolean {
+    return (
+      this.nameLength(row) > 0 && (!this.#hasWideNames || this.nameView(row).every((byte) => byte < 0x80))
+    );
+  }
+
+  /** Makes a leaf unreachable. An index entry that remains matches no lookup, because the row has no parent. */
+  #detach(row: NodeRef): void {
     if (this.#observers.size > 0) this.#announceRemoval(row);
-    this.index.remove(row, rows.fixed(row, IntField.parent), path, start, end);
     if (row === this.#recentRow) this.#recentRow = NO_NODE;
-    this.#unlink(row);
-    if (rows.int(row, IntField.nameLength) > 0) this.arena.free(rows.fixed(row, IntField.nameRef));
-    this.setData(row, null);
     if (this.#highCounterRows.size > 0) this.#highCounterRows.delete(row);
+    this.#unlink(row);
+    this.dataBytes -= this.dataLength(row);
+    this.rows.retire(row);
+  }
+
+  #free(row: NodeRef): void {
+    const { arena, rows } = this;
+    if (this.nameLength(row) > 0) arena.free(rows.fixed(row, IntField.nameRef));
+    if (this.dataLength(row) > 0) arena.free(rows.fixed(row, IntField.dataRef));
     rows.free(row);
   }
 
@@ -254,6 +308,22 @@ export class ZnodeStore {
     }
   }
 
+  /** Adds up the lengths of paths until they exceed `charsMax`. It counts a name's bytes as characters. */
+  pathCharsOf(rows: Iterable<NodeRef>, charsMax: number): number {
+    const prefixChars = new Map<NodeRef, number>([[this.root, 1]]);
+    let [chars, parent, prefix] = [0, NO_NODE, 0];
+    for (const row of rows) {
+      if (this.parent(row) !== parent) {
+        parent = this.parent(row);
+        prefix = prefixChars.get(parent) ?? this.path(parent).length + 1;
+        prefixChars.set(parent, prefix);
+      }
+      chars += prefix + this.nameLength(row);
+      if (chars > charsMax) break;
+    }
+    return chars;
+  }
+
   firstChild(row: NodeRef): NodeRef {
     return this.rows.int(row, IntField.firstChild);
   }
@@ -324,7 +394,6 @@ export class ZnodeStore {
     const { rows } = this;
     const parent = rows.fixed(row, IntField.parent);
     this.lists.changed(parent, row);
-    this.descendants.changed(parent, -1);
     const first = rows.int(parent, IntField.firstChild);
     const next = rows.fixed(row, IntField.nextSibling);
     const previous = rows.fixed(row, IntField.prevSibling);

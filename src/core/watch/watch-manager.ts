@@ -1,6 +1,6 @@
 import type { ConnectionId } from "../connection-id.ts";
 import type { SubtreeCounter } from "../tree/subtree-counter.ts";
-import type { ChangeSink } from "../tree/tree-types.ts";
+import type { ChangeSink, WatchedPaths } from "../tree/tree-types.ts";
 import { CHILD_MODES, DATA_MODES, WatchMode, WatchTable } from "./watch-table.ts";
 import { type DeliverWatchEvent, WatchEventCode, WatcherType } from "./watch-types.ts";
 
@@ -22,7 +22,7 @@ const MODES_OF_TYPE: Readonly<Record<WatcherType, number>> = {
  * As a ChangeSink of the tree, it calls `deliver` once per connection, path and change, however many modes match. A
  * one-shot watch is consumed even if its event is then not sent.
  */
-export class WatchManager implements ChangeSink {
+export class WatchManager implements ChangeSink, WatchedPaths {
   #deliver: DeliverWatchEvent;
   readonly #table = new WatchTable();
   /**
@@ -79,6 +79,21 @@ export class WatchManager implements ChangeSink {
 
   childrenChanged(parentPath: string, parentAclId: number): void {
     this.#triggerChild(WatchEventCode.NodeChildrenChanged, parentPath, parentAclId, undefined);
+  }
+
+  get pathCount(): number {
+    return this.#table.pathCount;
+  }
+
+  paths(): Iterable<string> {
+    return this.#table.paths();
+  }
+
+  seesChildrenOf(path: string): boolean {
+    const watchers = new Set<ConnectionId>();
+    this.#table.collect(path, CHILD_MODES | WatchMode.recursive, watchers);
+    if (this.#table.hasRecursive) this.#collectFromAncestors(path, watchers);
+    return watchers.size > 0;
   }
 
   /** Whether the connection has a watch of this type on exactly this path. */

@@ -75,6 +75,14 @@ export class WatchTable {
     return typeof paths === "string" ? 1 : (paths?.size ?? 0);
   }
 
+  get pathCount(): number {
+    return this.#watchersOf.size;
+  }
+
+  *paths(): Iterable<string> {
+    for (const key of this.#watchersOf.keys()) yield this.#pathOf(key);
+  }
+
   /** Each path once for each of its watchers. */
   *#watchedPaths(): Iterable<string> {
     for (const [key, watchers] of this.#watchersOf)

@@ -7,6 +7,7 @@ import { CreateRequest, SetACLRequest } from "../../../protocol/records/proto.ts
 import type { TxnBody } from "../../../protocol/txn.ts";
 import { type AccessControl, aclToText, maskAcl } from "../../auth/acl.ts";
 import { znodeTypeName } from "../../operations/create-flags.ts";
+import type { DataTree } from "../../tree/data-tree.ts";
 import type { TxnResult } from "../../tree/tree-types.ts";
 import type { Outbox } from "../answers/outbox.ts";
 import { REQUEST_HEADER_BYTES, type Request } from "../connections/connection.ts";
@@ -26,11 +27,16 @@ export class AuditTrail {
     this.#outbox = outbox;
   }
 
+  /** Call it before the txn is applied. The closeSession of a large session does not list what it deletes. */
+  applying(request: Request, body: TxnBody, tree: DataTree): void {
+    if (this.#isEnabled && body.type === OpCode.closeSession)
+      this.#sessionClosed(request, body.paths2Delete ?? tree.ephemeralPathsOf(request.sessionId));
+  }
+
   applied(request: Request, body: TxnBody, result: TxnResult): void {
-    if (!this.#isEnabled) return;
+    if (!this.#isEnabled || body.type === OpCode.closeSession) return;
     const isSuccess = result.err === ErrorCode.OK;
-    if (body.type === OpCode.closeSession) this.#sessionClosed(request, body.paths2Delete ?? []);
-    else if (body.type === OpCode.multi && isSuccess) this.#multi(request, body.txns, result.parts ?? []);
+    if (body.type === OpCode.multi && isSuccess) this.#multi(request, body.txns, result.parts ?? []);
     else if (auditedOf(request.operation.type) !== undefined) {
       const requested = argumentsOf(request);
       this.#write(request, request.operation.type, isSuccess, result.path ?? requested.path, requested);
@@ -70,7 +76,7 @@ export class AuditTrail {
     });
   }
 
-  #sessionClosed(request: Request, paths: readonly (string | null)[]): void {
+  #sessionClosed(request: Request, paths: Iterable<string | null>): void {
     for (const path of paths) {
       this.#outbox.event({
         kind: "audit",

@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import type { MachineEvent } from "../../machine-event.ts";
 import type { ConnectionId, ConnectionOutput, LogEntry, Ready } from "../../ready.ts";
@@ -8,6 +9,8 @@ const WRITER_BYTES = 256;
 /** Limits of the buffer pool. It keeps large writers too, which makes reads of 100 kB or more 1.6 times as fast. */
 const WRITERS_KEPT_MAX = 256;
 const BYTES_KEPT_MAX = 12 * 1024 * 1024;
+/** Each further event copies a shared output, so a longer one gets a writer. */
+const SHARED_BYTES_MAX = 4096;
 
 /**
  * Small requests can have large replies, so a few of them could fill gigabytes of memory at once. When a connection has
@@ -43,6 +46,8 @@ export class Outbox {
   #events: MachineEvent[] = [];
   readonly #writers: JuteWriter[] = [];
   #keptBytes = 0;
+  /** The latest shared output, and what it was made of. */
+  #shared: Record<"before" | "frame" | "bytes", Uint8Array> = { before: EMPTY, frame: EMPTY, bytes: EMPTY };
   /** Defined while output is withheld: the events that report the effects of txns which may not be committed. */
   #withheldEvents: MachineEvent[] | undefined;
   /** The outputs of this turn from before {@link withhold}, by connection. */
@@ -60,8 +65,33 @@ export class Outbox {
     this.#keptBytes -= kept?.capacity ?? 0;
     const writer = kept ?? new JuteWriter(WRITER_BYTES);
     connection.output = writer;
-    if (!connection.isClosing) this.#connections.push(connection);
+    if (connection.sharedOutput !== null) writer.writeRaw(connection.sharedOutput);
+    else if (!connection.isClosing) this.#connections.push(connection);
+    connection.sharedOutput = null;
     return writer;
+  }
+
+  /**
+   * Appends a watch event. Once a turn has used up the pool, connections with the same events share their bytes,
+   * because allocating a writer for each of thousands would stall the server.
+   * @param frame must be the same object for the same event, and a new one for the next
+   */
+  notify(connection: Connection, frame: Uint8Array): void {
+    const before = connection.sharedOutput ?? EMPTY;
+    const isShared =
+      connection.output === null &&
+      this.#connections.length >= WRITERS_KEPT_MAX &&
+      before.length + frame.length <= SHARED_BYTES_MAX &&
+      this.#withheldEvents === undefined &&
+      !connection.isClosing;
+    if (!isShared) {
+      this.writer(connection).writeRaw(frame);
+      return;
+    }
+    if (this.#shared.before !== before || this.#shared.frame !== frame)
+      this.#shared = { before, frame, bytes: Buffer.concat([before, frame]) };
+    if (connection.sharedOutput === null) this.#connections.push(connection);
+    connection.sharedOutput = this.#shared.bytes;
   }
 
   /** Asks the host to close the connection after sending the output written so far. */
@@ -69,7 +99,7 @@ export class Outbox {
     if (connection.isClosing) return;
     connection.isClosing = true;
     if (this.#withheldEvents === undefined) {
-      if (connection.output === null) this.#connections.push(connection);
+      if (connection.output === null && connection.sharedOutput === null) this.#connections.push(connection);
     }
     // If a txn has ended the session, the connection stays until the reply may be sent.
     else if (connection.output === null || connection.session?.isClosing !== true) this.#drop(connection);
@@ -218,8 +248,8 @@ export class Outbox {
     this.#rejected = [];
     for (const connection of connections) {
       const writer = connection.output;
-      connection.output = null;
-      const bytes = writer === null ? EMPTY : writer.bytes();
+      const bytes = writer === null ? (connection.sharedOutput ?? EMPTY) : writer.bytes();
+      connection.output = connection.sharedOutput = null;
       outputs.push({ connection: connection.id, bytes, isClosing: connection.isClosing, writer });
     }
     return outputs;

@@ -83,7 +83,7 @@ export class Replies {
 
   /** Sends a frame encoded by {@link writeNotification}. The same frame can be sent to many connections. */
   notify(connection: Connection, frame: Uint8Array): void {
-    this.#outbox.writer(connection).writeRaw(frame);
+    this.#outbox.notify(connection, frame);
     this.#countPacket(connection);
     this.#stats.watchEventsSent++;
     this.#stats.counters.watch_bytes += frame.length - LENGTH_BYTES;

@@ -6,7 +6,7 @@ import { Perms } from "../../auth/perms.ts";
 import type { ConnectionId } from "../../connection-id.ts";
 import { OPEN_ACL_ID } from "../../tree/acl-cache.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
-import type { ChangeSink } from "../../tree/tree-types.ts";
+import type { ChangeSink, WatchedPaths } from "../../tree/tree-types.ts";
 import { WatchManager } from "../../watch/watch-manager.ts";
 import type { DeliverWatchEvent, WatchEventCode } from "../../watch/watch-types.ts";
 import type { ServerStats } from "../accounting/server-stats.ts";
@@ -49,6 +49,10 @@ export class WatchEvents implements ChangeSink {
     };
     this.watches = watches ?? new WatchManager(deliver);
     this.watches.redirect(deliver);
+  }
+
+  get watched(): WatchedPaths {
+    return this.watches;
   }
 
   /** Sets the zxid for the changes that follow. Their notifications carry it, as in Apache since 3.9. */

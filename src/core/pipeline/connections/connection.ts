@@ -65,6 +65,8 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   isPausedByHost = false;
   /** The output of this turn, or null if there is none yet. */
   output: JuteWriter | null = null;
+  /** Takes the place of `output` while that is only watch events, whose bytes many connections share. */
+  sharedOutput: Uint8Array | null = null;
   isClosing = false;
   /** Whether further reads wait for `outputTaken`: much output is unsent, or others have their turn first. */
   isOutputFull = false;

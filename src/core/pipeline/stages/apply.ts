@@ -83,6 +83,8 @@ export class Apply implements Stage {
     const previous = database.lastProcessedZxid;
     invariant(zxid > previous, () => `txn ${zxid} was applied before`);
     countExpired(stats, database.tree, body);
+    const isAudited = request.owner === OWNER_THIS_SERVER && !isMoveRecord(request);
+    if (isAudited) this.#audit.applying(request, body, database.tree);
     watchEvents.startTxn(zxid);
     const result = database.applyTxn(txn, watchEvents);
     request.result = result;
@@ -92,7 +94,6 @@ export class Apply implements Stage {
     stats.counters.outstanding_changes_removed += request.changeCount;
     stats.summaries.propagation_latency.add(Math.max(0, turn.wallMs - header.time));
     countWritten(stats, body);
-    if (request.owner === OWNER_THIS_SERVER && !isMoveRecord(request))
-      this.#audit.applied(request, body, result);
+    if (isAudited) this.#audit.applied(request, body, result);
   }
 }

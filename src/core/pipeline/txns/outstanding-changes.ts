@@ -250,17 +250,22 @@ export class OutstandingChanges {
    *
    * @returns how many children each parent loses, by its row
    */
-  removeUnrecordedEphemerals(session: SessionId): ReadonlyMap<NodeRef, number> {
+  removeUnrecordedEphemerals(session: SessionId): ReadonlyMap<NodeRef, { readonly lost: number }> {
     const tree = this.#tree;
-    const losses = new Map<NodeRef, number>();
+    const losses = new Map<NodeRef, { parent: NodeRef; lost: number }>();
     if (tree.ephemeralCountOf(session) === 0 || this.#ending.has(session.key)) return losses;
     const recorded = this.#recordedRows(session);
     if (this.#hasDigest && this.#changes.length === 0) this.#digest.set(tree.treeDigest());
+    let loss = { parent: NO_NODE, lost: 0 };
     for (const row of tree.ephemeralRowsOf(session)) {
-      if (recorded.has(row)) continue;
+      if (recorded.size > 0 && recorded.has(row)) continue;
       if (this.#hasDigest) this.#digest.subtract(tree.nodeDigest(row));
       const parent = tree.parent(row);
-      losses.set(parent, (losses.get(parent) ?? 0) + 1);
+      if (parent !== loss.parent) {
+        loss = losses.get(parent) ?? { parent, lost: 0 };
+        losses.set(parent, loss);
+      }
+      loss.lost++;
     }
     this.#ending.add(session.key);
     this.#changes.push(new SessionEnd(session));

@@ -80,14 +80,18 @@ export class TxnBudget {
     return this.#bytesLeft >= 0;
   }
 
+  /** How many characters a list of `count` paths may have in a txn. */
+  listCharsMax(count: number): number {
+    return (this.#recordBytesMax - FRAME_BYTES - 4 * count) / 3;
+  }
+
   /** Collects the paths, or returns null as soon as a txn that lists them would exceed the size limit. */
   listIfRoom(paths: Iterable<string>): string[] | null {
     const listed: string[] = [];
-    let bytes = FRAME_BYTES;
+    let chars = 0;
     for (const path of paths) {
-      bytes += 4 + path.length * 3;
-      if (bytes > this.#recordBytesMax) return null;
-      listed.push(path);
+      chars += path.length;
+      if (chars > this.listCharsMax(listed.push(path))) return null;
     }
     return listed;
   }

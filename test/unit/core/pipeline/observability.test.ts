@@ -264,6 +264,15 @@ describe("the audit trail", () => {
     });
     expect(harness.eventsOf("sessionClosed")).toHaveLength(1);
   });
+
+  it("records the ephemerals of a session whose txn does not list them", () => {
+    const harness = new CoreHarness({ server: { auditEnabled: true, listsEphemeralsInCloseSession: false } });
+    const client = harness.connect();
+    for (const path of ["/a", "/b"]) zk.created(client, path, { flags: 1 });
+    client.call(OpCode.closeSession);
+    const deletions = harness.eventsOf("audit").filter(({ operation }) => operation !== "create");
+    expect(deletions.map(({ znode }) => znode)).toEqual(["/a", "/b"]);
+  });
 });
 
 describe("authorize, for admin requests", () => {
