@@ -8,6 +8,7 @@ import { shortLivedBuffer } from "../../protocol/short-lived.ts";
 import { makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { Lineage, LineageOffer } from "./lineage/lineage.ts";
 import { readLineage, writeLineage } from "./lineage/lineage-codec.ts";
+import type { SafetyReason } from "./lineage/safety-status.ts";
 import type { DurablePacket, Packet } from "./peer-io.ts";
 
 /** The types of QuorumPacket (quorum-protocol 3.1). */
@@ -39,6 +40,8 @@ export const PacketType = Object.freeze({
   HANDOVER: 65,
   /** Menagerie only: a learner's request for a hand-over, and the leader's reply if none follows. */
   TRANSFER: 66,
+  /** Menagerie only: a learner's reply to LEADERINFO if it cannot follow. */
+  DECLINE: 80,
 });
 
 /** The protocol version that Zab 1.0 leaders and learners announce. */
@@ -126,6 +129,15 @@ export function decodeLeaderInfo(data: Uint8Array | null): { isOurs: boolean; of
   const isOurs = reader.readInt() === PROTOCOL_VERSION_OURS;
   if (!isOurs || data.length === 4) return { isOurs };
   return { isOurs, offer: { lastProposed: reader.readZxid(), ...readLineage(reader) } };
+}
+
+/** Encodes a DECLINE. Without a `reason`, the learner would follow, but has accepted a higher epoch. */
+export function encodeDecline(reason?: SafetyReason): Packet {
+  return encode(
+    PacketType.DECLINE,
+    ZXID_NONE,
+    reason === undefined ? null : new TextEncoder().encode(reason),
+  );
 }
 
 /** Encodes a PING that carries the leader's changed lineage. Earlier versions ignore the data. */

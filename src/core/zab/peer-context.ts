@@ -1,7 +1,7 @@
 import { invariant } from "../../base/invariant.ts";
 import type { Instant } from "../../base/ports.ts";
-import type { LoggedTxn } from "../../protocol/txn.ts";
-import type { Zxid } from "../../protocol/zxid.ts";
+import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
+import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { MachineEvent } from "../machine-event.ts";
 import { ServerStats } from "../pipeline/accounting/server-stats.ts";
 import { Outbox } from "../pipeline/answers/outbox.ts";
@@ -16,7 +16,7 @@ import type { Database } from "../tree/database.ts";
 import { CONFIG_PATH } from "../tree/path.ts";
 import { NO_CHANGE_SINK } from "../tree/tree-types.ts";
 import { ClientHold } from "./client-hold.ts";
-import type { StoredHistory } from "./lineage/lineage.ts";
+import { type History, type Lineage, NO_LINEAGE } from "./lineage/lineage.ts";
 import { LineageTracker } from "./lineage/lineage-tracker.ts";
 import { Oracle } from "./oracle.ts";
 import type { DamagedExtent, StorageJob } from "./peer-io.ts";
@@ -88,7 +88,8 @@ export class PeerContext {
     this.mayVote = options.mayVote;
     this.isDamaged = options.isDamaged ?? false;
     this.extent = options.extent;
-    this.lineage = options.lineage && new LineageTracker(options.lineage, options.lastZxid);
+    this.lineage =
+      options.lineage && new LineageTracker(options.lineage, options.lastZxid, lastTxnOf(database));
     this.acceptedEpoch = options.acceptedEpoch;
     this.currentEpoch = options.currentEpoch;
     // A crash can leave the file of a proposal behind after a newer configuration has been committed.
@@ -128,9 +129,16 @@ export class PeerContext {
     return this.hold.lastUndecided ?? this.database.lastProcessedZxid;
   }
 
-  /** What this member holds, for the comparison with a leader's lineage. */
-  get storedHistory(): StoredHistory | undefined {
-    return this.lineage?.storedHistory(this.sid, this.currentEpoch, this.extent?.lastZxid ?? this.lastZxid);
+  /** The epoch with which this member votes and answers LEADERINFO. */
+  get votingEpoch(): number {
+    return this.lineage?.yieldedEpoch ?? this.currentEpoch;
+  }
+
+  /** What this member holds, for the comparison with another server's history. */
+  get history(): History {
+    const { lineage = NO_LINEAGE, committed = ZXID_ZERO, provenance = "unknown" } = this.lineage ?? {};
+    const lastZxid = this.extent?.lastZxid ?? this.lastZxid;
+    return { sid: this.sid, lineage, currentEpoch: this.votingEpoch, lastZxid, committed, provenance };
   }
 
   /** Everything up to here is on disk. */
@@ -362,4 +370,9 @@ export class PeerContext {
     }
     tree.setConfiguration(new TextEncoder().encode(text), committed.version, this.turn.wallMs);
   }
+}
+
+function lastTxnOf({ committed }: Database): Lineage["inherited"] {
+  const last = [...committed].at(-1);
+  return last && { zxid: last.zxid, wallMs: decodeTxn(last.bytes).header.time };
 }

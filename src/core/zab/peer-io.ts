@@ -157,7 +157,7 @@ export type PeerInput =
   | TransferRequested
   | Stopping
   | CandidateRequired
-  | LineageReceived
+  | Revote
   | OracleAnswered;
 
 /** How far a damaged member's data reaches. */
@@ -174,11 +174,9 @@ export interface CandidateRequired {
   readonly zxid: Zxid;
 }
 
-/** The lineage that another member has attached to its notification. */
-export interface LineageReceived {
-  readonly kind: "lineageReceived";
-  readonly from: number;
-  readonly lineage: Lineage;
+/** The votes that count for this member have changed, so a search for a leader must start again. */
+export interface Revote {
+  readonly kind: "revote";
 }
 
 /** Ends the member's role, and keeps it out of elections until `resume` (decision 44). */

@@ -7,7 +7,7 @@ import type { ServerMachine } from "../pipeline/server-machine.ts";
 import type { QuorumView } from "../quorum/quorum-view.ts";
 import type { ConnectionOutput, FrameReceived, Input } from "../ready.ts";
 import type { Database } from "../tree/database.ts";
-import { compareLineage } from "./learner/history-check.ts";
+import type { History } from "./lineage/lineage.ts";
 import type { LineageTracker } from "./lineage/lineage-tracker.ts";
 import type { SafetyStatus } from "./lineage/safety-status.ts";
 import { PeerContext } from "./peer-context.ts";
@@ -102,7 +102,16 @@ export class Peer {
 
   /** Set while this member is halted or stays out. */
   get safety(): SafetyStatus | undefined {
-    return this.#context.lineage?.status;
+    return this.#context.lineage?.status(this.sid);
+  }
+
+  /** What this member holds, or undefined while its data is being replaced. */
+  get history(): History | undefined {
+    return this.#context.isDatabaseLost ? undefined : this.#context.history;
+  }
+
+  get isDamaged(): boolean {
+    return this.#context.isDamaged;
   }
 
   get sid(): number {
@@ -210,8 +219,8 @@ export class Peer {
       case "repairReady":
         this.#roles.repairReady();
         break;
-      case "lineageReceived":
-        if (role === null) compareLineage(context, input.from, input.lineage);
+      case "revote":
+        this.#roles.revote();
         break;
       case "candidateRequired":
         this.#roles.requireCandidate(input.zxid);

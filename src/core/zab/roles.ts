@@ -169,6 +169,13 @@ export class Roles {
     if (backed !== undefined && backed < zxid) this.#startElection();
   }
 
+  /** Forgets the votes of the current search. A member that stays out does not serve read-only either. */
+  revote(): void {
+    if (!this.#election.isLooking) return;
+    if (this.#context.lineage?.rejection !== undefined) this.#context.stopServer();
+    this.#startElection();
+  }
+
   resume(): void {
     this.#isHalted = false;
   }
@@ -254,7 +261,7 @@ export class Roles {
         lastZxid: context.mayVote && !this.#transfer.abstains ? context.lastZxid : ZXID_NONE,
         damagedLastZxid:
           this.#transfer.requiredZxid ?? (context.extent?.isExact ? context.extent.lastZxid : undefined),
-        currentEpoch: context.currentEpoch,
+        currentEpoch: context.votingEpoch,
         isReconfigEnabled: context.options.server.allowsReconfig,
       },
       context.nowMs,
@@ -292,6 +299,7 @@ export class Roles {
     const context = this.#context;
     this.#readOnlyAtMs = NEVER;
     if (this.#current !== null || this.#between.isNow || !context.mayVote) return;
+    if (context.lineage?.rejection !== undefined) return;
     context.hold.release("this server becomes read-only");
     context.showConfiguration();
     context.startServer("read-only", {});

@@ -31,7 +31,10 @@ export async function prepareMember(
     directory.snapDir,
     recovered.lastZxid,
   );
-  const safetyFiles = new SafetyFiles(disk, directory.snapDir, log);
+  const safetyFiles = new SafetyFiles(disk, directory.snapDir, log, {
+    sid: config.files.serverId,
+    members: membership,
+  });
   const lineage = await safetyFiles.read(epochs);
   const memberships = new MembershipKeeper(config, disk, log);
   if (config.ensemble.dynamicConfigFile === null) await memberships.backUp();

@@ -2,7 +2,7 @@ import { JuteReader } from "../../../protocol/jute-reader.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { counterOf, epochOf, makeZxid, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { isKnown, votersOf } from "../../quorum/quorum-view.ts";
-import { lostTxn, mayHaveJoined } from "../lineage/lineage.ts";
+import { epochId, type History, lostTxn, mayHaveJoined } from "../lineage/lineage.ts";
 import { decodeLearnerInfo, encodeLeaderInfo, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
@@ -18,6 +18,7 @@ interface Deps {
   readonly roll: EpochRoll;
   /** Called when both this learner and a quorum have accepted the epoch, so the learner can be synchronised. */
   readonly epochAgreed: (learner: ServedLearner) => void;
+  readonly stepDown: (reason: string) => void;
 }
 
 /**
@@ -30,28 +31,32 @@ export class EpochChoice {
   /** Participants that have reported their accepted epoch, and those that have acknowledged the new one. */
   readonly #connecting = new Set<number>();
   readonly #electing = new Set<number>();
-  /** Those among them that may have had this ensemble's data, and now have none. */
-  readonly #wiped = new Set<number>();
   /** The latest txn that one of them knows to be committed, and has lost. */
   #lost: Zxid = ZXID_ZERO;
   /** Until when a quorum that needs such a member waits for the other voters. */
   #waitUntilMs: number | undefined;
   #isAcknowledged = false;
-  /**
-   * Ranges of epochs that this leader skipped because a voter had accepted one of them. The quorum was here all the
-   * time, so no valid history of this ensemble can contain these epochs.
-   */
-  readonly #gaps: { readonly above: number; readonly below: number }[] = [];
+  /** The voters that have kept their data, and had no txn that this leader lacked when it was elected. */
+  readonly #intact = new Set<number>();
+  /** A voter with a newer history has connected. */
+  #isOutranked = false;
+  /** The epoch that this leader has marked as unverified. */
+  #unverifiedEpoch: number | undefined;
+  readonly #acceptedEpochs = new WeakMap<ServedLearner, number>();
+  /** This server's history when it was elected. */
+  readonly #own: History;
 
   constructor(context: PeerContext, deps: Deps) {
     this.#context = context;
     this.#deps = deps;
+    this.#own = { ...context.history, currentEpoch: context.currentEpoch };
   }
 
   /** Counts this server's own accepted epoch. */
   begin(): void {
-    const { sid, storedHistory } = this.#context;
-    this.#lost = (storedHistory && lostTxn(storedHistory)) ?? ZXID_ZERO;
+    const { sid } = this.#context;
+    this.#lost = lostTxn(this.#own) ?? ZXID_ZERO;
+    this.#intact.add(sid);
     this.#connecting.add(sid);
     this.#choose();
   }
@@ -92,7 +97,7 @@ export class EpochChoice {
       learners.close(learner, "the epoch is changing; it can join again afterwards");
       return;
     }
-    if (this.#raises(learner, acceptedEpoch)) return;
+    this.#acceptedEpochs.set(learner, acceptedEpoch);
     if (leadership.phase !== "discovery") {
       this.#inform(learner);
       return;
@@ -102,26 +107,29 @@ export class EpochChoice {
     this.#choose();
   }
 
-  /** Moves to a higher epoch if a voter has accepted one above the leader's. Returns whether it did. */
-  #raises({ isObserver, name, sid }: ServedLearner, acceptedEpoch: number): boolean {
-    const { leadership, roll } = this.#deps;
-    const { epoch, phase } = leadership;
-    const isVoter = !isObserver && isKnown(sid, this.#context.view);
-    if (acceptedEpoch <= epoch || phase !== "broadcast" || !isVoter || !roll.raise(acceptedEpoch))
-      return false;
-    this.#context.notice(
-      "warn",
-      `${name} has accepted epoch ${acceptedEpoch}, above ${epoch}: moving to a higher epoch`,
-    );
-    this.#gaps.push({ above: epoch, below: acceptedEpoch + 1 });
-    return true;
-  }
-
-  /** Starts the change to the epoch after `epoch`, if that is possible now. */
-  raiseAbove(epoch: number): void {
-    const { leadership, roll } = this.#deps;
-    const above = leadership.epoch;
-    if (epoch >= above && roll.raise(epoch)) this.#gaps.push({ above, below: epoch + 1 });
+  /**
+   * Handles a learner that cannot follow. The epoch is raised only for a voter that has compared the histories and
+   * would join. Otherwise the higher epoch would let this history win elections against the voter's.
+   */
+  #declined(learner: ServedLearner, data: Uint8Array | null): void {
+    const { leadership, learners, roll } = this.#deps;
+    if (data !== null) {
+      const why = "its data belongs to another ensemble, or has txns that are missing here";
+      learners.close(
+        learner,
+        `${why}. Its log has the details, and \`menagerie recover\` compares the members`,
+      );
+      return;
+    }
+    const accepted = this.#acceptedEpochs.get(learner)!;
+    const isVoter = !learner.isObserver && isKnown(learner.sid, this.#context.view);
+    const reason = `it has accepted epoch ${accepted}, above ${leadership.epoch}`;
+    learners.close(learner, reason);
+    if (isVoter && accepted > leadership.epoch && roll.raise(accepted))
+      this.#context.notice(
+        "warn",
+        `${learner.name} has accepted epoch ${accepted}: moving to a higher epoch`,
+      );
   }
 
   /** Once a quorum has reported its accepted epochs, fixes a new one above all of them (getEpochToPropose). */
@@ -159,6 +167,10 @@ export class EpochChoice {
   acknowledged(learner: ServedLearner, { type, zxid, data }: QuorumPacket): void {
     const context = this.#context;
     const { learners, epochAgreed } = this.#deps;
+    if (type === PacketType.DECLINE) {
+      this.#declined(learner, data);
+      return;
+    }
     if (type !== PacketType.ACKEPOCH || data === null) {
       learners.close(learner, `packet of type ${type} where ACKEPOCH was expected`);
       return;
@@ -167,40 +179,37 @@ export class EpochChoice {
     const currentEpoch = reader.readInt();
     if (data.length >= 12 && isKnown(learner.sid, context.view))
       this.#lost = Math.max(this.#lost, reader.readZxid()) as Zxid;
-    const rejection = this.#historyRejection(currentEpoch, zxid);
-    if (rejection !== undefined) {
-      learners.close(learner, rejection);
+    const counts = currentEpoch !== -1 && learner.countsIn(context.view);
+    const { currentEpoch: ownEpoch, lastZxid: ownZxid, lineage } = this.#own;
+    const isNewer = isAhead(currentEpoch, zxid, ownEpoch, ownZxid);
+    if (isNewer && !this.#isAcknowledged) {
+      const [theirs, ours] = [zxidText(zxid), zxidText(ownZxid)];
+      learners.close(
+        learner,
+        `it is ahead of this leader: epoch ${currentEpoch}, zxid ${theirs}, here ${ownEpoch}, ${ours}`,
+      );
+      this.#isOutranked ||= counts;
+      this.#count();
       return;
     }
     learner.lastZxid = zxid;
     learner.phase = "electing";
     // The learner is silent while it waits for the rest of the quorum.
     learner.deadlineMs = context.nowMs + context.initLimitMs;
-    if (currentEpoch !== -1 && learner.countsIn(context.view)) this.#electing.add(learner.sid);
-    const lineage = context.lineage?.lineage;
-    if (currentEpoch === 0 && context.currentEpoch > 0 && lineage && mayHaveJoined(lineage, learner.sid))
-      this.#wiped.add(learner.sid);
+    const isWiped = currentEpoch === 0 && ownEpoch > 0 && mayHaveJoined(lineage, learner.sid);
+    if (counts) this.#electing.add(learner.sid);
+    if (counts && !isNewer && !isWiped) this.#intact.add(learner.sid);
+    if (this.#unverifiedEpoch === this.#deps.leadership.epoch && this.#isVerified) {
+      this.#unverifiedEpoch = undefined;
+      context.lineage?.setUnverified(false);
+    }
     if (this.#isAcknowledged) epochAgreed(learner);
     else this.#count();
   }
 
-  /** Returns why a learner with this history cannot be synchronised, or undefined if it can. */
-  #historyRejection(currentEpoch: number, zxid: Zxid): string | undefined {
-    const { currentEpoch: ownEpoch, lastZxid: ownZxid } = this.#context;
-    if (!this.#isAcknowledged && isAhead(currentEpoch, zxid, ownEpoch, ownZxid)) {
-      return (
-        `it is ahead of this leader: epoch ${currentEpoch}, zxid ${zxidText(zxid)}, ` +
-        `here ${ownEpoch}, ${zxidText(ownZxid)}`
-      );
-    }
-    const historyEpoch = Math.max(currentEpoch, epochOf(zxid));
-    if (this.#gaps.some(({ above, below }) => historyEpoch > above && historyEpoch < below)) {
-      return (
-        `its data (epoch ${historyEpoch}, zxid ${zxidText(zxid)}) belongs to another ensemble, or this ensemble has lost its ` +
-        "own. Its data is not changed. Run `menagerie recover` to compare the members and choose a history"
-      );
-    }
-    return undefined;
+  /** Whether Zab's argument holds: a quorum with its data lacks every txn that this leader lacks. */
+  get #isVerified(): boolean {
+    return this.#lost <= this.#own.lastZxid && this.#context.isQuorum(this.#intact);
   }
 
   #count(): void {
@@ -216,32 +225,29 @@ export class EpochChoice {
 
   /**
    * A member without data may have lost txns that only an absent voter still has. If the quorum needs such a member, or
-   * is known to have lost a txn, the epoch is marked, and voters that are starting get a short time to object.
+   * is known to have lost a txn, the epoch is marked, and voters that are starting get a short time to show more data.
    */
   #awaitsAbsentVoters(): boolean {
     const context = this.#context;
     const { nowMs, tickMs, initLimitMs, view, lineage } = context;
-    const intact = new Set([...this.#electing].filter((sid) => !this.#wiped.has(sid)));
-    const isLossKnown = this.#lost > context.lastZxid;
-    if (!isLossKnown && (intact.size === this.#electing.size || context.isQuorum(intact))) return false;
+    if (lineage === undefined || this.#isVerified) return false;
+    if (this.#isOutranked) {
+      this.#deps.stepDown("its quorum has lost data, and a voter has a newer history");
+      return true;
+    }
     if (this.#waitUntilMs === undefined) {
-      lineage!.markUnverified();
+      lineage.setUnverified(true);
+      this.#unverifiedEpoch = this.#deps.leadership.epoch;
       this.#waitUntilMs = nowMs + Math.min(2 * tickMs, initLimitMs / 2);
-      const risk = isLossKnown
-        ? `has lost the committed txns after ${zxidText(context.lastZxid)}, at least up to ${zxidText(this.#lost)}`
-        : `needs server ${[...this.#wiped].join(" and ")}, whose data directory is empty`;
-      context.notice(
-        "warn",
-        `the quorum ${risk}. If an absent voter returns with more txns, the ensemble halts`,
-      );
+      const wiped = [...this.#electing].filter((sid) => !this.#intact.has(sid));
+      const risk =
+        this.#lost > context.lastZxid
+          ? `has lost the committed txns after ${zxidText(context.lastZxid)}, at least up to ${zxidText(this.#lost)}`
+          : `needs server ${wiped.join(" and ")}, whose data directory is empty`;
+      context.notice("warn", `the quorum ${risk}. An absent voter may have acknowledged txns that it lacks`);
     }
     return nowMs < this.#waitUntilMs && [...votersOf(view)].some((sid) => !this.#electing.has(sid));
   }
-}
-
-/** Differs between any two leaders that choose the same epoch, and is never 0. */
-function epochId(wallMs: number, sid: number): number {
-  return Math.floor(Math.abs(wallMs)) * 256 + (sid & 0xff) + 1;
 }
 
 /** Whether the learner's history is newer than the leader's, which then must not lead (quorum-protocol 3.2 #3). */

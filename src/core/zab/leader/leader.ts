@@ -79,6 +79,7 @@ export class Leader implements Role {
       learners,
       roll: this.#roll,
       epochAgreed: (learner) => this.#admission.start(learner),
+      stepDown: (reason) => end.ended(reason),
     });
     this.#contact = new QuorumContact(context, learners, () => learners.ping(this.lastProposed));
     this.#syncs = new SyncRounds(context, leadership, learners);
@@ -143,7 +144,7 @@ export class Leader implements Role {
 
   /** Starts such a change, to the epoch after `epoch`. */
   raiseEpochAbove(epoch: number): void {
-    this.#epochChoice.raiseAbove(epoch);
+    if (epoch >= this.epoch) this.#roll.raise(epoch);
   }
 
   /** Starts a hand-over to `successor`, or to any follower that is ready. The leader must be serving. */

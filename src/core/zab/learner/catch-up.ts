@@ -6,9 +6,9 @@ import { type Membership, memberOf } from "../../quorum/membership.ts";
 import type { Database } from "../../tree/database.ts";
 import { encodeAck, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
-import type { JobDone } from "../peer-io.ts";
+import type { DroppedTxns, JobDone } from "../peer-io.ts";
 import type { RoleEnd, SyncMode } from "../role.ts";
-import { rejectRollback } from "./history-check.ts";
+import { checkSync, reasonToEnd } from "./history-check.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import type { ReceivedProposals } from "./received-proposals.ts";
 
@@ -36,6 +36,7 @@ export class CatchUp {
   /** Set if there is no usable data or the log could not be truncated. The learner then requests the entire state. */
   #requestsSnapshot: boolean;
   #mode: SyncMode | undefined;
+  #dropped: DroppedTxns | undefined;
   #newLeader: NewLeader = UNDECIDED;
   /** The proposal whose commit a damaged server awaits before it installs the leader's state. */
   #awaited: Zxid | undefined;
@@ -70,14 +71,6 @@ export class CatchUp {
   /** Handles the DIFF, TRUNC or SNAP packet that starts the sync. @throws JuteError for any other packet */
   begin({ type, zxid }: QuorumPacket): void {
     const { lastZxid } = this.#context;
-    if (type !== PacketType.DIFF && this.#isFromStandalone) {
-      this.#end.ended(
-        `the data of this server (up to ${zxidText(lastZxid)}) was written by a standalone server and is not in the history that ` +
-          `leader ${this.#link.leaderSid} has: it is kept. Run \`menagerie recover\` to keep this data for the whole ` +
-          "ensemble, or to discard it",
-      );
-      return;
-    }
     if ((type === PacketType.TRUNC || type === PacketType.SNAP) && this.#hasCountedAckAbove(zxid)) {
       this.#end.ended(
         `leader ${this.#link.leaderSid} requests that this server truncate to ${zxidText(zxid)}, but may still count its ` +
@@ -85,13 +78,19 @@ export class CatchUp {
       );
       return;
     }
-    const rejection = this.#link.hasLineage
-      ? undefined
-      : rejectRollback(this.#context, this.#link.leaderSid, zxid);
-    if (rejection !== undefined) {
-      this.#end.ended(rejection);
+    const verdict = checkSync(
+      this.#context,
+      this.#link,
+      zxid,
+      type === PacketType.DIFF && !this.#requestsSnapshot,
+    );
+    if (verdict.kind === "reject") {
+      this.#end.ended(reasonToEnd(verdict));
       return;
     }
+    this.#requestsSnapshot ||= verdict.needsSnapshot;
+    // After a failed truncation the tree is gone, so only the first verdict describes the log.
+    this.#dropped ??= verdict.dropped;
     switch (type) {
       case PacketType.DIFF:
         this.#chosen("DIFF", zxid);
@@ -111,7 +110,7 @@ export class CatchUp {
         this.#context.hold.keepUpTo(zxid);
         this.#loseDatabase();
         this.#dropReconfigAbove(zxid);
-        this.#context.job({ kind: "truncate", zxid });
+        this.#context.job({ kind: "truncate", zxid, dropped: this.#droppedAbove(zxid) });
         break;
       case PacketType.SNAP:
         this.#chosen("SNAP", zxid);
@@ -124,13 +123,9 @@ export class CatchUp {
     }
   }
 
-  /**
-   * Whether the local data was written by a standalone server (ensemble epochs start at 1). No ensemble has a copy of
-   * such data, so it must not be overwritten unless the operator decides so.
-   */
-  get #isFromStandalone(): boolean {
-    const { currentEpoch, lastZxid } = this.#context;
-    return currentEpoch === 0 && lastZxid > ZXID_ZERO && epochOf(lastZxid) === 0 && !this.#requestsSnapshot;
+  #droppedAbove(zxid: Zxid): DroppedTxns {
+    const { after, evidence } = this.#dropped!;
+    return { after: evidence === "unknown" ? zxid : (Math.min(after, zxid) as Zxid), evidence };
   }
 
   /**
@@ -310,7 +305,8 @@ export class CatchUp {
     this.#link.deadlineMs = Number.POSITIVE_INFINITY;
     // The snapshot replaces the whole local log. Any reconfig that the leader has is in its tree or in NEWLEADER.
     if (this.#isWhole) this.#dropReconfigAbove(ZXID_ZERO);
-    context.job({ kind: "installSnapshot", zxid: context.lastZxid, database: context.database });
+    const { lastZxid: zxid, database } = context;
+    context.job({ kind: "installSnapshot", zxid, database, dropped: this.#dropped });
   }
 
   /**

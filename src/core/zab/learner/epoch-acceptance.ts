@@ -1,19 +1,12 @@
 import { JuteError } from "../../../protocol/jute-reader.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
-import { counterOf, epochOf, type Zxid, zxidText } from "../../../protocol/zxid.ts";
+import { counterOf, epochOf, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { type LineageOffer, lostTxn } from "../lineage/lineage.ts";
-import { decodeLeaderInfo, encodeAckEpoch, PacketType } from "../packets.ts";
+import { decodeLeaderInfo, encodeAckEpoch, encodeDecline, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { RoleEnd } from "../role.ts";
-import { rejectLineage } from "./history-check.ts";
+import { checkLeader, reasonToEnd } from "./history-check.ts";
 import type { LeaderLink } from "./leader-link.ts";
-
-const OTHER_DATA =
-  "the data of this server belongs to another ensemble, or the others have lost theirs. Run `menagerie recover` to " +
-  "compare the members and choose a history";
-/** A server that has only accepted the higher epoch has no data of it, so nothing suggests that its data is wrong. */
-const UNFINISHED_ELECTION =
-  "that election did not finish. This server can join after the next one. If none comes, restart the leader";
 
 /** Accepts the epochs that a leader proposes to this learner: the one at joining, and any later epoch changes. */
 export class EpochAcceptance {
@@ -47,29 +40,41 @@ export class EpochAcceptance {
    */
   join({ type, zxid, data }: QuorumPacket, lastZxid: Zxid): void {
     const link = this.#link;
-    const { acceptedEpoch, currentEpoch } = this.#context;
+    const context = this.#context;
+    const epoch = epochOf(zxid);
     if (type !== PacketType.LEADERINFO) {
       throw new JuteError(`its first packet has type ${type}, not LEADERINFO`);
     }
-    if (epochOf(zxid) < acceptedEpoch) {
-      const advice = currentEpoch > epochOf(zxid) ? OTHER_DATA : UNFINISHED_ELECTION;
+    const { isOurs, offer } = decodeLeaderInfo(data);
+    const verdict = checkLeader(context, link.leaderSid, epoch, offer);
+    if (verdict.kind === "reject") {
+      if (isOurs) link.send(encodeDecline(verdict.reason));
+      this.#end.ended(reasonToEnd(verdict));
+      return;
+    }
+    if (epoch < context.acceptedEpoch) {
+      if (isOurs) link.send(encodeDecline());
       this.#end.ended(
-        `leader ${link.leaderSid} leads epoch ${epochOf(zxid)}, but epoch ${acceptedEpoch} was accepted here: ${advice}`,
+        `leader ${link.leaderSid} leads epoch ${epoch}, but epoch ${context.acceptedEpoch} was accepted here: that ` +
+          "election did not finish. This server can join in a later epoch. If none comes, restart the leader",
       );
       return;
     }
-    const { isOurs, offer } = decodeLeaderInfo(data);
-    const rejection = offer && rejectLineage(this.#context, link.leaderSid, offer);
-    if (rejection !== undefined) {
-      this.#end.ended(rejection);
-      return;
+    if (
+      context.history.lastZxid === ZXID_ZERO &&
+      verdict.isUnrelated &&
+      context.lineage?.lineage.epochs.length
+    ) {
+      context.lineage.forget();
+      context.storeLineage();
     }
-    this.#context.lineage?.follow(epochOf(zxid), offer);
+    context.lineage?.follow(epoch, offer);
     link.phase = "acknowledged";
     link.restartClock();
     link.isLeaderOurs = isOurs;
     link.hasLineage = offer !== undefined;
-    this.#accept(epochOf(zxid), lastZxid, this.#canVerify(offer));
+    link.verdict = verdict;
+    this.#accept(epoch, verdict.needsSnapshot ? ZXID_ZERO : lastZxid, this.#canVerify(offer));
   }
 
   /** A damaged server counts for a new leader only if it can tell that it was not ahead of that leader. */
@@ -104,11 +109,11 @@ export class EpochAcceptance {
     const context = this.#context;
     let reply = -1;
     if (epoch > context.acceptedEpoch) {
-      if (counts) reply = context.currentEpoch;
+      if (counts) reply = context.votingEpoch;
       context.storeAccepted(epoch);
     }
     this.#epoch = epoch;
-    const own = this.#link.hasLineage && !this.#isChanging ? context.storedHistory : undefined;
+    const own = this.#link.hasLineage && !this.#isChanging ? context.history : undefined;
     this.#link.sendDurable(encodeAckEpoch(lastZxid, reply, own && lostTxn(own)));
   }
 

@@ -1,5 +1,6 @@
 import { unreachable } from "../../../base/invariant.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
+import type { Join } from "../lineage/verdict.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { DurablePacket, LinkId, Packet } from "../peer-io.ts";
 import type { ZabPhase } from "../role.ts";
@@ -39,6 +40,8 @@ export class LeaderLink {
   isLeaderOurs = false;
   /** Whether the leader has described its history, so that the learner has compared it with its own. */
   hasLineage = false;
+  /** The result of that comparison, or of the one with the first packet of the sync. */
+  verdict: Join | undefined;
   /** The time at which the leader is considered dead if nothing more is received from it. */
   deadlineMs = Number.POSITIVE_INFINITY;
   /** Whether the other end answers status messages on the election port. */

@@ -1,9 +1,12 @@
 import { JuteError, type JuteReader } from "../../../protocol/jute-reader.ts";
 import type { JuteWriter } from "../../../protocol/jute-writer.ts";
-import { EPOCHS_MAX, JOINED_MAX, type Lineage } from "./lineage.ts";
+import { ZXID_NONE } from "../../../protocol/zxid.ts";
+import { EPOCHS_MAX, type History, JOINED_MAX, type Lineage, type Provenance } from "./lineage.ts";
+
+const PROVENANCES: readonly Provenance[] = ["unknown", "member", "non-member"];
 
 /** Writes a lineage as it is sent between servers and stored (zab.md, Lineage). */
-export function writeLineage(writer: JuteWriter, { epochs, joined }: Lineage): void {
+export function writeLineage(writer: JuteWriter, { epochs, joined, inherited }: Lineage): void {
   writer.writeInt(epochs.length);
   for (const { epoch, base, id, isUnverified } of epochs) {
     writer.writeInt(epoch);
@@ -13,6 +16,8 @@ export function writeLineage(writer: JuteWriter, { epochs, joined }: Lineage): v
   }
   writer.writeInt(joined.length);
   for (const sid of joined) writer.writeLong(sid);
+  writer.writeLong(inherited?.zxid ?? ZXID_NONE);
+  writer.writeLong(inherited?.wallMs ?? 0);
 }
 
 /** @throws JuteError if the bytes are not a lineage */
@@ -23,7 +28,27 @@ export function readLineage(reader: JuteReader): Lineage {
     id: reader.readLong(),
     isUnverified: reader.readInt() !== 0,
   }));
-  return { epochs, joined: readList(reader, JOINED_MAX, () => reader.readLong()) };
+  const joined = readList(reader, JOINED_MAX, () => reader.readLong());
+  // The lineage of an earlier release ends here.
+  if (reader.remaining === 0) return { epochs, joined };
+  const inherited = { zxid: reader.readZxid(), wallMs: reader.readLong() };
+  return inherited.zxid === ZXID_NONE ? { epochs, joined } : { epochs, joined, inherited };
+}
+
+/** Writes the history that a server attaches to its votes. Earlier releases read only the lineage. */
+export function writeHistory(writer: JuteWriter, history: History): void {
+  writeLineage(writer, history.lineage);
+  writer.writeInt(history.currentEpoch);
+  writer.writeLong(history.lastZxid);
+  writer.writeLong(history.committed);
+  writer.writeInt(PROVENANCES.indexOf(history.provenance));
+}
+
+/** Reads what follows the lineage. @throws JuteError if it is incomplete */
+export function readHistory(reader: JuteReader, sid: number, lineage: Lineage): History {
+  const [currentEpoch, lastZxid, committed] = [reader.readInt(), reader.readZxid(), reader.readZxid()];
+  const provenance = PROVENANCES[reader.readInt()] ?? "unknown";
+  return { sid, lineage, currentEpoch, lastZxid, committed, provenance };
 }
 
 function readList<T>(reader: JuteReader, lengthMax: number, read: () => T): T[] {

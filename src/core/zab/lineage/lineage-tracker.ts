@@ -1,44 +1,48 @@
-import { counterOf, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
+import { counterOf, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import {
   type EpochStart,
   hasEpoch,
   JOINED_MAX,
   type Lineage,
   NO_LINEAGE,
-  type StoredHistory,
+  type Provenance,
   skips,
+  unknownLineage,
   withEpoch,
 } from "./lineage.ts";
 import type { SafetyStatus } from "./safety-status.ts";
+import type { Rejection } from "./verdict.ts";
 
 /** What a member has stored about its history. */
 export interface StoredLineage {
   readonly lineage: Lineage;
   /** A txn that is known to be committed, or 0. */
   readonly committed: Zxid;
+  readonly provenance?: Provenance;
 }
 
-/** A member's rejection of a history that lacks txns which it holds. */
-export interface HistoryConflict extends Pick<EpochStart, "epoch" | "id"> {
-  /** A sentence for the log. */
-  readonly reason: string;
-}
-
-/** Keeps a member's lineage and its last committed txn up to date, across its roles. */
+/** Keeps a member's lineage, its last committed txn and its standing in the ensemble up to date, across its roles. */
 export class LineageTracker {
   #lineage: Lineage;
   /** The lineage that becomes this member's when it has the history of the newest epoch in it. */
   #next: Lineage | undefined;
   #committed: Zxid;
-  /** Set from the rejection of a leader until this member serves again. */
-  conflict: HistoryConflict | undefined;
-  status: SafetyStatus | undefined;
+  #hasChanged = false;
+  provenance: Provenance;
+  /** Set from the rejection of a history until this member serves again. */
+  rejection: Rejection | undefined;
+  /** Set while the ensemble is halted. */
+  halt: SafetyStatus | undefined;
+  /** The lower epoch with which this member votes to let more data win, until its next role ends. */
+  yieldedEpoch: number | undefined;
 
-  constructor({ lineage, committed }: StoredLineage, lastZxid: Zxid) {
+  /** @param lastTxn the last txn in the log, if recovery has read any */
+  constructor(stored: StoredLineage, lastZxid: Zxid, lastTxn?: Lineage["inherited"]) {
     // After a crash during a sync, the log can be ahead of the stored lineage.
-    const epochs = lineage.epochs.filter((start) => !skips(start, lastZxid));
-    this.#lineage = { ...lineage, epochs };
-    this.#committed = committed;
+    const epochs = stored.lineage.epochs.filter((start) => !skips(start, lastZxid));
+    this.#lineage = epochs.length > 0 ? { ...stored.lineage, epochs } : { ...NO_LINEAGE, inherited: lastTxn };
+    this.#committed = stored.committed;
+    this.provenance = stored.provenance ?? "unknown";
   }
 
   get lineage(): Lineage {
@@ -54,14 +58,17 @@ export class LineageTracker {
     return this.#committed;
   }
 
-  storedHistory(sid: number, currentEpoch: number, lastZxid: Zxid): StoredHistory {
-    return { sid, currentEpoch, lastZxid, lineage: this.#lineage, committed: this.#committed };
+  /** Why this member does not serve, if that is to protect data. */
+  status(sid: number): SafetyStatus | undefined {
+    if (this.halt !== undefined || this.rejection === undefined) return this.halt;
+    const { reason, detail } = this.rejection;
+    return { state: "staying-out", reason, server: sid, detail };
   }
 
   /** Called while the member serves. `zxid` is applied and on its disk. */
   served(zxid: Zxid): void {
     if (counterOf(zxid) !== 0 && zxid > ZXID_ZERO) this.#committed = zxid;
-    this.conflict = undefined;
+    this.rejection = this.halt = undefined;
   }
 
   /** This member is about to lead an epoch. */
@@ -69,9 +76,11 @@ export class LineageTracker {
     this.#next = withEpoch(this.#lineage, start);
   }
 
-  /** The quorum of the proposed epoch needs a member that has lost its data. */
-  markUnverified(): void {
-    this.propose({ ...this.latest.epochs.at(-1)!, isUnverified: true });
+  /** Notes on the leader whether its epoch rests on a member that has lost data. */
+  setUnverified(isUnverified: boolean): void {
+    const changed = withEpoch(this.latest, { ...this.latest.epochs.at(-1)!, isUnverified });
+    if (this.#next !== undefined) this.#next = changed;
+    else [this.#lineage, this.#hasChanged] = [changed, true];
   }
 
   /** The leader moves to another epoch without an election. Every member derives the same entry. */
@@ -81,8 +90,13 @@ export class LineageTracker {
 
   /** This member is about to follow a leader. Apache and earlier versions offer no lineage. */
   follow(epoch: number, offer: Lineage | undefined): void {
-    const unknown = { epoch, base: ZXID_NONE, id: 0, isUnverified: false };
-    this.#next = offer ? { epochs: offer.epochs, joined: offer.joined } : withEpoch(NO_LINEAGE, unknown);
+    const { epochs, joined, inherited } = offer ?? unknownLineage(epoch);
+    this.#next = { epochs, joined, inherited };
+  }
+
+  /** Drops the lineage of a member without txns, so that a crash cannot leave it beside a leader's data. */
+  forget(): void {
+    this.#lineage = NO_LINEAGE;
   }
 
   /** Whether this member is joining or establishing that epoch, and has not stored it yet. */
@@ -94,12 +108,13 @@ export class LineageTracker {
   enter(): Lineage {
     this.#lineage = this.latest;
     this.#next = undefined;
+    this.provenance = "member";
     return this.#lineage;
   }
 
   /** The role has ended, perhaps before it entered its epoch. */
   abandon(): void {
-    this.#next = undefined;
+    this.#next = this.yieldedEpoch = undefined;
   }
 
   /** Adopts the leader's update within an epoch. Returns whether there is something to store. */
@@ -113,11 +128,13 @@ export class LineageTracker {
     return !isSame;
   }
 
-  /** Notes on the leader that these servers have its history. Returns whether any of them is new. */
+  /** Notes on the leader that these servers have its history. Returns whether the lineage has changed since last time. */
   addJoined(sids: readonly number[]): boolean {
-    const { epochs, joined } = this.#lineage;
+    const { joined } = this.#lineage;
     const added = sids.filter((sid) => !joined.includes(sid));
-    if (added.length > 0) this.#lineage = { epochs, joined: [...joined, ...added].slice(-JOINED_MAX) };
-    return added.length > 0;
+    this.#lineage = { ...this.#lineage, joined: [...joined, ...added].slice(-JOINED_MAX) };
+    const hasChanged = this.#hasChanged || added.length > 0;
+    this.#hasChanged = false;
+    return hasChanged;
   }
 }

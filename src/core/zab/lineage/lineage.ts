@@ -17,6 +17,8 @@ export interface Lineage {
   readonly epochs: readonly EpochStart[];
   /** The servers that have had this history on their disks. */
   readonly joined: readonly number[];
+  /** The last txn of data that had no lineage, such as Apache's. Its time shows how old the history is at least. */
+  readonly inherited?: { readonly zxid: Zxid; readonly wallMs: number } | undefined;
 }
 
 /** What a leader sends to a learner before it synchronizes it. */
@@ -24,8 +26,11 @@ export interface LineageOffer extends Lineage {
   readonly lastProposed: Zxid;
 }
 
-/** What a member holds. */
-export interface StoredHistory {
+/** Whether the server that last synchronized a data directory is in the configuration of the one that reads it. */
+export type Provenance = "unknown" | "member" | "non-member";
+
+/** What a server holds. */
+export interface History {
   readonly sid: number;
   readonly lineage: Lineage;
   readonly currentEpoch: number;
@@ -33,6 +38,7 @@ export interface StoredHistory {
   readonly lastZxid: Zxid;
   /** A txn that is known to be committed. Later ones may be committed too. */
   readonly committed: Zxid;
+  readonly provenance: Provenance;
 }
 
 export const NO_LINEAGE: Lineage = Object.freeze({ epochs: [], joined: [] });
@@ -42,7 +48,22 @@ export const JOINED_MAX = 1024;
 
 export function withEpoch(lineage: Lineage, start: EpochStart): Lineage {
   const earlier = lineage.epochs.filter(({ epoch }) => epoch < start.epoch);
-  return { joined: lineage.joined, epochs: [...earlier, start].slice(-EPOCHS_MAX) };
+  return { ...lineage, epochs: [...earlier, start].slice(-EPOCHS_MAX) };
+}
+
+/** The lineage of a server that reports none, such as Apache's. */
+export function unknownLineage(epoch: number, base: Zxid = ZXID_NONE): Lineage {
+  return { epochs: [{ epoch, base, id: 0, isUnverified: false }], joined: [] };
+}
+
+/** Differs between any two leaders that choose the same epoch, and is never 0. */
+export function epochId(wallMs: number, sid: number): number {
+  return Math.floor(Math.abs(wallMs)) * 256 + (sid & 0xff) + 1;
+}
+
+/** When the leader of an epoch was elected, by its own clock. */
+export function electedAtMs({ id }: EpochStart): number {
+  return Math.floor((id - 1) / 256);
 }
 
 /** Whether the history goes from before `zxid` straight to this epoch, and so does not contain that txn. */
@@ -70,55 +91,13 @@ export function lastCommitted({
   lineage,
   committed,
   lastZxid,
-}: Pick<StoredHistory, "lineage" | "committed" | "lastZxid">): Zxid {
+}: Pick<History, "lineage" | "committed" | "lastZxid">): Zxid {
   const zxid = Math.min(committed, lastZxid) as Zxid;
   return lineage.epochs.some((start) => skips(start, zxid)) ? ZXID_ZERO : zxid;
 }
 
 /** A committed txn that the member has had and lost, for example with its log directory. */
-export function lostTxn({ lineage, committed, lastZxid }: StoredHistory): Zxid | undefined {
+export function lostTxn({ lineage, committed, lastZxid }: History): Zxid | undefined {
   const isLost = committed > lastZxid && !lineage.epochs.some((start) => skips(start, committed));
   return isLost && committed > ZXID_ZERO ? committed : undefined;
-}
-
-/**
- * Returns a txn of the member that may have been acknowledged to a client and is not in the leader's history. Other
- * txns that the leader lacks were never committed, because its quorum would have had them.
- */
-export function missingTxn(own: StoredHistory, offer: LineageOffer): Zxid | undefined {
-  const { lastZxid } = own;
-  const reused = offer.epochs.find((start) => isReused(start, own.lineage));
-  if (reused !== undefined && lastZxid > makeZxid(reused.epoch, 0)) return lastZxid;
-  const isUnverified = offer.epochs.some((start) => start.isUnverified && isNewTo(own, start, offer));
-  const candidates = isUnverified ? [lastZxid, lastCommitted(own)] : [lastCommitted(own)];
-  return candidates.find(
-    (zxid) =>
-      (counterOf(zxid) !== 0 && zxid > offer.lastProposed) ||
-      offer.epochs.some((start) => skips(start, zxid)),
-  );
-}
-
-/** Whether the member has had this ensemble's data before, and now has that of an ensemble with another origin. */
-export function isFromOtherEnsemble(own: StoredHistory, offer: Lineage): boolean {
-  const [ours, theirs] = [own.lineage.epochs[0], offer.epochs[0]];
-  const haveOrigins = ours?.base === ZXID_ZERO && theirs?.base === ZXID_ZERO;
-  const shareEpoch = offer.epochs.some((start) => hasEpoch(own.lineage, start));
-  return haveOrigins && !shareEpoch && offer.joined.includes(own.sid);
-}
-
-/** Whether a lineage is merely older than the member's. A later leader may have committed txns that it skips. */
-export function isOutdated({ epochs }: Lineage, own: StoredHistory): boolean {
-  const newest = epochs.at(-1)?.epoch ?? 0;
-  return newest < own.currentEpoch && !epochs.some((start) => isReused(start, own.lineage));
-}
-
-function isReused({ epoch, id }: EpochStart, own: Lineage): boolean {
-  return id !== 0 && own.epochs.some((start) => start.epoch === epoch && start.id !== 0 && start.id !== id);
-}
-
-/** Whether the member's log has not been compared with a leader's since that epoch began. */
-function isNewTo({ sid, lineage, currentEpoch }: StoredHistory, start: EpochStart, offer: Lineage): boolean {
-  if (hasEpoch(lineage, start)) return false;
-  const isOrigin = start.base === ZXID_ZERO;
-  return currentEpoch < start.epoch || isReused(start, lineage) || (isOrigin && !offer.joined.includes(sid));
 }

@@ -4,6 +4,7 @@ import type { NotificationReceived, PeerReady } from "../../../core/zab/peer-io.
 import { RECORD_FRAME_BYTES } from "../../../storage/log/log-format.ts";
 import { readFramedRecords } from "../../../storage/repair/framed-records.ts";
 import { SafetyHalt } from "../safety/safety-halt.ts";
+import { VoteScreen } from "../safety/vote-screen.ts";
 import type { DataRepair } from "./data-repair.ts";
 import type { RecordFetcher } from "./record-fetcher.ts";
 import type { ExchangeLinks, RepairContext } from "./repair-context.ts";
@@ -17,13 +18,14 @@ import { VoteFilter } from "./vote-filter.ts";
 
 /**
  * Sits between the election links and the state machine. It supplies log records to damaged members, and lets this
- * member fetch records while it is damaged itself. It also passes on the messages of a safety halt.
+ * member fetch records while it is damaged itself. It also passes on the histories and objections of `safety/`.
  */
 export class RepairExchange {
   readonly #context: RepairContext;
   readonly #links: ExchangeLinks;
   readonly #fetcher: RecordFetcher | undefined;
   readonly #halt: SafetyHalt;
+  readonly #screen: VoteScreen;
   readonly #votes: VoteFilter;
   /** The newest request of each member that is being served. The log is read once at a time for each of them. */
   readonly #requests = new Map<number, RepairMessage>();
@@ -33,6 +35,7 @@ export class RepairExchange {
     this.#links = links;
     this.#fetcher = repair?.createFetcher(context, links);
     this.#halt = new SafetyHalt(context, links, machine.lineage!);
+    this.#screen = new VoteScreen(context, links, machine);
     this.#votes = new VoteFilter(context, links, machine);
   }
 
@@ -51,7 +54,8 @@ export class RepairExchange {
     }
     const isLineage = message?.kind === "lineage";
     const request = isLineage ? undefined : message;
-    if (isMember) this.#halt.voteReceived(input.from, isLineage ? message.bytes : undefined);
+    if (isMember) this.#halt.voteReceived(input.from);
+    if (!this.#screen.admits(input, isLineage ? message.bytes : undefined)) return;
     if (request !== undefined && isMember) void this.#serve(input.from, request);
     if (fetcher !== undefined) fetcher.notified(input, request);
     else if (isMember) this.#votes.notified(input, request);
@@ -70,7 +74,14 @@ export class RepairExchange {
 
   /** Returns the decisions of a turn, with this member's lineage, or its request for records, in its notifications. */
   withRequests(ready: PeerReady): PeerReady {
-    return this.#fetcher?.isActive ? this.#fetcher.withRequests(ready) : this.#halt.withLineage(ready);
+    const requests = this.#fetcher?.isActive ? this.#fetcher.withRequests(ready).notify : undefined;
+    if (ready.notify.length === 0) return ready;
+    const notify = ready.notify.map(({ to, payload }, at) =>
+      requests !== undefined && !this.#screen.excludes(to)
+        ? requests[at]!
+        : { to, payload: this.#screen.outgoing(to, payload) },
+    );
+    return { ...ready, notify };
   }
 
   close(): void {

@@ -7,7 +7,7 @@ export const SERVED_BYTES_MAX = 256 * 1024;
 
 /**
  * The kinds of messages, by their number on the wire. The first two are requests: the sender is certainly `damaged`, or
- * it is `doubtful` because a power failure could explain its log too. The last three belong to `SafetyHalt`.
+ * it is `doubtful` because a power failure could explain its log too. The last three belong to `safety/`.
  */
 const KINDS = ["damaged", "doubtful", "records", "lineage", "objection", "halted"] as const;
 
@@ -25,6 +25,7 @@ export interface RepairMessage {
 /** An ordinary notification ends with the text of a configuration, which never has a zero byte. */
 const MAGIC = Buffer.from("\0repair1", "latin1");
 const [LENGTH_AT, KIND_AT, AFTER_AT, SKIP_AT, MAGIC_AT] = [0, 4, 8, 16, 20];
+const VERSION_AT = 36;
 const FOOTER_BYTES = MAGIC_AT + MAGIC.length;
 
 /** Appends a message to a notification. Servers that do not know such messages ignore the extra bytes. */
@@ -45,10 +46,14 @@ export function encodeDonatedRecords(sid: number, request: RepairMessage, bytes:
 
 /** Encodes a message of server `sid` after a notification that no election counts. */
 export function encodeStandalone(sid: number, message: RepairMessage): Uint8Array {
-  const abstention = Buffer.from(encodeAbstention(sid));
-  // The last field is the version. Version 1 has no configuration, so nobody mistakes the records for one.
-  abstention.writeInt32BE(1, abstention.length - 4);
-  return withRepairMessage(abstention, message);
+  return withRepairMessage(asVersion1(encodeAbstention(sid)), message);
+}
+
+/** Version 1 of a notification has no configuration, so nobody mistakes the bytes that follow for one. */
+export function asVersion1(notification: Uint8Array): Uint8Array {
+  const bytes = Buffer.from(notification.subarray(0, VERSION_AT + 4));
+  bytes.writeInt32BE(1, VERSION_AT);
+  return bytes;
 }
 
 /** Encodes the last txn that a damaged member can read, and the last of them that it knows to be committed. */

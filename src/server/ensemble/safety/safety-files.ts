@@ -1,4 +1,5 @@
 import type { Disk, DiskFile, Log } from "../../../base/ports.ts";
+import type { Members, ServerSpec } from "../../../core/quorum/membership.ts";
 import { type Lineage, NO_LINEAGE } from "../../../core/zab/lineage/lineage.ts";
 import { readLineage, writeLineage } from "../../../core/zab/lineage/lineage-codec.ts";
 import type { StoredLineage } from "../../../core/zab/lineage/lineage-tracker.ts";
@@ -23,10 +24,18 @@ export class SafetyFiles {
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #log: Log;
+  readonly #addresses: readonly string[];
+  readonly #address: string | null;
   #committedFile: DiskFile | undefined;
 
-  /** `directory` is `DataDirectory.snapDir`. */
-  constructor(disk: Disk, directory: string, log: Log) {
+  /**
+   * @param directory `DataDirectory.snapDir`
+   * @param own the running server, whose address is stored with the lineage
+   */
+  constructor(disk: Disk, directory: string, log: Log, own?: { sid: number; members: Members }) {
+    const addressOf = ({ addresses: [first] }: ServerSpec): string => `${first!.host}:${first!.quorumPort}`;
+    this.#addresses = own?.members.servers.map(addressOf) ?? [];
+    this.#address = this.#addresses[own?.members.servers.findIndex(({ id }) => id === own.sid) ?? -1] ?? null;
     this.#disk = disk;
     this.#directory = directory;
     this.#log = log;
@@ -35,15 +44,21 @@ export class SafetyFiles {
   async read({ current, accepted }: Epochs): Promise<StoredLineage> {
     const reader = await this.#read(LINEAGE);
     const lineage = reader === undefined ? NO_LINEAGE : readLineage(reader);
+    const writer = reader?.remaining ? reader.readString() : null;
+    const provenance =
+      writer === null ? "unknown" : this.#addresses.includes(writer) ? "member" : "non-member";
     const epoch = lineage.epochs.at(-1)?.epoch ?? 0;
     // It is stored just before currentEpoch. Any other epoch means that Apache or an operator has changed the data.
     const isCurrent = current > 0 && current <= epoch && epoch <= accepted;
     const committed = current > 0 ? (await this.#read(COMMITTED))?.readZxid() : undefined;
-    return { lineage: isCurrent ? lineage : NO_LINEAGE, committed: committed ?? ZXID_ZERO };
+    return { lineage: isCurrent ? lineage : NO_LINEAGE, committed: committed ?? ZXID_ZERO, provenance };
   }
 
   writeLineage(lineage: Lineage): Promise<void> {
-    const bytes = encodeSafetyRecord((writer) => writeLineage(writer, lineage));
+    const bytes = encodeSafetyRecord((writer) => {
+      writeLineage(writer, lineage);
+      writer.writeString(this.#address);
+    });
     return writeAtomically(this.#disk, this.#directory, LINEAGE, bytes);
   }
 

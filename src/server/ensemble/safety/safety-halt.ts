@@ -1,31 +1,31 @@
 import { Buffer } from "node:buffer";
-import { hasEpoch } from "../../../core/zab/lineage/lineage.ts";
-import { readLineage, writeLineage } from "../../../core/zab/lineage/lineage-codec.ts";
-import type { HistoryConflict, LineageTracker } from "../../../core/zab/lineage/lineage-tracker.ts";
-import type { PeerReady } from "../../../core/zab/peer-io.ts";
-import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
-import { JuteWriter } from "../../../protocol/jute-writer.ts";
+import { memberOf } from "../../../core/quorum/membership.ts";
+import { type EpochStart, hasEpoch } from "../../../core/zab/lineage/lineage.ts";
+import type { LineageTracker } from "../../../core/zab/lineage/lineage-tracker.ts";
 import { ZXID_NONE } from "../../../protocol/zxid.ts";
 import type { ExchangeLinks, RepairContext } from "../repair/repair-context.ts";
-import { encodeStandalone, type RepairMessage, withRepairMessage } from "../repair/repair-wire.ts";
+import { encodeStandalone, type RepairMessage } from "../repair/repair-wire.ts";
 
 const REMINDER_MS = 60_000;
 const RECOVER =
-  "Run `menagerie recover` to compare the members and choose a history. See docs/guides/recovery.md";
+  "Nothing is discarded. Run `menagerie recover` to compare the members and choose a history. See " +
+  "docs/guides/recovery.md";
+
+type EpochName = Pick<EpochStart, "epoch" | "id">;
 
 /**
- * Stops service while two running members have histories of which neither contains the other (decision 44). The member
- * that has rejected a leader repeats its objection every tick. Those that have the rejected history halt and confirm
- * it, upon which the objector halts too. Nothing is stored: the halt ends when the other side falls silent.
+ * Halts the servers whose history lacks txns that a voter knows to be committed (decision 44). That voter repeats its
+ * objection every tick, and they confirm it. Nothing is stored: the halt ends when the voter falls silent.
  */
 export class SafetyHalt {
   readonly #context: RepairContext;
   readonly #links: ExchangeLinks;
   readonly #tracker: LineageTracker;
-  #announced: HistoryConflict | undefined;
-  /** The halt lasts for this many more ticks, unless it is renewed. */
-  #ticksLeft = 0;
-  #loggedAtMs = Number.NEGATIVE_INFINITY;
+  #announced: EpochName | undefined;
+  /** For how many more ticks another voter's objection, and the confirmation of this member's, remain valid. */
+  #objectionTicks = 0;
+  #confirmationTicks = 0;
+  #logged = { state: "", atMs: 0 };
   #cancelTick: (() => void) | undefined;
   #isStopped = false;
 
@@ -35,33 +35,23 @@ export class SafetyHalt {
     this.#tracker = tracker;
   }
 
+  /** The epoch to which this member objects. */
+  get #objection(): EpochName | undefined {
+    const { rejection } = this.#tracker;
+    return rejection?.objects ? rejection.epochs.at(-1) : undefined;
+  }
+
   /** Called after each turn of the state machine. Announces a new objection at once. */
   afterTurn(): void {
-    if (this.#tracker.conflict === this.#announced) return;
-    this.#announced = this.#tracker.conflict;
-    this.#announce();
+    if (this.#tracker.rejection === undefined) return;
+    if (!isSame(this.#objection, this.#announced)) this.#announce();
     this.#schedule();
   }
 
-  /** Adds this member's lineage to the notifications of a turn, so that a conflict shows before anybody serves. */
-  withLineage(ready: PeerReady): PeerReady {
-    const { lineage } = this.#tracker;
-    if (ready.notify.length === 0 || lineage.epochs.length === 0) return ready;
-    const writer = new JuteWriter(64);
-    writeLineage(writer, lineage);
-    const message = { kind: "lineage", after: ZXID_NONE, skip: 0, bytes: writer.bytes() } as const;
-    const notify = ready.notify.map(({ to, payload }) => ({
-      to,
-      payload: withRepairMessage(payload, message),
-    }));
-    return { ...ready, notify };
-  }
-
-  /** Handles a member's vote, and the lineage that came with it. */
-  voteReceived(from: number, lineage: Uint8Array | undefined): void {
-    const { conflict } = this.#tracker;
-    if (conflict !== undefined && this.#ticksLeft > 0) this.#send(from, "objection", conflict);
-    if (lineage !== undefined) this.#compare(from, lineage);
+  /** A member that has just started must learn of a halt before it elects a leader. */
+  voteReceived(from: number): void {
+    if (this.#objection !== undefined && this.#confirmationTicks > 0)
+      this.#send(from, "objection", this.#objection);
   }
 
   /** Handles an objection, or the confirmation of this member's own. */
@@ -69,18 +59,25 @@ export class SafetyHalt {
     if (bytes.length !== 12) return;
     const fields = Buffer.from(bytes);
     const start = { epoch: fields.readInt32BE(0), id: Number(fields.readBigInt64BE(4)) };
-    const { conflict, lineage } = this.#tracker;
+    const ticks = Math.max(3, this.#context.config.ensemble.syncLimitTicks);
     if (kind === "halted") {
-      if (conflict?.epoch === start.epoch && conflict.id === start.id)
-        this.#halt(this.#context.config.files.serverId, conflict.reason);
-    } else if (hasEpoch(lineage, start)) {
+      if (!isSame(start, this.#objection)) return;
+      this.#confirmationTicks = ticks;
+      if (this.#objectionTicks === 0)
+        this.#show(this.#context.config.files.serverId, this.#tracker.rejection!.detail);
+      return;
+    }
+    if (memberOf(this.#links.view().committed, from)?.peerType !== "participant") return;
+    if (hasEpoch(this.#tracker.lineage, start)) {
       this.#send(from, "halted", start);
-      this.#halt(
+      this.#show(
         from,
-        `server ${from} holds txns that may have been acknowledged to clients and are missing here. Epoch ` +
-          `${start.epoch} or an earlier one began without them, because members had lost data. ${RECOVER}`,
+        `server ${from} holds committed txns that are missing from this history (epoch ${start.epoch})`,
       );
-    } else if (this.#tracker.isEntering(start)) {
+      if (this.#objectionTicks === 0)
+        this.#links.step({ kind: "halt", reason: "the members have different histories" });
+      this.#objectionTicks = ticks;
+    } else if (this.#tracker.isEntering(start) && this.#objectionTicks === 0) {
       // The epoch is not established yet, so a new election with the objector loses nothing.
       this.#links.step({ kind: "halt", reason: `server ${from} holds txns that the elected leader lacks` });
       this.#links.step({ kind: "resume" });
@@ -92,62 +89,67 @@ export class SafetyHalt {
     this.#cancelTick?.();
   }
 
-  #compare(from: number, bytes: Uint8Array): void {
-    try {
-      this.#links.step({ kind: "lineageReceived", from, lineage: readLineage(new JuteReader(bytes)) });
-    } catch (error) {
-      if (!(error instanceof JuteError)) throw error;
-      this.#context.ports.log.warn({}, `server ${from} has sent a malformed lineage: ${error.message}`);
-    }
+  #show(server: number, detail: string): void {
+    this.#tracker.halt = { state: "halted", reason: "committed-txns-missing", server, detail };
+    this.#log();
+    this.#schedule();
   }
 
-  #halt(server: number, reason: string): void {
-    this.#tracker.status = { state: "halted", reason: "committed-txns-missing", server, detail: reason };
+  /** Logs the state when it changes, and then once a minute. */
+  #log(): void {
     const { config, ports, timeline } = this.#context;
-    const isNew = this.#ticksLeft === 0;
-    this.#ticksLeft = Math.max(3, config.ensemble.syncLimitTicks);
-    this.#schedule();
-    const nowMs = ports.clock.now().elapsedMs;
-    if (isNew || nowMs - this.#loggedAtMs >= REMINDER_MS) {
-      this.#loggedAtMs = nowMs;
-      ports.log.error({}, `this server has stopped serving to protect data: ${reason}`);
-    }
-    if (!isNew) return;
-    timeline.add("start", "warn", `Stopped serving to protect data: ${reason}`);
-    this.#links.step({ kind: "halt", reason: "the members have different histories" });
+    const { state = "", detail = "" } = this.#tracker.status(config.files.serverId) ?? {};
+    const atMs = ports.clock.now().elapsedMs;
+    const isNew = state !== this.#logged.state;
+    if (!isNew && atMs - this.#logged.atMs < REMINDER_MS) return;
+    this.#logged = { state, atMs };
+    if (state === "") return;
+    const what = state === "halted" ? "has stopped serving to protect data" : "stays out of the ensemble";
+    ports.log.error({}, `this server ${what}: ${detail}. ${RECOVER}`);
+    if (isNew) timeline.add("start", "warn", `This server ${what}: ${detail}`);
   }
 
   #schedule(): void {
-    const isNeeded = this.#ticksLeft > 0 || this.#tracker.conflict !== undefined;
-    if (this.#cancelTick !== undefined || this.#isStopped || !isNeeded) return;
+    if (this.#cancelTick !== undefined || this.#isStopped) return;
     const { config, ports } = this.#context;
     this.#cancelTick = ports.timer.after(config.sessions.tickTimeMs, () => {
       this.#cancelTick = undefined;
-      this.#announce();
-      if (this.#ticksLeft > 0 && --this.#ticksLeft === 0) {
-        this.#tracker.status = undefined;
-        ports.log.warn({}, "no running member has a different history any more: looking for a leader again");
-        this.#links.step({ kind: "resume" });
-      }
-      this.#schedule();
+      this.#tick();
     });
   }
 
-  #announce(): void {
-    const { conflict } = this.#tracker;
-    if (conflict === undefined) return;
-    for (const sid of this.#links.others()) this.#send(sid, "objection", conflict);
+  #tick(): void {
+    this.#announce();
+    if (this.#confirmationTicks > 0) this.#confirmationTicks--;
+    if (this.#objectionTicks > 0 && --this.#objectionTicks === 0) {
+      this.#context.ports.log.warn(
+        {},
+        "no running voter objects to this history any more: looking for a leader again",
+      );
+      this.#links.step({ kind: "resume" });
+    }
+    const ticksLeft = this.#objectionTicks + this.#confirmationTicks;
+    if (ticksLeft === 0) this.#tracker.halt = undefined;
+    this.#log();
+    if (ticksLeft > 0 || this.#tracker.rejection !== undefined) this.#schedule();
   }
 
-  #send(
-    to: number,
-    kind: "objection" | "halted",
-    { epoch, id }: Pick<HistoryConflict, "epoch" | "id">,
-  ): void {
+  #announce(): void {
+    const objection = this.#objection;
+    this.#announced = objection;
+    if (objection !== undefined)
+      for (const sid of this.#links.others()) this.#send(sid, "objection", objection);
+  }
+
+  #send(to: number, kind: "objection" | "halted", { epoch, id }: EpochName): void {
     const bytes = Buffer.alloc(12);
     bytes.writeInt32BE(epoch, 0);
     bytes.writeBigInt64BE(BigInt(id), 4);
     const { serverId } = this.#context.config.files;
     this.#links.notify(to, encodeStandalone(serverId, { kind, after: ZXID_NONE, skip: 0, bytes }));
   }
+}
+
+function isSame(a: EpochName | undefined, b: EpochName | undefined): boolean {
+  return a?.epoch === b?.epoch && a?.id === b?.id;
 }

@@ -41,7 +41,7 @@ function refusedToCut() {
   peer.takeReady();
   step({ kind: "epochsStored", accepted: 9, current: undefined });
   send(PacketType.TRUNC, 5 as Zxid);
-  expect(peer.takeReady().jobs).toEqual([{ kind: "truncate", zxid: 5 }]);
+  expect(peer.takeReady().jobs).toMatchObject([{ kind: "truncate", zxid: 5 }]);
   step({ kind: "truncateRefused", reason: "no snapshot below" });
   return { peer, step, send };
 }

@@ -160,9 +160,14 @@ test("a follower lets an observer serve only after it has acknowledged this epoc
   expect(observer.send(PacketType.ACK, makeZxid(9, 0)).types).toContain(PacketType.UPTODATE);
 });
 
-test("a voter that has accepted a later epoch is not offered the leader's old one", () => {
+test.each([
+  ["would join", undefined, 8],
+  ["rejects the history", new TextEncoder().encode("other-ensemble"), 1],
+])("a voter with a later epoch that %s decides whether the leader raises its own", (_, reason, epoch) => {
   const cluster = servingCluster(3);
   cluster.kill(1);
   const voter = cluster.connectFakePeer(3).send(PacketType.FOLLOWERINFO, makeZxid(7, 0), learnerInfo(1));
-  expect([voter.isClosed, voter.types, cluster.peer(3).currentEpoch]).toEqual([true, [], 8]);
+  expect([voter.types, cluster.peer(3).currentEpoch]).toEqual([[PacketType.LEADERINFO], 1]);
+  voter.send(PacketType.DECLINE, -1, reason);
+  expect([voter.isClosed, cluster.peer(3).currentEpoch]).toEqual([true, epoch]);
 });

@@ -1,77 +1,219 @@
 import { describe, expect, it } from "vitest";
 import {
   type EpochStart,
-  isFromOtherEnsemble,
-  isOutdated,
-  missingTxn,
-  type StoredHistory,
+  epochId,
+  type History,
+  NO_LINEAGE,
+  unknownLineage,
 } from "../../../../src/core/zab/lineage/lineage.ts";
-import { readLineage, writeLineage } from "../../../../src/core/zab/lineage/lineage-codec.ts";
+import {
+  readHistory,
+  readLineage,
+  writeHistory,
+  writeLineage,
+} from "../../../../src/core/zab/lineage/lineage-codec.ts";
 import { LineageTracker } from "../../../../src/core/zab/lineage/lineage-tracker.ts";
+import { isRejected, judge, type Rejection, relationOf } from "../../../../src/core/zab/lineage/verdict.ts";
 import { JuteError, JuteReader } from "../../../../src/protocol/jute-reader.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { ZXID_ZERO, type Zxid, makeZxid as z } from "../../../../src/protocol/zxid.ts";
 
-function start(epoch: number, base: Zxid, rest: Partial<EpochStart> = {}): EpochStart {
-  return { epoch, base, id: epoch, isUnverified: false, ...rest };
+/** Epoch N is elected at N seconds, unless `atMs` says otherwise. */
+function start(epoch: number, base: Zxid, { atMs = epoch * 1000, isUnverified = false } = {}): EpochStart {
+  return { epoch, base, id: epochId(atMs, 1), isUnverified };
 }
 
-const ORIGIN = start(1, ZXID_ZERO, { isUnverified: true });
-const OTHER_ORIGIN = { ...ORIGIN, id: 99 };
+const UNVERIFIED = { isUnverified: true };
+const ORIGIN = start(1, ZXID_ZERO, UNVERIFIED);
+const OTHER_ORIGIN = start(1, ZXID_ZERO, { atMs: 50_000, isUnverified: true });
+
+function history(epochs: EpochStart[], rest: Partial<History> = {}, joined = [1, 2, 3]): History {
+  const currentEpoch = epochs.at(-1)!.epoch;
+  const lastZxid = z(currentEpoch, 100);
+  const lineage = { epochs, joined };
+  return { sid: 2, lineage, currentEpoch, lastZxid, committed: lastZxid, provenance: "member", ...rest };
+}
+
 /** Has logged txns 1 to 9 of epoch 1, and knows that those up to 5 are committed. */
-const MEMBER: StoredHistory = {
-  sid: 1,
-  lineage: { epochs: [ORIGIN], joined: [1, 2, 3] },
-  currentEpoch: 1,
-  lastZxid: z(1, 9),
-  committed: z(1, 5),
-};
+const MEMBER = history([ORIGIN], { sid: 1, lastZxid: z(1, 9), committed: z(1, 5) });
 
-function offer(epochs: EpochStart[], joined = [1, 2, 3]) {
-  return { epochs, joined, lastProposed: z(epochs.at(-1)!.epoch, 100) };
+/** Files as Apache writes them. */
+function migrated(lastZxid: Zxid, currentEpoch: number, wallMs?: number): History {
+  const lineage =
+    wallMs === undefined ? NO_LINEAGE : { ...NO_LINEAGE, inherited: { zxid: lastZxid, wallMs } };
+  return { sid: 1, lineage, currentEpoch, lastZxid, committed: ZXID_ZERO, provenance: "unknown" };
 }
 
-describe("the txn that keeps a member from following a leader", () => {
-  it("does not exist if the leader lacks only txns that were never committed", () => {
-    expect(missingTxn(MEMBER, offer([ORIGIN, start(2, z(1, 5))]))).toBeUndefined();
-  });
+const joins = (evidence: string, after: Zxid, needsSnapshot = false) => ({
+  dropped: { evidence, after },
+  needsSnapshot,
+});
+const staysOut = (reason: string) => ({ reason, objects: false });
+const HALTS = { objects: true };
 
-  it("is a committed txn that the leader lacks, however many epochs ago", () => {
-    expect(missingTxn(MEMBER, offer([ORIGIN, start(2, z(1, 4)), start(3, z(2, 7))]))).toBe(z(1, 5));
-  });
-
-  it("is any txn that the leader lacks if its quorum needed an emptied member", () => {
-    const unverified = { isUnverified: true };
-    expect(missingTxn(MEMBER, offer([ORIGIN, start(2, z(1, 8), unverified)]))).toBe(z(1, 9));
-    expect(missingTxn(MEMBER, offer([ORIGIN, start(2, z(1, 9), unverified)]))).toBeUndefined();
-  });
-
-  it("is the last one if the same epoch number was used for a different history", () => {
-    expect(missingTxn(MEMBER, offer([OTHER_ORIGIN], [2, 3]))).toBe(z(1, 9));
-  });
-
-  it("is the last one if data without a lineage is ahead of a new ensemble", () => {
-    const copied = { ...MEMBER, lineage: { epochs: [], joined: [] }, committed: ZXID_ZERO };
-    expect(missingTxn(copied, { ...offer([OTHER_ORIGIN], [2, 3]), lastProposed: z(1, 2) })).toBe(z(1, 9));
-  });
-
-  it("is never a committed txn that the member has lost itself", () => {
-    const epochs = [ORIGIN, start(2, z(1, 3))];
-    expect(missingTxn({ ...MEMBER, lastZxid: z(1, 3) }, offer(epochs))).toBeUndefined();
-    const synced = { ...MEMBER, lineage: { epochs, joined: [] }, currentEpoch: 2, lastZxid: z(2, 1) };
-    expect(missingTxn(synced, offer(epochs))).toBeUndefined();
+describe("a member joins", () => {
+  it.each<[string, History, History, object]>([
+    ["with a prefix", MEMBER, history([ORIGIN, start(2, z(1, 9))]), joins("uncommitted", z(1, 9))],
+    [
+      "with txns that no quorum had",
+      MEMBER,
+      history([ORIGIN, start(2, z(1, 5))]),
+      joins("uncommitted", z(1, 5)),
+    ],
+    [
+      "with a prefix and an epoch without txns whose number was used again",
+      history([ORIGIN, start(2, z(1, 9), { atMs: 1500 })], { lastZxid: z(1, 9), committed: z(1, 9) }),
+      history([ORIGIN, start(2, z(1, 9))]),
+      joins("uncommitted", z(1, 9)),
+    ],
+    [
+      "with a prefix and a higher epoch without txns",
+      history([ORIGIN, start(5, z(1, 9))], { lastZxid: z(5, 0), committed: z(1, 9) }),
+      history([ORIGIN, start(2, z(1, 9))]),
+      joins("uncommitted", z(5, 0)),
+    ],
+    [
+      "if it has lost a committed txn itself",
+      { ...MEMBER, lastZxid: z(1, 3) },
+      history([ORIGIN, start(2, z(1, 3))]),
+      joins("uncommitted", z(1, 3)),
+    ],
+    [
+      "in doubt if the quorum that went on without its txns needed an emptied member",
+      MEMBER,
+      history([ORIGIN, start(2, z(1, 8), UNVERIFIED), start(3, z(2, 4))]),
+      joins("doubtful", z(1, 8)),
+    ],
+    [
+      "without doubt if only a later quorum did",
+      MEMBER,
+      history([ORIGIN, start(2, z(1, 8)), start(3, z(2, 4), UNVERIFIED)]),
+      joins("uncommitted", z(1, 8)),
+    ],
+    [
+      "by a snapshot if the zxids of its doubtful txns name others on the leader",
+      history([ORIGIN, start(2, z(1, 9), { atMs: 1500 })], { lastZxid: z(2, 1), committed: z(1, 9) }),
+      history([ORIGIN, start(2, z(1, 9))]),
+      joins("doubtful", z(1, 9), true),
+    ],
+    [
+      "with Apache's files of this ensemble",
+      migrated(z(1, 9), 1, 1200),
+      history([ORIGIN, start(2, z(1, 20))]),
+      joins("uncommitted", z(1, 9)),
+    ],
+    [
+      "with data older than the lineage",
+      MEMBER,
+      { ...history([ORIGIN]), lineage: unknownLineage(7), currentEpoch: 7 },
+      joins("unknown", ZXID_ZERO),
+    ],
+    [
+      "with the standalone data from which the ensemble has grown",
+      migrated(z(0, 40), 0),
+      history([start(1, z(0, 40))]),
+      joins("uncommitted", z(0, 40)),
+    ],
+  ])("%s", (_, own, leader, verdict) => {
+    expect(judge(own, leader)).toMatchObject({ kind: "join", ...verdict });
   });
 });
 
-it("data of another origin belongs to another ensemble only if the member has joined this one before", () => {
-  expect(isFromOtherEnsemble(MEMBER, offer([OTHER_ORIGIN]))).toBe(true);
-  expect(isFromOtherEnsemble(MEMBER, offer([OTHER_ORIGIN], [2, 3]))).toBe(false);
+describe("a member rejects a leader", () => {
+  const lacking = history([ORIGIN, start(2, z(1, 4)), start(3, z(2, 7))]);
+  const restarted = history([OTHER_ORIGIN]);
+  it.each<[string, History, History, object]>([
+    ["that lacks a committed txn, however many epochs ago", MEMBER, lacking, HALTS],
+    ["the same with the files of an earlier release", { ...MEMBER, provenance: "unknown" }, lacking, HALTS],
+    ["that has started from nothing without it", MEMBER, history([OTHER_ORIGIN], {}, [2, 3]), HALTS],
+    [
+      "of an ensemble that it has been part of with other data",
+      MEMBER,
+      restarted,
+      staysOut("other-ensemble"),
+    ],
+    [
+      "if its files were written by a server of another ensemble",
+      { ...MEMBER, provenance: "non-member" },
+      history([OTHER_ORIGIN], {}, [2, 3]),
+      staysOut("other-ensemble"),
+    ],
+    [
+      "the same if the lineage does not reach back to the origin",
+      { ...MEMBER, provenance: "non-member" },
+      history([start(4, z(3, 7))]),
+      staysOut("other-ensemble"),
+    ],
+    [
+      "if its files are of a clone",
+      { ...MEMBER, provenance: "non-member" },
+      lacking,
+      staysOut("ahead-of-ensemble"),
+    ],
+    ["if Apache's files are of a later epoch", migrated(z(3, 9), 3), restarted, staysOut("other-ensemble")],
+    [
+      "if Apache's files are older than the ensemble",
+      migrated(z(1, 9), 1, 900),
+      restarted,
+      staysOut("other-ensemble"),
+    ],
+    [
+      "if Apache's files have an epoch that the ensemble has skipped",
+      migrated(z(3, 9), 3),
+      history([OTHER_ORIGIN, start(4, z(1, 2))]),
+      staysOut("other-ensemble"),
+    ],
+    ["with a standalone server's data", migrated(z(0, 5), 0), restarted, staysOut("standalone-data")],
+    [
+      "that would have to raise its epoch above txns that it lacks",
+      history([ORIGIN, start(3, z(1, 9))], { lastZxid: z(3, 2), committed: z(1, 9) }),
+      history([ORIGIN, start(2, z(1, 9))]),
+      staysOut("ahead-of-ensemble"),
+    ],
+  ])("%s", (_, own, leader, verdict) => {
+    expect(judge(own, leader)).toMatchObject({ kind: "reject", ...verdict });
+  });
 });
 
-it("the lineage of a peer that has missed later epochs proves nothing, unless it has another origin", () => {
-  const later = { ...MEMBER, currentEpoch: 3 };
-  expect(isOutdated(offer([ORIGIN, start(2, z(1, 4))]), later)).toBe(true);
-  expect(isOutdated(offer([OTHER_ORIGIN]), later)).toBe(false);
+describe("in an election", () => {
+  const writing = history([ORIGIN, start(2, z(1, 9))]);
+  const idle = history([ORIGIN, start(3, z(1, 9))], { lastZxid: z(1, 9), committed: z(1, 9) });
+  const empty = history([OTHER_ORIGIN], { lastZxid: ZXID_ZERO, committed: ZXID_ZERO });
+  it.each<[string, History, History, string, string]>([
+    ["a member lags", MEMBER, writing, "compatible", "compatible"],
+    [
+      "a member has missed the commit of txns that it skipped",
+      idle,
+      { ...history([ORIGIN, start(4, z(1, 12))]) },
+      "compatible",
+      "compatible",
+    ],
+    ["a prefix has a higher epoch", idle, writing, "behind", "compatible"],
+    [
+      "an ensemble without txns meets Apache's files",
+      empty,
+      migrated(z(1, 9), 1, 900),
+      "behind",
+      "compatible",
+    ],
+    [
+      "both have committed txns of their own",
+      history([ORIGIN, start(3, z(1, 9))]),
+      writing,
+      "diverged",
+      "diverged",
+    ],
+    ["the origins differ", MEMBER, history([OTHER_ORIGIN]), "foreign", "foreign"],
+  ])("%s", (_, a, b, ofA, ofB) => {
+    expect([relationOf(a, b), relationOf(b, a)]).toEqual([ofA, ofB]);
+  });
+
+  it("a member avoids the servers with a rejected history, unless they have written nothing and it would win", () => {
+    const own = migrated(z(3, 9), 3);
+    const rejection = judge(own, history([OTHER_ORIGIN])) as Rejection;
+    const others = [history([OTHER_ORIGIN]), empty, migrated(z(3, 9), 3)];
+    expect(others.map((other) => isRejected(rejection, own, other, false))).toEqual([true, false, false]);
+  });
 });
 
 it("a stored epoch that the log contradicts is dropped at startup", () => {
@@ -79,12 +221,23 @@ it("a stored epoch that the log contradicts is dropped at startup", () => {
   expect(new LineageTracker({ lineage, committed: ZXID_ZERO }, z(1, 6)).lineage.epochs).toEqual([ORIGIN]);
 });
 
-it("a lineage survives encoding, and every shorter prefix is rejected", () => {
-  const lineage = { epochs: [ORIGIN, start(7, z(1, 4), { id: 2 ** 49 + 1 })], joined: [1, 255] };
+it("a lineage survives encoding, and the only valid prefix is the format of earlier releases", () => {
+  const earlier = { epochs: [ORIGIN, { ...start(7, z(1, 4)), id: 2 ** 49 + 1 }], joined: [1, 255] };
+  const lineage = { ...earlier, inherited: { zxid: z(1, 2), wallMs: 5 } };
   const writer = new JuteWriter(8);
   writeLineage(writer, lineage);
   const bytes = writer.bytes();
   expect(readLineage(new JuteReader(bytes))).toEqual(lineage);
-  for (let length = 0; length < bytes.length; length++)
-    expect(() => readLineage(new JuteReader(bytes.subarray(0, length)))).toThrow(JuteError);
+  for (let length = 0; length < bytes.length; length++) {
+    const read = () => readLineage(new JuteReader(bytes.subarray(0, length)));
+    if (length === bytes.length - 16) expect(read()).toEqual(earlier);
+    else expect(read).toThrow(JuteError);
+  }
+});
+
+it("a history survives encoding", () => {
+  const writer = new JuteWriter(8);
+  writeHistory(writer, MEMBER);
+  const reader = new JuteReader(writer.bytes());
+  expect(readHistory(reader, MEMBER.sid, readLineage(reader))).toEqual(MEMBER);
 });

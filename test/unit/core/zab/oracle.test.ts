@@ -190,7 +190,7 @@ describe("an oracle that grants the wrong server", () => {
     startServing(cluster, behind);
   });
 
-  test("causes two leaders in a partition, and the one that keeps its grant keeps its data", () => {
+  test("causes two leaders in a partition, and the one with the higher epoch keeps its data", () => {
     const cluster = pair();
     grant(cluster, 1, 2);
     cluster.cut(1, 2);
@@ -203,7 +203,7 @@ describe("an oracle that grants the wrong server", () => {
     cluster.kill(2);
     cluster.start(2);
     untilServing(cluster, 1, 2);
-    expect(["/of-1", "/of-2"].map((path) => hasNode(cluster, 1, path))).toEqual([false, true]);
+    expect(["/of-1", "/of-2"].map((path) => hasNode(cluster, 1, path))).toEqual([true, false]);
     expectAgreement(cluster);
   });
 

@@ -1,0 +1,102 @@
+// The facts that follow from two histories. `verdict.ts` draws the conclusions.
+import { counterOf, epochOf, makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
+import {
+  type EpochStart,
+  electedAtMs,
+  type History,
+  hasEpoch,
+  type Lineage,
+  lastCommitted,
+  skips,
+} from "./lineage.ts";
+
+/** As `lastZxid`, it says that a history may continue beyond what is known of it. */
+export const OPEN_END = Number.MAX_SAFE_INTEGER as Zxid;
+
+/** Whether both lineages have an epoch of the same election, which proves a common past. */
+export function areRelated(a: Lineage, b: Lineage): boolean {
+  return a.epochs.some((start) => start.id !== 0 && hasEpoch(b, start));
+}
+
+/** The epoch in which servers without any data created the ensemble, if the lineage reaches back to it. */
+export function originOf({ epochs: [first] }: Lineage): EpochStart | undefined {
+  return first?.base === ZXID_ZERO && first.isUnverified ? first : undefined;
+}
+
+/** Whether the two histories have txns, and cannot have a common past. */
+export function haveOtherOrigins(a: History, b: History): boolean {
+  if (a.lastZxid <= ZXID_ZERO || b.lastZxid <= ZXID_ZERO || areRelated(a.lineage, b.lineage)) return false;
+  if (originOf(a.lineage) && originOf(b.lineage)) return true;
+  if (predates(a.lineage, b.lineage) || predates(b.lineage, a.lineage)) return true;
+  // A long absence or an Apache leader also leaves no common epoch, but then both were written by members.
+  const haveIds = [a, b].every(({ lineage }) => lineage.epochs.some(({ id }) => id !== 0));
+  return haveIds && (a.provenance === "non-member" || b.provenance === "non-member");
+}
+
+/** Whether `a` had txns before `b` began without any. */
+function predates(a: Lineage, b: Lineage): boolean {
+  const origin = originOf(b);
+  if (origin === undefined) return false;
+  if (a.inherited !== undefined) {
+    // Within an epoch, both times are from one clock.
+    const isListed = b.epochs.some(({ epoch }) => epoch === epochOf(a.inherited!.zxid));
+    if (isListed && !reuses(b, { ...a, epochs: [] }, epochOf(a.inherited.zxid))) return false;
+    return a.inherited.wallMs < electedAtMs(origin);
+  }
+  const first = a.epochs.find(({ id, base }) => id !== 0 && base > ZXID_ZERO);
+  return first !== undefined && electedAtMs(first) < electedAtMs(origin);
+}
+
+/** Whether `other` used the number of an epoch of `own` for another election. Its zxids then name other txns. */
+export function reuses(other: Lineage, own: Lineage, epoch: number): boolean {
+  const [theirs, ours] = [other, own].map(({ epochs }) => epochs.find((start) => start.epoch === epoch));
+  if (theirs === undefined || theirs.id === 0) return false;
+  if (ours !== undefined) return ours.id !== 0 && ours.id !== theirs.id;
+  // One leader has taken both times, and it cannot have written a txn before it was elected.
+  const { inherited } = own;
+  return (
+    inherited !== undefined && epochOf(inherited.zxid) === epoch && inherited.wallMs < electedAtMs(theirs)
+  );
+}
+
+/** Whether the lineage reaches back far enough to show if its history has this txn. */
+export function covers({ epochs: [first] }: Lineage, zxid: Zxid): boolean {
+  if (first === undefined) return false;
+  return epochOf(zxid) >= (first.base === ZXID_NONE ? first.epoch : epochOf(first.base));
+}
+
+/** The last txn of `own` at or below `zxid`. A zxid with counter 0 is no txn, but the start of an epoch. */
+export function txnAtOrBelow({ epochs }: Lineage, zxid: Zxid): Zxid {
+  const start = epochs.find(
+    (each) => skips(each, zxid) || (each.base !== ZXID_NONE && zxid === makeZxid(each.epoch, 0)),
+  );
+  return start === undefined || start.base >= zxid ? zxid : txnAtOrBelow({ epochs, joined: [] }, start.base);
+}
+
+/** The last txn of `own` that `other` is not known to lack. It lacks all later ones. */
+export function lastShared(own: History, other: History): Zxid {
+  let shared = txnAtOrBelow(own.lineage, own.lastZxid);
+  for (;;) {
+    const limit = limitFor(shared, own.lineage, other);
+    if (limit >= shared) return shared;
+    shared = txnAtOrBelow(own.lineage, limit);
+  }
+}
+
+function limitFor(zxid: Zxid, own: Lineage, other: History): Zxid {
+  if (zxid <= ZXID_ZERO || counterOf(zxid) === 0) return zxid;
+  if (reuses(other.lineage, own, epochOf(zxid)))
+    return own.epochs.find(({ epoch }) => epoch === epochOf(zxid))?.base ?? ZXID_ZERO;
+  if (zxid > other.lastZxid) return other.lastZxid;
+  return other.lineage.epochs.find((start) => skips(start, zxid))?.base ?? zxid;
+}
+
+/** Whether `own` has a committed txn that `other` lacks. */
+export function hasCommittedBeyond(own: History, other: History): boolean {
+  return txnAtOrBelow(own.lineage, lastCommitted(own)) > lastShared(own, other);
+}
+
+/** Whether the history of `other` has gone on without a committed txn of `own`, so that it does not merely lag. */
+export function provesLossIn(own: History, other: History): boolean {
+  return hasCommittedBeyond(own, { ...other, lastZxid: OPEN_END });
+}
