@@ -3,6 +3,7 @@ import { KNOWN_BUGS, type KnownBug } from "./bugs/planted-bugs.ts";
 import { updateSeeds } from "./bugs/update-seeds.ts";
 import { runMatrix } from "./damage/matrix-command.ts";
 import { runJoiningSeeds } from "./joining/join-command.ts";
+import { runOperatorSeeds } from "./operator/operator-run.ts";
 import { runRecoveryMatrix } from "./recovery/recovery-command.ts";
 import type { EnsembleRun } from "./run/ensemble-run.ts";
 import {
@@ -116,6 +117,10 @@ async function main(): Promise<number> {
   if (values.selfJoin) {
     if (values.seed === undefined) return await runJoiningSeeds(number("from"), number("seeds"));
     return await runJoiningSeeds(number("seed"), 1, values.quiet ? undefined : console.log);
+  }
+  if (values.operator) {
+    if (values.seed === undefined) return await runOperatorSeeds(number("from"), number("seeds"));
+    return await runOperatorSeeds(number("seed"), 1, values.quiet ? undefined : console.log);
   }
   if (values.matrix) return await runMatrix(matrixOptions(), matrixCase());
   if (values.bug === "all") return await detectAll();

@@ -17,6 +17,11 @@ const RESTART_MS = 100;
 
 export interface ScriptedClusterOptions {
   readonly seed: number;
+  /** The default is three voters and no observer. */
+  readonly voters?: number;
+  readonly observers?: number;
+  /** What the wall clock shows at the start. */
+  readonly wallMs?: number;
   readonly bug?: PlantedBug | undefined;
   /** Replaces the usual checkers. */
   readonly checkers?: readonly Checker[];
@@ -26,16 +31,16 @@ export interface ScriptedClusterOptions {
   readonly write?: TraceWriter | undefined;
 }
 
-/** Three voters with all checkers and no nemesis: a script controls the faults. */
+/** An ensemble with all checkers and no nemesis: a script controls the faults. */
 export class ScriptedCluster {
-  readonly clock = new VirtualClock();
+  readonly clock: VirtualClock;
   readonly world: World;
   readonly network: VirtualNetwork;
   /** The servers are initially stopped. */
   readonly members: readonly VirtualMember[];
   #clients = 0;
 
-  /** Runs a script on a new three-server cluster. */
+  /** Runs a script on a new cluster. */
   static async run<T>(
     options: ScriptedClusterOptions,
     script: (cluster: ScriptedCluster) => Promise<T>,
@@ -62,10 +67,20 @@ export class ScriptedCluster {
     write,
     checkers = allCheckers(),
     restartsMembers = true,
+    voters = 3,
+    observers: observerCount = 0,
+    wallMs,
   }: ScriptedClusterOptions) {
+    this.clock = new VirtualClock(wallMs === undefined ? {} : { wallMs });
     const { clock } = this;
+    const observers = Array.from({ length: observerCount }, (_, at) => voters + at + 1);
     const nowMs = (): number => clock.now().elapsedMs;
-    const shape = { ...shapeOf(seed, 3, "plain"), observers: [], operator: "none", snapCount: 1000 } as const;
+    const shape = {
+      ...shapeOf(seed, voters, "plain"),
+      observers,
+      operator: "none",
+      snapCount: 1000,
+    } as const;
     const membership = membershipTextOf(shape);
     this.world = new World({ membership, checkers, trace: new Trace(nowMs, write), nowMs });
     this.network = new VirtualNetwork({ clock, rng: createPrng(seed), tap: this.world });
@@ -73,7 +88,7 @@ export class ScriptedCluster {
       if (restartsMembers) clock.after(RESTART_MS, () => member.start());
     };
     const machine = { seed, clock, network: this.network, world: this.world, ended, mayBeNonMember: false };
-    this.members = shape.voters.map(
+    this.members = [...shape.voters, ...observers].map(
       (sid) => new VirtualMember({ sid, config: zooCfgOf(sid, membership, shape), ...machine }),
     );
   }

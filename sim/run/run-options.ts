@@ -58,6 +58,7 @@ interface SimOptions {
   readonly only?: string;
   readonly every: string;
   readonly selfJoin?: true;
+  readonly operator?: true;
   readonly quiet?: true;
 }
 
@@ -108,6 +109,7 @@ export const values: SimOptions = new Command("npm run sim --")
     "--self-join",
     "servers with member.seeds create an ensemble, grow, shrink and lose disks; with --seed or --seeds",
   )
+  .option("--operator", "an operator mixes up, empties and restores directories; with --seed or --seeds")
   .option("--quiet", "--seed without its trace")
   .parse()
   .opts<SimOptions>();

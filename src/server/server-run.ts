@@ -4,6 +4,7 @@ import { DiskError, type Network } from "../base/ports.ts";
 import type { Config } from "../config/config.ts";
 import type { OversizeMetrics } from "../metrics/prometheus/oversize-metrics.ts";
 import { zxidText } from "../protocol/zxid.ts";
+import { recordStandaloneStart } from "../storage/directory/safety-record.ts";
 import { diskAdvice } from "../storage/disk-advice.ts";
 import type { ClientListener, ClientListenerOptions } from "../transport/client-listener.ts";
 import type { TlsAcceptor } from "../transport/tls/tls-acceptor.ts";
@@ -77,7 +78,10 @@ export class ServerRun implements RunningServer {
     const storage = await openStorage(config, system, metrics.storage);
     try {
       const isMember = config.ensemble.isDistributed;
-      if (!isMember) rejectUnconfirmedEmpty(storage);
+      if (!isMember) {
+        rejectUnconfirmedEmpty(storage);
+        await recordStandaloneStart(system.disk, storage.directory.snapDir, storage.recovered.lastZxid);
+      }
       const connect = isMember ? await system.prepareMember!(config, system, storage) : connectStandalone;
       const configText = await readConfigText(config, system);
       const ephemeralCount = storage.database.tree.ephemeralCount;

@@ -1,5 +1,6 @@
 import { type Members, memberOf, type ServerSpec, sameQuorumAddresses } from "../quorum/membership.ts";
 import { formatServerLine } from "../quorum/server-line.ts";
+import type { SafetyStatus } from "../zab/lineage/safety-status.ts";
 import { enter, type MemberEdit, promotionOf } from "./member-change.ts";
 import type { MemberProbe } from "./member-status.ts";
 
@@ -65,6 +66,17 @@ export function admissionStep(own: ServerSpec, members: Members): JoinStep {
       `server ${own.id} is a member at ${formatServerLine(listed)}, which is not member.address. Correct member.id ` +
       "or member.address, or move the id here with `menagerie member replace`",
   };
+}
+
+/**
+ * Whether stored members list this server's id at another address. The directory is then a copy, with which this server
+ * would take the original's place in the original's ensemble.
+ */
+export function copiedIdentity(own: ServerSpec, stored: Members): SafetyStatus | undefined {
+  const listed = memberOf(stored, own.id);
+  if (listed === undefined || sameQuorumAddresses(listed, own)) return undefined;
+  const detail = `the data directory belongs to server ${own.id} at ${formatServerLine(listed)}, which is not member.address`;
+  return { state: "staying-out", reason: "other-identity", server: own.id, detail };
 }
 
 /** What a running server knows about itself. */

@@ -136,9 +136,22 @@ export class PeerContext {
 
   /** What this member holds, for the comparison with another server's history. */
   get history(): History {
-    const { lineage = NO_LINEAGE, committed = ZXID_ZERO, provenance = "unknown" } = this.lineage ?? {};
+    const {
+      lineage = NO_LINEAGE,
+      committed = ZXID_ZERO,
+      provenance = "unknown",
+      standaloneAfter,
+    } = this.lineage ?? {};
     const lastZxid = this.extent?.lastZxid ?? this.lastZxid;
-    return { sid: this.sid, lineage, currentEpoch: this.votingEpoch, lastZxid, committed, provenance };
+    return {
+      sid: this.sid,
+      lineage,
+      currentEpoch: this.votingEpoch,
+      lastZxid,
+      committed,
+      provenance,
+      standaloneAfter,
+    };
   }
 
   /** Everything up to here is on disk. */

@@ -2,6 +2,7 @@ import { invariant } from "../../base/invariant.ts";
 import type { Config } from "../../config/config.ts";
 import { EpochFiles } from "../../storage/directory/epoch-files.ts";
 import { openEpochs } from "../../storage/directory/epoch-rules.ts";
+import { standaloneAfter } from "../../storage/directory/safety-record.ts";
 import type { AssembledServer } from "../assembled-server.ts";
 import type { OpenStorage } from "../disk/open-storage.ts";
 import { modulesOf } from "../lazy-modules.ts";
@@ -35,7 +36,10 @@ export async function prepareMember(
     sid: config.files.serverId,
     members: membership,
   });
-  const lineage = await safetyFiles.read(epochs);
+  const lineage = {
+    ...(await safetyFiles.read(epochs)),
+    standaloneAfter: await standaloneAfter(disk, directory.snapDir, recovered.lastZxid),
+  };
   const memberships = new MembershipKeeper(config, disk, log);
   if (config.ensemble.dynamicConfigFile === null) await memberships.backUp();
   else await memberships.settle();

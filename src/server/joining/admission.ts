@@ -1,12 +1,18 @@
 import type { Client } from "../../client/client.ts";
 import type { Config } from "../../config/config.ts";
-import { admissionStep, bootstrapBlocker, showsEnsemble } from "../../core/members/join-rules.ts";
+import {
+  admissionStep,
+  bootstrapBlocker,
+  copiedIdentity,
+  showsEnsemble,
+} from "../../core/members/join-rules.ts";
 import {
   isServingMember,
   type MemberProbe,
   parseProbe,
   UNREACHABLE,
 } from "../../core/members/member-status.ts";
+import type { SafetyStatus } from "../../core/zab/lineage/safety-status.ts";
 import { epochOf, ZXID_ZERO } from "../../protocol/zxid.ts";
 import { openDataDirectory } from "../../storage/directory/data-directory.ts";
 import { directoryOptionsOf } from "../disk/open-storage.ts";
@@ -40,11 +46,13 @@ export async function awaitAdmission(config: Config, ports: AdmissionPorts): Pro
     const files = new JoinFiles(config, ports.disk, directory);
     const contents = await files.contents();
     await files.writeId();
-    const { membersFrom } = config.joining!;
-    if (contents !== "data" || membersFrom === "none")
-      return await new Admission(config, ports, files, contents).run();
-    if (membersFrom === "members.cfg") return config;
+    const { membersFrom, own } = config.joining!;
     const { membership, lastSeenMembership } = config.ensemble;
+    const copy =
+      contents === "data" && membersFrom === "members.cfg" ? copiedIdentity(own, membership!) : undefined;
+    if (contents !== "data" || membersFrom === "none" || copy !== undefined)
+      return await new Admission(config, ports, files, contents, copy).run();
+    if (membersFrom === "members.cfg") return config;
     return await files.storeMembers({ committed: membership!, lastSeen: lastSeenMembership });
   } finally {
     await directory.release();
@@ -56,9 +64,18 @@ class Admission {
   readonly #ports: AdmissionPorts;
   readonly #files: JoinFiles;
   readonly #hasData: boolean;
+  /** Set if the data is another server's. Only an operator may then list this one. */
+  readonly #copy: SafetyStatus | undefined;
   #isNew: boolean;
 
-  constructor(config: Config, ports: AdmissionPorts, files: JoinFiles, contents: DiskContents) {
+  constructor(
+    config: Config,
+    ports: AdmissionPorts,
+    files: JoinFiles,
+    contents: DiskContents,
+    copy?: SafetyStatus,
+  ) {
+    this.#copy = copy;
     this.#context = new JoinContext(config, ports, ports.signal);
     this.#ports = ports;
     this.#files = files;
@@ -68,7 +85,7 @@ class Admission {
 
   async run(): Promise<Config> {
     const context = this.#context;
-    const waitingPorts = new WaitingPorts(context.config, this.#ports, () => this.#isNew);
+    const waitingPorts = new WaitingPorts(context.config, this.#ports, () => this.#isNew, this.#copy);
     try {
       await waitingPorts.open();
       this.#ports.waiting?.();
@@ -84,10 +101,16 @@ class Admission {
   }
 
   async #try(): Promise<Config | undefined> {
+    if (this.#copy !== undefined) {
+      this.#context.explain(
+        `it stays out because ${this.#copy.detail}. Correct member.address, start with an empty dataDir, move the id ` +
+          "here with `menagerie member replace`, or make the copy a new ensemble with `menagerie recover --force-new-cluster`",
+      );
+    }
     const seeds = await this.#probeSeeds();
     if ([...seeds.values()].some(showsEnsemble)) this.#isNew = false;
     const serving = [...seeds].filter(([, probe]) => isServingMember(probe)).map(([seed]) => seed);
-    if (serving.length === 0) return await this.#tryToFound(seeds);
+    if (serving.length === 0) return this.#copy === undefined ? await this.#tryToFound(seeds) : undefined;
     const current = await this.#context.attempt(serving, (client) => this.#register(client));
     if (current === undefined) return undefined;
     if (!this.#hasData) await this.#files.awaitLeader(epochOf(current.zxid));
@@ -115,6 +138,7 @@ class Admission {
     const step = admissionStep(this.#context.joining.own, current.membership);
     if (step.kind === "wait") return void this.#context.explain(step.reason);
     if (step.kind !== "edit") return current;
+    if (this.#copy !== undefined) return undefined;
     const membership = await submitEdit(client, current.membership, step.edit);
     this.#ports.log.info({}, `this server is ${step.summary}`);
     return { ...current, membership };

@@ -2,9 +2,11 @@ import { Buffer } from "node:buffer";
 import { rejectionOf, whitelistOf } from "../../admin/four-letter-words/whitelist.ts";
 import { fourLetterWordOf } from "../../admin/four-letter-words/word-table.ts";
 import { NOT_SERVING } from "../../admin/not-serving.ts";
+import { safetyLines } from "../../admin/safety-report.ts";
 import type { Log, Timer } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import { joiningLine } from "../../core/members/member-status.ts";
+import type { SafetyStatus } from "../../core/zab/lineage/safety-status.ts";
 import type { ClientConnection, ClientHandler } from "../../transport/client-connection.ts";
 import { HandshakeCounts } from "../../transport/client-handshakes.ts";
 import type { ClientListener, ClientListenerOptions } from "../../transport/client-listener.ts";
@@ -26,12 +28,14 @@ export class WaitingPorts implements ClientHandler {
   readonly #config: Config;
   readonly #options: WaitingPortsOptions;
   readonly #isNew: () => boolean;
+  readonly #safety: SafetyStatus | undefined;
   readonly #listeners: ClientListener[] = [];
   /** Each with the function that cancels its time limit. */
   readonly #connections = new Map<ClientConnection, () => void>();
   #lastId = 0;
 
-  constructor(config: Config, options: WaitingPortsOptions, isNew: () => boolean) {
+  constructor(config: Config, options: WaitingPortsOptions, isNew: () => boolean, safety?: SafetyStatus) {
+    this.#safety = safety;
     this.#config = config;
     this.#options = options;
     this.#isNew = isNew;
@@ -75,7 +79,7 @@ export class WaitingPorts implements ClientHandler {
   #answer(word: string): string {
     if (!whitelistOf(this.#config.admin.fourLetterWords, false).has(word)) return rejectionOf(word);
     if (word === "ruok") return "imok";
-    return `${NOT_SERVING}\n${word === "srvr" ? joiningLine(this.#isNew()) : ""}`;
+    return `${NOT_SERVING}\n${word === "srvr" ? joiningLine(this.#isNew()) + safetyLines(this.#safety).join("") : ""}`;
   }
 
   async #listen(

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import dns from "node:dns";
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { isIP } from "node:net";
 import { dirname, join } from "node:path";
@@ -107,6 +107,27 @@ it("keeps a server without a credential out until an operator adds and promotes 
 
   // A second machine cannot take an id that is in use.
   await start("twin", entries(2, await ports())).logs("which is not member.address");
+}, 120_000);
+
+it("keeps a copy of a member's directory with its own member.address out of the original's ensemble", async () => {
+  const { start, file } = createFixture();
+  const [home, away] = [await ports(), await ports()];
+  const entries = (port: number) => ({
+    ...SUPER,
+    dataDir: dirname(file(`data${port}/empty`, "")),
+    "member.seeds": `127.0.0.1:${port}`,
+    "member.bootstrapUntil": "2999-01-01T00:00:00Z",
+    "member.id": "1",
+    "member.address": line(port),
+    "member.authFile": file("login", LOGIN),
+  });
+  const original = start("original", entries(home));
+  await original.logs("has joined");
+  await (await original.server).close();
+  cpSync(entries(home).dataDir, entries(away).dataDir, { recursive: true });
+  await start("copy", entries(away)).logs("stays out because the data directory belongs to server 1");
+  // The copy has left the original's ports free.
+  await start("original", entries(home)).logs("has joined");
 }, 120_000);
 
 it("keeps a member that has lost only its dataLogDir from electing one that lacks a write", async () => {

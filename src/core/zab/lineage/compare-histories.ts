@@ -75,7 +75,7 @@ export function txnAtOrBelow({ epochs }: Lineage, zxid: Zxid): Zxid {
 
 /** The last txn of `own` that `other` is not known to lack. It lacks all later ones. */
 export function lastShared(own: History, other: History): Zxid {
-  let shared = txnAtOrBelow(own.lineage, own.lastZxid);
+  let shared = txnAtOrBelow(own.lineage, Math.min(own.lastZxid, own.standaloneAfter ?? OPEN_END) as Zxid);
   for (;;) {
     const limit = limitFor(shared, own.lineage, other);
     if (limit >= shared) return shared;
@@ -87,7 +87,8 @@ function limitFor(zxid: Zxid, own: Lineage, other: History): Zxid {
   if (zxid <= ZXID_ZERO || counterOf(zxid) === 0) return zxid;
   if (reuses(other.lineage, own, epochOf(zxid)))
     return own.epochs.find(({ epoch }) => epoch === epochOf(zxid))?.base ?? ZXID_ZERO;
-  if (zxid > other.lastZxid) return other.lastZxid;
+  const end = other.standaloneAfter ?? other.lastZxid;
+  if (zxid > end && (other.lastZxid !== OPEN_END || epochOf(zxid) === epochOf(end))) return end;
   return other.lineage.epochs.find((start) => skips(start, zxid))?.base ?? zxid;
 }
 

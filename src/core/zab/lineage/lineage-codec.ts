@@ -42,13 +42,16 @@ export function writeHistory(writer: JuteWriter, history: History): void {
   writer.writeLong(history.lastZxid);
   writer.writeLong(history.committed);
   writer.writeInt(PROVENANCES.indexOf(history.provenance));
+  writer.writeLong(history.standaloneAfter ?? ZXID_NONE);
 }
 
 /** Reads what follows the lineage. @throws JuteError if it is incomplete */
 export function readHistory(reader: JuteReader, sid: number, lineage: Lineage): History {
   const [currentEpoch, lastZxid, committed] = [reader.readInt(), reader.readZxid(), reader.readZxid()];
   const provenance = PROVENANCES[reader.readInt()] ?? "unknown";
-  return { sid, lineage, currentEpoch, lastZxid, committed, provenance };
+  const after = reader.readZxid();
+  const standaloneAfter = after === ZXID_NONE ? undefined : after;
+  return { sid, lineage, currentEpoch, lastZxid, committed, provenance, standaloneAfter };
 }
 
 function readList<T>(reader: JuteReader, lengthMax: number, read: () => T): T[] {

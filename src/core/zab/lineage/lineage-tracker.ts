@@ -19,6 +19,7 @@ export interface StoredLineage {
   /** A txn that is known to be committed, or 0. */
   readonly committed: Zxid;
   readonly provenance?: Provenance;
+  readonly standaloneAfter?: Zxid | undefined;
 }
 
 /** Keeps a member's lineage, its last committed txn and its standing in the ensemble up to date, across its roles. */
@@ -29,6 +30,7 @@ export class LineageTracker {
   #committed: Zxid;
   #hasChanged = false;
   provenance: Provenance;
+  standaloneAfter: Zxid | undefined;
   /** Set from the rejection of a history until this member serves again. */
   rejection: Rejection | undefined;
   /** Set while the ensemble is halted. */
@@ -43,6 +45,7 @@ export class LineageTracker {
     this.#lineage = epochs.length > 0 ? { ...stored.lineage, epochs } : { ...NO_LINEAGE, inherited: lastTxn };
     this.#committed = stored.committed;
     this.provenance = stored.provenance ?? "unknown";
+    this.standaloneAfter = stored.standaloneAfter;
   }
 
   get lineage(): Lineage {
@@ -109,6 +112,7 @@ export class LineageTracker {
     this.#lineage = this.latest;
     this.#next = undefined;
     this.provenance = "member";
+    this.standaloneAfter = undefined;
     return this.#lineage;
   }
 

@@ -39,6 +39,8 @@ export interface History {
   /** A txn that is known to be committed. Later ones may be committed too. */
   readonly committed: Zxid;
   readonly provenance: Provenance;
+  /** The txns after this one were written by a standalone server, under zxids that the ensemble may have used too. */
+  readonly standaloneAfter?: Zxid | undefined;
 }
 
 export const NO_LINEAGE: Lineage = Object.freeze({ epochs: [], joined: [] });

@@ -4,9 +4,11 @@ export type SafetyReason =
   | "committed-txns-missing"
   /** The data has another origin than the ensemble's. */
   | "other-ensemble"
+  /** The data directory is a copy of that of a server at another address. */
+  | "other-identity"
   /** The data was written by a standalone server. */
   | "standalone-data"
-  /** The data has committed txns that the ensemble lacks, but this server is no voter and cannot halt it. */
+  /** The data has txns that the ensemble lacks, but they are no proof from a voter that would halt it. */
   | "ahead-of-ensemble";
 
 /** The state of a member that refuses to serve in order to protect data. */

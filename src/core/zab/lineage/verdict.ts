@@ -27,7 +27,7 @@ export interface Join {
 /** The member keeps its files and stays out. */
 export interface Rejection {
   readonly kind: "reject";
-  readonly reason: Exclude<SafetyReason, "committed-txns-missing">;
+  readonly reason: Exclude<SafetyReason, "committed-txns-missing" | "other-identity">;
   readonly detail: string;
   /** It has proof of a loss, so it asks the servers with the rejected history to halt. They heed only a voter. */
   readonly objects: boolean;
@@ -54,8 +54,9 @@ export function judge(own: History, leader: History): Verdict {
     return own.currentEpoch > leader.currentEpoch && !isEmpty ? otherEnsemble(own, leader) : join("unknown");
   }
 
-  const successor = successorOf(last, own, leader);
-  if (successor === undefined && !isRelated) return otherEnsemble(own, leader);
+  const hasOwnZxids = own.standaloneAfter !== undefined;
+  const successor = hasOwnZxids ? undefined : successorOf(last, own, leader);
+  if (successor === undefined && !isRelated && !hasOwnZxids) return otherEnsemble(own, leader);
   const committed = txnAtOrBelow(own.lineage, lastCommitted(own));
   if (committed > shared) {
     const isProof = own.provenance === "member" || (own.provenance === "unknown" && isRelated);
@@ -140,7 +141,9 @@ export function relationOf(own: History, other: History): Relation {
   const areApart = hasCommittedBeyond(own, other) && hasCommittedBeyond(other, own);
   if (areApart && (lacksTxns || provesLossIn(own, other))) return areMembers ? "diverged" : "foreign";
   const isEmpty = !isRelated && own.lastZxid === ZXID_ZERO && originOf(own.lineage) !== undefined;
-  const isBehind = isEmpty ? other.lastZxid > ZXID_ZERO : lacksTxns && areMembers;
+  const isBehind = isEmpty
+    ? other.lastZxid > ZXID_ZERO
+    : lacksTxns && (areMembers || own.standaloneAfter !== undefined);
   return isBehind && own.currentEpoch >= other.currentEpoch && own.currentEpoch > 0 ? "behind" : "compatible";
 }
 

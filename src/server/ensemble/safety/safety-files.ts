@@ -12,12 +12,13 @@ import {
   COMMITTED,
   decodeSafetyRecord,
   encodeSafetyRecord,
+  STANDALONE,
 } from "../../../storage/directory/safety-record.ts";
 
 const LINEAGE = "safety.lineage";
 
 /**
- * The two files with which a member recognizes a leader that lacks acknowledged txns (decision 44). They hold no client
+ * The files with which a member recognizes a leader that lacks acknowledged txns (decision 44). They hold no client
  * data. A file that is missing, damaged or out of date is ignored, which leaves the member as protected as Apache's.
  */
 export class SafetyFiles {
@@ -26,6 +27,7 @@ export class SafetyFiles {
   readonly #log: Log;
   readonly #addresses: readonly string[];
   readonly #address: string | null;
+  #mayHaveStandalone = true;
   #committedFile: DiskFile | undefined;
 
   /**
@@ -54,12 +56,17 @@ export class SafetyFiles {
     return { lineage: isCurrent ? lineage : NO_LINEAGE, committed: committed ?? ZXID_ZERO, provenance };
   }
 
-  writeLineage(lineage: Lineage): Promise<void> {
+  /** Called when the data has become a leader's history. */
+  async writeLineage(lineage: Lineage): Promise<void> {
     const bytes = encodeSafetyRecord((writer) => {
       writeLineage(writer, lineage);
       writer.writeString(this.#address);
     });
-    return writeAtomically(this.#disk, this.#directory, LINEAGE, bytes);
+    const record = pathIn(this.#directory, STANDALONE);
+    if (this.#mayHaveStandalone && (await this.#disk.size(record)) !== undefined)
+      await this.#disk.remove(record);
+    this.#mayHaveStandalone = false;
+    await writeAtomically(this.#disk, this.#directory, LINEAGE, bytes);
   }
 
   /** Overwrites the record in place, which is atomic within one sector. It is durable after {@link syncCommitted}. */
