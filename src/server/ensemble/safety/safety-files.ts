@@ -49,11 +49,16 @@ export class SafetyFiles {
     const writer = reader?.remaining ? reader.readString() : null;
     const provenance =
       writer === null ? "unknown" : this.#addresses.includes(writer) ? "member" : "non-member";
-    const epoch = lineage.epochs.at(-1)?.epoch ?? 0;
-    // It is stored just before currentEpoch. Any other epoch means that Apache or an operator has changed the data.
-    const isCurrent = current > 0 && current <= epoch && epoch <= accepted;
+    // It is stored just before currentEpoch, so a later epoch there means that Apache has used the directory. Deleted
+    // epoch files are recreated with the epoch of the last txn, and the lineage holds up to that one.
+    const epochs = lineage.epochs.filter(({ epoch }) => epoch <= accepted);
+    const isCurrent = current > 0 && current <= (epochs.at(-1)?.epoch ?? 0);
     const committed = current > 0 ? (await this.#read(COMMITTED))?.readZxid() : undefined;
-    return { lineage: isCurrent ? lineage : NO_LINEAGE, committed: committed ?? ZXID_ZERO, provenance };
+    return {
+      lineage: isCurrent ? { ...lineage, epochs } : NO_LINEAGE,
+      committed: committed ?? ZXID_ZERO,
+      provenance,
+    };
   }
 
   /** Called when the data has become a leader's history. */
