@@ -1,5 +1,6 @@
 import { getHeapStatistics } from "node:v8";
 import { resourceLimits } from "node:worker_threads";
+import { nodeFlags } from "../../config/node-flags.ts";
 
 const MIB = 1024 * 1024;
 /** The largest young generation that V8 chooses by itself, in Node.js 24. */
@@ -7,8 +8,7 @@ const YOUNG_BYTES_MAX = 192 * MIB;
 
 /** The limit of V8's old generation in this thread. V8 ends the process when long-lived objects exceed it. */
 export function oldGenerationBytes(memoryBytes: number): number {
-  const flags = [process.env.NODE_OPTIONS ?? "", ...process.execArgv].join(" ");
-  const bytes = oldGenerationOf(getHeapStatistics().heap_size_limit, flags, memoryBytes);
+  const bytes = oldGenerationOf(getHeapStatistics().heap_size_limit, nodeFlags(), memoryBytes);
   return Math.min(bytes, (resourceLimits.maxOldGenerationSizeMb ?? Number.POSITIVE_INFINITY) * MIB);
 }
 
