@@ -4,7 +4,7 @@ import type { Stream, StreamRequest, StreamStep } from "./stream.ts";
 type Fails<T> = (candidate: T) => Promise<boolean>;
 
 /** Removes ever smaller ranges of items while the list still fails, then shrinks each remaining item. */
-async function shrinkList<T>(
+export async function shrinkList<T>(
   list: readonly T[],
   fails: Fails<readonly T[]>,
   shrinkItem: (item: T, fails: Fails<T>) => Promise<T>,

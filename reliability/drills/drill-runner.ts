@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, rmSync } from "node:fs";
+import { closeSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, openSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import createClassArchives from "../../test/interop/support/class-archives.ts";
 import { NO_EXTRA_CAS } from "../../test/support/environment.ts";
@@ -9,8 +9,8 @@ import { canIsolate, isolatingLauncher } from "../faults/namespaces.ts";
 import { loadJson, saveJson } from "../reports/files.ts";
 import type { Drill } from "./drill.ts";
 import { BASELINE, buildProduct, productOf } from "./products.ts";
-import { compareOutcomes } from "./results/compare.ts";
-import type { DrillOutcome } from "./results/outcome.ts";
+import { compareOutcomes, type DrillVerdict } from "./results/compare.ts";
+import { type DrillOutcome, FLAWLESS } from "./results/outcome.ts";
 import type { DrillComparison } from "./results/table.ts";
 import { runDrill } from "./run-drill.ts";
 import type { RunSettings } from "./site/site.ts";
@@ -32,6 +32,8 @@ export class DrillRunner {
   readonly #options: RunnerOptions;
   readonly #launcher: readonly string[];
   readonly #cache: string;
+  /** A copy of this program, because another command may rebuild the original during a long search. */
+  readonly #program = `${process.argv[1]}.${process.pid}.mjs`;
 
   private constructor(options: RunnerOptions) {
     this.#options = options;
@@ -39,7 +41,10 @@ export class DrillRunner {
       options.namespaces && canIsolate() ? isolatingLauncher() : ["setpriv", "--pdeathsig", "KILL"];
     mkdirSync(options.out, { recursive: true });
     this.#cache = resolve(mkdtempSync(join(options.out, "cache-")));
-    process.once("exit", () => rmSync(this.#cache, { recursive: true, force: true }));
+    copyFileSync(process.argv[1]!, this.#program);
+    process.once("exit", () => {
+      for (const path of [this.#cache, this.#program]) rmSync(path, { recursive: true, force: true });
+    });
     compileBadMachine(this.#cache);
   }
 
@@ -50,11 +55,15 @@ export class DrillRunner {
     return new DrillRunner(options);
   }
 
+  judge(ours: DrillOutcome, apache: DrillOutcome): DrillVerdict {
+    return compareOutcomes(ours, apache, this.#options.toleranceMs);
+  }
+
   /** Runs a drill on both products. If only times are worse, it is repeated once, because the machine affects them. */
   async compare(name: string, source: unknown, isRepeated = false): Promise<DrillComparison> {
     const ours = await this.run(name, source, "menagerie");
     const apache = await this.run(name, source, "apache");
-    const verdict = compareOutcomes(ours, apache, this.#options.toleranceMs);
+    const verdict = this.judge(ours, apache);
     const isOnlySlow =
       verdict.findings.length > 0 && verdict.findings.every(({ shortfall }) => shortfall === "time");
     return isOnlySlow && !isRepeated ? this.compare(name, source, true) : { name, ours, apache, ...verdict };
@@ -77,7 +86,7 @@ export class DrillRunner {
     saveJson(directory, "request", { source, settings });
     const timeline = join(directory, "timeline.log");
     const output = openSync(timeline, "a");
-    const [program, ...args] = [...this.#launcher, process.execPath, process.argv[1]!, RUN_FLAG, directory];
+    const [program, ...args] = [...this.#launcher, process.execPath, this.#program, RUN_FLAG, directory];
     const child = spawn(program!, args, {
       stdio: ["ignore", output, output],
       env: { ...process.env, ...NO_EXTRA_CAS },
@@ -101,19 +110,5 @@ export async function performRun<Source>(
 }
 
 function aborted(timeline: string): DrillOutcome {
-  const none = { scripted: 0, load: 0 };
-  return {
-    acknowledged: none,
-    unserved: none,
-    destroyed: none,
-    sessions: 0,
-    sessionsLost: 0,
-    longestOutageMs: 0,
-    intervention: "nothing",
-    hasHalted: false,
-    areOnlyForeignOut: false,
-    figures: {},
-    unmet: [],
-    error: `the run ended without a result; see ${timeline}`,
-  };
+  return { ...FLAWLESS, error: `the run ended without a result; see ${timeline}` };
 }

@@ -1,33 +1,7 @@
 import type { Operator } from "./operator.ts";
+import type { DrillSetup } from "./setup.ts";
 
-/** Keys of zoo.cfg. `undefined` removes a key. */
-export type ConfigEntries = Readonly<Record<string, string | number | boolean | undefined>>;
-
-/** The timing of conf/zoo_sample.cfg, for drills whose result depends on it. */
-export const SAMPLE_TIMING = { tickTime: 2000, initLimit: 10, syncLimit: 5 } as const;
-
-/** The servers with which a drill begins. Their ids are 1, 2, 3 …, observers last. The highest voter leads. */
-export interface DrillSetup {
-  /** Default 3. One voter without observers is a standalone server. */
-  readonly voters?: number;
-  readonly observers?: number;
-  /** Added to every zoo.cfg. The default timing is short. */
-  readonly config?: ConfigEntries;
-  /** Java system properties, which both products read. */
-  readonly properties?: Readonly<Record<string, string>>;
-  /** Enables reconfig, and lets anybody use it. */
-  readonly reconfig?: boolean;
-  /** The servers know each other as `zk1.test` and so on, instead of by address. */
-  readonly byName?: boolean;
-  /** The product that runs first, as in {@link Operator.use}. Default "subject". */
-  readonly product?: string;
-  /** Leaves the first start to the drill. */
-  readonly startsStopped?: boolean;
-  /** The sessions that stay open throughout. Default: one for each server, with a timeout of a minute. */
-  readonly sessions?: { readonly count?: number; readonly timeoutMs?: number };
-  /** The pause between two writes of the load on each server. Default 200. */
-  readonly writeIntervalMs?: number;
-}
+export { type ConfigEntries, type DrillSetup, SAMPLE_TIMING } from "./setup.ts";
 
 /** What an operator does, written once for both products. */
 export interface Drill extends DrillSetup {

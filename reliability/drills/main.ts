@@ -2,8 +2,12 @@
 import { inParallel } from "../../src/base/concurrency.ts";
 import { proofCommand, seconds, wholeNumber } from "../reports/command.ts";
 import { saveJson, saveText } from "../reports/files.ts";
+import type { Drill } from "./drill.ts";
 import { DrillRunner, performRun, RUN_FLAG } from "./drill-runner.ts";
+import { type DrillPlan, drillOf } from "./generator/plan.ts";
+import { searchSeeds } from "./generator/search.ts";
 import { namedDrills } from "./named-drills.ts";
+import { RELEASED_COMMITS } from "./products.ts";
 import { TOLERANCE_MS } from "./results/compare.ts";
 import { totalOf } from "./results/outcome.ts";
 import { comparisonText, verdictText } from "./results/table.ts";
@@ -16,6 +20,9 @@ async function main(): Promise<number> {
   const command = proofCommand("drills")
     .argument("[names...]", "drills, or files of reliability/drills/named without .ts; default: all")
     .option("--list", "print the names and summaries, and run nothing")
+    .option("--generate <n>", "run this many generated drills instead of the named ones", wholeNumber(1))
+    .option("--seed <n>", "the seed of the first generated drill", wholeNumber(0), 1)
+    .option("--no-shrink", "print a generated drill that fails as it is")
     .option("--subject <product>", "a commit, or the directory of a built checkout", ".")
     .option("--jobs <n>", "how many drills run side by side", wholeNumber(1), 1)
     .option("--only <side>", "run on `menagerie` or `apache` alone, and print the raw result")
@@ -57,8 +64,12 @@ async function main(): Promise<number> {
       patienceMs: 1000 * (options.patience ?? generous ?? PATIENCE_SECONDS),
       toleranceMs: 1000 * (options.tolerance ?? generous ?? TOLERANCE_MS / 1000),
     },
-    drills.flatMap(({ releases = [] }) => releases),
+    options.generate === undefined ? drills.flatMap(({ releases = [] }) => releases) : RELEASED_COMMITS,
   );
+  if (options.generate !== undefined) {
+    const seeds = Array.from({ length: options.generate }, (_, index) => options.seed + index);
+    return Number((await searchSeeds(runner, seeds, options.jobs, options.shrink)) > 0);
+  }
   if (options.only !== undefined) {
     const outcomes = await inParallel(
       drills,
@@ -90,9 +101,12 @@ async function main(): Promise<number> {
   return Number(comparisons.some(({ findings }) => findings.length > 0));
 }
 
-if (process.argv[2] === RUN_FLAG)
-  await performRun(
-    process.argv[3]!,
-    async (name: string) => (await namedDrills()).find((drill) => drill.name === name)!,
-  );
+async function findDrill(source: string | DrillPlan): Promise<Drill> {
+  return typeof source === "string"
+    ? (await namedDrills()).find(({ name }) => name === source)!
+    : drillOf(source);
+}
+
+if (process.argv[2] === RUN_FLAG) await performRun(process.argv[3]!, findDrill);
+for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(1));
 process.exit(await main());

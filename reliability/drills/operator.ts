@@ -16,6 +16,7 @@ import { awaitService, isServing, within } from "./site/service.ts";
 import type { Site } from "./site/site.ts";
 
 const WRITE_INTERVAL_MS = 200;
+const SESSION_TIMEOUT_MS = 60_000;
 const WRITES_AT_ONCE = 100;
 
 /**
@@ -215,6 +216,14 @@ export class Operator {
   }
 
   // Clients
+
+  /** Opens the sessions, makes the first writes and starts the load. A drill that starts stopped calls this itself. */
+  async startClients(): Promise<void> {
+    const { count = this.ids.length, timeoutMs = SESSION_TIMEOUT_MS } = this.site.setup.sessions ?? {};
+    await this.openSessions(count, timeoutMs);
+    if (!(await this.write())) throw new Error("the new ensemble accepts no writes");
+    this.resumeLoad();
+  }
 
   /** Makes writes that must not get lost, through the leader. Returns whether all were acknowledged. */
   async write(count = 20, data: string | Uint8Array = ""): Promise<boolean> {

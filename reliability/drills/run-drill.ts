@@ -8,7 +8,6 @@ import { awaitService, isServing, within } from "./site/service.ts";
 import { type RunSettings, Site } from "./site/site.ts";
 
 const FIRST_START_MS = 120_000;
-const SESSION_TIMEOUT_MS = 60_000;
 const HALT = /stopped serving to protect data/;
 
 /** Runs a drill on one product. Its clients stay open, so the process should exit afterwards. */
@@ -30,10 +29,7 @@ export async function runDrill(drill: Drill, settings: RunSettings): Promise<Dri
   }
 }
 
-async function install(
-  op: Operator,
-  { voters = 3, observers = 0, startsStopped, sessions }: Drill,
-): Promise<void> {
+async function install(op: Operator, { voters = 3, observers = 0, startsStopped }: Drill): Promise<void> {
   for (let id = 1; id <= voters + observers; id++) {
     const server = await op.site.add(id);
     if (id > voters) server.role = "observer";
@@ -47,9 +43,7 @@ async function install(
     if (!(await awaitService(op.members, servers, FIRST_START_MS)))
       throw new Error("the new ensemble does not serve");
   }
-  await op.openSessions(sessions?.count ?? op.ids.length, sessions?.timeoutMs ?? SESSION_TIMEOUT_MS);
-  if (!(await op.write())) throw new Error("the new ensemble accepts no writes");
-  op.resumeLoad();
+  await op.startClients();
 }
 
 /** Lets the product recover by itself, and then takes the results. */

@@ -7,7 +7,7 @@ import type { WriteLedger } from "./ledger.ts";
 const SESSION_TIMEOUT_MS = 3_600_000;
 const WRITE_DEADLINE_MS = 10_000;
 const CONNECT_DEADLINE_MS = 2000;
-const RETRY_MS = 100;
+const RETRY_MS = 200;
 
 /** Opens a new session on one server. Unlike an old client, it accepts a server whose zxid has gone backwards. */
 export function connectTo(

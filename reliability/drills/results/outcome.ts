@@ -32,3 +32,20 @@ export interface DrillOutcome {
 }
 
 export const totalOf = ({ scripted, load }: WriteCounts): number => scripted + load;
+
+const NO_WRITES: WriteCounts = { scripted: 0, load: 0 };
+
+/** No product can do better, so a run that is no worse than this needs no comparison. */
+export const FLAWLESS: DrillOutcome = {
+  acknowledged: NO_WRITES,
+  unserved: NO_WRITES,
+  destroyed: NO_WRITES,
+  sessions: 0,
+  sessionsLost: 0,
+  longestOutageMs: 0,
+  intervention: "nothing",
+  hasHalted: false,
+  areOnlyForeignOut: false,
+  figures: {},
+  unmet: [],
+};

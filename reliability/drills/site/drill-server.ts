@@ -3,15 +3,16 @@ import { join } from "node:path";
 import type { ConfiguredRole } from "../../../test/support/ensemble/ensemble-files.ts";
 import { fourLetterWord, Subject } from "../../../test/support/servers/apache.ts";
 import type { BadMachine, MachineFaults } from "../../faults/bad-machine.ts";
-import type { ConfigEntries } from "../drill.ts";
 import type { DrilledProduct } from "../products.ts";
+import type { ConfigEntries } from "../setup.ts";
 
 /** The directory with which every server begins. */
 export const USUAL_DIRECTORY = "data";
 
 /** Apache never responds on a connection that arrives during its startup, so a poll gives up and is repeated. */
 const POLL_TIMEOUT_MS = 1500;
-const SMALL_JVM = "_JAVA_OPTIONS=-Xms16m -Xmx256m -XX:-UsePerfData -XX:ActiveProcessorCount=2";
+const SMALL_JVM =
+  "_JAVA_OPTIONS=-Xms16m -Xmx256m -XX:-UsePerfData -XX:ActiveProcessorCount=1 -Dorg.slf4j.simpleLogger.showDateTime=true";
 
 export interface ServerPorts {
   readonly client: number;
@@ -36,6 +37,8 @@ interface ServerPlace {
 /** One machine and its server. Changes to the product, the configuration and the files apply at the next start. */
 export class DrillServer {
   readonly id: number;
+  /** The id in its `server.N` line. It differs from {@link id} only in another ensemble. */
+  readonly myid: number;
   readonly host: string;
   readonly ports: ServerPorts;
   /** Holds zoo.cfg and server.log. */
@@ -63,6 +66,7 @@ export class DrillServer {
   constructor(place: ServerPlace) {
     this.#place = place;
     this.id = place.id;
+    this.myid = place.myid;
     this.host = place.host;
     this.ports = place.ports;
     this.directory = place.directory;
@@ -94,7 +98,7 @@ export class DrillServer {
 
   /** Its `server.N` line, without the client address. */
   line(role = this.role): string {
-    return `server.${this.#place.myid}=${this.#place.name}:${this.ports.quorum}:${this.ports.election}:${role}`;
+    return `server.${this.myid}=${this.#place.name}:${this.ports.quorum}:${this.ports.election}:${role}`;
   }
 
   /** Its `server.N` line as reconfig needs it. */
@@ -130,7 +134,7 @@ export class DrillServer {
     this.configure({ dataDir: this.dataDir });
     if (existsSync(this.dataDir)) return;
     mkdirSync(this.dataDir);
-    this.writeMyid(this.#place.myid);
+    this.writeMyid(this.myid);
   }
 
   writeMyid(id: number): void {

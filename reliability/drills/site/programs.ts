@@ -29,6 +29,15 @@ export class DrillPrograms {
     return this.#run([process.execPath, join(checkout, "dist/bin/menagerie.js"), ...args], input);
   }
 
+  /** Like {@link menagerie}, but a failure ends the drill. Returns the output. */
+  async mustRun(...args: string[]): Promise<string> {
+    const { code, stdout, text } = await this.menagerie(args);
+    console.log(`menagerie ${args.join(" ")}\n${text}`);
+    if (code !== 0)
+      throw new Error(`menagerie ${args[0]} exited with ${code}: ${text.trim().split("\n").at(-1)}`);
+    return stdout;
+  }
+
   /** Runs a main class of Apache's, given by its name below `org.apache.zookeeper`. */
   apache(main: string, args: readonly string[], input = ""): Promise<ProgramOutput> {
     const jvm = ["java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", classPath(BASELINE)];

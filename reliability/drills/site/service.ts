@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { DrillServer } from "./drill-server.ts";
 
 /** A poll connects to every server, which competes with their startup for the CPU. */
-const POLL_MS = 150;
+const POLL_MS = 250;
 /** How long a process may take to open its client port. The patience begins after that, so it excludes a slow JVM. */
 const STARTUP_MS = 60_000;
 
@@ -24,19 +24,23 @@ export const isServing = (mode: string | undefined): boolean => mode !== undefin
 
 const isActive = ({ isWanted, isFrozen }: DrillServer): boolean => isWanted && !isFrozen;
 
+/** Whether the operator can expect service from these members. */
+export function hasActiveMajority(members: readonly DrillServer[]): boolean {
+  const voters = members.filter(({ role }) => role === "participant");
+  return 2 * voters.filter(isActive).length > voters.length;
+}
+
 /** Waits until the active servers among `awaited` serve. It waits only for their startup if too few voters are active. */
 export async function awaitService(
   members: readonly DrillServer[],
   awaited: readonly DrillServer[],
   patienceMs: number,
 ): Promise<boolean> {
-  const voters = members.filter(({ role }) => role === "participant");
-  const canServe = 2 * voters.filter(isActive).length > voters.length;
   const results = awaited.filter(isActive).map(async (server) => {
     await within(STARTUP_MS, async () => !server.isRunning || (await server.mode()) !== undefined);
   });
   await Promise.all(results);
   const allServe = async (): Promise<boolean> =>
     (await Promise.all(awaited.filter(isActive).map((server) => server.mode()))).every(isServing);
-  return (await within(canServe ? patienceMs : 0, allServe)) ?? false;
+  return (await within(hasActiveMajority(members) ? patienceMs : 0, allServe)) ?? false;
 }

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { freePort } from "../../../test/support/free-port.ts";
 import { BadMachine, compileBadMachine } from "../../faults/bad-machine.ts";
 import { isIsolated, Namespaces } from "../../faults/namespaces.ts";
-import type { ConfigEntries, DrillSetup } from "../drill.ts";
 import { BASELINE, type DrilledProduct, productOf } from "../products.ts";
+import type { ConfigEntries, DrillSetup } from "../setup.ts";
 import { DrillServer, type ServerPorts } from "./drill-server.ts";
 
 /** Short ticks and small files keep a drill cheap. The limits in ticks leave room for a busy machine. */

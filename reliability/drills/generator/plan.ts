@@ -1,0 +1,68 @@
+import type { Drill, DrillSetup } from "../drill.ts";
+import type { Operator } from "../operator.ts";
+import { RELEASED_COMMITS } from "../products.ts";
+import * as act from "./actions.ts";
+
+const ACTIONS = { ...act };
+type Actions = typeof ACTIONS;
+
+/** The name of a function of actions.ts, and its arguments after the operator. */
+export type PlannedStep = {
+  [Name in keyof Actions]: Actions[Name] extends (op: Operator, ...args: infer Args) => unknown
+    ? [Name, ...Args]
+    : never;
+}[keyof Actions];
+
+/** A generated drill, as plain data. */
+export interface DrillPlan {
+  readonly name: string;
+  readonly setup: DrillSetup;
+  readonly steps: readonly PlannedStep[];
+}
+
+const SUMMARY = "A generated sequence of steps.";
+
+/** The drill ends by starting all members, so that a sequence cannot fail just because it left them stopped. */
+export function drillOf({ name, setup, steps }: DrillPlan): Drill {
+  return {
+    name,
+    summary: SUMMARY,
+    ...setup,
+    async run(op) {
+      for (const [action, ...args] of steps) {
+        op.note(`== ${action} ${JSON.stringify(args)}`);
+        await (ACTIONS[action] as (op: Operator, ...args: unknown[]) => Promise<unknown>)(op, ...args);
+      }
+      await op.start();
+    },
+  };
+}
+
+/** The source of a file for named/ that does the same as {@link drillOf}. */
+export function sourceOf(plan: DrillPlan): string {
+  const releases = RELEASED_COMMITS.filter((commit) => JSON.stringify(plan).includes(`"${commit}"`));
+  const fields = {
+    name: plan.name,
+    summary: SUMMARY,
+    ...plan.setup,
+    ...(releases.length > 0 ? { releases } : {}),
+  };
+  const text = (value: unknown): string => JSON.stringify(value).replaceAll(/(?<=\d),/g, ", ");
+  return [
+    'import type { Drill } from "../drill.ts";',
+    'import * as act from "../generator/actions.ts";',
+    "",
+    "export const DRILLS: readonly Drill[] = [",
+    "  {",
+    ...Object.entries(fields).map(([key, value]) => `    ${key}: ${text(value)},`),
+    "    async run(op) {",
+    ...plan.steps.map(
+      ([action, ...args]) => `      await act.${action}(${["op", ...args.map(text)].join(", ")});`,
+    ),
+    "      await op.start();",
+    "    },",
+    "  },",
+    "];",
+    "",
+  ].join("\n");
+}
