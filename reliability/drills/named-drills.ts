@@ -16,5 +16,7 @@ export async function namedDrills(): Promise<NamedDrill[]> {
     const { DRILLS } = (await import(`./named/${topic}.ts`)) as { DRILLS: readonly Drill[] };
     drills.push(...DRILLS.map((drill) => ({ ...drill, topic })));
   }
+  const repeated = drills.find(({ name }, index) => drills.findIndex((other) => other.name === name) < index);
+  if (repeated !== undefined) throw new Error(`two drills are named ${repeated.name}`);
   return drills;
 }

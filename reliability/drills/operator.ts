@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, ZooKeeperError } from "../../src/client/index.ts";
 import type { ConfiguredRole } from "../../test/support/ensemble/ensemble-files.ts";
-import { WriteLedger } from "./load/ledger.ts";
+import { WriteLedger, writesInFiles } from "./load/ledger.ts";
 import { SessionGroup } from "./load/session-group.ts";
 import { startSlowReader } from "./load/slow-reader.ts";
 import { connectTo, WriteLoad } from "./load/write-load.ts";
@@ -137,6 +137,7 @@ export class Operator {
     const client =
       leader === undefined ? undefined : await connectTo(this.server(leader), 10_000).catch(() => undefined);
     if (client !== undefined) {
+      await this.awaitLogged(client).catch(() => {});
       for (const id of this.ids) if (id !== leader) this.server(id).freeze();
       this.ledger.write(client, "load").catch(() => {});
       await sleep(500);
@@ -240,6 +241,15 @@ export class Operator {
     });
     this.note(`wrote ${count - left} of ${count}`);
     return isDone;
+  }
+
+  /** Makes a write, and waits until every serving member has it in a file, and therefore all earlier txns. */
+  async awaitLogged(client: Client): Promise<void> {
+    const name = await this.ledger.write(client, "scripted");
+    for (const server of this.members) {
+      if (isServing(await server.mode()))
+        await within(this.site.settings.patienceMs, () => writesInFiles([server.disk]).has(name));
+    }
   }
 
   /** Repeats calls in a new session on the leader until they succeed, within the patience. Returns whether they did. */

@@ -20,6 +20,8 @@ export interface DrilledProduct {
 const isApache = (name: string): name is "apache-3.8" | "apache-3.9" => /^apache-3\.[89]$/.test(name);
 const isCommit = (name: string): boolean => /^[0-9a-f]{7,40}$/.test(name);
 
+export const isRelease = (name: string): boolean => isApache(name) || isCommit(name);
+
 /** `name` is a version of Apache, a commit of this repository, or the directory of a built checkout. */
 export function productOf(name: string): DrilledProduct {
   if (isApache(name)) return { kind: name };

@@ -1,8 +1,10 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { constants, gunzipSync } from "node:zlib";
 import type { Client } from "../../../src/client/index.ts";
 import type { WriteCounts } from "../results/outcome.ts";
 
+const GZIP_MAGIC = 0x1f;
 const NAME = /ack-[sl]\d{7}/g;
 
 /** "scripted" writes are a step of the drill, so both products get the same number. "load" depends on the timing. */
@@ -16,10 +18,12 @@ export class WriteLedger {
   readonly acknowledged = new Set<string>();
   #next = 0;
 
-  async write(client: Client, source: WriteSource, data: string | Uint8Array = ""): Promise<void> {
+  /** Returns the name of the write. */
+  async write(client: Client, source: WriteSource, data: string | Uint8Array = ""): Promise<string> {
     const name = `ack-${source[0]}${String(this.#next++).padStart(7, "0")}`;
     await client.create(`/${name}`, { data });
     this.acknowledged.add(name);
+    return name;
   }
 }
 
@@ -29,17 +33,31 @@ export function countWrites(names: Iterable<string>): WriteCounts {
   return { scripted, load: all.length - scripted };
 }
 
-/** The writes that occur in any file below these directories. No server may be running. */
+/** The writes that occur in any file below these directories. */
 export function writesInFiles(directories: readonly string[]): Set<string> {
   const found = new Set<string>();
   const search = (directory: string): void => {
     for (const entry of readdirSync(directory, { withFileTypes: true })) {
       const path = join(directory, entry.name);
       if (entry.isDirectory()) search(path);
-      else if (entry.isFile())
-        for (const [name] of readFileSync(path, "latin1").matchAll(NAME)) found.add(name);
+      else if (entry.isFile()) for (const [name] of textOf(path).matchAll(NAME)) found.add(name);
     }
   };
   for (const directory of directories) search(directory);
   return found;
+}
+
+function textOf(path: string): string {
+  try {
+    const bytes = readFileSync(path);
+    const isCompressed = path.endsWith(".gz") && bytes[0] === GZIP_MAGIC;
+    // A snapshot that a crash has cut short is read as far as it goes.
+    return (isCompressed ? gunzipSync(bytes, { finishFlush: constants.Z_SYNC_FLUSH }) : bytes).toString(
+      "latin1",
+    );
+  } catch (error) {
+    // A running server may have renamed the file.
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return "";
+    throw error;
+  }
 }

@@ -4,7 +4,6 @@ import type { Drill } from "../drill.ts";
 import type { Operator } from "../operator.ts";
 import {
   bootstrapFromSeeds,
-  COMMIT_RECORDED_MS,
   eventually,
   monitored,
   must,
@@ -27,7 +26,7 @@ async function correctWrongDataDir(op: Operator, order: "leader last" | "leader 
 /** Server 1 last took part in an election without a write. It returns when the others have written in the same epoch. */
 async function returnWithPrefix(op: Operator, forgetEpoch: () => void): Promise<void> {
   await op.pauseLoad();
-  await op.wait(COMMIT_RECORDED_MS);
+  await op.attempt((client) => op.awaitLogged(client));
   await op.stop();
   await op.start(1, 3);
   await op.stop();
@@ -92,6 +91,7 @@ export const DRILLS: readonly Drill[] = [
     summary:
       "The old leader returns with a write that only it has logged, after another member got a new disk.",
     isQuick: true,
+    sessions: { timeoutMs: 600_000 },
     run: returnWithUnacknowledgedWrite,
   },
   {

@@ -24,7 +24,7 @@ async function restartDamaged(op: Operator, harm: (server: DrillServer) => void)
 async function logToolkit(op: Operator, ...args: string[]): Promise<void> {
   if (op.isApache)
     must((await op.programs.apache("server.persistence.TxnLogToolkit", args)).code === 0, "the toolkit");
-  else await op.programs.mustRun("toolkit", "txn-log", ...args);
+  else await op.programs.mustRun("toolkit", "zkTxnLogToolkit", ...args);
 }
 
 export const DRILLS: readonly Drill[] = [

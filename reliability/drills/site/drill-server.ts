@@ -11,8 +11,11 @@ export const USUAL_DIRECTORY = "data";
 
 /** Apache never responds on a connection that arrives during its startup, so a poll gives up and is repeated. */
 const POLL_TIMEOUT_MS = 1500;
-const SMALL_JVM =
-  "_JAVA_OPTIONS=-Xms16m -Xmx256m -XX:-UsePerfData -XX:ActiveProcessorCount=1 -Dorg.slf4j.simpleLogger.showDateTime=true";
+/** Logging is a large part of Apache's work in a drill, so it logs only errors unless DRILL_APACHE_LOG names a level. */
+const SMALL_JVM = [
+  "_JAVA_OPTIONS=-Xms16m -Xmx256m -XX:-UsePerfData -XX:ActiveProcessorCount=1",
+  `-Dorg.slf4j.simpleLogger.defaultLogLevel=${process.env.DRILL_APACHE_LOG ?? "error"}`,
+].join(" ");
 
 export interface ServerPorts {
   readonly client: number;

@@ -1,7 +1,7 @@
-import { createHash } from "node:crypto";
 import { existsSync, mkdtempSync, renameSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { connectTo } from "../load/write-load.ts";
+import { isRelease } from "../products.ts";
 import { copyFiles } from "./drill-server.ts";
 import { awaitService } from "./service.ts";
 import type { Site } from "./site.ts";
@@ -13,7 +13,9 @@ const FIRST_MACHINE = 100;
 /** The `version-2` of a member of another ensemble, which wrote in each of its epochs. All runs of a product share it. */
 export async function foreignFiles(site: Site, elections: number): Promise<string> {
   const { subject, cache } = site.settings;
-  const files = join(cache, `foreign-${createHash("sha1").update(subject).digest("hex")}-${elections}`);
+  // The files of a release never change, so later commands can use them too.
+  const directory = isRelease(subject) ? dirname(cache) : cache;
+  const files = join(directory, `foreign-${isRelease(subject) ? subject : "checkout"}-${elections}`);
   if (existsSync(files)) return files;
 
   const first = FIRST_MACHINE + site.servers.size;
