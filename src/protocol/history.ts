@@ -12,8 +12,10 @@ export interface HistoryQuery {
   readonly from?: string | undefined;
   /** The range ends at this point in time, inclusive. The default is the present. */
   readonly to?: string | undefined;
-  /** For `undo`: a single txn instead of a range. */
+  /** For `undo`: a txn instead of a range. */
   readonly zxid?: string | undefined;
+  /** Whether that txn stands for its whole operation, such as a recursive delete, which is the default. */
+  readonly extent?: "operation" | "txn" | undefined;
   /** For `changes`: at most this many of the newest. */
   readonly last?: number | undefined;
   /** Longer data is truncated to this many bytes. `stat.dataLength` still gives its full size. */

@@ -1,4 +1,5 @@
 import { Fifo } from "../../base/fifo.ts";
+import { markedCounter } from "../../protocol/counter-marker.ts";
 import type { ChangeLine, HistoryLine, RangeLine } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
@@ -120,7 +121,10 @@ export class ChangeList {
       }
       return false;
     });
-    this.#hasHidden ||= visible.length < changes.length;
+    // Nobody may read the markers that raise a sequence counter, and they hold no data.
+    const countOwn = (all: readonly HistoricalChange[]) =>
+      all.filter(({ path }) => markedCounter(path) === undefined).length;
+    this.#hasHidden ||= countOwn(visible) < countOwn(changes);
     const shown = visible.filter(
       ({ path, before, after }) => !access.isRedacted(path, before) && !access.isRedacted(path, after),
     );

@@ -6,7 +6,7 @@ const PARAMETERS: Readonly<Record<HistoryQuery["queryType"], readonly string[]>>
   changes: ["path", "depth", "from", "to", "last", "dataBytesMax"],
   state: ["path", "depth", "at", "dataBytesMax"],
   diff: ["path", "depth", "from", "to", "dataBytesMax"],
-  undo: ["path", "depth", "from", "to", "zxid"],
+  undo: ["path", "depth", "from", "to", "zxid", "extent"],
 };
 
 const INT_MAX = 0x7fff_ffff;
@@ -37,6 +37,8 @@ export function checkQuery(given: object): HistoryQuery {
   if (queryType === "undo" && (zxid === undefined ? from === undefined : (from ?? to) !== undefined)) {
     throw new InvalidQueryError('undo needs either the zxid of one txn, or a range with "from" and "to"');
   }
+  if (![undefined, "operation", "txn"].includes(query.extent))
+    throw new InvalidQueryError(`"extent" must be operation or txn, not "${query.extent}"`);
   return query;
 }
 

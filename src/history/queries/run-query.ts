@@ -4,15 +4,18 @@ import { epochOf, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts"
 import type { FindActor } from "../actor-journal.ts";
 import { InvalidQueryError } from "../history-errors.ts";
 import type { HistoryReader } from "../history-reader.ts";
+import { isInScope, type Scope } from "../history-types.ts";
 import { parsePointInTime } from "../point-in-time.ts";
 import type { Archive } from "../replay/archive.ts";
+import { resolveClockJumps } from "../replay/clock-crossings.ts";
 import { rejectFuture, rejectUnused, zxidAtTime } from "../replay/reach.ts";
 import { ChangeList } from "./changes.ts";
 import { checkQuery } from "./check-query.ts";
 import { HistoricalAccess, type Viewer } from "./historical-access.ts";
+import { operationOf } from "./operation.ts";
 import type { QueryContext } from "./query-context.ts";
 import { differenceLines, stateLines } from "./states.ts";
-import { focusOn } from "./txn-focus.ts";
+import { focusOn, type TxnFocus } from "./txn-focus.ts";
 import { undoLines } from "./undo.ts";
 
 /** Where a query runs, and for whom. */
@@ -41,21 +44,41 @@ export async function* runQuery(given: HistoryQuery, options: QueryOptions): Asy
   } = query;
   const { machine, viewer, findActor, nowMs, nextTurn, bytesMax = Infinity } = options;
   const archive = await machine.open(Math.floor(bytesMax / COPIES[queryType]));
-  const { from, to } = await rangeOf(query, archive, nowMs);
-  const scope = { path, depth: depth < 0 ? Infinity : depth };
+  const notes: string[] = [];
+  let { from, to } = await rangeOf(query, archive, nowMs, notes);
+  let scope: Scope = { path, depth: depth < 0 ? Infinity : depth };
+  let focus: TxnFocus | undefined;
+  if (query.zxid !== undefined) {
+    const { first, last, txns, changed } = await operationOf(archive, to, query.extent === "txn");
+    if (txns > 1)
+      notes.push(
+        `${zxidText(to)} is one of ${txns} txns of one operation, from ${zxidText(first)} to ${zxidText(last)}. The plan reverts them together`,
+      );
+    [from, to] = [(first - 1) as Zxid, last];
+    if (changed !== undefined && "paths" in changed) focus = focusOn(scope, changed.paths);
+    else if (changed !== undefined) [scope, focus] = withinRoot(scope, changed.root);
+  }
   const access = await HistoricalAccess.of(viewer, archive, scope, Math.min(from, to) as Zxid);
   const queryContext: QueryContext = { archive, scope, access, dataBytesMax, nextTurn };
   if (queryType === "changes") yield* new ChangeList(queryContext, findActor, to).lines(from, query.last);
   else {
     if (queryType === "state") yield* stateLines(queryContext, to);
     else if (queryType === "diff") yield* differenceLines(queryContext, from, to);
-    else if (query.zxid === undefined) yield* undoLines(queryContext, from, to);
-    else yield* undoLines({ ...queryContext, focus: await focusOn(archive, scope, to) }, from, to);
+    else yield* undoLines({ ...queryContext, focus }, from, to);
     yield { type: "range", from: zxidText(from), to: zxidText(to) };
   }
+  for (const text of notes) yield { type: "note", text };
   yield* notesAboutFuture(query, nowMs);
   if (path === CONFIG_PATH) yield { type: "note", text: CONFIG_NOTE };
   if (viewer === undefined && Math.max(from, to) === archive.present) yield* notesAboutEnd(archive);
+}
+
+/** Narrows a scope to a subtree, so that the undo leaves alone what other clients changed elsewhere in that time. */
+function withinRoot(scope: Scope, root: string): [Scope, TxnFocus | undefined] {
+  if (isInScope({ path: root, depth: Infinity }, scope.path)) return [scope, undefined];
+  if (!isInScope(scope, root)) return [scope, focusOn(scope, [])];
+  const levels = (path: string): number => path.split("/").filter(Boolean).length;
+  return [{ path: root, depth: scope.depth - levels(root) + levels(scope.path) }, undefined];
 }
 
 const CONFIG_NOTE = "A server also rewrites this znode from its configuration file. No log records that";
@@ -64,6 +87,7 @@ async function rangeOf(
   query: HistoryQuery,
   archive: Archive,
   nowMs: number,
+  notes: string[],
 ): Promise<{ from: Zxid; to: Zxid }> {
   const { queryType, at, zxid } = query;
   const resolve = async (text: string, side: "start" | "end"): Promise<Zxid> => {
@@ -72,7 +96,13 @@ async function rangeOf(
       if (zxid !== undefined)
         throw new InvalidQueryError(`"${zxid}" is not a zxid. To undo what came after a time, use "from"`);
       // A list reports its own gaps, so it may begin at a time for which there is no data.
-      return zxidAtTime(archive, point.timeMs, queryType === "changes" && side === "start");
+      const isList = queryType === "changes";
+      const first = await zxidAtTime(archive, point.timeMs, isList && side === "start");
+      // A list changes nothing and shows every time, so it can cover all readings of an ambiguous one.
+      const widest = isList ? (side === "start" ? "first" : "last") : undefined;
+      const resolved = await resolveClockJumps(archive, { timeMs: point.timeMs, nowMs, first }, widest);
+      if (resolved.note !== undefined) notes.push(resolved.note);
+      return resolved.zxid;
     }
     rejectFuture(archive, point.zxid);
     if (queryType !== "changes") await rejectUnused(archive, point.zxid);

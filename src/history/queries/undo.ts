@@ -61,7 +61,9 @@ export async function* undoLines(
     const each = caseOf(path, znodes, ancestors.at(-1));
     ancestors.push(each);
     const { was, became, now } = each;
-    const needsUndo = isTouched(was, became) && !isAlike(was, became) && !isAlike(was, now);
+    // Between the txns of an operation, other clients may have changed the ancestors of its znodes.
+    const isOwn = queryContext.focus?.changed.has(path) ?? true;
+    const needsUndo = isOwn && isTouched(was, became) && !isAlike(was, became) && !isAlike(was, now);
     each.isPostponed ||= needsUndo && wouldOpen(each) && now!.stat.numChildren > 0;
     if (isHidden)
       yield needsUndo || queryContext.focus

@@ -1,0 +1,183 @@
+import { OpCode } from "../../protocol/opcode.ts";
+import { MARKER_INTERVAL_MS, markerOf } from "../../protocol/operation-marker.ts";
+import { decodeTxn, type TxnBody } from "../../protocol/txn.ts";
+import { ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
+import type { LogRecord } from "../../storage/log/log-format.ts";
+import { HistoryUnavailableError } from "../history-errors.ts";
+import type { Segment } from "../index/log-index.ts";
+import { RECORD_BYTES_MAX, timeOf } from "../index/read-records.ts";
+import type { Archive } from "../replay/archive.ts";
+import { recordOf } from "../replay/reach.ts";
+
+/** Txns of one session do not belong together across a longer pause, unless a marker says so. */
+const PAUSE_MS = 3 * MARKER_INTERVAL_MS;
+/** The same within a marked operation, which may have waited for an election. */
+const MARKED_PAUSE_MS = 120_000;
+/** The most paths of a marked operation that a query holds. */
+const PATHS_MAX = 250_000;
+
+/** The txns that one call of a client has made. */
+export interface Operation {
+  readonly first: Zxid;
+  readonly last: Zxid;
+  /** How many of its txns change znodes. */
+  readonly txns: number;
+  /** The subtree that it has deleted, or else the paths that it has changed. Undefined if its txn does not list them. */
+  readonly changed: { readonly root: string } | { readonly paths: readonly string[] } | undefined;
+}
+
+interface Txn {
+  readonly zxid: Zxid;
+  readonly timeMs: number;
+  readonly body: TxnBody;
+}
+
+/**
+ * The operation that a txn belongs to: one that its client has marked, a recursive delete by any client, or only the txn.
+ * @throws HistoryUnavailableError if the txn is not in the log, or its operation cannot be undone as a whole
+ */
+export async function operationOf(archive: Archive, zxid: Zxid, isSingle: boolean): Promise<Operation> {
+  const record = await recordOf(archive, zxid);
+  if (record === undefined) throw new HistoryUnavailableError(`The log has no txn ${zxidText(zxid)}`);
+  const { body } = txnOf(record);
+  const paths =
+    body.type === OpCode.closeSession ? body.paths2Delete?.flatMap((path) => path ?? []) : pathsOf(body);
+  const single = { first: zxid, last: zxid, txns: 1, changed: paths && { paths } };
+  if (isSingle || pathsOf(body).length === 0) return single;
+  const operation = (await markedOperation(archive, record)) ?? (await recursiveDelete(archive, record));
+  return operation !== undefined && operation.txns > 1 ? operation : single;
+}
+
+async function markedOperation(archive: Archive, record: LogRecord): Promise<Operation | undefined> {
+  const { zxid, timeMs } = txnOf(record);
+  const found = { first: zxid, last: zxid, txns: 0, changed: { paths: [] as string[] } };
+  const add = ({ zxid, body }: Txn): void => {
+    const paths = pathsOf(body);
+    if (paths.length === 0) return;
+    [found.first, found.last] = [Math.min(found.first, zxid) as Zxid, Math.max(found.last, zxid) as Zxid];
+    found.txns++;
+    if (found.changed.paths.length <= PATHS_MAX) for (const path of paths) found.changed.paths.push(path);
+  };
+  let state: "unmarked" | "progress" | "begin" = "unmarked";
+  let markedMs: number | undefined;
+  const pauseMs = (): number => (state === "unmarked" ? PAUSE_MS : MARKED_PAUSE_MS);
+  for await (const txn of sessionTxns(archive, record, -1, pauseMs)) {
+    const marker = markerOf(txn.body);
+    if (marker === "end" || (state === "unmarked" && timeMs - txn.timeMs > PAUSE_MS)) break;
+    state = marker ?? state;
+    if (marker !== undefined) markedMs ??= txn.timeMs;
+    if (state === "begin") break;
+    add(txn);
+  }
+  if (state === "unmarked") return undefined;
+  add(txnOf(record));
+  for await (const txn of sessionTxns(archive, record, 1, pauseMs)) {
+    const marker = markerOf(txn.body);
+    if (marker === "progress") markedMs = txn.timeMs;
+    // The end marker may have been lost, and the session's later writes are not part of the operation.
+    else if (marker !== undefined || txn.timeMs - markedMs! > PAUSE_MS) break;
+    add(txn);
+  }
+  const part = `${zxidText(zxid)} is one of ${found.txns} txns of an operation`;
+  if (state !== "begin")
+    throw new HistoryUnavailableError(
+      `${part} whose beginning is not in the log. Undo a range, or only that txn`,
+    );
+  if (found.changed.paths.length <= PATHS_MAX) return found;
+  throw new HistoryUnavailableError(
+    `${part} on more than ${PATHS_MAX} znodes. Undo its subtree from ${zxidText((found.first - 1) as Zxid)} to ${zxidText(found.last)}`,
+  );
+}
+
+/** Clients delete a subtree leaves first, so this is an unbroken run of deletes below a znode that ends with that znode. */
+async function recursiveDelete(archive: Archive, record: LogRecord): Promise<Operation | undefined> {
+  const own = txnOf(record);
+  const paths = deletedPaths(own.body);
+  if (paths === undefined) return undefined;
+  let [root, last, txns] = [paths.find((top) => paths.every((path) => isWithin(path, top))), own.zxid, 1];
+  // A later root must lie above every delete so far.
+  let [scope, count] = [commonAncestor(paths), 1];
+  for await (const { zxid, body } of sessionTxns(archive, record, 1, () => PAUSE_MS)) {
+    if (pathsOf(body).length === 0) continue;
+    const deleted = deletedPaths(body);
+    if (deleted !== undefined) scope = commonAncestor([scope, ...deleted]);
+    if (deleted === undefined || scope === "/") break;
+    count++;
+    if (deleted.includes(scope)) [root, last, txns] = [scope, zxid, count];
+  }
+  if (root === undefined) return undefined;
+  let first = own.zxid;
+  for await (const { zxid, body } of sessionTxns(archive, record, -1, () => PAUSE_MS)) {
+    if (pathsOf(body).length === 0) continue;
+    if (!deletedPaths(body)?.every((path) => isWithin(path, root))) break;
+    [first, txns] = [zxid, txns + 1];
+  }
+  return { first, last, txns, changed: { root } };
+}
+
+/** Yields the txns of a record's session before or after it, nearest first, until the session pauses. */
+async function* sessionTxns(
+  archive: Archive,
+  record: LogRecord,
+  direction: 1 | -1,
+  pauseMs: () => number,
+): AsyncGenerator<Txn> {
+  // The session id is the first field of a txn.
+  const session = record.bytes.readBigInt64BE(0);
+  let [position, lastMs] = [record.zxid, timeOf(record)];
+  const segments: Segment[] = [];
+  for await (const segment of archive.segmentsFrom(direction > 0 ? position : ZXID_ZERO))
+    if (direction > 0 ? segment.last > position : segment.first < position) segments.push(segment);
+  for (const segment of direction > 0 ? segments : segments.reverse()) {
+    const distanceMs = direction > 0 ? segment.firstTimeMs - lastMs : lastMs - segment.timeMsMax;
+    if (distanceMs > pauseMs()) return;
+    const own: Buffer[] = [];
+    // A copy, so that the records of other sessions are not kept in memory with it.
+    for await (const records of archive.index.read(segment))
+      for (const { zxid, bytes } of records)
+        if (
+          (zxid - position) * direction > 0 &&
+          zxid <= archive.present &&
+          bytes.readBigInt64BE(0) === session
+        )
+          own.push(Buffer.from(bytes));
+    for (const bytes of direction > 0 ? own : own.reverse()) {
+      const txn = txnOf({ bytes });
+      if (Math.abs(txn.timeMs - lastMs) > pauseMs()) return;
+      [position, lastMs] = [txn.zxid, txn.timeMs];
+      yield txn;
+    }
+  }
+}
+
+function txnOf({ bytes }: Pick<LogRecord, "bytes">): Txn {
+  const { header, body } = decodeTxn(bytes, RECORD_BYTES_MAX);
+  return { zxid: header.zxid, timeMs: header.time, body };
+}
+
+/** The paths that a txn changes at its client's request. */
+function pathsOf(body: TxnBody): string[] {
+  if (body.type === OpCode.multi) return body.txns.flatMap(pathsOf);
+  return "path" in body && body.type !== OpCode.check && body.path !== null ? [body.path] : [];
+}
+
+/** Undefined unless the txn only deletes. */
+function deletedPaths(body: TxnBody): string[] | undefined {
+  const parts = body.type === OpCode.multi ? body.txns : [body];
+  return parts.every(({ type }) => type === OpCode.delete || type === OpCode.check)
+    ? pathsOf(body)
+    : undefined;
+}
+
+function isWithin(path: string, root: string): boolean {
+  return path === root || path.startsWith(`${root}/`);
+}
+
+/** The deepest path that has all of these at or below it. */
+function commonAncestor([first = "/", ...others]: readonly string[]): string {
+  let ancestor = first;
+  for (const path of others)
+    while (ancestor !== "" && !isWithin(path, ancestor))
+      ancestor = ancestor.slice(0, ancestor.lastIndexOf("/"));
+  return ancestor || "/";
+}
