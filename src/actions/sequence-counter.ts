@@ -46,18 +46,25 @@ export async function advanceCounter(
   }
 }
 
-/** Raises a counter unless it is high enough already. Resolves with false if it stays too low. */
+/**
+ * Raises a counter unless it is high enough already. Resolves with false if it stays too low.
+ * @param allowance how many single creates may still be spent on counters. It is reduced by those that this one takes.
+ */
 export async function raiseCounter(
   client: CounterClient,
-  path: string,
-  counter: number,
+  raise: { readonly path: string; readonly counter: number },
+  allowance: { creates: number },
   signal?: AbortSignal,
 ): Promise<boolean> {
-  const isReached = (stat: Stat | null) => stat !== null && counterOf(stat) >= counter;
+  const { path, counter } = raise;
+  const missing = (stat: Stat | null): number => (stat === null ? Infinity : counter - counterOf(stat));
   try {
-    if (isReached(await client.exists(path))) return true;
+    if (missing(await client.exists(path)) <= 0) return true;
     await client.multi(markerOperations(path, counter));
-    return isReached(await advanceCounter(client, { path, counter }, ADVANCE_MAX.essential, signal));
+    const creates = missing(await client.exists(path));
+    if (creates > allowance.creates) return false;
+    allowance.creates -= Math.max(0, creates);
+    return missing(await advanceCounter(client, raise, creates, signal)) <= 0;
   } catch (error) {
     if (isDenied(error)) return false;
     throw error;

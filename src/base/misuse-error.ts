@@ -1,3 +1,4 @@
+import type { Reason, SettingProblem } from "./setting-problem.ts";
 import { shortened } from "./shortened.ts";
 
 /**
@@ -21,6 +22,7 @@ export abstract class ZooKeeperError extends Error {
   /** Whether the operation may have taken effect despite this error. */
   readonly outcome: Outcome;
   readonly #reason: string;
+  #problem: SettingProblem | undefined;
 
   constructor(message: string, traits: ErrorTraits) {
     super(shortened(message), traits.cause === undefined ? undefined : { cause: traits.cause });
@@ -29,9 +31,15 @@ export abstract class ZooKeeperError extends Error {
     this.#reason = message;
   }
 
-  /** @internal The message without the client's call, for programs that report their own command. */
-  get messageWithoutCall(): string {
-    return shortened(this.#reason);
+  /** @internal The cause without the client's call, for programs that report their own command and settings. */
+  get diagnosis(): Reason {
+    return { message: shortened(this.#reason), problem: this.#problem };
+  }
+
+  /** @internal */
+  withProblem(problem: SettingProblem | undefined): this {
+    this.#problem = problem;
+    return this;
   }
 
   /** @internal Begins the message with the application's call, in place of any call that it named before. */

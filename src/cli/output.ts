@@ -3,7 +3,7 @@ import { writeSync } from "node:fs";
 /** Where a command writes. */
 export interface Output {
   /** Writes to standard output. No newline is added. */
-  out(text: string): void;
+  out(text: string | Uint8Array): void;
   /** Writes to standard error. */
   err(text: string): void;
 }
@@ -28,7 +28,7 @@ export function writeWhileRead(text: string): boolean {
   return write(1, text);
 }
 
-function write(descriptor: number, text: string): boolean {
+function write(descriptor: number, text: string | Uint8Array): boolean {
   let rest: Uint8Array = Buffer.from(text);
   while (rest.length > 0) {
     try {

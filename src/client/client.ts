@@ -21,7 +21,6 @@ import type {
   DeleteAllOptions,
   PageOptions,
 } from "./bulk/bulk-options.ts";
-import { REMOVE_SUBTREE } from "./bulk/remove-subtree.ts";
 import { CallDispatcher } from "./call-dispatcher.ts";
 import {
   type AclVersionOptions,
@@ -256,17 +255,13 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Deletes a znode and all its descendants, in steps of up to 500 znodes. The deletion is not atomic.
+   * Deletes a znode and all its descendants. It first checks that all of them may be listed and deleted, and otherwise
+   * deletes nothing. A subtree of more than `batchSize` znodes takes several txns, so its deletion is not atomic.
    * @throws KeeperError NONODE, NOAUTH, NOTEMPTY (other clients keep creating children)
    * @throws MisuseError if `path` is "/"
    */
   deleteAll(path: string, options?: DeleteAllOptions): Promise<void> {
     return this.#bulk.deleteAll(path, options);
-  }
-
-  /** @internal See `SubtreeDeletion.removeAtomically`. */
-  [REMOVE_SUBTREE](path: string, znodesMax: number): Promise<number> {
-    return this.#bulk.removeSubtree(path, znodesMax);
   }
 
   /**

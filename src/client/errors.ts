@@ -45,7 +45,8 @@ const HINTS: Partial<Record<string, string>> = {
   RECONFIGDISABLED: "set reconfigEnabled=true on the servers",
   NOWATCHER: "there is no such watch on this path",
   THROTTLEDOP: "the server is overloaded: try again later",
-  MARSHALLINGERROR: "the server could not read the request: it may be too old for it",
+  MARSHALLINGERROR:
+    "the reply would exceed the size limit (replyBytesMax, at most 64 MiB), or the server is too old to read the request",
   BADARGUMENTS:
     "the server refused an argument (path, flags, TTL or members), or a request above its jute.maxbuffer",
 };
@@ -70,6 +71,7 @@ export class KeeperError extends ZooKeeperError {
   /** For a multi: which operation failed, counted from 0. */
   readonly index: number | undefined;
   readonly #details: string;
+  readonly #hint: string | undefined;
 
   constructor(fields: {
     readonly code: ErrorName | `CODE${number}`;
@@ -100,6 +102,12 @@ export class KeeperError extends ZooKeeperError {
     this.zxid = zxid;
     this.index = index;
     this.#details = details;
+    this.#hint = text;
+  }
+
+  /** @internal What the code means here, for programs that have no text of their own for it. */
+  get hint(): string | undefined {
+    return this.#hint;
   }
 
   /** @internal The path stays that of the request, which can differ in a call of several requests. */

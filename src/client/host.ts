@@ -115,7 +115,7 @@ export class Host {
         this.#observer.session();
         break;
       case "notice":
-        this.#ports.log[delivery.level]({}, delivery.message);
+        this.#ports.log[delivery.level](delivery.fields ?? {}, delivery.message);
         break;
     }
   }

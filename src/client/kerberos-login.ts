@@ -22,7 +22,7 @@ export class KerberosLogin implements ExternalLogin {
     const exchange = this.#exchange!;
     if (step.kind === "refused") return { kind: "failed", message: exchange.explainRejection(step.token) };
     if (exchange.isComplete) return { kind: "done" };
-    if (step.token === null) return { kind: "failed", message: NO_SASL_TOKEN };
+    if (step.token === null) return { kind: "failed", ...NO_SASL_TOKEN };
     return exchange.respond(step.token).then(resultOf);
   }
 

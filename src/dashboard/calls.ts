@@ -11,7 +11,7 @@ import type { Answers, Operator, Pieces } from "./shared/api.ts";
 import type { Caller } from "./site.ts";
 import { readChildRange, readChildRows } from "./tree/children.ts";
 import { copyOrMove } from "./tree/copy.ts";
-import { readHistorical, readStops, readVersions } from "./tree/historical.ts";
+import { readDeletedChildren, readHistorical, readStops, readVersions } from "./tree/historical.ts";
 import { readQuota, writeQuota } from "./tree/quotas.ts";
 import { readChildren, readMany, readStats, readZnode, statOf } from "./tree/reads.ts";
 import { previewRestore, restore } from "./tree/restore.ts";
@@ -52,6 +52,7 @@ export const OPEN_CALLS: ReadonlySet<string> = new Set<keyof Answers | keyof Pie
   "history",
   "past",
   "versions",
+  "deleted",
   "children",
   "childRange",
   "childRows",
@@ -111,6 +112,7 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
     const { path, to } = given(ARGUMENTS.history);
     return readStops(await client(), path, to);
   },
+  deleted: async ({ client, given }) => readDeletedChildren(await client(), given(ARGUMENTS.path).path),
   async versions({ client, given }) {
     const { path, to } = given(ARGUMENTS.history);
     return readVersions(await client(), path, to);

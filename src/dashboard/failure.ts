@@ -1,4 +1,4 @@
-import { ImportError } from "../actions/export/export-format.ts";
+import { ActionError, IncompleteError } from "../actions/action-error.ts";
 import { AuthFailedError, KeeperError, MisuseError, ZooKeeperError } from "../client/index.ts";
 import { HistoryError } from "../protocol/history.ts";
 import type { Failure } from "./shared/api.ts";
@@ -35,7 +35,12 @@ const EXPLANATIONS: Readonly<Record<string, (path: string) => string>> = {
 export function failureOf(error: unknown): Failure | undefined {
   if (error instanceof CallRejectedError || error instanceof HistoryError)
     return { code: error.code, message: error.message };
-  if (error instanceof ImportError) return { code: error.code ?? "BADARGUMENTS", message: error.message };
+  if (error instanceof IncompleteError) {
+    const failure = failureOf(error.cause);
+    const next = `Repeat the change to finish it, or restore ${error.path} to ${error.since} in its history.`;
+    return failure && { ...failure, message: `${failure.message} ${error.message} ${next}` };
+  }
+  if (error instanceof ActionError) return { code: error.code ?? "BADARGUMENTS", message: error.message };
   if (error instanceof AuthFailedError)
     return { code: "AUTHFAILED", message: "The server only serves authenticated clients. Sign in first." };
   if (error instanceof MisuseError) return { code: "BADARGUMENTS", message: error.message };

@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { createOrReplace } from "../actions/put.ts";
 import { setIdleTimeout } from "../admin/http/request-body.ts";
 import {
   boolean,
@@ -14,7 +15,6 @@ import {
   type Client,
   type CreateOptions,
   type GetResult,
-  KeeperError,
   op,
   parseAcl,
   type WriteOp,
@@ -24,7 +24,7 @@ import { type ApiCall, flag, isSet } from "./api-call.ts";
 import { badRequest } from "./api-error.ts";
 import { dataFromJson, dataToJson, statToJson } from "./json-forms.ts";
 import { parsePutBody, rawBody } from "./request-bodies.ts";
-import { deleteSubtree, readDescendants } from "./subtrees.ts";
+import { deleteRecursively, readDescendants } from "./subtrees.ts";
 
 const ATOMIC_CHILDREN_MAX = 100_000;
 
@@ -94,7 +94,7 @@ export function getZnode(call: ApiCall) {
       stat: statToJson(stat),
       children: page?.children ?? children?.sort(),
       cursor: page?.cursor,
-      ...(isRecursive && (await readDescendants(client, path, call.host.requestBytesMax))),
+      ...(isRecursive && (await readDescendants(client, path))),
     };
   });
 }
@@ -127,14 +127,11 @@ export function putZnode(call: ApiCall) {
   const expected = versionOf(query.version, body?.version);
   const hasParents = body?.parents ?? isSet(query.parents);
   return call.withClient(async (client) => {
-    const set = async () => ({
-      path,
-      stat: statToJson(await client.set(path, bytes, { version: expected })),
-    });
-    if (expected !== undefined) return set();
-    // Somebody else can create the znode between our two requests.
-    const add = () => create(call, client, { data: bytes }, hasParents).catch(on("NODEEXISTS", set));
-    return set().catch(on("NONODE", add));
+    if (expected !== undefined)
+      return { path, stat: statToJson(await client.set(path, bytes, { version: expected })) };
+    const { stat, isCreated } = await createOrReplace(client, path, bytes, { parents: hasParents });
+    if (isCreated) call.reply.code(201);
+    return { path, stat: statToJson(stat) };
   });
 }
 
@@ -158,7 +155,7 @@ export async function deleteZnode(call: ApiCall): Promise<void> {
     if (expected !== undefined)
       throw badRequest("A recursive delete is not atomic, so it takes no version. Use POST /v1/multi.");
     setIdleTimeout(request.raw, DELETE_SILENCE_MS);
-    await call.withClient((client) => deleteSubtree(client, pathOf(call)));
+    await call.withClient((client) => deleteRecursively(client, pathOf(call)));
   } else await call.withClient((client) => client.delete(pathOf(call), { version: expected }));
   call.reply.code(204);
 }
@@ -218,9 +215,4 @@ function versionOf(text: string | undefined, inBody: number | undefined): number
 /** Anything but a whole number stays as it is, for the error message of its schema. */
 function numberOf(text: string | undefined): number | string | undefined {
   return text !== undefined && /^-?\d+$/.test(text) ? Number(text) : text;
-}
-
-/** For `catch`: runs `next` after one of ZooKeeper's codes, and throws every other error. */
-function on<T>(code: KeeperError["code"], next: () => Promise<T>): (error: unknown) => Promise<T> {
-  return (error) => (error instanceof KeeperError && error.code === code ? next() : Promise.reject(error));
 }

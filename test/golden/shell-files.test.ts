@@ -85,7 +85,7 @@ describe("import", () => {
     writeFileSync(file, save(`${EXPORT}\n`));
     const err =
       name === "ISO-8859-1"
-        ? `${file} is not saved as UTF-8: it is read as Western European text. If characters are wrong, save it as UTF-8 and import it again with -f\n`
+        ? `${file} is not saved as UTF-8: it is read as Western European text. If characters are wrong, save it as UTF-8 and import it again, overwriting the data\n`
         : "";
     expect(await run(["import", file])).toMatchObject({ err, exitCode: 0 });
     expect(await dataOf("/é")).toBe("déjà vu");

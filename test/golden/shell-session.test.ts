@@ -125,7 +125,7 @@ describe("deleteall on a server with removeRecursive", () => {
     expect(await zk.exists("/small")).toBeNull();
   });
 
-  it("deletes each subtree that fits into a batch in a txn of its own", async () => {
+  it("deletes a larger subtree in txns of the batch size", async () => {
     await plantParent("/large", 3);
     for (const name of ["a", "b", "c"]) await plantParent(`/large/${name}`, 100);
     await using watch = await zk.watch("/large", { mode: "persistent-recursive" });
@@ -137,7 +137,7 @@ describe("deleteall on a server with removeRecursive", () => {
       deletesByZxid.set(event.zxid, (deletesByZxid.get(event.zxid) ?? 0) + 1);
       if (event.path === "/large") break;
     }
-    expect([...deletesByZxid.values()]).toEqual([101, 101, 101, 4]);
+    expect([...deletesByZxid.values()]).toEqual([150, 150, 7]);
   });
 
   it("deletes nothing if a znode may not be listed", async () => {

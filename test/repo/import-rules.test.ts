@@ -43,6 +43,7 @@ describe("the check fails", () => {
       'export { a } from "../core/a.ts";',
       /client must not import core/,
     ],
+    ["a command built on the shell", "src/cli/x.ts", 'import { a } from "./shell/shell.ts";', /launcher/],
     ["a package in the core", "src/core/x.ts", 'import pino from "pino";', /must not use the package pino/],
     [
       "a package by dynamic import",

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { expect, it } from "vitest";
 import { NODE_VERSIONS } from "../../scripts/install-cached.mjs";
 
@@ -14,16 +14,16 @@ it("the lock file has the package's version", () => {
 
 it("every package file and image tag in the manual and the deployment files has the package's version", () => {
   const inFolder = (folder: string): string[] =>
-    readdirSync(join(ROOT, folder), { withFileTypes: true })
+    readdirSync(join(ROOT, folder), { withFileTypes: true, recursive: true })
       .filter((entry) => entry.isFile())
-      .map(({ name }) => `${folder}/${name}`);
+      .map(({ parentPath, name }) => relative(ROOT, join(parentPath, name)));
   const mentions = ["README.md", ...inFolder("docs"), ...inFolder("deploy")].flatMap((path) =>
     [...read(path).matchAll(/menagerie(?:-([\d.]+)\.tgz|:(\d+\.\d+\.\d+))/g)].map(([, file, tag]) => ({
       path,
       named: file ?? tag,
     })),
   );
-  expect(mentions.length).toBeGreaterThan(0);
+  expect(mentions.map(({ path }) => path)).toContain(join("docs", "guides", "install.md"));
   expect(mentions.filter(({ named }) => named !== version)).toEqual([]);
 });
 

@@ -1,10 +1,12 @@
 import { computed, signal } from "@preact/signals";
 import { about, isSigningIn, mayWrite } from "../../state/visitor.ts";
 
-/** What to restore. Without `from`, it is the state before the path was last deleted. */
+/** What to restore. Without `from` and `zxid`, it is the state before the path was last deleted. */
 export interface RestoreTarget {
   readonly scope: "znode" | "subtree";
   readonly from?: string;
+  /** A txn of the one operation to undo. */
+  readonly zxid?: string;
 }
 
 /** A dialog about one path. */

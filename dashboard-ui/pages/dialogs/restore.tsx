@@ -43,11 +43,7 @@ export function RestoreDialog({
   const restore = async (closed: AbortSignal) => {
     const { from, to, fingerprint } = preview.value!;
     try {
-      for await (const step of stream(
-        "restore",
-        { path, scope: target.scope, from, to, fingerprint },
-        closed,
-      ))
+      for await (const step of stream("restore", { path, ...target, from, to, fingerprint }, closed))
         [applied.value, warnings.value] = [step.applied, step.warnings];
     } catch (error) {
       applied.value = 0;
@@ -64,7 +60,13 @@ export function RestoreDialog({
   const hasWork = total > 0 || (counts?.counter ?? 0) > 0;
   return (
     <Dialog
-      title={target.scope === "znode" ? "Restore this version" : "Restore subtree"}
+      title={
+        target.zxid
+          ? "Undo this change"
+          : target.scope === "znode"
+            ? "Restore this version"
+            : "Restore subtree"
+      }
       path={path}
       action={isDone || problem.value || (counts && !hasWork) ? undefined : "Restore"}
       isWide
@@ -75,7 +77,7 @@ export function RestoreDialog({
     >
       {problem.value && <Notice tone="bad">{problem.value}</Notice>}
       {preview.value ? (
-        <Plan preview={preview.value} total={total} scope={target.scope} />
+        <Plan preview={preview.value} total={total} target={target} />
       ) : (
         !problem.value && <Loading />
       )}
@@ -96,11 +98,11 @@ export function RestoreDialog({
 function Plan({
   preview,
   total,
-  scope,
+  target: { scope, zxid },
 }: {
   preview: RestorePreview;
   total: number;
-  scope: RestoreTarget["scope"];
+  target: RestoreTarget;
 }) {
   const { from, fromTime, counts, steps, omissions, notes } = preview;
   const facts = Object.entries(STEPS).map(([op, label]) => {
@@ -111,8 +113,13 @@ function Plan({
   return (
     <>
       <p>
-        Returns {scope === "znode" ? "the data and the ACL of this znode" : "this subtree"} to the state at
-        zxid {from}
+        Returns{" "}
+        {zxid
+          ? "the znodes of this change"
+          : scope === "znode"
+            ? "the data and the ACL of this znode"
+            : "this subtree"}{" "}
+        to the state at zxid {from}
         {fromTime && ` (${dateAndTime(Date.parse(fromTime))})`}. The restore is a new write, so history keeps
         the current state.
       </p>

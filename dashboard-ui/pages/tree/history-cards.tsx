@@ -70,8 +70,11 @@ export function ChangesCard({
   total: number;
 }) {
   const own = changes.findLast((change) => change.path === path);
-  const restore = own?.after && (
-    <RestoreButton label="Restore this version" path={path} scope="znode" from={own.zxid} />
+  const restore = (
+    <>
+      <RestoreButton label="Undo this change" path={path} scope="subtree" zxid={changes[0]!.zxid} />
+      {own?.after && <RestoreButton label="Restore this version" path={path} scope="znode" from={own.zxid} />}
+    </>
   );
   return (
     <Card title="Change" note={<Text>{authorOf(changes[0]!)}</Text>} actions={restore}>

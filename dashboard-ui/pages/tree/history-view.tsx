@@ -7,6 +7,7 @@ import { call } from "../../state/api.ts";
 import { hrefAt } from "../../state/route.ts";
 import { ONCE, usePoll } from "../../state/use-poll.ts";
 import { count, dateAndTime } from "../../values/format.ts";
+import { DeletedCard } from "./deleted-card.tsx";
 import { ChangesCard, SubtreeCard } from "./history-cards.tsx";
 import { VersionsCard } from "./versions-card.tsx";
 
@@ -42,6 +43,7 @@ export function HistoryView({ path, at }: { path: string; at: string }) {
             <Notice key={note} tone="warn">{`${note}.`}</Notice>
           ))}
           <VersionsCard path={path} selected={stops[position]!.zxid} />
+          <DeletedCard path={path} />
           {isOutside ? (
             <Loading />
           ) : (

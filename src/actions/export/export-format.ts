@@ -2,6 +2,7 @@
 
 import { childOf, validatePath } from "../../protocol/path.ts";
 import { splitAclEntry } from "../acl-entry.ts";
+import { ActionError } from "../action-error.ts";
 import { brokenLine } from "./broken-line.ts";
 import { convertForeignExport } from "./foreign-exports.ts";
 
@@ -27,15 +28,8 @@ export interface SubtreeExport {
 }
 
 /** An export file is invalid, or cannot be imported faithfully. Nothing has been written. */
-export class ImportError extends Error {
+export class ImportError extends ActionError {
   override readonly name = "ImportError";
-  /** ZooKeeper's error code, if the server rejected the import. */
-  readonly code: string | undefined;
-
-  constructor(message: string, code?: string) {
-    super(message);
-    this.code = code;
-  }
 }
 
 /** The path that a znode has in an export of `root`. */

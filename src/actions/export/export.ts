@@ -44,8 +44,8 @@ export async function readSubtree(
   progress: ZnodeProgress,
   signal: AbortSignal,
 ): Promise<SubtreeExport> {
-  const met = await walk(client, root, { signal });
-  const paths = [...met.keys()].filter((path) => isExported(root, path));
+  const visited = await walk(client, root, { signal });
+  const paths = [...visited.keys()].filter((path) => isExported(root, path));
   const znodes: ExportedZnode[] = [];
   let done = 0;
   await inParallel(paths, async (path) => {
@@ -70,7 +70,7 @@ export interface ReadZnode {
 export async function* readInSteps(
   client: Client,
   root: string,
-  width: WidthLimit,
+  width: Partial<WidthLimit>,
   onEphemeral?: (path: string) => void,
 ): AsyncIterable<WalkStep<ReadZnode>> {
   let deniedLeaves = 0;

@@ -18,8 +18,15 @@ const LARGE_DATA_BYTES = 128 * 1024;
 /** Existing data is fetched for this many znodes at a time, because each reply may be a megabyte. */
 const READS_IN_FLIGHT = 32;
 
-/** Imports through a client. It uses only requests that Apache's servers know too. */
-export function clientTarget(client: ImportClient): ImportTarget {
+/** How far one import may advance sequence counters by single creates: at least, and for each znode that it writes. */
+const ADVANCE_ALLOWANCE = { base: 10_000, perWrite: 10 };
+
+/**
+ * Imports through a client. It uses only requests that Apache's servers know too.
+ * @param onWritten called for each znode that the server has confirmed
+ */
+export function clientTarget(client: ImportClient, onWritten?: () => void): ImportTarget {
+  const allowance = { creates: ADVANCE_ALLOWANCE.base };
   return {
     inspect: (znodes) => inParallel(znodes, (znode) => inspect(client, znode), READS_IN_FLIGHT),
     trial: (writes) => trial(client, writes),
@@ -28,13 +35,18 @@ export function clientTarget(client: ImportClient): ImportTarget {
       // Wait for all, so that no write is still under way when the failure is reported.
       const results = await Promise.allSettled(
         decoded.map(({ path, data, acl, version }) =>
-          version === undefined ? client.create(path, { data, acl }) : client.set(path, data, { version }),
+          (version === undefined
+            ? client.create(path, { data, acl })
+            : client.set(path, data, { version })
+          ).then(onWritten),
         ),
       );
       for (const result of results) if (result.status === "rejected") throw result.reason;
+      allowance.creates += ADVANCE_ALLOWANCE.perWrite * decoded.length;
       const tooLow: string[] = [];
       for (const { path, counter } of writes)
-        if (counter !== undefined && !(await raiseCounter(client, path, counter, signal))) tooLow.push(path);
+        if (counter !== undefined && !(await raiseCounter(client, { path, counter }, allowance, signal)))
+          tooLow.push(path);
       return tooLow;
     },
   };

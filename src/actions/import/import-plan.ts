@@ -40,7 +40,7 @@ const BATCH_LIMITS = { count: IMPORT_BATCH_MAX, bytes: 512 * 1024, bytesOf: char
 
 /**
  * Compares an export with the target and has the server check every write. Changes nothing.
- * @throws {@link ImportError} if the import would stop halfway, or would change who has access
+ * @throws {@link ImportError} if the import would stop halfway, or would reveal data
  */
 export async function planImport(
   target: ImportTarget,
@@ -60,7 +60,7 @@ export async function planImport(
   const counts = { created: 0, updated: 0, unchanged: 0, kept: 0 };
   const otherAcls: string[] = [];
   const oldLengths = new Map<string, number>();
-  const tooOpen = new Set<string>();
+  const [tooOpen, exposing] = [new Set<string>(), new Set<string>()];
   const znodes = sortedByPath(file.znodes).map(({ path, data, dataBase64, acl }) => ({
     path: absolutePath(root, path),
     data,
@@ -75,10 +75,7 @@ export async function planImport(
     if (typeof found === "object" && differs(found.acl, znode.acl)) otherAcls.push(znode.path);
     if (typeof found === "object" && znode.path !== "/" && exposesChildren(found.acl, znode.acl))
       tooOpen.add(znode.path);
-    if (outcome === "created" && tooOpen.has(parentOf(znode.path)!))
-      throw new ImportError(
-        `${parentOf(znode.path)} exists with an ACL that lets more users list or delete its children than the ACL in the file. Restrict it with setAcl, import to a new path, or remove its "acl" from the file`,
-      );
+    if (outcome === "created" && tooOpen.has(parentOf(znode.path)!)) exposing.add(parentOf(znode.path)!);
   }
   await tryWrites(target, writes, signal);
   const growths = levelsOf(writes)
@@ -86,6 +83,10 @@ export async function planImport(
     .map((write) => growthOf(write, oldLengths.get(write.path)));
   await checkQuotas(target, growths, signal);
   const warnings = otherAcls.length === 0 ? [] : [otherAclWarning(otherAcls)];
+  if (exposing.size > 0)
+    warnings.push(
+      `The ACL of ${listed([...exposing])} lets more users list or delete the imported children than the ACL in the file. Restrict it with setAcl, or import to a new path`,
+    );
   const { raises, tooHigh } = countersFor(znodes.map(({ path }) => path));
   if (tooHigh.length > 0)
     warnings.push(

@@ -10,6 +10,14 @@ const ANCESTORS_MAX = 32;
 /** A write as it is tried, and the path that a message names for it. */
 type Tried = { readonly write: ImportWrite; readonly shown: string };
 
+/** A znode that the import creates. `top` is its highest new ancestor, or itself, and has the depth 1. */
+interface Created {
+  readonly write: ImportWrite;
+  readonly parent: Created | undefined;
+  readonly top: ImportWrite;
+  readonly depth: number;
+}
+
 /**
  * Has the server check all writes of an import, a batch at a time.
  * @param writes parents before their children
@@ -20,7 +28,12 @@ export async function tryWrites(
   writes: readonly ImportWrite[],
   signal: AbortSignal,
 ): Promise<void> {
-  const created = new Map(writes.filter(({ version }) => version === undefined).map((w) => [w.path, w]));
+  const created = new Map<string, Created>();
+  for (const write of writes) {
+    if (write.version !== undefined) continue;
+    const parent = created.get(parentOf(write.path) ?? "");
+    created.set(write.path, { write, parent, top: parent?.top ?? write, depth: (parent?.depth ?? 0) + 1 });
+  }
   let countMax = IMPORT_BATCH_MAX - ANCESTORS_MAX;
   for (let at = 0; at < writes.length; ) {
     signal.throwIfAborted();
@@ -44,7 +57,7 @@ export async function tryWrites(
 /** Takes as many writes as fit into a trial, and adds their new ancestors from earlier batches, without data. */
 function nextBatch(
   writes: readonly ImportWrite[],
-  created: ReadonlyMap<string, ImportWrite>,
+  created: ReadonlyMap<string, Created>,
 ): { batch: Tried[]; count: number } {
   const batch = new Map<string, Tried>();
   let [count, chars] = [0, 0];
@@ -58,14 +71,19 @@ function nextBatch(
   return { batch: [...batch.values()], count };
 }
 
-function withAncestors(write: ImportWrite, created: ReadonlyMap<string, ImportWrite>): Tried[] {
-  const parentWrite = ({ path }: ImportWrite) => created.get(parentOf(path) ?? "");
-  const ancestors: Tried[] = [];
-  for (let at = parentWrite(write); at !== undefined; at = parentWrite(at))
-    ancestors.push({ write: { path: at.path, data: null, acl: at.acl }, shown: at.path });
-  if (ancestors.length <= ANCESTORS_MAX) return [...ancestors.reverse(), { write, shown: write.path }];
+function withAncestors(write: ImportWrite, created: ReadonlyMap<string, Created>): Tried[] {
+  const withoutData = ({ path, acl }: ImportWrite): Tried => ({
+    write: { path, data: null, acl },
+    shown: path,
+  });
+  const nearest = created.get(parentOf(write.path) ?? "");
+  if (nearest === undefined || nearest.depth <= ANCESTORS_MAX) {
+    const tried: Tried[] = [{ write, shown: write.path }];
+    for (let at = nearest; at !== undefined; at = at.parent) tried.unshift(withoutData(at.write));
+    return tried;
+  }
   // Only the parent's ACL decides about a create.
-  const [parent, top] = [ancestors[0]!, ancestors.at(-1)!];
+  const [parent, top] = [withoutData(nearest.write), withoutData(nearest.top)];
   const standIn = `${top.shown}/${encodeURIComponent(parent.shown.slice(top.shown.length))}`;
   return [
     top,

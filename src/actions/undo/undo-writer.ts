@@ -12,7 +12,7 @@ const BATCH_OPERATIONS = 1000;
 
 /** A znode is no longer what the plan assumed. */
 export class StalePlanError extends Error {
-  override readonly name = "ChangedSincePlan";
+  override readonly name = "StalePlanError";
 
   constructor(path: string | undefined) {
     super(`another client has changed ${path} since the plan was made`);

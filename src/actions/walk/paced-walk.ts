@@ -20,6 +20,11 @@ export interface WidthLimit {
   onExceeded(znode: Visited): void;
 }
 
+export interface PacedWalkOptions extends Partial<WidthLimit> {
+  /** Called for each znode that may not be read or listed. */
+  readonly onDenied?: (path: string) => void;
+}
+
 /**
  * Visits a subtree, parents before their children, with one small batch in each turn of the event loop. The walk only
  * advances while its consumer reads, and holds only the names that it has yet to visit.
@@ -27,7 +32,7 @@ export interface WidthLimit {
 export async function* pacedWalk(
   client: Client,
   root: string,
-  { childrenMax, onExceeded }: WidthLimit,
+  { childrenMax = Number.POSITIVE_INFINITY, onExceeded, onDenied }: PacedWalkOptions = {},
 ): AsyncIterable<WalkStep<Visited>> {
   const traversal = new Traversal(root);
   let [visited, denied] = [0, 0];
@@ -42,23 +47,23 @@ export async function* pacedWalk(
     visited += found.length;
     tooWide ??= found.find(({ stat }) => stat.numChildren > childrenMax);
     const parents = found.filter(({ stat }) => stat.numChildren > 0 && stat.numChildren <= childrenMax);
-    denied +=
-      results.filter((result) => result === "NOAUTH").length +
-      (await addFamilies(client, parents, traversal));
+    const deniedPaths = paths.filter((_, at) => results[at] === "NOAUTH");
+    deniedPaths.push(...(await addFamilies(client, parents, traversal)));
+    for (const path of deniedPaths) onDenied?.(path);
+    denied += deniedPaths.length;
     yield { found, visited, denied };
     await nextTurn();
   }
-  if (tooWide !== undefined) onExceeded(tooWide);
+  if (tooWide !== undefined) onExceeded?.(tooWide);
 }
 
-/** Returns how many of the znodes may not be listed. */
+/** Returns the znodes that may not be listed. */
 async function addFamilies(
   client: Client,
   parents: readonly Visited[],
   traversal: Traversal,
-): Promise<number> {
-  let denied = 0;
-
+): Promise<string[]> {
+  const denied: string[] = [];
   for (const batch of batches(parents, {
     count: ZNODES_PER_TURN,
     bytes: NAMES_PER_TURN,
@@ -66,7 +71,7 @@ async function addFamilies(
   })) {
     const lists = await Promise.all(batch.map(({ path }) => listChildren(client, path).catch(absence)));
     for (const [index, list] of lists.entries()) {
-      if (list === "NOAUTH") denied++;
+      if (list === "NOAUTH") denied.push(batch[index]!.path);
       else if (list !== "NONODE") traversal.descend(batch[index]!.path, list.children);
     }
   }

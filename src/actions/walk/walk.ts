@@ -67,19 +67,19 @@ export async function walk(
   root: string,
   options: WalkOptions = {},
 ): Promise<Map<string, WalkEntry>> {
-  const met = new Map<string, WalkEntry>();
+  const visited = new Map<string, WalkEntry>();
   const traversal = new Traversal(root);
   for (const paths of traversal.batches()) {
     await inParallel(paths, async (path) => {
       options.signal?.throwIfAborted();
-      const depth = path === root ? 0 : met.get(parentOf(path)!)!.depth + 1;
+      const depth = path === root ? 0 : visited.get(parentOf(path)!)!.depth + 1;
       const children = await childrenOf(client, path, depth === 0, options);
       if (children === undefined) return;
-      met.set(path, { path, depth, children });
+      visited.set(path, { path, depth, children });
       if (depth < (options.depthMax ?? Number.POSITIVE_INFINITY)) traversal.descend(path, children);
     });
   }
-  return new Map([...met].sort(([a, x], [b, y]) => x.depth - y.depth || byCodeUnit(a, b)));
+  return new Map([...visited].sort(([a, x], [b, y]) => x.depth - y.depth || byCodeUnit(a, b)));
 }
 
 async function childrenOf(
@@ -101,25 +101,25 @@ async function childrenOf(
 }
 
 /** The paths of a walk in the order of `ls -R`: a znode's children all together, then the subtree of each. */
-export function levelOrder(met: ReadonlyMap<string, WalkEntry>, root: string): string[] {
+export function levelOrder(visited: ReadonlyMap<string, WalkEntry>, root: string): string[] {
   const out = [root];
-  for (const { paths } of listings(met, root)) out.push(...paths);
+  for (const { paths } of listings(visited, root)) for (const path of paths) out.push(path);
   return out;
 }
 
 /** The znodes of a walk in the order in which `ls -R` lists them, each with the paths of its children. */
 export function* listings(
-  met: ReadonlyMap<string, WalkEntry>,
+  visited: ReadonlyMap<string, WalkEntry>,
   root: string,
 ): Iterable<{ readonly path: string; readonly paths: readonly string[] }> {
   // Use an explicit stack, because recursion could overflow on a deep tree.
   const waiting = [root];
   for (let path = waiting.pop(); path !== undefined; path = waiting.pop()) {
     const parent = path;
-    const paths = (met.get(parent)?.children ?? []).map((name) => childOf(parent, name));
-    const present = paths.filter((child) => met.has(child));
+    const paths = (visited.get(parent)?.children ?? []).map((name) => childOf(parent, name));
+    const present = paths.filter((child) => visited.has(child));
     yield { path, paths: present };
-    waiting.push(...present.toReversed());
+    for (const child of present.toReversed()) waiting.push(child);
   }
 }
 

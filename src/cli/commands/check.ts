@@ -18,10 +18,13 @@ import { type ScriptInvocation, scriptEnvironment, type Variables } from "../scr
 /**
  * `menagerie check [--config DIR] [cfgfile]`: validates a configuration without starting a server. It prints the
  * notices and errors that a server would, and resolves with the exit code that the server would use. It also
- * reports the differences from Apache that affect the set-up, and fails if one of them would break it.
+ * reports the differences from Apache that affect the set-up, and with `strict` fails if one of them would break it.
  */
 export async function check(
-  call: Pick<ScriptInvocation, "configDir" | "configName"> & { readonly accept?: readonly string[] },
+  call: Pick<ScriptInvocation, "configDir" | "configName"> & {
+    readonly accept?: readonly string[];
+    readonly strict?: boolean | undefined;
+  },
   variables: Variables,
   output: Output,
 ): Promise<number> {
@@ -45,7 +48,7 @@ export async function check(
   const { found, gaps } = await differencesBeyondStart(configFile, sources, accept);
   const blockers = found
     .filter(({ impact }) => impact !== "note")
-    .map(({ text }) => `error: ${printable(text)}\n`);
+    .map(({ text }) => `${call.strict ? "error" : "warn"}: ${printable(text)}\n`);
   try {
     const config = loadConfig(configFile, serverFlags);
     for (const { level, message } of config.notices) output.out(`${level}: ${message}\n`);
@@ -57,7 +60,7 @@ export async function check(
       output.err(
         `${blockers.join("")}${configFile} would not work as on Apache ZooKeeper. ${ACCEPT_ADVICE}\n`,
       );
-      return ExitCode.invalidInvocation;
+      if (call.strict) return ExitCode.invalidInvocation;
     }
     output.out(`${configFile} can be used: ${summary(config)}\n`);
     return ExitCode.ok;

@@ -1,8 +1,8 @@
 import type { Secret } from "../../base/secret.ts";
+import type { Client } from "../../client/client.ts";
 import { type ACL, CREATOR_ACL, Perms } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { CliError } from "../frame/cli-error.ts";
-import type { CommandClient } from "../session/command-client.ts";
 
 const HAS_ADMINISTRATOR =
   "There is an administrator already, and nothing was changed. To add a user, run `menagerie acl set / ACL` with the administrator's --auth-file.";
@@ -23,7 +23,7 @@ export function checkUserName(user: string): void {
  * digest algorithm nor an interruption can lock everybody out. Both writes depend on the version of the ACL.
  */
 export async function initAdmin(
-  client: Pick<CommandClient, "addAuth" | "getAcl" | "setAcl">,
+  client: Pick<Client, "addAuth" | "getAcl" | "setAcl">,
   user: string,
   password: Secret,
 ): Promise<boolean> {

@@ -58,7 +58,7 @@ function withLock(
     });
     try {
       await connection.ready(sessionTimeoutMs);
-      const client = connection.client as unknown as Client;
+      const client = connection.client;
       return await work(new Lock(client, path, { data: idOf(flags) }), client);
     } finally {
       // This also releases the lock. Without a connection it does not wait, and the session expires instead.

@@ -3,7 +3,7 @@ import { CONNECTION_FLAGS, POINT_IN_TIME } from "../frame/flags.ts";
 import { wholeNumber } from "../frame/values.ts";
 import type { SessionFlags } from "../znodes/session.ts";
 import { historyCommand } from "./history.ts";
-import { acl, copy, create, importTree, PATH, remove, SESSION_FLAGS, set } from "./writes.ts";
+import { acl, copy, create, edit, importTree, move, PATH, remove, SESSION_FLAGS, set } from "./writes.ts";
 
 const ROOT: ArgumentDefinition = {
   syntax: "[path]",
@@ -26,77 +26,71 @@ const RELEASED_WATCH_FLAG: FlagDefinition = {
   isHidden: true,
 };
 
-const get = historyCommand(
-  "get",
-  {
-    group: "data",
-    summary: "print the data of a znode, now or in the past",
-    args: [PATH],
-    allowsSurplusArgs: true,
-    flags: [
-      STAT_FLAG,
-      { syntax: "-b, --base64", description: "print the data as base64" },
-      { syntax: "-x, --hex", description: "print the data as a hex dump" },
-      LINEARIZABLE_FLAG,
-      RELEASED_WATCH_FLAG,
-      AT_FLAG,
-    ],
-    examples: ["menagerie get /config/app", 'menagerie get /config/app --at "1h ago" --json'],
-  },
-  ({ stat, base64, hex, at, linearizable }) => ({ l: linearizable, s: stat, b: base64, x: hex, at }),
-);
+const get = historyCommand("get", {
+  group: "data",
+  summary: "print the data of a znode, now or in the past",
+  details:
+    "Text is followed by a line break. Binary data reaches a pipe or a file unchanged, and control characters are escaped on a terminal.",
+  args: [PATH],
+  allowsSurplusArgs: true,
+  flags: [
+    STAT_FLAG,
+    { syntax: "-b, --base64", description: "print the data as base64" },
+    { syntax: "-x, --hex", description: "print the data as a hex dump" },
+    {
+      syntax: "--raw",
+      description: "print exactly the bytes, without a line break",
+      conflicts: ["stat", "base64", "hex", "json"],
+    },
+    LINEARIZABLE_FLAG,
+    RELEASED_WATCH_FLAG,
+    AT_FLAG,
+  ],
+  examples: ["menagerie get /config/app", 'menagerie get /config/app --at "1h ago" --json'],
+});
 
-const ls = historyCommand(
-  "ls",
-  {
-    group: "data",
-    summary: "list the children of a znode",
-    args: [ROOT],
-    allowsSurplusArgs: true,
-    flags: [
-      STAT_FLAG,
-      { syntax: "-R, --recursive", description: "list the whole subtree, one path per line" },
-      LINEARIZABLE_FLAG,
-      RELEASED_WATCH_FLAG,
-      AT_FLAG,
-    ],
-    examples: ["menagerie ls /", "menagerie ls -R /config"],
-  },
-  ({ stat, recursive, at, linearizable }) => ({ l: linearizable, s: stat, R: recursive, at }),
-);
+const ls = historyCommand("ls", {
+  group: "data",
+  summary: "list the children of a znode",
+  args: [ROOT],
+  allowsSurplusArgs: true,
+  flags: [
+    STAT_FLAG,
+    { syntax: "-R, --recursive", description: "list the whole subtree, one path per line" },
+    { syntax: "-1, --one-per-line", description: "list one name per line" },
+    LINEARIZABLE_FLAG,
+    RELEASED_WATCH_FLAG,
+    AT_FLAG,
+  ],
+  examples: ["menagerie ls /", "menagerie ls -R /config"],
+});
 
-const tree = historyCommand(
-  "tree",
-  {
-    group: "data",
-    summary: "draw a subtree",
-    args: [ROOT],
-    allowsSurplusArgs: true,
-    flags: [
-      { syntax: "-L, --levels <count>", description: "descend at most this many levels" },
-      { syntax: "-s, --stat", description: "also print sizes and versions" },
-      AT_FLAG,
-    ],
-    examples: ["menagerie tree -L 2"],
-  },
-  ({ levels, stat, at }) => ({ L: levels, s: stat, at }),
-);
+const tree = historyCommand("tree", {
+  group: "data",
+  summary: "draw a subtree",
+  args: [ROOT],
+  allowsSurplusArgs: true,
+  flags: [
+    { syntax: "-L, --levels <count>", description: "descend at most this many levels" },
+    { syntax: "-s, --stat", description: "also print sizes and versions" },
+    AT_FLAG,
+  ],
+  examples: ["menagerie tree -L 2"],
+});
 
-const exportTree = historyCommand(
-  "export",
-  {
-    group: "data",
-    summary: "write a subtree as JSON, without its ephemeral znodes",
-    args: [
-      PATH,
-      { syntax: "[file]", description: "the output file (default: standard output)", complete: "file" },
-    ],
-    allowsSurplusArgs: true,
-    flags: [AT_FLAG],
-    examples: ["menagerie export /config config.json"],
-  },
-  ({ at }) => ({ at }),
-);
+const exportTree = historyCommand("export", {
+  group: "data",
+  summary: "write a subtree as JSON, without its ephemeral znodes",
+  args: [
+    PATH,
+    { syntax: "[file]", description: "the output file (default, or -: standard output)", complete: "file" },
+  ],
+  allowsSurplusArgs: true,
+  flags: [AT_FLAG],
+  examples: ["menagerie export /config config.json"],
+});
+
+const reads = () => import("../znodes/read-commands.ts");
 
 const stat = defineCommand<SessionFlags>({
   name: "stat",
@@ -105,11 +99,7 @@ const stat = defineCommand<SessionFlags>({
   args: [PATH],
   flags: SESSION_FLAGS,
   examples: ["menagerie stat /config/app --json"],
-  async run(invocation) {
-    const { runShellCommand, withSession } = await import("../znodes/session.ts");
-    const command = (await import("../shell/commands/stat.ts")).stat;
-    return withSession(invocation, (context) => runShellCommand(command, invocation.args, {}, context));
-  },
+  run: async (invocation) => (await reads()).stat(invocation),
 });
 
 const watch = defineCommand<SessionFlags & { recursive?: boolean; data?: boolean; count?: number }>({
@@ -128,13 +118,7 @@ const watch = defineCommand<SessionFlags & { recursive?: boolean; data?: boolean
     ...SESSION_FLAGS,
   ],
   examples: ["menagerie watch -R /services --json", "menagerie watch /ready --count 1"],
-  async run(invocation) {
-    const { runShellCommand, withSession } = await import("../znodes/session.ts");
-    const command = (await import("../shell/commands/watches/watch.ts")).watch;
-    const { recursive, data, count } = invocation.flags;
-    const options = { "1": !recursive, d: data, n: count };
-    return withSession(invocation, (context) => runShellCommand(command, invocation.args, options, context));
-  },
+  run: async (invocation) => (await reads()).watch(invocation),
 });
 
 const cli = defineCommand({
@@ -166,6 +150,7 @@ const cli = defineCommand({
 export const DATA_COMMANDS = [
   get,
   set,
+  edit,
   create,
   remove,
   ls,
@@ -176,5 +161,6 @@ export const DATA_COMMANDS = [
   exportTree,
   importTree,
   copy,
+  move,
   cli,
 ];

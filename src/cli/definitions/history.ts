@@ -9,7 +9,6 @@ import {
   YES_FLAG,
 } from "../frame/flags.ts";
 import { nonEmpty, repeated, wholeNumber } from "../frame/values.ts";
-import type { HistoricalOptions } from "../history/historical-args.ts";
 import type { HistoryFlags } from "../history/run-history-command.ts";
 import type { HistoryCommandName } from "../history/usage.ts";
 
@@ -31,11 +30,10 @@ export const HISTORY_FILE_FLAGS: readonly FlagDefinition[] = [
   },
 ];
 
-/** Declares a command that can query history. `optionsOf` picks its own flags, and gives those of Apache's syntax their letters. */
+/** Declares a command that can query history. */
 export function historyCommand(
   name: HistoryCommandName,
   own: Omit<CommandDefinition, "name">,
-  optionsOf: (flags: HistoricalOptions) => HistoricalOptions,
 ): CommandDefinition {
   return defineCommand<HistoryFlags>({
     ...own,
@@ -44,11 +42,7 @@ export function historyCommand(
     async run(invocation) {
       const { runHistoryCommand } = await import("../history/run-history-command.ts");
       const args = invocation.args.length === 0 && /^(ls|tree)$/.test(name) ? ["/"] : invocation.args;
-      return runHistoryCommand(
-        name,
-        { ...invocation, args },
-        optionsOf(invocation.flags as HistoricalOptions),
-      );
+      return runHistoryCommand(name, { ...invocation, args });
     },
   });
 }
@@ -58,67 +52,70 @@ const RANGE_FLAGS: readonly FlagDefinition[] = [
   { syntax: "--to <time>", description: "end with the state at this zxid or time (default: now)" },
 ];
 
-const history = historyCommand(
-  "history",
-  {
-    group: "history",
-    summary: "list who changed a znode, when and how",
-    details:
-      "The changes after --from, up to and including --to, are listed oldest first. A time without a zone " +
-      "is local, a time without a date means its most recent occurrence, and a plain number is always a " +
-      "zxid. Times are compared with the leader's timestamps. A session that an administrator terminated " +
-      "appears as expired, and only the audit log shows the difference.",
-    args: [{ syntax: "<path>", description: "the znode", complete: "znode" }],
-    flags: [
-      { syntax: "-R, --recursive", description: "include all descendants" },
-      ...RANGE_FLAGS,
-      { syntax: "--last <count>", description: "only the newest changes", parse: wholeNumber(0) },
-      {
-        syntax: "--all",
-        description: "on a terminal, list more than the newest 100 changes",
-        conflicts: ["last"],
-      },
-    ],
-    examples: ["menagerie history /config/app --last 20", 'menagerie history / -R --from "1h ago"'],
-  },
-  ({ recursive, from, to, last }) => ({ R: recursive, from, to, last }),
-);
+const history = historyCommand("history", {
+  group: "history",
+  summary: "list who changed a znode, when and how",
+  details:
+    "The changes after --from, up to and including --to, are listed oldest first. A time without a zone " +
+    "is local, a time without a date means its most recent occurrence, and a plain number is always a " +
+    "zxid. Times are compared with the leader's timestamps. A session that an administrator terminated " +
+    "appears as expired, and only the audit log shows the difference.",
+  args: [{ syntax: "<path>", description: "the znode", complete: "znode" }],
+  flags: [
+    { syntax: "-R, --recursive", description: "include all descendants" },
+    ...RANGE_FLAGS,
+    { syntax: "--last <count>", description: "only the newest changes", parse: wholeNumber(0) },
+    {
+      syntax: "--all",
+      description: "on a terminal, list more than the newest 100 changes",
+      conflicts: ["last"],
+    },
+  ],
+  examples: ["menagerie history /config/app --last 20", 'menagerie history / -R --from "1h ago"'],
+});
 
-const diff = historyCommand(
-  "diff",
-  {
-    group: "history",
-    summary: "show how a subtree differs between two points in time",
-    details: "The command lists the znodes whose data, ACL or type differs.",
-    args: [{ syntax: "[path]", description: "the root of the subtree (default: /)", complete: "znode" }],
-    flags: RANGE_FLAGS,
-    examples: ['menagerie diff /config --from "1d ago"'],
-  },
-  ({ from, to }) => ({ from, to }),
-);
+const diff = historyCommand("diff", {
+  group: "history",
+  summary: "show how a subtree differs between two points in time",
+  details: "The command lists the znodes whose data, ACL or type differs.",
+  args: [{ syntax: "[path]", description: "the root of the subtree (default: /)", complete: "znode" }],
+  flags: RANGE_FLAGS,
+  examples: ['menagerie diff /config --from "1d ago"'],
+});
 
-const undo = historyCommand(
-  "undo",
-  {
-    group: "history",
-    summary: "revert one transaction, or the changes of a period",
-    details:
-      "Ephemeral znodes, reconfigurations and redactions are skipped. With --data-dir, the plan is computed " +
-      "from the files, and is applied only if you add --server, which can be Apache ZooKeeper.",
-    args: [
-      { syntax: "[zxid]", description: "the transaction to revert; omitted with --from", complete: "znode" },
-      { syntax: "[path]", description: "revert only changes in this subtree", complete: "znode" },
-    ],
-    flags: [
-      ...RANGE_FLAGS,
-      { syntax: "--partial", description: "skip znodes that have a conflict, and revert the rest" },
-      DRY_RUN_FLAG,
-      YES_FLAG,
-    ],
-    examples: ["menagerie undo 0x1a --dry-run", 'menagerie undo --from "10m ago" /jobs'],
-  },
-  ({ from, to, partial, dryRun, yes }) => ({ from, to, partial, dryRun, yes }),
-);
+const undo = historyCommand("undo", {
+  group: "history",
+  summary: "bring back a deleted subtree, or revert one operation or the changes of a period",
+  details:
+    "With only a path, the command reverts its last deletion. A zxid stands for the whole operation that it " +
+    "belongs to, such as a recursive delete or an import. " +
+    "Ephemeral znodes, reconfigurations and redactions are skipped. With --data-dir, the plan is computed " +
+    "from the files, and is applied only if you add --server, which can be Apache ZooKeeper.",
+  args: [
+    {
+      syntax: "[zxid]",
+      description: "a transaction of the operation to revert; omitted with --from",
+      complete: "znode",
+    },
+    { syntax: "[path]", description: "revert only changes in this subtree", complete: "znode" },
+  ],
+  flags: [
+    ...RANGE_FLAGS,
+    {
+      syntax: "--txn",
+      description: "revert only this transaction of the operation",
+      conflicts: ["from", "to"],
+    },
+    { syntax: "--partial", description: "skip znodes that have a conflict, and revert the rest" },
+    DRY_RUN_FLAG,
+    YES_FLAG,
+  ],
+  examples: [
+    "menagerie undo /jobs",
+    "menagerie undo 0x1a --dry-run",
+    'menagerie undo --from "10m ago" /jobs',
+  ],
+});
 
 /** The commands that only work on history. */
 export const HISTORY_COMMAND_DEFINITIONS = [history, diff, undo];

@@ -91,7 +91,7 @@ const ensemble = defineCommand<Omit<EnsembleFlags, "dir"> & { dataDir: string }>
   },
 });
 
-const check = defineCommand<{ configDir?: string; accept: string[]; json?: boolean }>({
+const check = defineCommand<{ strict?: boolean; configDir?: string; accept: string[]; json?: boolean }>({
   name: "check",
   group: "run",
   summary: "validate a configuration without starting a server",
@@ -115,16 +115,18 @@ const check = defineCommand<{ configDir?: string; accept: string[]; json?: boole
       aliases: ["--config"],
       complete: "directory",
     },
+    { syntax: "--strict", description: "also fail if the set-up would not work as on Apache ZooKeeper" },
     ACCEPT_FLAG,
     JSON_FLAG,
   ],
   examples: ["menagerie check conf/zoo.cfg"],
-  async run({ args, flags: { configDir, accept, json }, variables, output }) {
+  async run({ args, flags: { configDir, accept, strict, json }, variables, output }) {
     const { check } = await import("../commands/check.ts");
-    const call = { configDir, configName: args[0], accept };
+    const call = { configDir, configName: args[0], accept, strict };
     if (!json) return check(call, variables, output);
     const [messages, errors]: [string[], string[]] = [[], []];
-    const into = (lines: string[]) => (text: string) => void lines.push(...text.trimEnd().split("\n"));
+    const into = (lines: string[]) => (text: string | Uint8Array) =>
+      void lines.push(...String(text).trimEnd().split("\n"));
     const exitCode = await check(call, variables, { out: into(messages), err: into(errors) });
     output.out(`${JSON.stringify({ valid: exitCode === 0, messages, errors })}\n`);
     return exitCode;

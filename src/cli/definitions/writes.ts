@@ -1,6 +1,7 @@
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import { AUTH_FLAGS, CONNECTION_FLAGS, DRY_RUN_FLAG, JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
 import { seconds, wholeNumber } from "../frame/values.ts";
+import type { SessionFlags } from "../znodes/session.ts";
 import type { CopyFlags, ImportFlags } from "../znodes/transfer-commands.ts";
 import type { AclFlags, CreateFlags, DeleteFlags, SetFlags } from "../znodes/write-commands.ts";
 
@@ -41,13 +42,39 @@ export const set = defineCommand<SetFlags>({
   group: "data",
   summary: "replace the data of a znode",
   args: [PATH, DATA],
-  flags: [FILE_FLAG, versionFlag("the data"), ...SESSION_FLAGS],
-  examples: ["menagerie set /config/color blue", "menagerie set /config/app --file app.json --if-version 3"],
+  suggestedFor: ["put"],
+  flags: [
+    FILE_FLAG,
+    versionFlag("the data"),
+    {
+      syntax: "-c, --create",
+      description: "create the znode and its parents if they do not exist",
+      conflicts: ["ifVersion"],
+    },
+    ...SESSION_FLAGS,
+  ],
+  examples: [
+    "menagerie set --create /config/color blue",
+    "menagerie set /config/app --file app.json --if-version 3",
+  ],
   run: async (invocation) => (await writes()).set(invocation),
+});
+
+export const edit = defineCommand<SessionFlags>({
+  name: "edit",
+  group: "data",
+  summary: "change the data of a znode in your editor",
+  details:
+    "The editor is $VISUAL or $EDITOR. If another client changes the znode meanwhile, nothing is stored and your version is kept in a file. A final line break that the data did not have is removed.",
+  args: [PATH],
+  flags: SESSION_FLAGS,
+  examples: ["menagerie edit /config/app"],
+  run: async (invocation) => (await import("../znodes/edit.ts")).edit(invocation),
 });
 
 export const create = defineCommand<CreateFlags>({
   name: "create",
+  suggestedFor: ["mkdir", "touch"],
   group: "data",
   summary: "create a znode",
   details: "For a znode that lives as long as a command runs, use `menagerie lock` or `menagerie elect`.",
@@ -77,6 +104,8 @@ export const remove = defineCommand<DeleteFlags>({
   name: "delete",
   group: "data",
   summary: "delete a znode or a subtree",
+  details: "If any znode of a subtree may not be read or deleted, nothing is deleted.",
+  suggestedFor: ["rm", "del", "rmr", "deleteall"],
   args: [PATH],
   flags: [
     {
@@ -108,7 +137,7 @@ export const acl = defineCommand({
       args: [PATH],
       flags: SESSION_FLAGS,
       examples: ["menagerie acl get /config"],
-      run: async (invocation) => (await writes()).getAcl(invocation),
+      run: async (invocation) => (await import("../znodes/read-commands.ts")).getAcl(invocation),
     }),
     defineCommand<AclFlags>({
       name: "set",
@@ -120,6 +149,7 @@ export const acl = defineCommand({
           description: "also set the ACL of all descendants",
           conflicts: ["ifVersion"],
         },
+        { syntax: "--partial", description: "with -R, skip the znodes whose ACL you may not change" },
         versionFlag("the ACL"),
         ...SESSION_FLAGS,
       ],
@@ -168,6 +198,7 @@ const DESTINATION_FLAGS = [...SERVER_FLAGS, ...AUTH_FLAGS].map(({ syntax, aliase
 
 export const copy = defineCommand<CopyFlags>({
   name: "copy",
+  suggestedFor: ["cp"],
   group: "data",
   summary: "copy a subtree with its ACLs, within an ensemble or to another one",
   details:
@@ -186,4 +217,20 @@ export const copy = defineCommand<CopyFlags>({
     "menagerie copy /config --server prod:2181 --to-server staging:2181",
   ],
   run: async (invocation) => (await transfers()).copy(invocation),
+});
+
+export const move = defineCommand<ImportFlags>({
+  name: "move",
+  group: "data",
+  suggestedFor: ["mv", "rename"],
+  summary: "move a subtree with its ACLs to a new path",
+  details:
+    "The subtree is copied and then deleted, so clients can see both for a moment. A znode that changes meanwhile stays where it is. Ephemeral znodes cannot be moved.",
+  args: [
+    { syntax: "<source>", description: "the root of the subtree", complete: "znode" },
+    { syntax: "<destination>", description: "the new path, whose parent must exist", complete: "znode" },
+  ],
+  flags: [DRY_RUN_FLAG, ...SESSION_FLAGS],
+  examples: ["menagerie move /config /config-old"],
+  run: async (invocation) => (await transfers()).move(invocation),
 });

@@ -70,6 +70,8 @@ export interface CommandDefinition<Flags = never> {
   readonly group?: keyof typeof GROUPS;
   /** One line for lists of commands: lower case, without a full stop. */
   readonly summary: string;
+  /** What other programs call this command. Such a name is not run, but the error suggests this one. */
+  readonly suggestedFor?: readonly string[];
   /** Further sentences for the command's own help. */
   readonly details?: string;
   /** What `--version` prints. Only the program has one. */

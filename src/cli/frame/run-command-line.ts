@@ -1,4 +1,5 @@
 import { Argument, Command, CommanderError, InvalidArgumentError, Option } from "commander";
+import type { Output } from "../output.ts";
 import { CliError, CliExit } from "./cli-error.ts";
 import {
   type CommandDefinition,
@@ -18,15 +19,19 @@ export async function runCommandLine(
   const path = commandPath(program, args);
   const command = path.at(-1)!;
   const [names, rest] = [args.slice(0, path.length - 1), args.slice(path.length - 1)];
-  let isJson = false;
+  // Known before parsing, so that a usage error is JSON too.
+  let isJson = splitArgs(command, rest).isJson;
   try {
     // The zk* scripts run these commands too, and there --help has to print what Apache's prints.
     const wantsHelp = /^(-h|--help)$/.test(rest[0] ?? "") && !context.variables.ZOOSCRIPT;
     if (command.emulatesApache && !wantsHelp)
       return await command.run!({ ...context, args: rest, trailing: [], flags: {} as never });
+    const meant = command.subcommands?.find(({ suggestedFor }) => suggestedFor?.includes(rest[0] ?? ""));
+    if (meant !== undefined)
+      throw new CliError(`error: unknown command '${rest[0]}'\n(Did you mean ${meant.name}?)`);
     const { own, trailing } = splitArgs(command, rest);
     let exitCode: number = CliExit.ok;
-    const parser = parserOf(program, path, context, async (definition, parsed) => {
+    const parser = parserOf(program, path, context.output, isJson, async (definition, parsed) => {
       const flags = parsed.optsWithGlobals();
       isJson = flags.json === true;
       const given = definition.allowsSurplusArgs ? parsed.args : parsed.processedArgs.flat();
@@ -35,9 +40,13 @@ export async function runCommandLine(
     });
     await parser.parseAsync([...names, ...own], { from: "user" });
     return exitCode;
-  } catch (error) {
-    if (error instanceof CommanderError)
-      return error.exitCode === 0 ? CliExit.ok : (path[1]?.usageExitCode ?? CliExit.failed);
+  } catch (thrown) {
+    let error = thrown;
+    if (error instanceof CommanderError) {
+      const exitCode = error.exitCode === 0 ? CliExit.ok : (path[1]?.usageExitCode ?? CliExit.failed);
+      if (!isJson || exitCode === CliExit.ok) return exitCode;
+      error = new CliError(error.message, exitCode, "USAGE");
+    }
     if (!(error instanceof CliError)) throw error;
     const { message, code, exitCode } = error;
     context.output.err(`${isJson ? JSON.stringify({ error: { message, code, exitCode } }) : message}\n`);
@@ -55,18 +64,19 @@ export function commandPath(program: CommandDefinition, args: readonly string[])
 function splitArgs(
   { flags = [], trailing }: CommandDefinition,
   args: readonly string[],
-): { own: string[]; trailing: string[] } {
+): { own: string[]; trailing: string[]; isJson: boolean } {
   const own: string[] = [];
-  let at = 0;
+  let [at, isJson] = [0, false];
   for (; at < args.length && args[at] !== "--"; at++) {
     const [, name = "", value = ""] = /^([^=]*)(.*)$/s.exec(args[at]!)!;
     const flag = flags.find((each) => [...flagNames(each), ...(each.aliases ?? [])].includes(name));
+    isJson ||= args[at] === "--json";
     own.push(flag?.aliases?.includes(name) ? flagNames(flag).at(-1) + value : args[at]!);
     if (flag !== undefined && takesValue(flag) && value === "" && at + 1 < args.length) own.push(args[++at]!);
   }
   return trailing === undefined
-    ? { own: [...own, ...args.slice(at)], trailing: [] }
-    : { own, trailing: args.slice(at + 1) };
+    ? { own: [...own, ...args.slice(at)], trailing: [], isJson }
+    : { own, trailing: args.slice(at + 1), isJson };
 }
 
 type Action = (definition: CommandDefinition, parsed: Command) => Promise<void>;
@@ -74,13 +84,14 @@ type Action = (definition: CommandDefinition, parsed: Command) => Promise<void>;
 function parserOf(
   program: CommandDefinition,
   path: readonly CommandDefinition[],
-  { output }: ProgramContext,
+  output: Output,
+  isJson: boolean,
   action: Action,
 ): Command {
   const parser = new Command(program.name)
     .exitOverride()
     .enablePositionalOptions()
-    .configureOutput({ writeOut: output.out, writeErr: output.err })
+    .configureOutput({ writeOut: output.out, writeErr: isJson ? () => {} : output.err })
     .helpOption("-h, --help", "show this help")
     .commandsGroup(`${GROUPS.other}:`);
   if (program.version !== undefined) parser.version(program.version, "-V, --version", "print the version");

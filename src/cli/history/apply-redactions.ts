@@ -1,7 +1,7 @@
+import type { Client } from "../../client/client.ts";
 import { markerOf, REDACTIONS_PATH } from "../../core/access/redactions.ts";
 import type { HistoryLine } from "../../protocol/history.ts";
 import { childOf, parentOf } from "../../protocol/path.ts";
-import type { CommandClient } from "../session/command-client.ts";
 
 /**
  * Turns each step of an undo that would write a redacted value into a conflict. A plan that was made from files knows
@@ -9,7 +9,7 @@ import type { CommandClient } from "../session/command-client.ts";
  */
 export async function* applyRedactions(
   lines: AsyncIterable<HistoryLine>,
-  client: CommandClient,
+  client: Client,
 ): AsyncIterable<HistoryLine> {
   const markers = await markersOn(client);
   const leftOut = new Set<string>();
@@ -39,7 +39,7 @@ function isBelowAny(path: string, ancestors: ReadonlySet<string>): boolean {
   return false;
 }
 
-async function markersOn(client: CommandClient): Promise<Set<string>> {
+async function markersOn(client: Client): Promise<Set<string>> {
   await client.sync("/");
   if ((await client.exists(REDACTIONS_PATH)) === null) return new Set();
   const { children } = await client.children(REDACTIONS_PATH);

@@ -1,4 +1,5 @@
 import { aclFromEntries } from "../../actions/znode-values.ts";
+import type { Client } from "../../client/client.ts";
 import { KeeperError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { HistoricalStatJson, HistoricalZnodeJson, HistoryQuery } from "../../protocol/history.ts";
@@ -8,7 +9,6 @@ import type { ACL, Stat } from "../../protocol/records/data.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { dataFromJson } from "../print/data-text.ts";
-import type { CommandClient } from "../session/command-client.ts";
 import type { HistoricalContext } from "./historical-context.ts";
 import { printLine } from "./line-text.ts";
 
@@ -16,7 +16,7 @@ import { printLine } from "./line-text.ts";
 export async function historicalClient(
   query: HistoryQuery,
   context: HistoricalContext,
-): Promise<Pick<CommandClient, "get" | "exists" | "children" | "getAcl">> {
+): Promise<Pick<Client, "get" | "exists" | "children" | "getAcl">> {
   const znodes = new Map<
     string | undefined,
     { znode: HistoricalZnodeJson | undefined; children: string[] }

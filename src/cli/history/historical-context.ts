@@ -1,7 +1,8 @@
+import type { Client } from "../../client/client.ts";
 import type { HistoryLine, HistoryQuery } from "../../protocol/history.ts";
 import type { Console } from "../print/console.ts";
 import type { Painter } from "../print/painter.ts";
-import type { CommandClient } from "../session/command-client.ts";
+import type { ViewContext } from "../views/view-context.ts";
 
 /** Runs a history query on a server, or on its files. */
 export type QueryHistory = (query: HistoryQuery) => AsyncIterable<HistoryLine>;
@@ -10,10 +11,11 @@ export type QueryHistory = (query: HistoryQuery) => AsyncIterable<HistoryLine>;
 export interface HistoricalContext {
   readonly sendQuery: QueryHistory;
   /** The server on which an undo is made. Undefined if only files are read. */
-  readonly client: CommandClient | undefined;
+  readonly client: Client | undefined;
   /** Prompts the user and reads the answer. Undefined without a terminal. */
   readonly prompt: ((query: string) => Promise<string>) | undefined;
   readonly console: Console;
+  readonly outBytes?: ViewContext["outBytes"];
   readonly paint: Painter;
   readonly isJson: boolean;
   readonly signal: AbortSignal;

@@ -1,6 +1,5 @@
 import type { Client } from "../../client/client.ts";
 import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
-import type { CommandClient } from "../session/command-client.ts";
 import { stepProgress } from "../step-progress.ts";
 import type { QueryHistory } from "./historical-context.ts";
 
@@ -9,17 +8,13 @@ import type { QueryHistory } from "./historical-context.ts";
  *
  * @param guarded the same client wrapped by `guardedClient`, which explains a missing connection or a failed login
  */
-export function queryServer(
-  client: CommandClient,
-  guarded: CommandClient,
-  signal: AbortSignal,
-): QueryHistory {
+export function queryServer(client: Client, guarded: Client, signal: AbortSignal): QueryHistory {
   return async function* (query) {
     await guarded.sync("/");
     const bar = await stepProgress();
     bar.update("the server is reading its logs");
     try {
-      for await (const line of sendHistoryQuery(client as Client, query, signal)) {
+      for await (const line of sendHistoryQuery(client, query, signal)) {
         bar.end();
         yield line;
       }

@@ -1,18 +1,12 @@
+import { lastDeletion } from "../../actions/undo/last-deletion.ts";
+import type { Client } from "../../client/client.ts";
 import { parsePointInTime } from "../../history/point-in-time.ts";
 import { HistoryError, type HistoryQuery } from "../../protocol/history.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { checkPath } from "../frame/path-check.ts";
-import type { CommandContext } from "../shell/command.ts";
-import { readLevels } from "../shell/parsing/levels.ts";
-import { toParsedArgs } from "../shell/parsing/option-parser.ts";
+import { READS } from "../views/reads.ts";
 import { AuthorNames } from "./author-names.ts";
-import {
-  type HistoricalArgs,
-  type HistoricalOptions,
-  misuse,
-  READS,
-  requireValue,
-} from "./historical-args.ts";
+import { type HistoricalArgs, type HistoricalOptions, misuse, requireValue } from "./historical-args.ts";
 import { historicalClient } from "./historical-client.ts";
 import type { HistoricalContext } from "./historical-context.ts";
 import { printLine } from "./line-text.ts";
@@ -43,7 +37,7 @@ export async function runHistorical(
 function runHistory({ args, options }: HistoricalArgs, context: HistoricalContext): Promise<void> {
   checkCount("history", args, 1, 1);
   const path = checkPath(args[0]!);
-  const depth = options.R ? -1 : 0;
+  const depth = options.recursive ? -1 : 0;
   const query = { queryType: "changes", path, depth, ...rangeOf(options), last: options.last } as const;
   return printAnswer(
     query,
@@ -63,16 +57,15 @@ function runDiff({ args, options }: HistoricalArgs, context: HistoricalContext):
   );
 }
 
-function runUndo({ args, options }: HistoricalArgs, context: HistoricalContext): Promise<void> {
+async function runUndo({ args, options }: HistoricalArgs, context: HistoricalContext): Promise<void> {
   const isRange = options.from !== undefined;
-  checkCount("undo", args, 1, isRange ? 1 : 2);
-  const [first = "", path = isRange ? first : "/"] = args;
-  if (!isRange && first.startsWith("/")) throw misuse("undo", "Specify what to undo: a zxid, or --from");
-  return undo(
-    { queryType: "undo", path: checkPath(path), zxid: isRange ? undefined : first, ...rangeOf(options) },
-    options,
-    context,
-  );
+  const hasZxid = !isRange && !args[0]?.startsWith("/");
+  checkCount("undo", args, 1, hasZxid ? 2 : 1);
+  const path = checkPath(hasZxid ? (args[1] ?? "/") : args[0]!);
+  const zxid = isRange ? undefined : hasZxid ? args[0] : (await lastDeletion(context.sendQuery, path)).zxid;
+  if (!options.txn) return undo({ queryType: "undo", path, zxid, ...rangeOf(options) }, options, context);
+  if (zxid === undefined) throw misuse("undo", "--txn cannot be combined with --from");
+  return undo({ queryType: "undo", path, zxid, extent: "txn" }, options, context);
 }
 
 async function runRead(
@@ -81,24 +74,26 @@ async function runRead(
   context: HistoricalContext,
 ): Promise<void> {
   const { console, isJson, paint, signal } = context;
-  const command = READS[name];
-  checkCount(name, args, command.argsMin, command.argsMax);
-  const parsed = toParsedArgs(args, options);
-  const depth = {
-    get: 0,
-    ls: parsed.has("R") ? -1 : 1,
-    tree: readLevels(parsed.value("L")) ?? -1,
-    export: -1,
-  }[name];
-  const dataBytesMax = name === "ls" || name === "tree" ? 0 : undefined;
-  const path = checkPath(parsed.args[0] ?? "/");
-  const client = await historicalClient(
-    { queryType: "state", path, depth, dataBytesMax, at: pointInTimeOf(options.at) },
-    context,
+  const read = READS[name];
+  checkCount(name, args, read.argsMin, read.argsMax);
+  const path = checkPath(args[0] ?? "/");
+  const [depth, dataBytesMax] = [read.depth(options), read.needsData ? undefined : 0];
+  const query = { queryType: "state", path, depth, dataBytesMax, at: pointInTimeOf(options.at) } as const;
+  // These commands only read.
+  const client = (await historicalClient(query, context)) as Client;
+  const unlessJson = <T>(print?: (value: T) => void) =>
+    print && ((value: T) => (isJson ? undefined : print(value)));
+  const [out, err, outBytes] = [
+    unlessJson((line: string) => console.out(line))!,
+    unlessJson((line: string) => console.err(line))!,
+    unlessJson(context.outBytes),
+  ];
+  const result = await read.show(
+    path,
+    options,
+    { client, out, err, outBytes, emit() {}, isJson, paint, signal },
+    args[1],
   );
-  const out = (line: string) => (isJson ? undefined : console.out(line));
-  // These commands only read, and use nothing else of a context.
-  const result = await command.run(parsed, { client, out, isJson, paint, signal } as CommandContext);
   if (isJson) console.out(JSON.stringify(result));
 }
 

@@ -2,11 +2,13 @@ import { parseConnectString } from "../../client/connect-string.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
+import { checkPath } from "../frame/path-check.ts";
 import type { Output } from "../output.ts";
 import { plainConsole } from "../print/console.ts";
 import { painter } from "../print/painter.ts";
-import { runShellCommand, type SessionFlags, withPlainErrors, withSession } from "../znodes/session.ts";
-import { type HistoricalOptions, READS } from "./historical-args.ts";
+import { READS } from "../views/reads.ts";
+import { type SessionFlags, withPlainErrors, withSession } from "../znodes/session.ts";
+import type { HistoricalOptions } from "./historical-args.ts";
 import type { QueryHistory } from "./historical-context.ts";
 import { withOrigins } from "./other-members.ts";
 import { type FileFlags, queryFiles } from "./query-files.ts";
@@ -15,7 +17,7 @@ import { runHistorical } from "./run-historical.ts";
 import type { HistoryCommandName } from "./usage.ts";
 
 /** The flags that say where a command reads history. */
-export interface HistoryFlags extends SessionFlags, Partial<FileFlags> {
+export interface HistoryFlags extends SessionFlags, Partial<FileFlags>, HistoricalOptions {
   readonly all?: boolean;
 }
 
@@ -28,17 +30,15 @@ const TERMINAL_LINES_MAX = 1000;
 export async function runHistoryCommand(
   name: HistoryCommandName,
   invocation: Invocation<HistoryFlags>,
-  options: HistoricalOptions,
 ): Promise<number> {
-  const isSubtree = name === "tree" || (name === "ls" && options.R === true);
-  if (!isSubtree || process.stdout.isTTY !== true || invocation.flags.json)
-    return run(name, invocation, options);
+  const isSubtree = name === "tree" || (name === "ls" && invocation.flags.recursive === true);
+  if (!isSubtree || process.stdout.isTTY !== true || invocation.flags.json) return run(name, invocation);
   const { output } = invocation;
   let lines = 0;
-  const out = (text: string): void => {
+  const out = (text: string | Uint8Array): void => {
     if (++lines <= TERMINAL_LINES_MAX) output.out(text);
   };
-  const exitCode = await run(name, { ...invocation, output: { ...output, out } }, options);
+  const exitCode = await run(name, { ...invocation, output: { ...output, out } });
   if (lines > TERMINAL_LINES_MAX)
     output.err(
       `${lines - TERMINAL_LINES_MAX} more lines are not shown. To see all, add "| less" or "> FILE".\n`,
@@ -46,12 +46,9 @@ export async function runHistoryCommand(
   return exitCode;
 }
 
-async function run(
-  name: HistoryCommandName,
-  invocation: Invocation<HistoryFlags>,
-  options: HistoricalOptions,
-): Promise<number> {
+async function run(name: HistoryCommandName, invocation: Invocation<HistoryFlags>): Promise<number> {
   const { args, flags, variables, output } = invocation;
+  const options: HistoricalOptions = flags;
   const files = filesOf(name, flags);
   const isLimited =
     name === "history" &&
@@ -63,6 +60,7 @@ async function run(
     isLimited ? newestOnly(sendQuery, output) : sendQuery;
   const terminal = {
     console: plainConsole(output),
+    outBytes: output.out,
     paint: painter(process.stdout.isTTY === true, variables),
     isJson: flags.json === true,
     prompt: name === "undo" ? await invocation.prompt() : undefined,
@@ -86,9 +84,9 @@ async function run(
   return withSession(invocation, (context) => {
     const { client, connection, signal } = context;
     if (name in READS && options.at === undefined) {
-      const command = READS[name as keyof typeof READS];
-      if (args.length > command.argsMax) context.err(`Ignored: ${args.slice(command.argsMax).join(" ")}`);
-      return runShellCommand(command, args.slice(0, command.argsMax), options, context);
+      const { argsMax, show } = READS[name as keyof typeof READS];
+      if (args.length > argsMax) context.err(`Ignored: ${args.slice(argsMax).join(" ")}`);
+      return show(checkPath(args[0]!), options, context, args[1]);
     }
     if (files !== undefined && parseConnectString(connection.connectString).chroot !== "")
       throw new CliError("The files have full paths, so --server must have no chroot");

@@ -2,6 +2,7 @@ import picocolors from "picocolors";
 
 /** Functions that colour text, or return it unchanged if colours are off. */
 export interface Painter {
+  readonly isTerminal: boolean;
   readonly isColored: boolean;
   dim(text: string): string;
   bold(text: string): string;
@@ -22,5 +23,5 @@ export function painter(
   const isForced = Boolean(variables.FORCE_COLOR) && variables.FORCE_COLOR !== "0";
   const isColored = !variables.NO_COLOR && (isForced || (isTerminal && variables.TERM !== "dumb"));
   const { dim, bold, red, green, yellow, cyan } = picocolors.createColors(isColored);
-  return { isColored, dim, bold, red, green, yellow, cyan };
+  return { isTerminal, isColored, dim, bold, red, green, yellow, cyan };
 }

@@ -4,7 +4,7 @@ import { processOutput } from "../output.ts";
 import { stepProgress } from "../step-progress.ts";
 
 /** A progress bar on standard error. */
-export interface ProgressBar {
+interface ProgressBar {
   readonly update: ZnodeProgress;
   /** Removes the bar from the screen. */
   end(): void;
@@ -28,7 +28,7 @@ function progressLines(title: string): ProgressBar {
 }
 
 /** Creates a progress bar, or prints a line periodically if standard error is not a terminal. `--json` turns it off. */
-export async function progressBar(title: string, isJson: boolean): Promise<ProgressBar> {
+async function progressBar(title: string, isJson: boolean): Promise<ProgressBar> {
   if (isJson) return NONE;
   if (process.stderr.isTTY !== true) return progressLines(title);
   const bar = await stepProgress();
@@ -36,4 +36,14 @@ export async function progressBar(title: string, isJson: boolean): Promise<Progr
     update: (done, total) => bar.update(`${title}: ${done}/${total} znodes`, done, total),
     end: bar.end,
   };
+}
+
+/** Shows the progress of `work` while it runs. */
+export async function withProgressBar<T>(
+  title: string,
+  isJson: boolean,
+  work: (update: ZnodeProgress) => Promise<T>,
+): Promise<T> {
+  const bar = await progressBar(title, isJson);
+  return work(bar.update).finally(bar.end);
 }

@@ -1,27 +1,15 @@
 import type { WatchCallback } from "../../client/types.ts";
-import type { Painter } from "../print/painter.ts";
-import type { CommandClient } from "../session/command-client.ts";
+import type { ViewContext } from "../views/view-context.ts";
 import type { OptionTable, ParsedArgs } from "./parsing/option-parser.ts";
 import type { ShellControl } from "./shell-control.ts";
 
 /** What a command is given when it runs. */
-export interface CommandContext<Client = CommandClient> {
-  readonly client: Client;
+export interface CommandContext extends ViewContext {
   readonly shell: ShellControl;
-  /** Prints a line on standard output. It does nothing with `--json`, which prints the command's result instead. */
-  out(line: string): void;
-  /** Like `out`, but for notices on standard error. Errors should be thrown instead. */
-  err(line: string): void;
-  /** With `--json`, prints a value as one line immediately, for streaming commands. Otherwise it does nothing. */
-  emit(value: unknown): void;
-  readonly isJson: boolean;
   /** The command's synopsis, for usage errors that the command detects itself. */
   readonly synopsis: string;
-  readonly paint: Painter;
   /** Returns a one-shot watch callback that prints the event. */
   watcher(kind: "data" | "children", path: string): WatchCallback;
-  /** Aborted if the user presses Ctrl-C while the command runs. */
-  readonly signal: AbortSignal;
 }
 
 /** A shell command. Each has its own file in `commands/` and a row in `command-table.ts`. */

@@ -1,12 +1,12 @@
 import { connectLazily } from "../../client/connect.ts";
-import { ZooKeeperError } from "../../client/errors.ts";
 import type { ConnectOptions } from "../../client/options.ts";
-import { CliError, CliExit } from "../frame/cli-error.ts";
+import { CliExit } from "../frame/cli-error.ts";
 import { terminalPrompt } from "../frame/terminal-prompt.ts";
 import { type Output, processOutput } from "../output.ts";
 import { plainConsole } from "../print/console.ts";
 import { painter } from "../print/painter.ts";
 import type { OpenClient } from "../session/connection.ts";
+import { commandError } from "./output/error-text.ts";
 import { eventLines, stateEvent } from "./output/event-text.ts";
 import { type ProgramArguments, readArguments } from "./parsing/program-arguments.ts";
 import { awaitConnection } from "./session/await-connection.ts";
@@ -54,9 +54,10 @@ export async function runZkCli(
     if (parsed.isHelp) return await showHelp(streams.output);
     return await runShell(parsed, variables, streams, access);
   } catch (error) {
-    if (!(error instanceof CliError || error instanceof ZooKeeperError)) throw error;
-    streams.output.err(`${error.message}\n`);
-    return error instanceof CliError ? error.exitCode : CliExit.failed;
+    const known = commandError(error);
+    if (known === undefined) throw error;
+    streams.output.err(`${known.message}\n`);
+    return known.exitCode;
   }
 }
 
@@ -97,8 +98,6 @@ async function runShell(
     paint: painter(process.stdout.isTTY === true, variables),
     open,
     optionsFor,
-    droppedOptions:
-      parsed.problem === undefined ? parsed.ignored : [...parsed.ignored, parsed.problem.replace(/.* /, "")],
   };
   if (parsed.command.length > 0) return runOnce(parsed, base, output);
   if (parsed.problem !== undefined) output.err(`${parsed.problem}\n`);

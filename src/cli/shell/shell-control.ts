@@ -1,7 +1,7 @@
 import type { WatchMode } from "../../client/call-options.ts";
+import type { Client } from "../../client/client.ts";
 import type { WatchKind } from "../../client/types.ts";
 import type { HistoryCommandName } from "../history/usage.ts";
-import type { CommandClient } from "../session/command-client.ts";
 
 /** The operations that a command can perform on the shell itself. */
 export interface ShellControl {
@@ -31,6 +31,6 @@ export interface ShellControl {
 
 /** A second session, separate from the shell's own. */
 export interface OtherSession {
-  readonly client: CommandClient;
+  readonly client: Client;
   close(): Promise<void>;
 }

@@ -7,10 +7,10 @@ import type { HistoricalContext } from "../history/historical-context.ts";
 import { HISTORY_COMMANDS, type HistoryCommandName, isHistorical } from "../history/usage.ts";
 import type { Console } from "../print/console.ts";
 import type { Painter } from "../print/painter.ts";
-import { type OpenClient, ShellConnection } from "../session/connection.ts";
+import { Connection, type OpenClient } from "../session/connection.ts";
 import { guardedClient } from "../session/guarded-client.ts";
 import type { CommandContext, ShellCommand } from "./command.ts";
-import { COMMANDS, type CommandRow, commandNamed, historicalRow, WRITE_COMMANDS } from "./command-table.ts";
+import { COMMANDS, type CommandRow, commandNamed, historicalRow } from "./command-table.ts";
 import { adviceFor, isLibraryName, withQuotedData } from "./output/advice.ts";
 import { commandError } from "./output/error-text.ts";
 import { eventLines, type ShellEvent } from "./output/event-text.ts";
@@ -18,6 +18,7 @@ import { synopsis, usageLines } from "./output/usage.ts";
 import { parseOptions } from "./parsing/option-parser.ts";
 import { takeJson } from "./parsing/program-arguments.ts";
 import { tokenize } from "./parsing/tokenize.ts";
+import { ShellConnection } from "./session/shell-connection.ts";
 import type { OtherSession, ShellControl } from "./shell-control.ts";
 import { LineHistory } from "./terminal/line-history.ts";
 
@@ -32,8 +33,6 @@ export interface ShellOptions {
   /** The options of `open`. With them, `history` queries the other members for users and addresses. */
   readonly optionsFor?: (connectString: string) => ConnectOptions;
   readonly prompt?: HistoricalContext["prompt"];
-  /** The program's options that were not understood. One may have named another server, so writes are rejected. */
-  readonly droppedOptions?: readonly string[];
 }
 
 /** The shell without its terminal. It runs commands and holds the session, the line history and the exit code. */
@@ -118,13 +117,6 @@ export class Shell implements ShellControl {
   async #run([name = "", ...args]: readonly string[], isJson: boolean): Promise<boolean> {
     const row = isHistorical(name, args) ? historicalRow(name) : commandNamed(name);
     if (row === undefined) throw this.#unknown(name, isJson);
-    const { droppedOptions = [] } = this.#options;
-    if (droppedOptions.length > 0 && WRITE_COMMANDS.has(row.name))
-      throw new CliError(
-        `${row.name} was not run, because this option was not understood: ${droppedOptions.join(" ")}`,
-        CliExit.failed,
-        "UNKNOWN_OPTION",
-      );
     const command = await row.load();
     if (row.kind === "control") await this.#execute(row, command, args, isJson);
     if (this.hasQuit || row.name === "help") return false;
@@ -288,7 +280,7 @@ export class Shell implements ShellControl {
 
   async runHistoryQuery(name: HistoryCommandName, args: readonly string[], isJson: boolean): Promise<void> {
     const [{ parseHistoricalArgs }, { runHistorical }, { queryServer }, { withOrigins }] = await Promise.all([
-      import("../history/historical-args.ts"),
+      import("./parsing/historical-args.ts"),
       import("../history/run-historical.ts"),
       import("../history/query-server.ts"),
       import("../history/other-members.ts"),
@@ -320,7 +312,7 @@ export class Shell implements ShellControl {
   }
 
   async openOther(connectString: string): Promise<OtherSession> {
-    const other = new ShellConnection(connectString, this.#options.open, () => undefined);
+    const other = new Connection(connectString, this.#options.open);
     try {
       await other.ready(this.#options.timeoutMs, undefined, this.#signal);
     } catch (error) {

@@ -1,17 +1,15 @@
 import { connectLazily } from "../../client/connect.ts";
 import type { ConnectOptions } from "../../client/options.ts";
-import { InvalidQueryError } from "../../history/history-errors.ts";
-import { CliError, CliExit } from "../frame/cli-error.ts";
+import { CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { ConnectionFlags } from "../frame/flags.ts";
 import { painter } from "../print/painter.ts";
-import { ShellConnection } from "../session/connection.ts";
+import { Connection } from "../session/connection.ts";
+import { cliErrorOf } from "../session/failure.ts";
 import { guardedClient } from "../session/guarded-client.ts";
-import type { CommandContext, ShellCommand } from "../shell/command.ts";
-import { commandError } from "../shell/output/error-text.ts";
-import { type ShellOptionValues, toParsedArgs } from "../shell/parsing/option-parser.ts";
-import { plainWording } from "./plain-wording.ts";
+import type { ViewContext } from "../views/view-context.ts";
+import { MENAGERIE_WORDING } from "./wording.ts";
 
 /** The session timeout, and how long a command waits for a connection. */
 const TIMEOUT_MS = 30_000;
@@ -21,24 +19,20 @@ export interface SessionFlags extends ConnectionFlags {
   readonly json?: boolean;
 }
 
-/** What the shell's commands need, for one command of `menagerie`. */
-export interface SessionContext extends CommandContext {
-  readonly connection: ShellConnection;
+/** The session of one command of `menagerie`. */
+export interface SessionContext extends ViewContext {
+  readonly connection: Connection;
 }
 
 /** Starts to connect. A call fails once every server has been tried. */
-export function openConnection(server: string, options: ConnectOptions): ShellConnection {
+export function openConnection(server: string, options: ConnectOptions): Connection {
   const all: ConnectOptions = {
     sessionTimeoutMs: TIMEOUT_MS,
     afterExpiry: "end",
     backoff: { initialMs: 50, maxMs: 2000 },
     ...options,
   };
-  return new ShellConnection(
-    server,
-    (servers, log) => connectLazily(servers, { ...all, log }),
-    () => {},
-  );
+  return new Connection(server, (servers, log) => connectLazily(servers, { ...all, log }));
 }
 
 /** Runs `work` in a session of its own, and prints its result with `--json`. @throws CliError */
@@ -56,20 +50,17 @@ export function withSession(
     process.once("SIGINT", abort);
     const emit = (value: unknown): void => (isJson ? output.out(`${JSON.stringify(value)}\n`) : undefined);
     try {
-      const context: Omit<SessionContext, "shell"> = {
+      const result = await work({
         connection,
         client: guardedClient(connection, TIMEOUT_MS, signal),
         out: (line) => (isJson ? undefined : output.out(`${line}\n`)),
-        err: (line) => (isJson ? undefined : output.err(`${plainWording(line)}\n`)),
+        err: (line) => (isJson ? undefined : output.err(`${line}\n`)),
+        outBytes: (bytes) => (isJson ? undefined : output.out(bytes)),
         emit,
         isJson,
-        synopsis: "",
         paint: painter(process.stdout.isTTY === true, variables),
-        watcher: (kind, path) => connection.watcher(kind, path),
         signal,
-      };
-      // Only the commands that control the shell itself use `shell`.
-      const result = await work(context as SessionContext);
+      });
       if (result !== undefined) emit(result);
       return CliExit.ok;
     } finally {
@@ -79,23 +70,11 @@ export function withSession(
   });
 }
 
-/** Converts the errors of the client and of the shell's commands into a CliError. */
+/** Converts the errors of the client and of the actions into a CliError. */
 export async function withPlainErrors(work: () => Promise<number>): Promise<number> {
   try {
     return await work();
   } catch (error) {
-    if (error instanceof InvalidQueryError) throw new CliError(error.message);
-    const known = commandError(error);
-    throw known === undefined ? error : new CliError(plainWording(known.message), known.exitCode, known.code);
+    throw cliErrorOf(error, MENAGERIE_WORDING) ?? error;
   }
-}
-
-/** Runs a command of the shell with arguments that are already parsed. */
-export function runShellCommand(
-  command: ShellCommand,
-  args: readonly string[],
-  options: ShellOptionValues,
-  context: CommandContext,
-): Promise<unknown> {
-  return command.run(toParsedArgs(args, options), context);
 }

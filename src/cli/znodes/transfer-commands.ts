@@ -1,13 +1,17 @@
 import { isMasked } from "../../actions/acl-entry.ts";
 import { readSubtree } from "../../actions/export/export.ts";
+import { type MoveProgress, moveSubtree } from "../../actions/move.ts";
 import { CliError } from "../frame/cli-error.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { ConnectionFlags } from "../frame/flags.ts";
 import { checkPath } from "../frame/path-check.ts";
-import { progressBar } from "../print/progress-bar.ts";
-import { decodeExport, writeExport } from "../shell/commands/import.ts";
-import { type SessionContext, type SessionFlags, withSession } from "./session.ts";
-import { readFileOrInput } from "./write-commands.ts";
+import { withProgressBar } from "../print/progress-bar.ts";
+import { decodeExport } from "../views/export-input.ts";
+import { runImport } from "../views/import.ts";
+import { type SessionContext, type SessionFlags, withPlainErrors, withSession } from "./session.ts";
+import { readFileOrInput, znodes } from "./write-commands.ts";
+
+const overwriteFlag = "--overwrite";
 
 export interface ImportFlags extends SessionFlags {
   readonly overwrite?: boolean;
@@ -23,10 +27,22 @@ export type CopyFlags = ImportFlags & {
 export async function importFile(invocation: Invocation<ImportFlags>): Promise<number> {
   const [[file = "", path], { overwrite = false, dryRun = false }] = [invocation.args, invocation.flags];
   const bytes = await readFileOrInput(file, invocation);
-  return withSession(invocation, async (context) => {
-    const exported = decodeExport(bytes, file === "-" ? "The input" : file, context.err);
-    const root = checkPath(path ?? exported.root);
-    return { file, ...(await writeExport(exported, { root, overwrite, dryRun, verb: "import" }, context)) };
+  return withPlainErrors(() => {
+    // Parsing a large file blocks the thread, which would use up the time for connecting.
+    const warn = (line: string): void =>
+      invocation.flags.json ? undefined : invocation.output.err(`${line}\n`);
+    const exported = decodeExport(bytes, file === "-" ? "The input" : file, warn);
+    const request = {
+      root: checkPath(path ?? exported.root),
+      overwrite,
+      dryRun,
+      verb: "import",
+      overwriteFlag,
+    } as const;
+    return withSession(invocation, async (context) => ({
+      file,
+      ...(await runImport(exported, request, context)),
+    }));
   });
 }
 
@@ -52,8 +68,9 @@ export function copy(invocation: Invocation<CopyFlags>): Promise<number> {
   }
   return withSession(invocation, async (source) => {
     const [from, root] = [checkPath(args[0]!), checkPath(args[1] ?? args[0]!)];
-    const bar = await progressBar("read", json);
-    const subtree = await readSubtree(source.client, from, bar.update, source.signal).finally(bar.end);
+    const subtree = await withProgressBar("read", json, (update) =>
+      readSubtree(source.client, from, update, source.signal),
+    );
     if (subtree.znodes.length === 0) throw new CliError(`${from} is ephemeral, so it cannot be copied.`);
     if (subtree.znodes.some(({ acl }) => acl?.some(isMasked)))
       throw new CliError(
@@ -61,11 +78,39 @@ export function copy(invocation: Invocation<CopyFlags>): Promise<number> {
       );
     const write = async (context: SessionContext) => ({
       source: from,
-      ...(await writeExport(subtree, { root, overwrite, dryRun, verb: "copy" }, context)),
+      ...(await runImport(subtree, { root, overwrite, dryRun, verb: "copy", overwriteFlag }, context)),
     });
     if (destination.server === undefined) return write(source);
     // The environment holds the source's credentials, so the destination gets none of it.
     await withSession({ ...invocation, flags: { ...destination, json }, variables: {} }, write);
     return undefined;
+  });
+}
+
+/** `menagerie move`. */
+export function move(invocation: Invocation<ImportFlags>): Promise<number> {
+  const {
+    args,
+    flags: { dryRun = false },
+  } = invocation;
+  return withSession(invocation, async ({ client, signal, isJson, out, err }) => {
+    const [source, path] = [checkPath(args[0]!), checkPath(args[1]!)];
+    const { total, kept, warnings } = await withProgressBar("move", isJson, (update) => {
+      const onProgress = ({ ephemerals, copied, deleted, total }: MoveProgress): void => {
+        if (ephemerals > 0)
+          throw new CliError(
+            `${source} has ephemeral znodes, which belong to their sessions. Nothing was changed.`,
+          );
+        update(Math.floor((copied + deleted) / 2), total);
+      };
+      return moveSubtree(client, source, path, { signal, dryRun, onProgress });
+    });
+    for (const warning of warnings) err(warning);
+    if (kept.length > 0)
+      throw new CliError(
+        `Copied ${znodes(total)} to ${path}, but ${kept.length} also remain in ${source}, such as ${kept[0]!.path}: ${kept[0]!.reason}. Compare the two, and then delete the source.`,
+      );
+    out(`${dryRun ? "Would move" : "Moved"} ${znodes(total)} to ${path}.`);
+    return { source, path, moved: total, dryRun };
   });
 }

@@ -95,14 +95,10 @@ export class BulkCalls {
     return createIfAbsent(this.#dispatcher, this.#context.offer, serverPath, options);
   }
 
-  removeSubtree(path: string, znodesMax: number): Promise<number> {
-    return new SubtreeDeletion(this.#context, {}, undefined).removeAtomically(path, znodesMax);
-  }
-
   async deleteAll(path: string, options: DeleteAllOptions | undefined): Promise<void> {
     znodePath.check(path, "deleteAll", "path");
-    const { onProgress } = DELETE_ALL.given(options, "deleteAll");
+    const settings = DELETE_ALL.read(options, "deleteAll");
     // Passed on whole: a `version` in them limits every delete, and dropping it would delete more than 0.1.0 did.
-    return asCall("deleteAll", path, new SubtreeDeletion(this.#context, options ?? {}, onProgress).run(path));
+    return asCall("deleteAll", path, new SubtreeDeletion(this.#context, options ?? {}, settings).run(path));
   }
 }

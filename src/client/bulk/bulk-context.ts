@@ -3,7 +3,7 @@ import { inParallel } from "../../base/concurrency.ts";
 import type { BasicCalls } from "../basic-calls.ts";
 import type { CallOptions } from "../call-options.ts";
 import type { WriteOp } from "../operations.ts";
-import type { GetResult } from "../types.ts";
+import type { AclResult, GetResult } from "../types.ts";
 import type { ServerOffer } from "./server-offer.ts";
 
 /** Limits on the calls that one bulk call has in flight, and on their paths. They keep the server busy but not flooded. */
@@ -17,6 +17,7 @@ export interface BulkContext {
   readonly client: BasicCalls & {
     readonly chroot: string;
     get(path: string, options: CallOptions): Promise<GetResult>;
+    getAcl(path: string, options: CallOptions): Promise<AclResult>;
     multi(operations: readonly WriteOp[], options: CallOptions): Promise<unknown>;
   };
   readonly offer: ServerOffer;

@@ -1,4 +1,12 @@
-import { callable, integer, type OptionsOf, oneOf, options, string } from "../../base/arguments/index.ts";
+import {
+  boolean,
+  callable,
+  integer,
+  type OptionsOf,
+  oneOf,
+  options,
+  string,
+} from "../../base/arguments/index.ts";
 import type { Stat } from "../../protocol/records/data.ts";
 import { CALL, ZNODE } from "../call-options.ts";
 
@@ -28,8 +36,17 @@ export const IF_ABSENT = options({
 export interface CreateIfAbsentOptions extends OptionsOf<typeof IF_ABSENT> {}
 
 export const DELETE_ALL = options({
-  /** Called after each step with the number of znodes deleted so far. It is exact unless other clients write too. */
-  onProgress: callable<(deleted: number) => void>(),
+  /**
+   * Called after each step with the number of znodes deleted so far, and with their total. Both are exact unless other
+   * clients write too.
+   */
+  onProgress: callable<(deleted: number, total: number) => void>(),
+  /** Only checks the deletion, and calls `onProgress` once with the total. Default: false. */
+  dryRun: boolean.default(false),
+  /** Also rejects a subtree with a leaf that may be deleted but not read. Default: false. */
+  requireReadable: boolean.default(false),
+  /** The most znodes that one txn deletes. Default: 500. */
+  batchSize: integer({ from: 1, to: 1000 }).default(500),
   ...CALL.fields,
 });
 /** Options for `deleteAll`. `deadlineMs` applies to each request. */

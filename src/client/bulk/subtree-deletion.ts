@@ -1,179 +1,127 @@
-import { batches } from "../../base/batches.ts";
 import { OpCode } from "../../protocol/opcode.ts";
-import { childOf } from "../../protocol/path.ts";
 import type { CallOptions } from "../call-options.ts";
 import { withChroot } from "../client-paths.ts";
-import { KeeperError, MisuseError } from "../errors.ts";
+import { type KeeperError, MisuseError } from "../errors.ts";
 import { Call } from "../machine/call.ts";
 import { type BulkContext, forEachPath, requestBatches } from "./bulk-context.ts";
 import type { DeleteAllOptions } from "./bulk-options.ts";
-import { childrenPages } from "./children-pages.ts";
+import { checkDeletion, childPaths, type Subtree } from "./deletion-check.ts";
 import { hasCode, NOT_OFFERED } from "./server-offer.ts";
 
-/** The most znodes that are being deleted at any time, so that other clients hardly notice. */
-const STEP_ZNODES = 500;
-/** How many subtrees are measured at the same time. Each can cost the server a list of a whole step. */
-const LISTS_MAX = 16;
 /** The maximum number of passes while other clients keep creating znodes in the subtree. */
 const ROUNDS_MAX = 10;
 
+type Settings = Pick<DeleteAllOptions, "onProgress"> & {
+  readonly dryRun: boolean;
+  readonly requireReadable: boolean;
+  readonly batchSize: number;
+};
+
 /**
- * Deletes a subtree of any size, depth first. A small subtree goes in one request where the server offers that. The
- * rest is listed in pages and deleted in multis, so that no request or reply grows with the number of children.
+ * Deletes a subtree of any size. A small one goes in one request where the server offers that. Any other is checked
+ * first, and then deleted in multis, deepest level first.
  */
 export class SubtreeDeletion {
   readonly #context: BulkContext;
   readonly #options: CallOptions;
-  readonly #onProgress: DeleteAllOptions["onProgress"];
+  readonly #settings: Settings;
   /** In 0.1.0 a `version` in the options limited every delete. Only single deletes get the options to honour it. */
   readonly #isVersioned: boolean;
   #deleted = 0;
+  #total = 0;
 
-  constructor(context: BulkContext, options: CallOptions, onProgress: DeleteAllOptions["onProgress"]) {
+  constructor(context: BulkContext, options: CallOptions, settings: Settings) {
     this.#context = context;
     this.#options = options;
-    this.#onProgress = onProgress;
+    this.#settings = settings;
     this.#isVersioned = (options as { version?: unknown }).version !== undefined;
   }
 
-  async run(path: string): Promise<void> {
-    if (path === "/") throw new MisuseError('deleteAll("/") is refused: delete the children individually');
-    for (let round = 1; (await this.#removeSmall([path])).length > 0; round++) {
-      await this.#deleteChildren([path]);
+  async run(root: string): Promise<void> {
+    if (root === "/") throw new MisuseError('deleteAll("/") is refused: delete the children individually');
+    const { dryRun, onProgress } = this.#settings;
+    if (!dryRun && !this.#isVersioned && (await this.#removeAtomically(root))) return;
+    for (let round = 1; ; round++) {
+      let subtree: Subtree;
       try {
-        await this.#context.client.delete(path, this.#options);
-        return this.#count(1);
+        subtree = await checkDeletion(this.#context, root, this.#settings.requireReadable, this.#options);
       } catch (error) {
         if (round > 1 && hasCode(error, "NONODE")) return;
-        if (!hasCode(error, "NOTEMPTY") || round === ROUNDS_MAX) throw error;
+        throw error;
+      }
+      this.#total = this.#deleted + subtree.size;
+      if (dryRun) return onProgress?.(0, this.#total);
+      const notEmpty = await this.#deleteLevels(root, subtree);
+      if (notEmpty === undefined) return;
+      if (round === ROUNDS_MAX) throw notEmpty;
+    }
+  }
+
+  /** Resolves with the error of a znode that has gained children, if there is one. */
+  async #deleteLevels(root: string, { levels }: Subtree): Promise<KeeperError | undefined> {
+    const { batchSize } = this.#settings;
+    const waiting: string[] = [];
+    for (const parents of levels.toReversed()) {
+      for await (const paths of childPaths(this.#context, parents, this.#options)) {
+        for (const path of paths) if (waiting.push(path) >= batchSize) await this.#delete(waiting.splice(0));
       }
     }
+    return this.#delete([...waiting, root]);
   }
 
-  /**
-   * Deletes a subtree in one txn and returns its size. Returns 0 and deletes nothing if the server does not offer that
-   * or declines, if the subtree has more than `znodesMax` znodes, or if one of them may not be read.
-   */
-  async removeAtomically(path: string, znodesMax: number): Promise<number> {
-    if (!(await this.#context.offer.offers(OpCode.removeRecursive, this.#options))) return 0;
-    const below = await this.#attempt<string[]>(OpCode.listRecursive, path, znodesMax);
-    if (below === NOT_OFFERED || below.length >= znodesMax) return 0;
-    // The list omits unreadable znodes, so the subtree exceeds this limit if it has any.
-    const size = below.length + 1;
-    return (await this.#attempt(OpCode.removeRecursive, path, size)) === NOT_OFFERED ? 0 : size;
-  }
-
-  /** A znode that gains children meanwhile is left for the next round. */
-  async #deleteChildren(parents: readonly string[]): Promise<void> {
-    for await (const paths of this.#childrenOf(parents)) {
-      for (const batch of requestBatches(this.#context, paths)) {
-        const large = await this.#removeSmall(await this.#deleteLeaves(batch));
-        if (large.length === 0) continue;
-        await this.#deleteChildren(large);
-        await this.#deleteLeaves(large);
-      }
+  /** Resolves with the error of the last path if that has children. Other such znodes are left for the next round. */
+  async #delete(paths: readonly string[]): Promise<KeeperError | undefined> {
+    let notEmpty: KeeperError | undefined;
+    for (const batch of requestBatches(this.#context, paths)) {
+      const isDone = batch.length > 1 && !this.#isVersioned && (await this.#deleteTogether(batch));
+      notEmpty = isDone ? undefined : await this.#deleteSingly(batch);
     }
+    return notEmpty;
   }
 
-  async *#childrenOf(parents: readonly string[]): AsyncGenerator<string[]> {
-    if (parents.length > 1 && !this.#context.offer.has(OpCode.removeRecursive)) {
-      // Most of these parents are small, and would wait for each other if they were listed in turn.
-      const lists = await forEachPath(this.#context, parents, (parent) => this.#allChildren(parent));
-      yield lists.flat();
-      return;
-    }
-    for (const parent of parents) yield* this.#pagesOf(parent);
-  }
-
-  async #allChildren(parent: string): Promise<string[]> {
-    const paths: string[][] = [];
-    for await (const page of this.#pagesOf(parent)) paths.push(page);
-    return paths.flat();
-  }
-
-  async *#pagesOf(parent: string): AsyncGenerator<string[]> {
-    let left: number | undefined;
+  /** Resolves with false if another client has deleted one of the znodes, or has given it a child. */
+  async #deleteTogether(paths: readonly string[]): Promise<boolean> {
     try {
-      for await (const { children, stat } of childrenPages(
-        this.#context,
-        parent,
-        undefined,
-        STEP_ZNODES,
-        this.#options,
-      )) {
-        yield children.map((name) => childOf(parent, name));
-        // Without this bound, a client that keeps creating children could keep the listing going forever.
-        left = (left ?? stat.numChildren) - children.length;
-        if (left <= 0) return;
-      }
+      const operations = paths.map((path) => ({ type: "delete", path }) as const);
+      await this.#context.client.multi(operations, this.#options);
     } catch (error) {
-      if (!hasCode(error, "NONODE")) throw error;
+      if (hasCode(error, "NONODE", "NOTEMPTY")) return false;
+      throw error;
     }
+    this.#count(paths.length);
+    return true;
   }
 
-  /** Deletes the znodes that have no children, and returns the others. */
-  async #deleteLeaves(paths: readonly string[]): Promise<string[]> {
-    const { client } = this.#context;
-    if (paths.length > 1 && !this.#isVersioned) {
-      const failure = await client
-        .multi(
-          paths.map((path) => ({ type: "delete", path })),
-          this.#options,
-        )
-        .then(
-          () => undefined,
-          (error: unknown) => error,
-        );
-      if (failure === undefined) {
-        this.#count(paths.length);
-        return [];
-      }
-      if (!(failure instanceof KeeperError) || failure.index === undefined) throw failure;
-    }
-    let deleted = 0;
-    const hasChildren = await forEachPath(this.#context, paths, async (path) => {
-      try {
-        await client.delete(path, this.#options);
-        deleted++;
-      } catch (error) {
-        if (!hasCode(error, "NONODE", "NOTEMPTY")) throw error;
-        return error.code === "NOTEMPTY";
-      }
-      return false;
-    });
-    this.#count(deleted);
-    return paths.filter((_, at) => hasChildren[at]);
+  /** A session's requests are executed in order, so children still go before their parents. */
+  async #deleteSingly(paths: readonly string[]): Promise<KeeperError | undefined> {
+    const errors = await forEachPath(this.#context, paths, (path) =>
+      this.#context.client.delete(path, this.#options).then(
+        () => undefined,
+        (error: unknown) => error,
+      ),
+    );
+    this.#count(errors.filter((error) => error === undefined).length);
+    const fatal = errors.find((error) => error !== undefined && !hasCode(error, "NONODE", "NOTEMPTY"));
+    if (fatal !== undefined) throw fatal;
+    const last = errors.at(-1);
+    return hasCode(last, "NOTEMPTY") ? last : undefined;
   }
 
-  /** Removes the subtrees that the server takes in one request each, and returns the others. */
-  async #removeSmall(paths: readonly string[]): Promise<readonly string[]> {
-    if (this.#isVersioned || !(await this.#context.offer.offers(OpCode.removeRecursive, this.#options)))
-      return paths;
-    // The reply to a removal has no count, so each subtree is measured first.
-    const measure = async (path: string): Promise<[string, number]> => {
-      const below = await this.#attempt<string[]>(OpCode.listRecursive, path);
-      return [path, below === NOT_OFFERED ? Number.POSITIVE_INFINITY : below.length + 1];
-    };
-    const left = new Map(await forEachPath(this.#context, paths, measure, LISTS_MAX));
-    const small = paths.filter((path) => left.get(path)! <= STEP_ZNODES);
-    for (const step of batches(small, {
-      count: STEP_ZNODES,
-      bytes: STEP_ZNODES,
-      bytesOf: (path) => left.get(path)!,
-    })) {
-      let deleted = 0;
-      await forEachPath(this.#context, step, async (path) => {
-        if ((await this.#attempt(OpCode.removeRecursive, path)) === NOT_OFFERED) return;
-        deleted += left.get(path)!;
-        left.delete(path);
-      });
-      this.#count(deleted);
-    }
-    return [...left.keys()];
+  /** Resolves with false, and deletes nothing, unless the server accepts the subtree and all of it may be read. */
+  async #removeAtomically(root: string): Promise<boolean> {
+    const { batchSize } = this.#settings;
+    if (!(await this.#context.offer.offers(OpCode.removeRecursive, this.#options))) return false;
+    const below = await this.#attempt<string[]>(OpCode.listRecursive, root, batchSize);
+    if (below === NOT_OFFERED || below.length >= batchSize) return false;
+    // The list omits unreadable znodes, so the subtree exceeds this limit if it has any.
+    this.#total = below.length + 1;
+    if ((await this.#attempt(OpCode.removeRecursive, root, this.#total)) === NOT_OFFERED) return false;
+    this.#count(this.#total);
+    return true;
   }
 
   /** If the server declines, ordinary calls take over. They need other permissions, and report the precise error. */
-  async #attempt<T>(opcode: number, path: string, limit = STEP_ZNODES): Promise<T | typeof NOT_OFFERED> {
+  async #attempt<T>(opcode: number, path: string, limit: number): Promise<T | typeof NOT_OFFERED> {
     const { client, offer } = this.#context;
     const serverPath = withChroot(client.chroot, path);
     const call = new Call(opcode, serverPath, { extra: { path: serverPath, limit } });
@@ -188,6 +136,6 @@ export class SubtreeDeletion {
 
   #count(deleted: number): void {
     this.#deleted += deleted;
-    if (deleted > 0) this.#onProgress?.(this.#deleted);
+    if (deleted > 0) this.#settings.onProgress?.(this.#deleted, Math.max(this.#total, this.#deleted));
   }
 }

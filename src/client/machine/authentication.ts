@@ -1,4 +1,5 @@
 import { Fifo } from "../../base/fifo.ts";
+import { type Reason, reasonFor } from "../../base/setting-problem.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { OpCode, Xid } from "../../protocol/opcode.ts";
@@ -7,20 +8,19 @@ import { AuthFailedError, type ConnectionError } from "../errors.ts";
 import { Call, CallState } from "./call.ts";
 import { deadlineError } from "./pending-calls.ts";
 import type { LoginStep } from "./ready.ts";
-import { authRequiredMessage, type RequestFlow, unwritable } from "./request-flow.ts";
+import { authFailure, type RequestFlow, unwritable } from "./request-flow.ts";
 
 /** Any positive xid works, because no other request is in flight during a SASL exchange. */
 const SASL_XID = 1;
 
 /** A server sends no token if it has no SASL login, or if `allowSaslFailedClients` hides the failure. */
-export const NO_SASL_TOKEN =
-  "the server does not do SASL, or it has refused the login: see its log, or leave the option `sasl` out";
+export const NO_SASL_TOKEN: Reason = reasonFor({ code: "NO_SASL_TOKEN" });
 
 const SASL_REJECTED =
   "the server refused the credentials of the SASL login: wrong password, unknown user, or it expects Kerberos";
 
 /** The state of authentication after a reply. A `failure` is permanent. */
-export type Verdict = "done" | "wait" | { readonly failure: string };
+export type Verdict = "done" | "wait" | { readonly failure: Reason };
 
 /**
  * Holds the client's credentials and sends them on every new connection, in the order in which they were added
@@ -93,8 +93,8 @@ export class Authentication {
     const call = this.#awaited.shift();
     if (call === undefined) return "wait";
     if (err !== ErrorCode.OK) {
-      const failure = authRequiredMessage(ErrorCode.AUTHFAILED);
-      this.#flow.calls.fail(call, new AuthFailedError(failure));
+      const failure = authFailure(ErrorCode.AUTHFAILED);
+      this.#flow.calls.fail(call, new AuthFailedError(failure.message));
       return { failure };
     }
     this.#flow.calls.succeed(call, undefined, this.#flow.lastZxid);
@@ -109,10 +109,10 @@ export class Authentication {
   /** Any frame that comes during the exchange is its reply (client-protocol 6.6). @throws JuteError */
   saslAnswered(frame: Uint8Array, nowMs: number): Verdict {
     const { err, token } = readSaslReply(frame);
-    if (err !== ErrorCode.OK) return { failure: SASL_REJECTED };
+    if (err !== ErrorCode.OK) return { failure: { message: SASL_REJECTED } };
     if (token === null) return { failure: NO_SASL_TOKEN };
     const next = this.#sasl!.respond(token);
-    if (next instanceof Error) return { failure: next.message };
+    if (next instanceof Error) return { failure: { message: next.message } };
     if (next === undefined) return "done";
     this.sendToken(next, nowMs);
     return "wait";

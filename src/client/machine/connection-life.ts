@@ -1,4 +1,5 @@
 import { unreachable } from "../../base/invariant.ts";
+import type { Reason } from "../../base/setting-problem.ts";
 import { FrameLengthError, FrameReader } from "../../protocol/frame.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import { OpCode } from "../../protocol/opcode.ts";
@@ -14,7 +15,7 @@ import type { ClientMachineOptions } from "./machine-options.ts";
 import { closedError } from "./pending-calls.ts";
 import { ReadOnlySearch } from "./read-only-search.ts";
 import type { ClientReady, LinkFailure, LoginResult, LoginStep } from "./ready.ts";
-import { authRequiredMessage, type RequestFlow } from "./request-flow.ts";
+import { authFailure, type RequestFlow } from "./request-flow.ts";
 import type { Target } from "./server-list.ts";
 import { readConnectResponse, writeConnectRequest } from "./session-handshake.ts";
 
@@ -292,7 +293,7 @@ export class ConnectionLife {
     this.#awaitsLoginStep = false;
     if (result.kind === "send") this.#auth.sendToken(result.token, nowMs);
     else if (result.kind === "done") this.#serve(nowMs);
-    else if (result.kind === "failed") this.#endUnauthenticated(result.message);
+    else if (result.kind === "failed") this.#endUnauthenticated(result);
     else this.#drop({ kind: "lost", message: `was left because ${result.message}` }, nowMs);
   }
 
@@ -340,7 +341,7 @@ export class ConnectionLife {
         this.#end("closed", closedError);
         break;
       case "authRequired":
-        this.#endUnauthenticated(authRequiredMessage(this.#flow.lastErr));
+        this.#endUnauthenticated(authFailure(this.#flow.lastErr));
         break;
       case "outOfOrder":
         this.#drop({ kind: "protocol", message: "answered out of order" }, nowMs);
@@ -361,11 +362,16 @@ export class ConnectionLife {
 
   #lost(failure: LinkFailure, nowMs: number): void {
     const wasServing = this.#phase === "serving";
-    const server = formatAddress(this.#server!);
+    const [server, { problem }] = [formatAddress(this.#server!), failure];
     const pauseMs = this.#attempts.failed(this.#server!, failure, wasServing);
-    this.#flow.calls.deliver({ kind: "notice", level: "info", message: `${server} ${failure.message}` });
+    this.#flow.calls.deliver({
+      kind: "notice",
+      level: "info",
+      message: `${server} ${failure.message}`,
+      ...(problem && { fields: { server, problem } }),
+    });
     this.#disconnect();
-    this.#flow.calls.loseSent(server, failure.message);
+    this.#flow.calls.loseSent(server, failure);
     if (this.isClosing) {
       this.#end("closed", closedError);
       return;
@@ -436,8 +442,8 @@ export class ConnectionLife {
     this.#dialAtMs = nowMs;
   }
 
-  #endUnauthenticated(message: string): void {
-    this.#end("authFailed", (outcome) => new AuthFailedError(message, outcome));
+  #endUnauthenticated({ message, problem }: Reason): void {
+    this.#end("authFailed", (outcome) => new AuthFailedError(message, outcome).withProblem(problem));
   }
 
   close(keepsSession: boolean, nowMs: number): void {

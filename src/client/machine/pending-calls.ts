@@ -1,4 +1,5 @@
 import { Fifo } from "../../base/fifo.ts";
+import type { Reason } from "../../base/setting-problem.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import {
   AbortedError,
@@ -145,14 +146,14 @@ export class PendingCalls {
   }
 
   /** Fails all sent calls after a connection loss. Calls that were not sent keep waiting. */
-  loseSent(server: string | undefined, cause: string): void {
+  loseSent(server: string | undefined, { message: cause, problem }: Reason): void {
     this.#own = 0;
     for (const call of this.sent.drain()) {
       const outcome = outcomeOf(call);
       const what =
         outcome === "unknown" ? "it may or may not have been executed" : "it was a read and can be retried";
       const message = `the connection to ${server} was lost before the answer (${cause}): ${what}`;
-      this.fail(call, new ConnectionError("lost", message, { server, outcome }));
+      this.fail(call, new ConnectionError("lost", message, { server, outcome }).withProblem(problem));
     }
   }
 

@@ -1,3 +1,4 @@
+import type { Reason, SettingProblem } from "../../base/setting-problem.ts";
 import type { ServerAddress } from "../connect-string.ts";
 import type { ConnectionFailure } from "../errors.ts";
 import type { ClientState, GapEvent, WatchEvent } from "../types.ts";
@@ -10,6 +11,7 @@ export interface LinkFailure {
   readonly kind: ConnectionFailure;
   /** What happened and what to do, without the server's name. */
   readonly message: string;
+  readonly problem?: SettingProblem | undefined;
   readonly cause?: unknown;
 }
 
@@ -22,7 +24,7 @@ export type LoginStep =
 export type LoginResult =
   | { readonly kind: "send"; readonly token: Uint8Array }
   | { readonly kind: "done" }
-  | { readonly kind: "failed" | "retry"; readonly message: string };
+  | ({ readonly kind: "failed" | "retry" } & Reason);
 
 /** Everything that can happen to the connection machine. A {@link Call} is a request of the program. */
 export type ClientInput =
@@ -59,7 +61,12 @@ export type Delivery =
   | { readonly kind: "state"; readonly state: ClientState }
   /** The client has a new session. */
   | { readonly kind: "session" }
-  | { readonly kind: "notice"; readonly level: "debug" | "info" | "warn"; readonly message: string };
+  | {
+      readonly kind: "notice";
+      readonly level: "debug" | "info" | "warn";
+      readonly message: string;
+      readonly fields?: { readonly server: string; readonly problem: SettingProblem };
+    };
 
 /** What the host is to do now. */
 export interface ClientReady {

@@ -1,3 +1,4 @@
+import { type Reason, reasonFor } from "../../base/setting-problem.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
@@ -274,7 +275,10 @@ export class RequestFlow {
   errorOf(call: Call, err: number, zxid: Zxid, hint?: string): ZooKeeperError {
     if (err === ErrorCode.SESSIONEXPIRED)
       return new SessionExpiredError("the server reports that the session has expired", outcomeOf(call));
-    if (isAuthRequired(err)) return new AuthFailedError(authRequiredMessage(err));
+    if (isAuthRequired(err)) {
+      const { message, problem } = authFailure(err);
+      return new AuthFailedError(message).withProblem(problem);
+    }
     const code = errorName(err) ?? (`CODE${err}` as const);
     return new KeeperError({
       code,
@@ -317,10 +321,10 @@ function isAuthRequired(err: number): boolean {
   return err === ErrorCode.AUTHFAILED || err === ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH;
 }
 
-export function authRequiredMessage(err: number): string {
+export function authFailure(err: number): Reason {
   return err === ErrorCode.AUTHFAILED
-    ? "the server refused the credentials (AUTHFAILED): check the scheme, user and password"
-    : "the server serves authenticated clients only (SESSIONCLOSEDREQUIRESASLAUTH): pass `auth` or `sasl`";
+    ? { message: "the server refused the credentials (AUTHFAILED): check the scheme, user and password" }
+    : reasonFor({ code: "LOGIN_REQUIRED" });
 }
 
 /** Builds the error for arguments that passed validation but cannot be encoded. Only this one call fails. */
@@ -337,9 +341,11 @@ function tooLong(
   const where = call.path === null ? "" : ` on ${withoutChroot(call.path, chroot)}`;
   const size =
     payloadBytes === Number.POSITIVE_INFINITY ? "more than fits in memory" : `${payloadBytes} bytes`;
-  const advice = call.op === OpCode.multi ? "split it with `batches`" : "store less in one znode";
-  return new MisuseError(
-    `a ${opName(call.op)}${where} of ${size} is over the limit of ${requestBytesMax} bytes (requestBytesMax; ` +
-      `the server's is jute.maxbuffer, and it would close the connection): ${advice}, or raise both`,
-  );
+  const { message, problem } = reasonFor({
+    code: "REQUEST_TOO_LARGE",
+    request: `a ${opName(call.op)}${where} of ${size}`,
+    isMulti: call.op === OpCode.multi,
+    limitBytes: requestBytesMax,
+  });
+  return new MisuseError(message).withProblem(problem);
 }

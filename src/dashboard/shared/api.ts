@@ -121,6 +121,8 @@ export interface Changes {
 export interface Answers extends TreeAnswers {
   about: About;
   history: { readonly stops: readonly Stop[]; readonly notes: readonly string[] };
+  /** The last deletion of each child that is gone, newest first. */
+  deleted: readonly ChangeLine[];
   past: {
     readonly znodes: readonly Extract<HistoryLine, { type: "znode" | "hidden" }>[];
     readonly hasMore: boolean;

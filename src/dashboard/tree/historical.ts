@@ -6,6 +6,7 @@ import type { Answers, Stop } from "../shared/api.ts";
 
 const STOPS_MAX = 1000;
 const VERSIONS_MAX = 100;
+const DELETED_MAX = 20;
 const PREVIEW_BYTES = 120;
 const COMPARED_BYTES = 64 * 1024;
 const COMPARED_CHANGES_MAX = 20;
@@ -44,6 +45,18 @@ export async function readVersions(client: Client, path: string, to: string): Pr
   } as const;
   for await (const line of sendHistoryQuery(client, query)) if (line.type === "change") versions.push(line);
   return { versions: versions.slice(-VERSIONS_MAX).reverse(), hasMore: versions.length > VERSIONS_MAX };
+}
+
+/** The persistent children that the newest changes have deleted and not created again, newest first. */
+export async function readDeletedChildren(client: Client, path: string): Promise<Answers["deleted"]> {
+  const deletions = new Map<string, ChangeLine>();
+  const query = { queryType: "changes", path, depth: 1, last: STOPS_MAX, dataBytesMax: 0 } as const;
+  for await (const line of sendHistoryQuery(client, query)) {
+    if (line.type !== "change" || line.path === path) continue;
+    deletions.delete(line.path);
+    if (line.kind === "delete" && line.before?.mode !== "ephemeral") deletions.set(line.path, line);
+  }
+  return [...deletions.values()].slice(-DELETED_MAX).reverse();
 }
 
 /** A subtree just after the txn `at`. With `after`, also the first changes between that zxid and `at`. */

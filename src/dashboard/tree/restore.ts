@@ -2,13 +2,13 @@
 
 import { createHash } from "node:crypto";
 import { checkParents } from "../../actions/undo/check-parents.ts";
+import { lastDeletion } from "../../actions/undo/last-deletion.ts";
 import { addToPlan, dropReachedCounters, emptyPlan, type UndoPlan } from "../../actions/undo/undo-plan.ts";
 import { scheduleUndo } from "../../actions/undo/undo-schedule.ts";
 import { batchesOf, StalePlanError, UndoWriter } from "../../actions/undo/undo-writer.ts";
 import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
 import type { Client } from "../../client/index.ts";
-import type { ChangeLine, StepLine } from "../../protocol/history.ts";
-import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import type { StepLine } from "../../protocol/history.ts";
 import { CallRejectedError, failureOf } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import type { Pieces } from "../shared/api.ts";
@@ -16,8 +16,6 @@ import { EXAMPLES_MAX, type Omission, type RestorePreview } from "../shared/tree
 import { withProgress } from "./with-progress.ts";
 import { tooLarge } from "./writes.ts";
 
-/** Deletes of one session count as one deletion of a subtree unless they are further apart than this. */
-const DELETION_PAUSE_MS = 10_000;
 const COMPARED_BYTES = 128 * 1024;
 
 interface Target {
@@ -25,23 +23,37 @@ interface Target {
   readonly scope: "znode" | "subtree";
 }
 
-/** Plans the return to the zxid `from`, or without one to the state before the path was last deleted. */
+/** What a plan reverts: the operation of one txn, or all changes in a range. */
+type Reverted = { readonly zxid: string } | { readonly from: string; readonly to: string };
+
+/** Plans the undo of the operation `zxid`, the return to the zxid `from`, or else the undo of the path's last deletion. */
 export async function* previewRestore(
   client: Client,
-  target: Target & { readonly from?: string | undefined },
+  {
+    from,
+    zxid,
+    ...target
+  }: Target & { readonly from?: string | undefined; readonly zxid?: string | undefined },
 ): AsyncIterable<RestorePreview> {
-  const deletion = target.from === undefined ? await startOfDeletion(client, target.path) : undefined;
-  const from = target.from ?? zxidText((Number(deletion!.zxid) - 1) as Zxid);
-  const { preview } = await planRestore(client, target, from, "now");
-  yield { ...preview, fromTime: deletion?.time ?? preview.fromTime };
+  if (zxid !== undefined) yield (await planRestore(client, target, { zxid })).preview;
+  else if (from !== undefined) yield (await planRestore(client, target, { from, to: "now" })).preview;
+  else {
+    const deletion = await lastDeletion((query) => sendHistoryQuery(client, query), target.path);
+    const { range } = (await planRestore(client, { ...target, scope: "znode" }, { zxid: deletion.zxid }))
+      .plan;
+    const { preview } = await planRestore(client, target, { from: range!.from, to: "now" });
+    yield { ...preview, fromTime: deletion.time };
+  }
 }
 
 /** Applies the plan that was previewed. It is computed again, so that the dashboard holds nothing between the calls. */
 export async function* restore(
   client: Client,
-  request: Target & Pick<RestorePreview, "from" | "to" | "fingerprint">,
+  request: Target &
+    Pick<RestorePreview, "from" | "to" | "fingerprint"> & { readonly zxid?: string | undefined },
 ): AsyncIterable<Pieces["restore"]> {
-  const { plan, preview } = await planRestore(client, request, request.from, request.to);
+  const { from, to, zxid } = request;
+  const { plan, preview } = await planRestore(client, request, zxid === undefined ? { from, to } : { zxid });
   if (preview.fingerprint !== request.fingerprint)
     throw new CallRejectedError(
       "CONFLICT",
@@ -49,7 +61,7 @@ export async function* restore(
     );
   const schedule = scheduleUndo(plan.steps, plan.counters);
   let writer: UndoWriter | undefined;
-  const progress = withProgress(async (onProgress, signal) => {
+  const progress = withProgress(0, async (onProgress, signal) => {
     writer = new UndoWriter(client, signal, onProgress);
     await writer.verify(plan.steps);
     await writer.run(batchesOf(schedule.early, client), batchesOf(schedule.late, client), schedule);
@@ -77,8 +89,7 @@ export async function* restore(
 async function planRestore(
   client: Client,
   { path, scope }: Target,
-  from: string,
-  to: string,
+  reverted: Reverted,
 ): Promise<{ plan: UndoPlan; preview: RestorePreview }> {
   const plan = emptyPlan();
   const counts = {
@@ -98,8 +109,7 @@ async function planRestore(
     queryType: "undo",
     path,
     depth: scope === "znode" ? 0 : -1,
-    from,
-    to,
+    ...reverted,
   });
   for await (const line of checkParents(lines, client)) {
     addToPlan(plan, line);
@@ -130,31 +140,4 @@ async function planRestore(
 
 function bytesOf({ before, after }: StepLine): number {
   return (before?.stat.dataLength ?? 0) + (after?.stat.dataLength ?? 0);
-}
-
-/** A subtree is deleted in many txns, leaves first, so this looks for the start of the run that ended with its root. */
-async function startOfDeletion(client: Client, path: string): Promise<ChangeLine> {
-  const runs = new Map<string, { first: ChangeLine; lastMs: number }>();
-  const last = 2 * LIMITS.subtreeZnodesMax;
-  let first: ChangeLine | undefined;
-  for await (const line of sendHistoryQuery(client, {
-    queryType: "changes",
-    path,
-    depth: -1,
-    last,
-    dataBytesMax: 0,
-  })) {
-    if (line.type !== "change") continue;
-    const [run, timeMs] = [runs.get(line.session), Date.parse(line.time)];
-    if (line.kind !== "delete") {
-      runs.delete(line.session);
-      continue;
-    }
-    const start = run !== undefined && timeMs - run.lastMs <= DELETION_PAUSE_MS ? run.first : line;
-    runs.set(line.session, { first: start, lastMs: timeMs });
-    if (line.path === path) first = start;
-  }
-  if (first === undefined)
-    throw new CallRejectedError("PASTUNKNOWN", `The history that you may read has no deletion of ${path}.`);
-  return first;
 }

@@ -1,15 +1,16 @@
-/** Runs a task and yields the counts that it reports. The task is aborted when the consumer goes away. */
-export async function* withProgress(
-  task: (onProgress: (count: number) => void, signal: AbortSignal) => Promise<void>,
-): AsyncIterable<number> {
+/** Runs a task and yields the latest value that it has reported. The task is aborted when the consumer goes away. */
+export async function* withProgress<T>(
+  initial: T,
+  task: (report: (value: T) => void, signal: AbortSignal) => Promise<unknown>,
+): AsyncIterable<T> {
   const consumer = new AbortController();
-  let latest = 0;
+  let latest = initial;
   let wake = (): void => {};
-  const onProgress = (count: number): void => {
-    latest = count;
+  const report = (value: T): void => {
+    latest = value;
     wake();
   };
-  const finished = task(onProgress, consumer.signal).then(() => true);
+  const finished = task(report, consumer.signal).then(() => true);
   try {
     for (let isFinished = false; !isFinished; yield latest)
       isFinished = await Promise.race([

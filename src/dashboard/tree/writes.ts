@@ -1,14 +1,13 @@
 import { isMasked, splitAclEntry } from "../../actions/acl-entry.ts";
-import { isExported, isServerPath } from "../../actions/export/export.ts";
-import { pacedWalk } from "../../actions/walk/paced-walk.ts";
+import { deleteSubtree } from "../../actions/delete.ts";
+import { isServerPath } from "../../actions/export/export.ts";
+import { planAclChange, writeAcls } from "../../actions/set-acl.ts";
 import { aclFromEntries } from "../../actions/znode-values.ts";
-import { inParallel } from "../../base/concurrency.ts";
 import type { ACL, Client } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { CallRejectedError } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
-import { PATHS_MAX } from "../shared/api.ts";
 import { type AclProgress, EXAMPLES_MAX } from "../shared/tree-api.ts";
 import { LISTABLE } from "./reads.ts";
 import { withProgress } from "./with-progress.ts";
@@ -77,58 +76,31 @@ export async function* deleteZnodes(
     yield 1;
     return;
   }
-  for await (const { denied } of pacedWalk(client, root, { ...LISTABLE, onExceeded() {} })) {
-    if (denied > 0)
-      throw new CallRejectedError(
-        "NOAUTH",
-        `You may not read all znodes below ${root}. Nothing was deleted.`,
-      );
-    yield 0;
-  }
-  await checkUnchanged(client, seen, "version");
-  // A container may vanish with its last child.
-  yield* withProgress((onProgress, signal) =>
-    client.deleteAll(root, { signal, onProgress }).catch(unlessGone),
-  );
+  yield* withProgress(0, (onProgress, signal) => deleteSubtree(client, root, { signal, onProgress }));
 }
 
 /** Replaces the ACL of a znode and of everything below it. A znode whose ACL has changed meanwhile keeps that one. */
-export async function* setAclOfSubtree(
+export function setAclOfSubtree(
   client: Client,
   seen: Seen,
   entries: readonly string[],
 ): AsyncIterable<AclProgress> {
-  const { path: root } = seen;
-  const acl = aclOf(entries, root);
-  // The new ACL may forbid listing, so the whole subtree is listed first.
-  const below: { path: string; aversion: number }[] = [];
-  for await (const { found, denied } of pacedWalk(client, root, LISTABLE)) {
-    if (denied > 0)
-      throw new CallRejectedError(
-        "NOAUTH",
-        `You may not read all znodes below ${root}. Nothing was changed.`,
-      );
-    for (const { path, stat } of found)
-      if (path !== root && isExported(root, path)) below.push({ path, aversion: stat.aversion });
-    if (below.length > LIMITS.subtreeZnodesMax) throw tooLarge(root, "setAcl -R in the shell");
-    yield { changed: 0, failed: 0, examples: [] };
-  }
-  await checkUnchanged(client, seen, "aversion");
-  await client.setAcl(root, acl, { aversion: seen.version });
-  let [changed, failed] = [1, 0];
-  const examples: string[] = [];
-  do {
-    await inParallel(below.splice(0, PATHS_MAX), async ({ path, aversion }) => {
-      try {
-        await client.setAcl(path, acl, { aversion });
-        changed++;
-      } catch (error) {
-        if (!isCode(error, "NOAUTH") && !isCode(error, "BADVERSION")) return unlessGone(error);
-        if (failed++ < EXAMPLES_MAX) examples.push(path);
-      }
+  const started: AclProgress = { changed: 0, failed: 0, examples: [] };
+  return withProgress(started, async (report, signal) => {
+    const acl = aclOf(entries, seen.path);
+    const onProgress = (changed: number, total: number): void => {
+      if (total > LIMITS.subtreeZnodesMax) throw tooLarge(seen.path, "menagerie acl set -R");
+      report({ ...started, changed });
+    };
+    const targets = await planAclChange(client, seen.path, { signal, onProgress, width: LISTABLE });
+    await checkUnchanged(client, seen, "aversion");
+    const { changed, rejected } = await writeAcls(client, targets, acl, { signal, onProgress });
+    report({
+      changed,
+      failed: rejected.length,
+      examples: rejected.slice(0, EXAMPLES_MAX).map(({ path }) => path),
     });
-    yield { changed, failed, examples: [...examples] };
-  } while (below.length > 0);
+  });
 }
 
 /** The error for a subtree that the dashboard would have to hold in memory. */

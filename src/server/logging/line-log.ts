@@ -76,7 +76,7 @@ export function formatLine(record: LogMessage, serverId: number | null): string 
 
 function formatValue(value: unknown): string {
   const text = typeof value === "string" ? value : jsonOf(value);
-  return /[\s"=]/.test(text) || text === "" ? JSON.stringify(text) : oneLine(text);
+  return /[\s"=]/.test(text) || text === "" ? oneLine(JSON.stringify(text)) : oneLine(text);
 }
 
 function jsonOf(value: unknown): string {

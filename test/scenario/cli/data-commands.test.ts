@@ -1,15 +1,16 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { gzipSync } from "node:zlib";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { runZkCli } from "../../../src/cli/shell/run-zk-cli.ts";
-import type { Client } from "../../../src/client/index.ts";
+import { type Client, parseAcl } from "../../../src/client/index.ts";
 import { configFromEntries, startServer } from "../../../src/server/index.ts";
 import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
 import { MemoryDisk } from "../../../src/testing/memory-disk.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { runShell } from "../../support/cli/run-shell.ts";
 
 let server: TestServer;
 let zk: Client;
@@ -120,13 +121,14 @@ describe("import", () => {
   });
 });
 
-test("the shell understands --server=, and makes no write after an unknown option", async () => {
+test("the shell understands --server=, and warns of an unknown option", async () => {
   const streams = { input: Readable.from([]), output: { out() {}, err() {} }, isTerminal: false };
   expect(await runZkCli([`--server=${address}`, "create", "/right"], {}, streams)).toBe(0);
-  expect(await runZkCli(["-server", address, "--sever=x", "create", "/wrong"], {}, streams)).toBe(1);
-  const input = Readable.from(["create /wrong\n"]);
-  await runZkCli(["-server", address, "--sever=x"], {}, { ...streams, input });
-  expect([await zk.exists("/right"), await zk.exists("/wrong")]).toEqual([expect.anything(), null]);
+  expect(await runShell(address, ["-verbose", "create", "/warned"])).toMatchObject({
+    code: 0,
+    err: "Ignored: -verbose\nCreated /warned\n",
+  });
+  expect(await zk.exists("/right")).not.toBeNull();
 });
 
 test("the shell of menagerie cli accepts the shared variables and flags", async () => {
@@ -174,4 +176,121 @@ test("status and backup find the AdminServer from the client address", async () 
     members: [{ role: "standalone" }],
   });
   expect((await run(`backup ${directory}`)).err).toContain("admin.enableServer=true");
+});
+
+/** The bytes that a command writes to a pipe. */
+async function piped(line: string): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  const output = { out: (text: string | Uint8Array) => chunks.push(Buffer.from(text)), err() {} };
+  await runMenagerie(line.split(" "), { variables: { MENAGERIE_SERVER: address }, output });
+  return Buffer.concat(chunks);
+}
+
+test.each([
+  ["invalid UTF-8", Buffer.from([0xff, 0x41, 0xc3]), ""],
+  ["a number that is valid UTF-8", Buffer.from([0, 0, 0, 7]), ""],
+  ["text", Buffer.from("é\ttext\r\n"), "\n"],
+  ["no bytes", Buffer.alloc(0), "\n"],
+])("get passes %s to a pipe, and --raw is exact", async (_name, data, added) => {
+  await run("set --create /bytes/value --file -", data);
+  expect(await piped("get /bytes/value")).toEqual(Buffer.concat([data, Buffer.from(added)]));
+  expect(await piped("get /bytes/value --raw")).toEqual(data);
+});
+
+test("control characters reach a terminal neither from data nor from a user's name", async () => {
+  const { isTTY } = process.stdout;
+  onTestFinished(() => void (process.stdout.isTTY = isTTY));
+  process.stdout.isTTY = true;
+  const eve = await server.connect({ auth: [{ scheme: "digest", auth: "eve\x1b[2J\x9b\nline:s3cr3t" }] });
+  await eve.create("/controls", { data: "a\x1b[2J\nb", acl: parseAcl("world:anyone:r,auth::a") });
+  expect((await run("get /controls")).out).toBe("a\\x1b[2J\nb\n");
+  expect((await run("acl get /controls")).out).toContain("eve\\x1b[2J\\x9b\\x0aline");
+  expect((await runShell(address, ["getAcl", "/controls"])).out).toContain("eve\\x1b[2J\\x9b\\x0aline");
+});
+
+test("ls -1 prints one name per line, and export takes - for standard output", async () => {
+  for (const name of ["b", "a c"]) await zk.createAll(`/lines/${name}`);
+  expect([(await run("ls -1 /lines")).out, (await run("ls -1 /lines/b")).out]).toEqual(["a c\nb\n", ""]);
+  expect(JSON.parse((await run("export /lines -")).out).znodes.length).toBe(3);
+});
+
+test.each([
+  ["delete /versioned", "BADVERSION"],
+  ["delete /versioned --dry-run", "BADVERSION"],
+  ["acl set /versioned world:anyone:r", "BADVERSION"],
+])("%s obeys --if-version", async (line, code) => {
+  await zk.createIfAbsent("/versioned");
+  expect(JSON.parse((await run(`${line} --if-version 5 --json`)).err).error.code).toBe(code);
+  expect(await zk.exists("/versioned")).toMatchObject({ aversion: 0 });
+});
+
+test("acl set -R leaves /zookeeper alone, and --partial skips what it may not change", async () => {
+  await using own = await startTestServer();
+  const client = await own.connect();
+  await client.create("/locked", { acl: parseAcl("world:anyone:r") });
+  await client.create("/open");
+  const line = `acl set -R / world:anyone:ra --json --server ${own.connectString}`;
+  expect((await run(line)).code).toBe(1);
+  expect(JSON.parse((await run(`${line} --partial`)).out)).toMatchObject({ changed: 2, skipped: 1 });
+  expect(await client.exists("/zookeeper/quota")).toMatchObject({ aversion: 0 });
+});
+
+test("move checks with --dry-run, and refuses a subtree with an ephemeral znode", async () => {
+  await zk.createAll("/moving/a");
+  expect((await run("move /moving /moved --dry-run")).out).toBe("Would move 2 znodes to /moved.\n");
+  await zk.create("/moving/e", { mode: "ephemeral" });
+  expect(await run("move /moving /moved")).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("ephemeral"),
+  });
+  expect(await zk.exists("/moved")).toBeNull();
+});
+
+test.each([
+  ["rm", "delete"],
+  ["put", "set"],
+  ["mv", "move"],
+])("%s is not run, but suggests %s", async (name, meant) => {
+  expect(await run(`${name} /a`)).toMatchObject({
+    code: 1,
+    err: expect.stringContaining(`Did you mean ${meant}?`),
+  });
+});
+
+test.each(["get", "get /a --bogus", "history /a --last x"])(
+  "the usage error of %s is JSON with --json",
+  async (line) => {
+    expect(JSON.parse((await run(`${line} --json`)).err).error).toMatchObject({ code: "USAGE", exitCode: 1 });
+  },
+);
+
+describe("edit", () => {
+  /** An editor that runs a script with the file's name. */
+  const editWith = (script: string) => run("edit /edited", "", { EDITOR: `sh -c '${script}' sh` });
+  beforeEach(() => run("set --create /edited old"));
+
+  test("stores the file without the line break that the editor has added", async () => {
+    expect((await editWith('echo " new" >> "$1"')).code).toBe(0);
+    expect((await zk.getText("/edited")).value).toBe("old new");
+  });
+
+  test.each([
+    ["true", 0],
+    ['echo new > "$1"; exit 1', 1],
+  ])("writes nothing after: %s", async (script, code) => {
+    const before = await zk.exists("/edited");
+    expect([(await editWith(script)).code, await zk.exists("/edited")]).toEqual([code, before]);
+  });
+
+  test("keeps the file, and the other client's value, after a concurrent change", async () => {
+    const other = `"${process.execPath}" dist/bin/menagerie.js set /edited theirs --server ${address}`;
+    const { code, err } = await editWith(`${other}; echo mine > "$1"`);
+    const file = /Your version is in (.*)/.exec(err)![1]!;
+    onTestFinished(() => rmSync(dirname(file), { recursive: true }));
+    expect([code, (await zk.getText("/edited")).value, readFileSync(file, "utf8")]).toEqual([
+      1,
+      "theirs",
+      "mine\n",
+    ]);
+  });
 });

@@ -232,7 +232,7 @@ describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
     await expectRejected(fixture, fileOf([...MANY, { path: "/z", acl: [ANN] }]), message, "/m");
   });
 
-  test("creates children only below a znode that is as protected as in the file, or below the root", async () => {
+  test("warns of children below a znode that is less protected than in the file, unless that is the root", async () => {
     const fixture = await start();
     await plant(fixture.zk, { "/open": [OPEN], "/same": [ANN, BOB], "/stricter": [ANN] });
     const protectedBy = (...acl: string[]) =>
@@ -244,14 +244,12 @@ describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
           { path: "/c", data: "" },
         ],
       });
-    const before = await dump(fixture.zk, "");
-    for (const text of [protectedBy(ANN, BOB), protectedBy("auth::cdrwa")])
-      await expect(tool.import(fixture, text, "/open")).rejects.toThrow(
-        "/open exists with an ACL that lets more",
-      );
-    expect(await dump(fixture.zk, "")).toEqual(before);
+    for (const text of [protectedBy(ANN, BOB), protectedBy("auth::cdrwa")]) {
+      expect(await tool.import(fixture, text, "/open")).toContain("The ACL of /open lets more users list");
+      await fixture.zk.delete("/open/c");
+    }
     for (const root of ["/same", "/stricter", ""]) {
-      await tool.import(fixture, protectedBy(ANN, BOB), root || "/");
+      expect(await tool.import(fixture, protectedBy(ANN, BOB), root || "/")).not.toContain("lets more users");
       expect(await fixture.zk.exists(`${root}/c`)).not.toBeNull();
     }
   });

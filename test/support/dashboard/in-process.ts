@@ -2,10 +2,10 @@ import { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { type Client, type ConnectOptions, connect } from "../../../src/client/index.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
-import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
+import { type ServerPorts, SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
 
 /** A server in this process with its dashboard's back end. Closing it fails if the server has logged an error. */
-export async function startWithDashboard(entries: Record<string, string> = {}) {
+export async function startWithDashboard(entries: Record<string, string> = {}, ports: ServerPorts = {}) {
   const errors: object[] = [];
   const config = configFromEntries({
     dataDir: "/data",
@@ -18,11 +18,12 @@ export async function startWithDashboard(entries: Record<string, string> = {}) {
     ...entries,
   });
   const log = { ...SILENT_LOG, error: (fields: object) => void errors.push(fields) };
-  const server = await startServer(config, { disk: new VirtualDisk({ rng: createPrng(1) }), log });
+  const server = await startServer(config, { disk: new VirtualDisk({ rng: createPrng(1) }), log, ...ports });
   await server.ready();
   const clients: Client[] = [];
   return {
     port: server.adminPort!,
+    address: `127.0.0.1:${server.clientPort}`,
     async client(options?: ConnectOptions): Promise<Client> {
       clients.push(await connect(`127.0.0.1:${server.clientPort}`, options));
       return clients.at(-1)!;

@@ -81,6 +81,9 @@ const MAY_IMPORT_IN_STORAGE: Record<string, readonly string[]> = {
   repair: ["directory", "set-aside", "log", "recovery"],
 };
 
+/** Apache's quirks stay in this folder. */
+const SHELL = "src/cli/shell/";
+
 const NO_THIRD_PARTY = new Set(["base", "protocol", "core", "client", "recipes", "actions"]);
 
 /** Which files may use a Node module that the others may not. */
@@ -173,6 +176,8 @@ function breachOf(
     ) {
       out.push(`${path}: recipes and actions use the public client only, not ${target}`);
     }
+    if (target.startsWith(SHELL) && !path.startsWith(SHELL) && target !== `${SHELL}menagerie-cli.ts`)
+      out.push(`${path}: only the shell's launcher may be imported, not ${target}`);
     const [folder, otherFolder] = [storageFolderOf(path), storageFolderOf(target)];
     if (folder !== undefined && otherFolder !== undefined && folder !== otherFolder) {
       if (MAY_IMPORT_IN_STORAGE[folder]?.includes(otherFolder) !== true)

@@ -82,7 +82,7 @@ test.each([
   ["history /config --form 1", "unknown option '--form'"],
   ["history /config --from 3 --to 2", "Exchange them"],
   ["history /config --audit-log no-such-file", "Check the path"],
-  ["undo /config", "Specify what to undo"],
+  ["undo /never", "has no deletion of /never"],
   ["undo 0x4 --yes", "only read"],
 ])("%s is rejected", async (line, err) => {
   expect(await offline(line)).toMatchObject({ code: 1, err: expect.stringContaining(err) });

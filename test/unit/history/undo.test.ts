@@ -1,9 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { parseHistoricalArgs } from "../../../src/cli/history/historical-args.ts";
 import { runHistorical } from "../../../src/cli/history/run-historical.ts";
 import { plainConsole } from "../../../src/cli/print/console.ts";
 import { painter } from "../../../src/cli/print/painter.ts";
-import type { CommandClient } from "../../../src/cli/session/command-client.ts";
+import { parseHistoricalArgs } from "../../../src/cli/shell/parsing/historical-args.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { type ACL, type Client, connect, op, Perms, parseAcl } from "../../../src/client/index.ts";
 import { markerOf, REDACTIONS_PATH } from "../../../src/core/access/redactions.ts";
@@ -73,7 +72,7 @@ async function undoStepwise(args: string, afterWrite: (count: number) => unknown
         return result;
       };
     },
-  }) as CommandClient;
+  }) as Client;
   await runHistorical("undo", parseHistoricalArgs("undo", [...args.split(" "), "--yes"]), {
     sendQuery: (query) => sendHistoryQuery(zk, query),
     client,

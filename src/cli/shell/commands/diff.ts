@@ -7,11 +7,12 @@ import {
 } from "../../../actions/export/export-format.ts";
 import { byCodeUnit } from "../../../actions/walk/walk.ts";
 import { dataOf, isSameData } from "../../../actions/znode-values.ts";
+import { printableData } from "../../../tools/printable.ts";
 import { CliError } from "../../frame/cli-error.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { dataText } from "../../print/data-text.ts";
+import { readExport } from "../../views/export-input.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
-import { readExport } from "./import.ts";
 
 interface Difference {
   readonly path: string;
@@ -88,6 +89,6 @@ function print(
   const paint = sign === "-" ? red : sign === "+" ? green : yellow;
   context.out(paint(`${sign} ${absolutePath(root, path)}`));
   if (here === undefined || !withData) return;
-  context.out(red(`  < ${here}`));
-  context.out(green(`  > ${there}`));
+  context.out(red(`  < ${printableData(here)}`));
+  context.out(green(`  > ${printableData(there!)}`));
 }

@@ -3,8 +3,9 @@ import { inParallel } from "../../../base/concurrency.ts";
 import { parentOf } from "../../../protocol/path.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { byteCount } from "../../print/byte-count.ts";
+import { parseLevels } from "../../views/reads.ts";
 import type { ShellCommand } from "../command.ts";
-import { LEVELS_OPTION, readLevels } from "../parsing/levels.ts";
+import { LEVELS_OPTION } from "../parsing/read-options.ts";
 
 interface Usage {
   path: string;
@@ -22,11 +23,11 @@ export const du: ShellCommand = {
   argsMax: 1,
   async run(args, context) {
     const root = checkPath(args.args[0] ?? "/");
-    const levels = readLevels(args.value("L")) ?? 1;
-    const met = await walk(context.client, root, { signal: context.signal, onDenied: () => undefined });
+    const levels = parseLevels(args.value("L")) ?? 1;
+    const visited = await walk(context.client, root, { signal: context.signal, onDenied: () => undefined });
     const usage = new Map<string, Usage>();
-    for (const { path, depth } of met.values()) usage.set(path, { path, depth, bytes: 0, znodes: 1 });
-    await inParallel(met.keys(), async (path) => {
+    for (const { path, depth } of visited.values()) usage.set(path, { path, depth, bytes: 0, znodes: 1 });
+    await inParallel(visited.keys(), async (path) => {
       const stat = await context.client.exists(path);
       usage.get(path)!.bytes = stat?.dataLength ?? 0;
     });
@@ -37,7 +38,7 @@ export const du: ShellCommand = {
       parent.bytes += bytes;
       parent.znodes += znodes;
     }
-    const shown = levelOrder(met, root)
+    const shown = levelOrder(visited, root)
       .map((path) => usage.get(path)!)
       .filter(({ depth }) => depth <= levels);
     for (const { path, bytes, znodes } of shown)

@@ -1,11 +1,12 @@
 import { levelOrder, walk } from "../../../actions/walk/walk.ts";
 import { inParallel } from "../../../base/concurrency.ts";
+import type { Client } from "../../../client/client.ts";
 import { nameOf } from "../../../protocol/path.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { dataText } from "../../print/data-text.ts";
-import type { CommandClient } from "../../session/command-client.ts";
+import { parseLevels } from "../../views/reads.ts";
 import type { ShellCommand } from "../command.ts";
-import { LEVELS_OPTION, readLevels } from "../parsing/levels.ts";
+import { LEVELS_OPTION } from "../parsing/read-options.ts";
 
 /** `find path [-name pattern] [-data text] [-L levels] [-e]`: prints the znodes that match all conditions. */
 export const find: ShellCommand = {
@@ -21,11 +22,11 @@ export const find: ShellCommand = {
   argsMax: 1,
   async run(args, context) {
     const root = checkPath(args.args[0]!);
-    const depthMax = readLevels(args.value("L")) ?? Number.POSITIVE_INFINITY;
+    const depthMax = parseLevels(args.value("L")) ?? Number.POSITIVE_INFINITY;
     const onDenied = (path: string): void => context.err(`${path}: not readable`);
-    const met = await walk(context.client, root, { depthMax, onDenied, signal: context.signal });
+    const visited = await walk(context.client, root, { depthMax, onDenied, signal: context.signal });
     const pattern = args.value("name");
-    const named = levelOrder(met, root).filter(
+    const named = levelOrder(visited, root).filter(
       (path) => pattern === undefined || matchesGlob(pattern, nameOf(path)),
     );
     const text = args.value("data");
@@ -57,7 +58,7 @@ export function matchesGlob(pattern: string, name: string): boolean {
 }
 
 async function holds(
-  client: CommandClient,
+  client: Client,
   path: string,
   text: string | undefined,
   isEphemeralOnly: boolean,

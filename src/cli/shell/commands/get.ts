@@ -1,7 +1,5 @@
 import { checkPath } from "../../frame/path-check.ts";
-import { base64, dataJson, dataText } from "../../print/data-text.ts";
-import { hexDump } from "../../print/hex-dump.ts";
-import { statJson, statLines } from "../../print/stat-text.ts";
+import { showData } from "../../views/data.ts";
 import type { ShellCommand } from "../command.ts";
 import { isWatchArg } from "../parsing/legacy-args.ts";
 import { LINEARIZABLE, readOptions } from "../parsing/read-options.ts";
@@ -25,13 +23,8 @@ export const get: ShellCommand = {
     if (watchArg !== undefined)
       context.err("'get path [watch]' has been deprecated. Please use 'get [-s] [-w] path' instead.");
     const isWatching = args.has("w") || watchArg !== undefined;
-    const { data, stat } = await context.client.get(checkPath(path), {
-      ...readOptions(args),
-      ...(isWatching && { watch: context.watcher("data", path) }),
-    });
-    const format = args.has("x") ? hexDump : args.has("b") ? base64 : undefined;
-    context.out(format === undefined ? dataText(data) : format(data ?? Buffer.from("null")));
-    if (args.has("s")) for (const line of statLines(stat)) context.out(line);
-    return { path, ...dataJson(data), stat: statJson(stat) };
+    const watch = isWatching ? context.watcher("data", path) : undefined;
+    const formats = { stat: args.has("s"), base64: args.has("b"), hex: args.has("x") };
+    return showData(checkPath(path), { ...formats, ...readOptions(args), watch }, context);
   },
 };

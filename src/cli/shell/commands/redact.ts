@@ -1,10 +1,10 @@
 import { parseAcl } from "../../../client/acl.ts";
+import type { Client } from "../../../client/client.ts";
 import { KeeperError } from "../../../client/errors.ts";
 import { op, type WriteOp } from "../../../client/operations.ts";
 import { markerOf, REDACTIONS_PATH } from "../../../core/access/redactions.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import { checkPath } from "../../frame/path-check.ts";
-import type { CommandClient } from "../../session/command-client.ts";
 import { NO_OPTIONS, type ShellCommand } from "../command.ts";
 
 /** The server checks who may write a marker. Without ADMIN, nobody can change this ACL to block the next redaction. */
@@ -39,7 +39,7 @@ export const redact: ShellCommand = {
  * Other servers would store the marker and ignore it, and below a chroot it would be an ordinary znode. Only a server
  * that protects the markers rejects this delete before it looks for the znode.
  */
-async function requireSupport(client: CommandClient): Promise<void> {
+async function requireSupport(client: Client): Promise<void> {
   try {
     await client.delete(`${REDACTIONS_PATH}/probe`, { version: 0x7fff_ffff });
   } catch (error) {
@@ -53,7 +53,7 @@ async function requireSupport(client: CommandClient): Promise<void> {
 }
 
 /** Returns whether the znode exists. */
-async function writeMarker(client: CommandClient, path: string): Promise<boolean> {
+async function writeMarker(client: Client, path: string): Promise<boolean> {
   await client.sync("/");
   const marker = markerOf(path);
   const ops: WriteOp[] = [];

@@ -1,5 +1,5 @@
+import { writeAcls } from "../../../actions/set-acl.ts";
 import { levelOrder, walk } from "../../../actions/walk/walk.ts";
-import { KeeperError } from "../../../client/errors.ts";
 import type { ACL } from "../../../protocol/records/data.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import { checkPath } from "../../frame/path-check.ts";
@@ -40,16 +40,9 @@ async function setOnAll(
   aversion: number | undefined,
   context: CommandContext,
 ): Promise<unknown> {
-  const refused: { path: string; code: string }[] = [];
-  const paths = levelOrder(await walk(context.client, root), root);
-  for (const path of paths) {
-    try {
-      await context.client.setAcl(path, acl, { aversion });
-    } catch (error) {
-      if (!(error instanceof KeeperError)) throw error;
-      context.out(keeperErrorCode(error.code, path));
-      refused.push({ path, code: error.code });
-    }
-  }
-  return { path: root, changed: paths.length - refused.length, refused };
+  const { client, signal } = context;
+  const targets = levelOrder(await walk(client, root, { signal }), root).map((path) => ({ path, aversion }));
+  const { changed, rejected } = await writeAcls(client, targets, acl, { signal });
+  for (const { path, code } of rejected) context.out(keeperErrorCode(code, path));
+  return { path: root, changed, refused: rejected };
 }

@@ -1,8 +1,6 @@
-import { CliError, CliExit } from "../../frame/cli-error.ts";
 import { checkPath } from "../../frame/path-check.ts";
-import { statJson, statLines } from "../../print/stat-text.ts";
+import { showStat } from "../../views/data.ts";
 import type { ShellCommand } from "../command.ts";
-import { errorText } from "../output/error-text.ts";
 import { isWatchArg } from "../parsing/legacy-args.ts";
 import { LINEARIZABLE, readOptions } from "../parsing/read-options.ts";
 
@@ -17,12 +15,7 @@ export const stat: ShellCommand = {
     if (watchArg !== undefined)
       context.err("'stat path [watch]' has been deprecated. Please use 'stat [-w] path' instead.");
     const isWatching = args.has("w") || watchArg !== undefined;
-    const found = await context.client.exists(checkPath(path), {
-      ...readOptions(args),
-      ...(isWatching && { watch: context.watcher("data", path) }),
-    });
-    if (found === null) throw new CliError(errorText("NONODE", path), CliExit.failed, "NONODE");
-    for (const line of statLines(found)) context.out(line);
-    return { path, stat: statJson(found) };
+    const watch = isWatching ? context.watcher("data", path) : undefined;
+    return showStat(checkPath(path), { ...readOptions(args), watch }, context);
   },
 };

@@ -1,3 +1,4 @@
+import { printableData } from "../../../tools/printable.ts";
 import { NO_OPTIONS, type ShellCommand } from "../command.ts";
 
 /** `whoami`: prints the identities of this connection. The list is empty while the connection is suspended. */
@@ -8,7 +9,7 @@ export const whoami: ShellCommand = {
   async run(_args, context) {
     const identities = context.client.state === "suspended" ? [] : await context.client.whoAmI();
     context.out("Auth scheme: User");
-    for (const { scheme, user } of identities) context.out(`${scheme}: ${user}`);
+    for (const { scheme, user } of identities) context.out(printableData(`${scheme}: ${user}`));
     return { identities: identities.map(({ scheme, user }) => ({ scheme, user })) };
   },
 };

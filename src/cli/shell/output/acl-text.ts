@@ -1,5 +1,6 @@
 import { formatPerms, Perms } from "../../../client/acl.ts";
 import type { ACL } from "../../../protocol/records/data.ts";
+import { printableData } from "../../../tools/printable.ts";
 
 const BITS: Readonly<Record<string, number>> = {
   r: Perms.read,
@@ -11,7 +12,7 @@ const BITS: Readonly<Record<string, number>> = {
 
 /**
  * Parses `scheme:id:perms,…` as Apache's shell does, splitting at the first and last colon (command-line 2.10).
- * Malformed entries and unknown letters are reported to `complain` and skipped. The result may be empty, which servers
+ * Malformed entries and unknown letters are reported to `warn` and skipped. The result may be empty, which servers
  * reject.
  */
 export function readAcl(text: string, warn: (line: string) => void): ACL[] {
@@ -42,5 +43,8 @@ function dropTrailingEmpty(parts: string[]): string[] {
 
 /** Two lines per entry, as `getAcl` prints them. */
 export function aclLines(acl: readonly ACL[]): string[] {
-  return acl.flatMap(({ perms, id }) => [`'${id.scheme},'${id.id}`, `: ${formatPerms(perms)}`]);
+  return acl.flatMap(({ perms, id }) => [
+    printableData(`'${id.scheme},'${id.id}`),
+    `: ${formatPerms(perms)}`,
+  ]);
 }

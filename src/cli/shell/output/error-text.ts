@@ -1,15 +1,6 @@
-import {
-  AbortedError,
-  AuthFailedError,
-  ClosedError,
-  ConnectionError,
-  DeadlineError,
-  KeeperError,
-  SessionExpiredError,
-  ZooKeeperError,
-} from "../../../client/errors.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import { CliError, CliExit } from "../../frame/cli-error.ts";
+import type { CliError } from "../../frame/cli-error.ts";
+import { cliErrorOf, PROPERTY_ADVICE, type Wording } from "../../session/failure.ts";
 
 /** Apache's messages for the codes that have their own. The path is appended (command-line 2.7). */
 const SENTENCES: Readonly<Record<string, string>> = {
@@ -81,50 +72,22 @@ export function errorText(code: string, path: string | null | undefined): string
   return WITHOUT_PATH[code] ?? keeperErrorCode(code, path);
 }
 
-/** Maps a client error to ZooKeeper's error code. Returns undefined if there is none, as for invalid arguments. */
-function codeOf(error: unknown): string | undefined {
-  if (error instanceof KeeperError) return error.code;
-  if (error instanceof ConnectionError || error instanceof ClosedError) return "CONNECTIONLOSS";
-  if (error instanceof SessionExpiredError) return "SESSIONEXPIRED";
-  if (error instanceof AuthFailedError) return "AUTHFAILED";
-  if (error instanceof DeadlineError) return "CONNECTIONLOSS";
-  return undefined;
-}
-
-/** Returns the error for a command that was interrupted with Ctrl-C. */
-export function interrupted(): CliError {
-  return new CliError("Interrupted", CliExit.failed, "INTERRUPTED");
-}
-
-/** Replaces advice about the client library's options with the shell's equivalent. */
-export function inTheShell(message: string): string {
-  return message
-    .replace("leave the option `sasl` out", "go on without it: CLIENT_JVMFLAGS=-Dzookeeper.sasl.client=false")
-    .replace("pass `auth` or `sasl`", "use addauth, or a JAAS file")
-    .replace(
-      /a frame of (\d+) bytes; the limit replyBytesMax is (\d+) bytes\. Raise it/,
-      "a frame of $1 bytes; the limit is $2 bytes. Raise it with CLIENT_JVMFLAGS=-Djute.maxbuffer=$1",
-    )
-    .replace("(requestBytesMax; ", "(CLIENT_JVMFLAGS=-Djute.maxbuffer=BYTES; ")
-    .replace("split it with `batches`", "change less at once")
-    .replace('allow it with readOnly: "allowed"', "allow it with -r")
-    .replace("pass the option `tls`", "set zookeeper.client.secure=true");
-}
+const SHELL_WORDING: Wording = {
+  // APIERROR stands for a limit that Apache lacks, so its name would tell nothing.
+  headline: (code, path, hint) => errorText(code, path) + (hint && code === "APIERROR" ? `\n${hint}` : ""),
+  settings: {
+    ...PROPERTY_ADVICE,
+    allowReadOnly: "allow it with -r",
+    useTls: "set zookeeper.client.secure=true",
+    logIn: "use addauth, or a JAAS file",
+  },
+  program: "",
+};
 
 /**
- * Converts an error from a command into a printable CliError. Returns undefined for an unexpected error, which is a
- * bug. The message shows `path`, or the error's own path if `path` is omitted.
+ * Words an error of a command as Apache's shell does. Returns undefined for an unexpected error, which is a bug. The
+ * message shows `path`, or the error's own path if `path` is omitted.
  */
-export function commandError(error: unknown, path?: string | null): CliError | undefined {
-  if (error instanceof CliError) return error;
-  if (error instanceof AbortedError || (error instanceof Error && error.name === "AbortError"))
-    return interrupted();
-  const code = codeOf(error);
-  if (code !== undefined) {
-    const own = error instanceof KeeperError ? error.path : undefined;
-    const text = errorText(code, path === undefined ? own : path);
-    const reason = error instanceof AuthFailedError ? `\n${inTheShell(error.messageWithoutCall)}` : "";
-    return new CliError(text + reason, CliExit.failed, code);
-  }
-  return error instanceof ZooKeeperError ? new CliError(inTheShell(error.messageWithoutCall)) : undefined;
+export function commandError(error: unknown, path?: string): CliError | undefined {
+  return cliErrorOf(error, SHELL_WORDING, path);
 }

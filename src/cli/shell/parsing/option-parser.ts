@@ -28,13 +28,15 @@ export interface ParsedArgs {
   value(name: string): string | undefined;
 }
 
-/** The options of a shell command, by their letters. */
-export type ShellOptionValues = Readonly<Record<string, string | number | boolean | undefined>>;
+/** An error of the parser. Its message is Apache's, which begins with the name of a Java class. */
+export class OptionError extends UsageError {
+  /** The message without that name. */
+  readonly problem: string;
 
-/** Presents options that are already parsed in the form that a shell command takes. */
-export function toParsedArgs(args: readonly string[], options: ShellOptionValues): ParsedArgs {
-  const has = (name: string): boolean => options[name] !== undefined && options[name] !== false;
-  return { args, has, value: (name) => (has(name) ? String(options[name]) : undefined) };
+  constructor(className: string, problem: string, wrong?: string, right?: string) {
+    super(`org.apache.commons.cli.${className}: ${problem}`, wrong, right);
+    this.problem = problem;
+  }
 }
 
 /**
@@ -167,5 +169,5 @@ function unquote(arg: string): string {
 }
 
 function parseError(name: string, text: string, wrong?: string, right?: string): CliError {
-  return new UsageError(`org.apache.commons.cli.${name}: ${text}`, wrong, right);
+  return new OptionError(name, text, wrong, right);
 }

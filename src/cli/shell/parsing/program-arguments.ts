@@ -10,7 +10,7 @@ export interface ProgramArguments {
   readonly clientConfiguration: string | undefined;
   readonly isJson: boolean;
   readonly isHelp: boolean;
-  /** Unknown options, which are ignored. The shell then makes no writes. */
+  /** Unknown options, which are ignored with a warning. */
   readonly ignored: readonly string[];
   /** The single command to run. If it is empty, the shell starts a session. */
   readonly command: readonly string[];

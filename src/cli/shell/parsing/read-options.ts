@@ -12,3 +12,6 @@ export const LINEARIZABLE: OptionRow = {
 export function readOptions(args: ParsedArgs): ReadOptions {
   return args.has(LINEARIZABLE.name) ? { linearizable: true } : {};
 }
+
+/** `-L`, which the commands that walk a subtree accept. */
+export const LEVELS_OPTION: OptionRow = { name: "L", description: "levels", hasValue: true };

@@ -1,6 +1,6 @@
 import { byCodeUnit } from "../../../actions/walk/walk.ts";
+import type { Client } from "../../../client/client.ts";
 import { childOf } from "../../../protocol/path.ts";
-import type { CommandClient } from "../../session/command-client.ts";
 
 /**
  * Returns the tab completions for the last word of a line (command-line 2.4). A word that starts with a slash completes
@@ -9,7 +9,7 @@ import type { CommandClient } from "../../session/command-client.ts";
 export async function complete(
   line: string,
   commands: readonly string[],
-  client: Pick<CommandClient, "children"> | undefined,
+  client: Pick<Client, "children"> | undefined,
 ): Promise<[candidates: string[], arg: string]> {
   const [, quote = "", arg = ""] = /(?:^|\s)(["']?)([^\s"']*)$/.exec(line) ?? [];
   if (!arg.startsWith("/")) {

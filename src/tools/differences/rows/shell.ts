@@ -32,8 +32,7 @@ export const SHELL_ROWS: readonly Difference[] = [
   {
     case: "an unknown option before the command",
     apache: "is ignored",
-    menagerie: "reads succeed, but writes fail with exit code 1; `--server` is a valid option",
-    why: "the option may have named another server",
+    menagerie: "is ignored with a warning; `--server` is a valid option",
     check: "shell",
   },
   {
@@ -70,8 +69,8 @@ export const SHELL_ROWS: readonly Difference[] = [
   },
   {
     case: "`deleteall` that could not delete everything",
-    apache: "sometimes silent",
-    menagerie: "always reports it",
+    apache: "deletes the batches that succeed, and is sometimes silent",
+    menagerie: "checks first, deletes nothing, and names the znode",
     check: "shell",
   },
   {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { parseHistoricalArgs } from "../../../../src/cli/history/historical-args.ts";
+import { parseHistoricalArgs } from "../../../../src/cli/shell/parsing/historical-args.ts";
 import { takeLongOptions } from "../../../../src/cli/shell/parsing/long-options.ts";
 
 describe("takeLongOptions", () => {
@@ -32,9 +32,9 @@ describe("takeLongOptions", () => {
 
 describe("parseHistoricalArgs", () => {
   it.each([
-    ["history", "/a --recursive --last=0 --from 1", { R: true, last: 0, from: "1" }],
-    ["history", "-R /a", { R: true, last: undefined }],
-    ["tree", "-sL2 /a --at 3", { s: true, L: "2", at: "3" }],
+    ["history", "/a --recursive --last=0 --from 1", { recursive: true, last: 0, from: "1" }],
+    ["history", "-R /a", { recursive: true, last: undefined }],
+    ["tree", "-sL2 /a --at 3", { stat: true, levels: "2", at: "3" }],
     ["undo", "--from 1 --to 2 /a --dry-run", { from: "1", to: "2", dryRun: true, yes: false }],
   ] as const)("reads %s %s", (name, line, options) => {
     expect(parseHistoricalArgs(name, line.split(" "))).toMatchObject({ args: ["/a"], options });

@@ -130,8 +130,8 @@ describe("errors of the client", () => {
     [keeper("NONODE", "/a"), undefined, "Node does not exist: /a"],
     [keeper("NOWATCHER", "/a"), undefined, "KeeperErrorCode = No such watcher for /a"],
     [keeper("MARSHALLINGERROR"), "", "KeeperErrorCode = MarshallingError"],
-    [new ConnectionError("lost", "x"), "/a", "KeeperErrorCode = ConnectionLoss for /a"],
-    [new DeadlineError("x", "unknown"), undefined, "KeeperErrorCode = ConnectionLoss"],
+    [new ConnectionError("lost", "x"), "/a", "KeeperErrorCode = ConnectionLoss for /a\nx"],
+    [new DeadlineError("x", "unknown"), undefined, "KeeperErrorCode = ConnectionLoss\nx"],
     [new MisuseError("over the limit"), undefined, "over the limit"],
   ])("%s", (error, path, text) => {
     expect(commandError(error, path)).toMatchObject({ message: text, exitCode: 1 });

@@ -6,11 +6,11 @@ import {
   quotaBelow,
   statsPath,
 } from "../../../../actions/quota.ts";
+import type { Client } from "../../../../client/client.ts";
 import { QUOTA_PATH } from "../../../../protocol/path.ts";
 import { NO_QUOTA, parseQuota, type QuotaNumbers } from "../../../../protocol/quota-text.ts";
 import { CliError } from "../../../frame/cli-error.ts";
 import { checkPath } from "../../../frame/path-check.ts";
-import type { CommandClient } from "../../../session/command-client.ts";
 import type { CommandContext, ShellCommand } from "../../command.ts";
 import type { ParsedArgs } from "../../parsing/option-parser.ts";
 import { QUOTA_FIELDS, quotaOptions } from "../../parsing/quota-options.ts";
@@ -62,7 +62,7 @@ function readLimit(args: ParsedArgs, context: CommandContext): Partial<QuotaNumb
 }
 
 /** Quotas cannot be nested, so this throws if an ancestor or a descendant of `path` already has one. */
-async function rejectNested(client: CommandClient, path: string): Promise<void> {
+async function rejectNested(client: Client, path: string): Promise<void> {
   const child = await quotaBelow(client, path);
   if (child !== undefined) throw new CliError(`${path} has a child ${child} which has a quota`);
   const parent = await quotaAbove(client, path);

@@ -1,0 +1,40 @@
+// The dashboard's pages use this file too, so it must not depend on Node.js.
+
+/** An action has foreseen that it would fail, and has changed nothing. */
+export class ActionError extends Error {
+  override readonly name: string = "ActionError";
+  /** ZooKeeper's error code, if one describes the failure. */
+  readonly code: string | undefined;
+
+  constructor(message: string, code?: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+/** How far an action has come. */
+export interface Progress {
+  readonly done: number;
+  readonly total: number;
+}
+
+/** An action has stopped after some of its writes. `cause` is the failure that stopped it. */
+export class IncompleteError extends Error {
+  override readonly name = "IncompleteError";
+  /** The subtree that the action has changed. */
+  readonly path: string;
+  /** The last zxid before the first write. An undo of `path` from there reverts the action. */
+  readonly since: string;
+
+  constructor(
+    cause: unknown,
+    fields: Progress & { readonly path: string; readonly since: string; readonly verb: string },
+  ) {
+    const { done, total, path, since, verb } = fields;
+    // Only a rejection proves that the writes in flight had no effect.
+    const isExact = (cause as { outcome?: string }).outcome === "not-applied";
+    super(`${isExact ? "" : "At least "}${done} of ${total} znodes of ${path} were ${verb}.`, { cause });
+    this.path = path;
+    this.since = since;
+  }
+}

@@ -1,0 +1,33 @@
+import { setMaxListeners } from "node:events";
+import type { Client } from "../client/index.ts";
+import { type ActionOptions, trackWrites } from "./operation.ts";
+
+export interface DeleteOptions extends ActionOptions {
+  /** Only checks and counts. */
+  readonly dryRun?: boolean | undefined;
+  /** Also deletes leaves that the caller may not read. */
+  readonly includesUnreadable?: boolean;
+  /** The most znodes that one txn deletes. */
+  readonly batchSize?: number | undefined;
+}
+
+/**
+ * Deletes a znode and everything below it, and resolves with their number.
+ * @throws KeeperError if one of them may not be read or deleted. Nothing has been deleted then.
+ * @throws IncompleteError
+ */
+export async function deleteSubtree(client: Client, path: string, options: DeleteOptions): Promise<number> {
+  const { signal, dryRun = false, batchSize, onProgress } = options;
+  // Each concurrent request listens to the signal, and Node would warn of a leak at the eleventh.
+  setMaxListeners(0, signal);
+  const { done, total } = await trackWrites(client, { path, verb: "deleted", onProgress }, (report) =>
+    client.deleteAll(path, {
+      signal,
+      dryRun,
+      batchSize,
+      requireReadable: !options.includesUnreadable,
+      onProgress: report,
+    }),
+  );
+  return dryRun ? total : done;
+}

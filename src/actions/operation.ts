@@ -1,0 +1,76 @@
+import { type Client, KeeperError, op } from "../client/index.ts";
+import { MARKER_CHECKS, MARKER_INTERVAL_MS, type OperationMarker } from "../protocol/operation-marker.ts";
+import { parentOf } from "../protocol/path.ts";
+import { zxidText } from "../protocol/zxid.ts";
+import { IncompleteError, type Progress } from "./action-error.ts";
+
+/** What every action accepts. */
+export interface ActionOptions {
+  readonly signal: AbortSignal;
+  readonly onProgress?: ((done: number, total: number) => void) | undefined;
+}
+
+/**
+ * Runs the writes of an action, and passes their progress on.
+ * @param verb what happens to each znode, such as "deleted"
+ * @throws {@link IncompleteError} if `write` fails after a change, or without knowing whether it made one
+ */
+export async function trackWrites(
+  client: Client,
+  {
+    path,
+    verb,
+    onProgress,
+  }: Pick<ActionOptions, "onProgress"> & { readonly path: string; readonly verb: string },
+  write: (report: (done: number, total: number) => void) => Promise<void>,
+): Promise<Progress> {
+  // Without it, the zxid could be older than other clients' writes, which an undo from there would revert too.
+  await client.sync("/");
+  const since = zxidText(client.lastZxid);
+  let progress: Progress = { done: 0, total: 0 };
+  try {
+    await write((done, total) => {
+      progress = { done, total };
+      onProgress?.(done, total);
+    });
+    return progress;
+  } catch (error) {
+    if (progress.done === 0 && (error as { outcome?: string }).outcome !== "unknown") throw error;
+    throw new IncompleteError(error, { ...progress, path, since, verb });
+  }
+}
+
+/** Marks the txns that `write` makes at or below `path` as one operation, so that an undo reverts them together. */
+export async function asOneOperation<T>(client: Client, path: string, write: () => Promise<T>): Promise<T> {
+  const mark = (at: string, kind: OperationMarker): Promise<unknown> =>
+    client.multi(Array.from({ length: MARKER_CHECKS[kind] }, () => op.check(at)));
+  const anchor = await readableAncestor(client, path);
+  if (anchor === undefined) return write();
+  await mark(anchor, "begin");
+  // A lost marker must not fail the writes. An operation without its end is over 15 seconds after its last marker.
+  const timer = setInterval(() => mark(anchor, "progress").catch(() => {}), MARKER_INTERVAL_MS);
+  try {
+    return await write();
+  } finally {
+    clearInterval(timer);
+    const end = mark(anchor, "end").catch(() => {});
+    // Without a connection the marker waits in the queue, ahead of the session's next write.
+    if (client.state === "connected") await end;
+  }
+}
+
+/** A check needs READ. The highest ancestor is the least likely to be changed by the operation. */
+async function readableAncestor(client: Client, path: string): Promise<string | undefined> {
+  const paths: string[] = [];
+  for (let at: string | undefined = path; at !== undefined; at = parentOf(at)) paths.push(at);
+  for (const at of paths.reverse()) {
+    try {
+      await client.get(at);
+      return at;
+    } catch (error) {
+      if (!(error instanceof KeeperError)) throw error;
+      if (error.code === "NONODE") break;
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,60 @@
+import type { WatchMode } from "../../../client/call-options.ts";
+import type { WatchCallback, WatchKind } from "../../../client/types.ts";
+import type { Watch } from "../../../client/watch.ts";
+import { Connection, type OpenClient } from "../../session/connection.ts";
+import { CallFailure } from "../../session/failure.ts";
+import { type ShellEvent, stateEvent, watchEvent } from "../output/event-text.ts";
+import { WatchLedger } from "./watch-ledger.ts";
+
+/** The shell's session. It prints the events of its connection and of its watches. */
+export class ShellConnection extends Connection {
+  readonly #print: (event: ShellEvent) => void;
+  readonly #ledger = new WatchLedger();
+  readonly #watches = new Map<string, Watch[]>();
+  #lastEvent: object | undefined;
+
+  /** @throws MisuseError if the connect string is invalid */
+  constructor(connectString: string, open: OpenClient, print: (event: ShellEvent) => void) {
+    super(connectString, open);
+    this.#print = print;
+    this.client.on("state", (state) => {
+      const event = stateEvent(state);
+      if (event !== undefined && !(this.isClosing && state === "closed")) print(event);
+    });
+  }
+
+  /** Records a one-shot watch and returns its callback. All watches share one callback, so each event prints once. */
+  watcher(kind: "data" | "children", path: string): WatchCallback {
+    this.#ledger.set(kind, path);
+    return this.#watcher;
+  }
+
+  readonly #watcher: WatchCallback = (event) => {
+    // Several watches may match one event. Print it once, as Apache's default watcher does.
+    if (this.#lastEvent === event) return;
+    this.#lastEvent = event;
+    this.#ledger.fired(event.type, event.path);
+    this.#print(watchEvent(this.state, event));
+  };
+
+  async addWatch(path: string, mode: WatchMode): Promise<void> {
+    const watch = await this.client.watch(path, { mode });
+    watch.on((event) => {
+      if (event.type !== "gap") this.#watcher(event);
+    });
+    this.#ledger.set(mode, path);
+    this.#watches.set(path, [...(this.#watches.get(path) ?? []), watch]);
+  }
+
+  /** @throws CallFailure when there is no such watch */
+  async removeWatches(path: string, kind: WatchKind, isLocalAllowed: boolean): Promise<void> {
+    if (!this.#ledger.has(kind, path)) throw new CallFailure("NOWATCHER", path);
+    if (this.isConnected || !isLocalAllowed) await this.client.removeWatches(path, kind);
+    const removed = this.#ledger.remove(kind, path);
+    if (removed.includes("PersistentWatchRemoved")) {
+      for (const watch of this.#watches.get(path) ?? []) await watch.close();
+      this.#watches.delete(path);
+    }
+    for (const type of removed) this.#print({ state: "SyncConnected", type, path });
+  }
+}

@@ -1,0 +1,41 @@
+import { writeFile } from "node:fs/promises";
+import { isMasked } from "../../actions/acl-entry.ts";
+import { readSubtree } from "../../actions/export/export.ts";
+import { EXPORT_FORMAT } from "../../actions/export/export-format.ts";
+import { CliError } from "../frame/cli-error.ts";
+import { withProgressBar } from "../print/progress-bar.ts";
+import type { ViewContext } from "./view-context.ts";
+
+/** Writes a subtree as JSON to a file, or to standard output without one or for `-`. Ephemeral znodes are skipped. */
+export async function writeExport(
+  path: string,
+  file: string | undefined,
+  context: ViewContext,
+): Promise<object> {
+  const { client, signal, isJson } = context;
+  const subtree = await withProgressBar("export", isJson, (update) =>
+    readSubtree(client, path, update, signal),
+  );
+  const exported = { format: EXPORT_FORMAT, ...subtree };
+  const masked = subtree.znodes.filter(({ acl }) => acl?.some(isMasked)).length;
+  if (masked > 0)
+    context.err(
+      `The server hides the password hashes in ${masked} of the ACLs, so import cannot create those znodes. Log in as a user with the admin permission and export again`,
+    );
+  // JSON leaves these control characters as they are, and a terminal would obey them.
+  const text = JSON.stringify(exported, null, 2).replace(
+    /[\u007f-\u009f]/g,
+    (control) => `\\u00${control.charCodeAt(0).toString(16)}`,
+  );
+  if (file === undefined || file === "-") {
+    context.out(text);
+    return exported;
+  }
+  try {
+    await writeFile(file, `${text}\n`);
+  } catch (error) {
+    throw new CliError(`cannot write ${file}: ${(error as Error).message}`);
+  }
+  context.out(`Exported ${exported.znodes.length} znodes of ${path} to ${file}`);
+  return { path, file, znodes: exported.znodes.length };
+}

@@ -1,0 +1,33 @@
+import { PROPERTY_ADVICE, type Wording } from "../session/failure.ts";
+
+const HEADLINES: Readonly<Record<string, (path: string) => string>> = {
+  CONNECTIONLOSS: () => "No connection to a server. Check --server or MENAGERIE_SERVER.",
+  AUTHFAILED: () => "Authentication failed.",
+  SESSIONEXPIRED: () => "The session has expired.",
+  UNIMPLEMENTED: (path) => `The server does not support this operation${path && ` on ${path}`}`,
+  NONODE: (path) => `Node does not exist: ${path}`,
+  NODEEXISTS: (path) => `Node already exists: ${path}`,
+  NOTEMPTY: (path) => `Node not empty: ${path}`,
+  NOCHILDRENFOREPHEMERALS: (path) => `Ephemerals cannot have children: ${path}`,
+  NOTREADONLY: (path) => `Not a read-only call: ${path}`,
+  BADVERSION: (path) => `The version of ${path} is not the expected one`,
+  INVALIDACL: (path) => `Invalid ACL for ${path}`,
+  BADARGUMENTS: (path) => `Invalid arguments for ${path}`,
+  QUOTAEXCEEDED: (path) => `Quota exceeded: ${path}`,
+  NOAUTH: (path) =>
+    `Insufficient permission: ${path}\nPass credentials with --auth-file, --auth or MENAGERIE_AUTH.`,
+};
+
+/** How the commands of `menagerie` word failures. */
+export const MENAGERIE_WORDING: Wording = {
+  headline: (code, path = "", hint) =>
+    HEADLINES[code]?.(path) ??
+    `The server rejected the request${path && ` for ${path}`} with ${code}${hint === undefined ? "" : `: ${hint}`}`,
+  settings: {
+    ...PROPERTY_ADVICE,
+    allowReadOnly: undefined,
+    useTls: "add --tls or --ca",
+    logIn: "add --auth, or --client-configuration for SASL",
+  },
+  program: "menagerie ",
+};

@@ -1,0 +1,154 @@
+import { batches } from "../../base/batches.ts";
+import { childOf, parentOf, ZOOKEEPER_PATH } from "../../protocol/path.ts";
+import { formatAcl, Perms } from "../acl.ts";
+import type { CallOptions } from "../call-options.ts";
+import { withChroot } from "../client-paths.ts";
+import { KeeperError } from "../errors.ts";
+import { type BulkContext, forEachPath } from "./bulk-context.ts";
+import { childrenPages } from "./children-pages.ts";
+import { hasCode } from "./server-offer.ts";
+
+const PAGE_SIZE = 1000;
+
+/** No znode has two versions, so a multi that ends with these checks is always rolled back. */
+const ROLLBACK = [0, 1].map((version) => ({ type: "check", path: "/", version }) as const);
+
+/** A znode that has children. */
+export interface Parent {
+  readonly path: string;
+  readonly children: number;
+}
+
+/** The shape of a subtree. Its leaves are not held, so that a wide subtree needs little memory. */
+export interface Subtree {
+  readonly size: number;
+  /** The znodes that have children, by their depth. */
+  readonly levels: readonly (readonly Parent[])[];
+}
+
+/**
+ * Checks that every znode of a subtree may be deleted, and every parent listed. Changes nothing.
+ * @throws KeeperError the error that the deletion would meet
+ */
+export async function checkDeletion(
+  context: BulkContext,
+  root: string,
+  requireReadable: boolean,
+  options: CallOptions,
+): Promise<Subtree> {
+  const permissions = new DeletePermissions(context, options);
+  const levels: Parent[][] = [];
+  let [size, next]: [number, Parent[]] = [0, []];
+  const visit = async (path: string): Promise<void> => {
+    const page = await childrenPages(context, path, undefined, 1, options)
+      .next()
+      .then(
+        ({ value }) => value!,
+        async (error: unknown) => {
+          if (requireReadable || !hasCode(error, "NOAUTH") || (await permissions.probe(path)) === "NOTEMPTY")
+            throw error;
+        },
+      );
+    size++;
+    if (page === undefined || page.children.length === 0) return;
+    next.push({ path, children: page.stat.numChildren });
+    await permissions.require(childOf(path, page.children[0]!));
+  };
+  await visit(root);
+  await permissions.require(root);
+  while (next.length > 0) {
+    levels.push(next);
+    next = [];
+    for await (const paths of childPaths(context, levels.at(-1)!, options))
+      await forEachPath(context, paths, (path) => visit(path).catch(unlessGone));
+  }
+  return { size, levels };
+}
+
+/** Yields the children of the parents. Small parents are listed together, and a large one in pages. */
+export async function* childPaths(
+  context: BulkContext,
+  parents: readonly Parent[],
+  options: CallOptions,
+): AsyncGenerator<string[]> {
+  const limits = { count: PAGE_SIZE, bytes: PAGE_SIZE, bytesOf: ({ children }: Parent) => children };
+  for (const group of batches(parents, limits)) {
+    const paths = group.map(({ path }) => path);
+    if (paths.length === 1) yield* pagesOf(context, paths[0]!, options);
+    else {
+      const lists = await forEachPath(context, paths, async (parent) => {
+        const pages: string[][] = [];
+        for await (const page of pagesOf(context, parent, options)) pages.push(page);
+        return pages;
+      });
+      yield lists.flat(2);
+    }
+  }
+}
+
+async function* pagesOf(
+  context: BulkContext,
+  parent: string,
+  options: CallOptions,
+): AsyncGenerator<string[]> {
+  let left: number | undefined;
+  try {
+    for await (const { children, stat } of childrenPages(context, parent, undefined, PAGE_SIZE, options)) {
+      yield children.map((name) => childOf(parent, name));
+      // Without this bound, a client that keeps creating children could keep the listing going forever.
+      left = (left ?? stat.numChildren) - children.length;
+      if (left <= 0) return;
+    }
+  } catch (error) {
+    unlessGone(error);
+  }
+}
+
+/** Only the server knows its schemes and super users, so it is probed with a multi that is rolled back, once per ACL. */
+class DeletePermissions {
+  readonly #client: BulkContext["client"];
+  readonly #options: CallOptions;
+  readonly #allowedAcls = new Set<string>();
+
+  constructor({ client }: BulkContext, options: CallOptions) {
+    this.#client = client;
+    this.#options = options;
+  }
+
+  /** @throws KeeperError if the ACL of its parent forbids deleting the znode, or if it belongs to the servers */
+  async require(path: string): Promise<void> {
+    const key = await this.#ruleFor(path);
+    if (key === "open" || (key !== undefined && this.#allowedAcls.has(key))) return;
+    if ((await this.probe(path)) !== "NONODE" && key !== undefined) this.#allowedAcls.add(key);
+  }
+
+  /** Tries a delete. @throws KeeperError if it would fail for another reason than those returned */
+  async probe(path: string): Promise<"OK" | "NOTEMPTY" | "NONODE"> {
+    const error = await this.#client
+      .multi([{ type: "delete", path }, ...ROLLBACK], this.#options)
+      .catch((error: unknown) => error);
+    if (!(error instanceof KeeperError) || error.index === undefined) throw error;
+    const { code, codeNumber, zxid, index } = error;
+    if (index > 0) return "OK";
+    if (code === "NOTEMPTY" || code === "NONODE") return code;
+    throw new KeeperError({ code, codeNumber, zxid, path, op: "delete" });
+  }
+
+  /** The parent's ACL as text, or undefined if the outcome for another znode says nothing about this one. */
+  async #ruleFor(path: string): Promise<string | undefined> {
+    if (`${withChroot(this.#client.chroot, path)}/`.startsWith(`${ZOOKEEPER_PATH}/`)) return undefined;
+    try {
+      const { acl } = await this.#client.getAcl(parentOf(path)!, this.#options);
+      if (acl.some(({ id, perms }) => id.scheme === "world" && perms & Perms.delete)) return "open";
+      // A masked password hash hides whether two ACLs are equal.
+      return acl.some(({ id }) => id.id?.endsWith(":x")) ? undefined : formatAcl(acl);
+    } catch (error) {
+      if (hasCode(error, "NOAUTH", "NONODE")) return undefined;
+      throw error;
+    }
+  }
+}
+
+function unlessGone(error: unknown): void {
+  if (!hasCode(error, "NONODE")) throw error;
+}
