@@ -7,10 +7,12 @@ import { isExpendable, surplusSets } from "../../storage/set-aside/set-retention
 import type { StoragePorts } from "./storage-factory.ts";
 
 const CHECK_INTERVAL_MS = 1000;
-/** Expendable sets are deleted once a disk has less room than this and two snapshots. */
+/** Expendable sets are deleted once a disk has less room than two snapshots and this, or a tenth of a small disk. */
 const RESERVE_BYTES = 128 * 1024 * 1024;
 
-type MeasureDisk = (directory: string) => Promise<{ readonly freeBytes: number } | null>;
+type MeasureDisk = (
+  directory: string,
+) => Promise<{ readonly freeBytes: number; readonly totalBytes: number } | null>;
 
 /** Set-aside txns that may have been acknowledged to a client. They lie above `after`, up to `last`. */
 export interface DoubtfulSet {
@@ -111,12 +113,14 @@ export class SetAsideWatch {
   async #isShortOfSpace(): Promise<boolean> {
     const { disk, directory } = this.#files;
     const { snapDir, logDir } = directory;
-    const freeIn = async (folder: string) =>
-      (await this.#measure?.(folder))?.freeBytes ?? Number.POSITIVE_INFINITY;
-    if ((await freeIn(logDir)) < RESERVE_BYTES) return true;
     const [newest] = snapshotNames(await disk.list(snapDir));
     const snapshotBytes = (newest && (await disk.size(pathIn(snapDir, newest.name)))) ?? 0;
-    return (await freeIn(snapDir)) < RESERVE_BYTES + 2 * snapshotBytes;
+    return (await this.#lacks(logDir, 0)) || (await this.#lacks(snapDir, 2 * snapshotBytes));
+  }
+
+  async #lacks(folder: string, bytes: number): Promise<boolean> {
+    const space = await this.#measure?.(folder);
+    return space != null && space.freeBytes < bytes + Math.min(RESERVE_BYTES, space.totalBytes / 10);
   }
 
   async #remove(set: SetFiles): Promise<void> {

@@ -11,6 +11,8 @@ import { dataDirWithCounters } from "../../support/data/sequence-counters.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { freePort } from "../../support/free-port.ts";
 import { fourLetterWord } from "../../support/servers/apache.ts";
+import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
+import { halt, markDoubtful, stayOut } from "../../support/servers/safety-states.ts";
 import {
   RecordedLog,
   startInProcessServer,
@@ -201,6 +203,20 @@ it("alerts fire for a tree that fills its memory", async () => {
   const data = Buffer.alloc(85_000);
   await fires("TreeMemoryLow", () => zk.create("/first", { data }));
   await fires("TreeFull", () => expect(zk.create("/second", { data })).rejects.toThrow("APIERROR"));
+});
+
+it("alerts fire for members that protect data", async () => {
+  const ports = [await freePort(), await freePort(), await freePort()];
+  const { fires } = await watchAlerts(ports);
+  const ensemble = await InProcessEnsemble.create(3, EXPORTER);
+  onTestFinished(() => ensemble.end());
+  const start = (id: number) =>
+    ensemble.startWith(id, {}, { "metricsProvider.httpPort": String(ports[id - 1]) });
+  await fires("ServerStaysOut", () => stayOut(ensemble, start));
+  for (const id of ensemble.ids) await ensemble.stop(id);
+  ensemble.wipe(1);
+  markDoubtful(ensemble, 2);
+  await fires("DoubtfulTxns", () => fires("Halted", () => halt(ensemble, start)));
 });
 
 it("every rule has been made to fire", () => {

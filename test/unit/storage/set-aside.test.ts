@@ -100,7 +100,7 @@ describe("a running server", () => {
     const files = { disk, directory: await openDirectory(disk) };
     const watch = new SetAsideWatch(files, { clock, timer: clock, log });
     await watch.load();
-    watch.start(freeBytes && (async () => ({ freeBytes: freeBytes() })));
+    watch.start(freeBytes && (async () => ({ freeBytes: freeBytes(), totalBytes: 2 ** 40 })));
     const wait = () => clock.runUntil(new Promise<void>((resolve) => clock.after(3000, resolve)));
     return { watch, log, files, wait };
   }

@@ -1,0 +1,51 @@
+// Ordinary truncations and snapshots must cost no more than Apache's, although the old history is kept.
+import type { Drill } from "../drill.ts";
+import type { Operator } from "../operator.ts";
+
+const MIB = 2 ** 20;
+
+async function expectNoAlarm(op: Operator): Promise<void> {
+  for (const id of op.isApache ? [] : [1, 2, 3]) {
+    const mntr = await op.server(id).ask("mntr");
+    op.expect(mntr.includes("zk_set_aside_doubtful\t0"), `server ${id} serves and reports no doubtful txns`);
+  }
+}
+
+export const DRILLS: readonly Drill[] = [
+  {
+    name: "truncations-raise-no-alarm",
+    summary: "Three leaders in turn are isolated with uncommitted writes, and rejoin.",
+    async run(op) {
+      for (let round = 0; round < 3; round++) {
+        op.hazards.isolate(await op.leader());
+        await op.wait(3000);
+        op.heal();
+        await op.settle();
+      }
+      const isSetAside = [1, 2, 3].some((id) => op.server(id).log().includes("is set aside in version-2"));
+      op.expect(isSetAside, "a former leader has set its uncommitted txns aside");
+      await expectNoAlarm(op);
+    },
+  },
+  {
+    name: "snapshots-on-a-small-disk",
+    summary: "A follower with room for six snapshots needs the leader's snapshot eight times.",
+    config: { "autopurge.purgeInterval": "1", preAllocSize: "64" },
+    properties: { "zookeeper.commitLogCount": "500", "zookeeper.snapshotSizeFactor": "-1" },
+    async run(op) {
+      const [follower] = (await op.followers()) as [number];
+      await op.write(16, Buffer.alloc(MIB / 2));
+      op.hazards.fillDisk(follower, 6 * 8 * MIB);
+      for (let round = 0; round < 8; round++) {
+        await op.stop(follower);
+        await op.write(600);
+        await op.start(follower);
+        await op.settle();
+      }
+      const log = op.server(follower).log();
+      op.measure("exits for lack of space", Number(/ENOSPC|No space left/.test(log)));
+      op.expect(log.split("sends SNAP").length > 8, "the follower has installed eight snapshots");
+      await expectNoAlarm(op);
+    },
+  },
+];

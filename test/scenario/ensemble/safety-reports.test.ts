@@ -1,0 +1,103 @@
+import { afterEach, expect, it, onTestFinished } from "vitest";
+import { NEXT_STEPS } from "../../../src/admin/safety-report.ts";
+import { EnsembleMonitor } from "../../../src/monitor/ensemble-monitor.ts";
+import { memberAt } from "../../../src/monitor/remote-member.ts";
+import { examineServers, observeServers } from "../../../src/tools/doctor/live/examine-servers.ts";
+import { runRecover } from "../../../src/tools/recover/run-recover.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { runTool } from "../../support/clients/tool-run.ts";
+import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
+import { halt, markDoubtful, stayOut } from "../../support/servers/safety-states.ts";
+import { stopInProcessServers } from "../../support/servers/test-server.ts";
+import { until } from "../../support/until.ts";
+
+afterEach(stopInProcessServers);
+
+async function create() {
+  const ensemble = await InProcessEnsemble.create(3, {
+    "admin.enableServer": "true",
+    "admin.serverPort": "0",
+    "admin.serverAddress": "127.0.0.1",
+    "4lw.commands.whitelist": "mntr",
+  });
+  onTestFinished(() => ensemble.end());
+  return ensemble;
+}
+
+/** What each interface says, with server 1 as the source of those that read a single server. */
+async function reports(ensemble: InProcessEnsemble) {
+  await Promise.all(ensemble.ids.map((id) => ensemble.server(id).ready()));
+  const urlOf = (id: number): string => `http://127.0.0.1:${ensemble.server(id).adminPort}`;
+  const get = async (path: string) => (await fetch(urlOf(1) + path)).text();
+  const memberOf = (id: number, adminUrl?: string) =>
+    memberAt({ host: "127.0.0.1", port: ensemble.member(id).clientPort, adminUrl }, {});
+  const members = ensemble.ids.map((id) => memberOf(id));
+  const dashboard = new EnsembleMonitor({
+    members: async () => ensemble.ids.map((id) => memberOf(id, `${urlOf(id)}/commands`)),
+  });
+  await Promise.all((await dashboard.monitors()).map((monitor) => monitor.refresh()));
+  const servers = members.map(({ address }) => address).join();
+  return {
+    ready: await get("/health/ready"),
+    monitor: await get("/commands/monitor"),
+    prometheus: await get("/metrics"),
+    srvr: await members[0]!.word("srvr"),
+    mntr: await members[0]!.word("mntr"),
+    status: (await runMenagerie(["status", "--server", servers])).out,
+    doctor: examineServers(await observeServers(members, async () => 1)).findings.filter(
+      ({ level }) => level === "error",
+    ),
+    dashboard: (await dashboard.overview()).findings.filter(({ level }) => level === "bad"),
+  };
+}
+
+it.each([
+  { state: "halted", cause: halt, id: "ensemble-halted" },
+  { state: "staying-out", cause: stayOut, id: "server-stays-out" },
+] as const)(
+  "every interface names the state $state, its cause and the next step",
+  async ({ state, cause, id }) => {
+    const ensemble = await create();
+    await cause(ensemble, (sid) => ensemble.start(sid));
+    const all = await reports(ensemble);
+    for (const [name, report] of Object.entries(all))
+      expect(JSON.stringify(report), name).toContain(NEXT_STEPS[state]);
+    for (const text of [all.ready, all.monitor])
+      expect(JSON.parse(text)).toMatchObject({ safety_state: state, safety_server: 1 });
+    expect(all.srvr).toMatch(
+      new RegExp(`^This ZooKeeper instance is not currently serving requests\nSafety state: ${state}\n`),
+    );
+    expect(all.mntr).toContain("zk_safety_server\t1\n");
+    expect(all.prometheus).toMatch(
+      new RegExp(`^menagerie_safety_state\\{state="${state}",.*server="1",.* 1`, "m"),
+    );
+    expect(all.status).toMatch(/^Server 1 .* to protect/m);
+    expect(all.doctor).toMatchObject([{ id, problems: [expect.stringMatching(/^Server 1 /)] }]);
+    expect(all.dashboard).toMatchObject([{ id, title: expect.stringMatching(/^Server 1 /) }]);
+  },
+);
+
+it("a member with doubtful txns serves, and reports them until they are acknowledged", async () => {
+  const ensemble = await create();
+  await ensemble.start();
+  await ensemble.untilServing();
+  await ensemble.stop(1);
+  markDoubtful(ensemble, 1);
+  await ensemble.start(1);
+  await ensemble.untilServing();
+  const before = await reports(ensemble);
+  expect(JSON.parse(before.ready).ready).toBe(true);
+  expect(before.prometheus).toMatch(/^set_aside_doubtful 1/m);
+  expect(before.srvr).toContain("Set aside doubtful: 1\n");
+  expect(before.status).toContain(NEXT_STEPS.doubtful);
+  expect([before.doctor, before.dashboard]).toMatchObject([
+    [{ id: "doubtful-txns" }],
+    [{ id: "doubtful-txns" }],
+  ]);
+
+  await runTool((terminal) => runRecover([ensemble.member(1).dataDir], { acknowledge: true }, [], terminal));
+  await until("the server notices it", () => ensemble.server(1).view.quorum()?.doubtfulSets === 0, 20_000);
+  const after = await reports(ensemble);
+  expect(after.mntr).toContain("zk_set_aside_doubtful\t0\n");
+  expect([after.doctor, after.dashboard]).toEqual([[], []]);
+});
