@@ -135,6 +135,7 @@ export class VirtualServer {
       failed: fail,
       observe: { appended() {}, flushed() {} },
     });
+    this.#snapshots.useLog(worker);
     this.#replica = new Replica({
       machine: this.machine,
       clock,

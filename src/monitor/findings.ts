@@ -1,3 +1,4 @@
+import { isNearlyFull } from "../admin/insights.ts";
 import { safetyDetail, safetyTitle } from "../admin/safety-report.ts";
 import { CONDITIONS, type ConditionId } from "./conditions.ts";
 import {
@@ -5,7 +6,6 @@ import {
   hasDigestMismatch,
   hasDoubtfulTxns,
   hasRequestBacklog,
-  isNearlyFull,
   isShortOfDescriptors,
   lacksQuorum,
   notJoined,

@@ -2,8 +2,6 @@
 import type { ReportedSafety } from "../admin/safety-report.ts";
 import type { MemberRole, MemberStatus } from "./types.ts";
 
-const GIB = 1024 ** 3;
-
 /** Whether the server accepts writes. */
 export function isServing({ role }: MemberStatus): boolean {
   return ["leader", "follower", "observer", "standalone"].includes(role);
@@ -112,11 +110,6 @@ export function hasReached(server: MemberStatus, leaderZxid = "0x0"): boolean {
 /** Whether the server's tree has differed from the leader's since its start. */
 export function hasDigestMismatch({ numbers }: MemberStatus): boolean {
   return (numbers.digest_mismatches_count ?? 0) > 0;
-}
-
-/** Whether a disk has less than 10 % and less than 10 GiB of free space. */
-export function isNearlyFull(freeBytes: number, totalBytes: number): boolean {
-  return freeBytes < Math.min(totalBytes / 10, 10 * GIB);
 }
 
 /** Whether the server uses over 85 % of its file descriptors. */

@@ -1,7 +1,9 @@
 import type { AdminServer } from "../admin/http/start-admin-server.ts";
+import type { DiskSpace } from "../admin/insights.ts";
 import type { AdminContext, AdminPorts } from "./admin/admin-context.ts";
 import type { AssembledServer } from "./assembled-server.ts";
 import type { ServerBackupContext } from "./backup/backup-context.ts";
+import { DiskWatch } from "./disk/disk-watch.ts";
 import { startPurges } from "./disk/purge-schedule.ts";
 import { startHistoryMaintenance } from "./history/maintenance-schedule.ts";
 import { startStallMonitor } from "./observability/stall-monitor.ts";
@@ -22,13 +24,14 @@ interface BackgroundContext
 }
 
 /**
- * The services that clients need not wait for: purges, the maintenance of history, the stall monitor, scheduled
+ * The services that clients need not wait for: purges, the disk watch, the maintenance of history, the stall monitor, scheduled
  * backups and the AdminServer. They start after the client ports are open.
  */
 export class BackgroundServices {
   readonly #context: BackgroundContext;
   readonly #stoppers: (() => void | Promise<void>)[] = [];
   #admin: AdminServer | undefined;
+  #diskWatch: DiskWatch | undefined;
 
   constructor(context: BackgroundContext) {
     this.#context = context;
@@ -39,11 +42,28 @@ export class BackgroundServices {
     return this.#admin?.port ?? null;
   }
 
+  /** The last measurement of the data disks. */
+  get diskSpace(): readonly DiskSpace[] {
+    return this.#diskWatch?.latest ?? [];
+  }
+
   /** Starts the services that the configuration enables. */
   async start(): Promise<void> {
     const { config, ports, storage, history } = this.#context;
     this.#stoppers.push(startPurges(config.storage, ports, storage.directory));
     this.#stoppers.push(storage.setAside.start(ports.measureDisk));
+    if (ports.measureDisk !== undefined) {
+      const directories = [config.files.dataDir, config.files.dataLogDir];
+      const watch = new DiskWatch(
+        directories,
+        ports.measureDisk,
+        this.#context.timeline,
+        ports.timer,
+        ports.log,
+      );
+      this.#diskWatch = watch;
+      this.#stoppers.push(() => watch.stop());
+    }
     if (ports.maintainsHistory !== false)
       this.#stoppers.push(startHistoryMaintenance(this.#context, history));
     this.#stoppers.push(this.#context.traffic.startReports());
@@ -84,7 +104,7 @@ export class BackgroundServices {
       const { BackupService } = await import("./backup/backup-service.ts");
       const backups = new BackupService(await this.#backupContext());
       const { hub } = await feed.load();
-      const admin = await startAdmin({ ...this.#context, hub, backups });
+      const admin = await startAdmin({ ...this.#context, hub, backups, diskWatch: this.#diskWatch });
       this.#admin = admin;
       adminEndpoint.started(admin);
       this.#stoppers.push(() => admin.close());

@@ -88,7 +88,9 @@ export class ServerRun implements RunningServer {
       const server = new ServerRun(config, system, storage, metrics, configText, connect);
       // A standalone machine removes orphaned ephemerals without a txn. A snapshot must record that, or the next
       // recovery would replay the log on a different tree than it was written for.
-      if (storage.database.tree.ephemeralCount !== ephemeralCount) await server.#snapshot();
+      const hasChanged = storage.database.tree.ephemeralCount !== ephemeralCount;
+      // Every start adds a log file. A member cannot write its tree before a leader has confirmed it.
+      if (hasChanged || (!isMember && server.#server.snapshots.isOverdue)) await server.#snapshot();
       storage.releaseDatabase();
       return server;
     } catch (error) {
@@ -202,6 +204,7 @@ export class ServerRun implements RunningServer {
       view: this.view,
       traffic: this.#server.traffic,
       highSequenceCounter: () => this.#metrics.highSequenceCounter(),
+      disks: () => this.#services.diskSpace,
       holds: this.#server.hold?.stats,
     };
     this.#metrics.observeRequests(await this.#observability.open(observed));

@@ -9,8 +9,9 @@ import type { AdminPorts } from "./admin/admin-context.ts";
 import { ProcessBudget, processMemory } from "./memory/process-budget.ts";
 import { nodeClock, nodeRng, nodeTimer } from "./node-ports.ts";
 import type { RunningServer } from "./running-server.ts";
-import { ServerRun } from "./server-run.ts";
+import { ServerRun, type ServerSystem } from "./server-run.ts";
 import { warnOfLoopback } from "./startup/loopback-name.ts";
+import { withRoom } from "./startup/make-room.ts";
 import { prepareStart } from "./startup/prepare-start.ts";
 import { startFailure } from "./startup/start-failure.ts";
 
@@ -80,16 +81,17 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     const join = config.joining && (await import("./joining/index.ts"));
     const joinPorts = join && { ...system, seeds: join.nodeSeeds(config, disk) };
     const { signal, waiting } = ports;
-    const admitted =
-      (await join?.awaitAdmission(config, { ...joinPorts!, clientTls, signal, waiting })) ?? config;
-    server = await ServerRun.recover(admitted, {
+    const admit = async () => join?.awaitAdmission(config, { ...joinPorts!, clientTls, signal, waiting });
+    const admitted = (await withRoom(config, system, admit)) ?? config;
+    const serverSystem: ServerSystem = {
       ...system,
       budget,
       workingMemory: memory.arbiter,
       assembled: ({ machine, gateway }) => budget.servesClients({ machine, gateway, log }),
       oversizeMetrics,
       prepareMember: member?.prepareMember,
-    });
+    };
+    server = await withRoom(config, system, () => ServerRun.recover(admitted, serverSystem));
     void server.ended.then(() => budget.release());
     await server.listen(clientTls);
     void join?.completeJoin(admitted, joinPorts!, server);

@@ -27,8 +27,14 @@ export function createNodeLockSystem(): LockSystem {
     list: (directory) => attempt("list", directory, () => fs.promises.readdir(directory)),
     read: (path) => unlessGone(attempt("read", path, () => fs.promises.readFile(path, "utf8"))),
     publish: async (path, content) => {
-      await attempt("create", path, () => fs.promises.writeFile(`${path}.tmp`, content));
-      await attempt("rename", path, () => fs.promises.rename(`${path}.tmp`, path));
+      try {
+        await attempt("create", path, () => fs.promises.writeFile(`${path}.tmp`, content));
+        await attempt("rename", path, () => fs.promises.rename(`${path}.tmp`, path));
+      } catch (error) {
+        // A server that restarts in a loop on a full disk would leave an empty file each time.
+        await fs.promises.unlink(`${path}.tmp`).catch(() => {});
+        throw error;
+      }
     },
     remove: async (path) => {
       await unlessGone(attempt("remove", path, () => fs.promises.unlink(path)));

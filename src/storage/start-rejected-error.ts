@@ -15,9 +15,9 @@ export class StartRejectedError extends Error {
   constructor(
     reason: string,
     message: string,
-    where: { file?: string; offset?: number; lastZxid?: Zxid } = {},
+    where: { file?: string; offset?: number; lastZxid?: Zxid; cause?: unknown } = {},
   ) {
-    super(message);
+    super(message, "cause" in where ? { cause: where.cause } : undefined);
     this.reason = reason;
     this.file = where.file;
     this.offset = where.offset;

@@ -33,6 +33,8 @@ export interface OwnReadings {
   readonly safety?: Labels | undefined;
   /** Null while the server has no current tree. */
   readonly highSequenceCounter: number | null;
+  /** The file systems of `dataDir` and `dataLogDir`. */
+  readonly disks?: readonly { directory: string; free_bytes: number; total_bytes: number }[] | undefined;
   /** Undefined on a standalone server. */
   readonly holds: HoldReadings | undefined;
   readonly eventLoopLagMs: Summary;
@@ -43,7 +45,7 @@ export interface OwnReadings {
 
 /** The metrics that Apache does not have. Unlike summaries, histograms can be added up across servers. */
 export function ownMetrics(readings: OwnReadings): ExportedMetric[] {
-  const { version, serverId, role, highSequenceCounter } = readings;
+  const { version, serverId, role, highSequenceCounter, disks = [] } = readings;
   return [
     {
       name: "menagerie_info",
@@ -68,6 +70,18 @@ export function ownMetrics(readings: OwnReadings): ExportedMetric[] {
       help: "the highest sequence counter of any znode, or 0 while all are below 1,000,000,000",
       type: "gauge",
       samples: highSequenceCounter === null ? [] : [{ value: highSequenceCounter }],
+    },
+    {
+      name: "menagerie_disk_free_bytes",
+      help: "free space for dataDir and dataLogDir (label: directory)",
+      type: "gauge",
+      samples: disks.map(({ directory, free_bytes }) => ({ labels: { directory }, value: free_bytes })),
+    },
+    {
+      name: "menagerie_disk_size_bytes",
+      help: "size of the file systems of dataDir and dataLogDir (label: directory)",
+      type: "gauge",
+      samples: disks.map(({ directory, total_bytes }) => ({ labels: { directory }, value: total_bytes })),
     },
     histogram("event_loop_lag_seconds", "delay of a timer that runs every 100 ms", MILLISECONDS, [
       [{}, readings.eventLoopLagMs],

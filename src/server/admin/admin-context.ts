@@ -5,18 +5,16 @@ import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { FourLetterWordParser } from "../../transport/client-connection.ts";
 import type { Gateway } from "../clients/gateway.ts";
 import type { HoldGate } from "../clients/hold-gate.ts";
+import type { DiskWatch } from "../disk/disk-watch.ts";
 import type { OpenStorage, StoragePorts } from "../disk/open-storage.ts";
 import type { FeedHub } from "../feed/feed-hub.ts";
 import type { Timeline } from "../observability/timeline.ts";
 import type { TrafficMeter } from "../observability/traffic/traffic-meter.ts";
 import type { ClientEndpoint } from "./client-admission.ts";
-import type { MeasureDisk } from "./disk-watch.ts";
 import type { ServerView } from "./server-view.ts";
 
 /** What only the AdminServer needs from the composition root. */
 export interface AdminPorts {
-  /** Absent if the data is not on a real disk. */
-  readonly measureDisk?: MeasureDisk | undefined;
   /** Loads the dashboard. */
   readonly dashboard?: (() => Promise<DashboardPlugin>) | undefined;
 }
@@ -33,6 +31,7 @@ export interface AdminContext {
   readonly words: FourLetterWordParser;
   readonly timeline: Timeline;
   readonly traffic: TrafficMeter;
+  readonly diskWatch: DiskWatch | undefined;
   readonly hub: FeedHub;
   readonly backups: Backups;
   readonly metricsPage: () => Promise<{ contentType: string; text: string }>;

@@ -4,7 +4,6 @@ import type { AdminContext } from "./admin-context.ts";
 import { openAdminTls } from "./admin-tls.ts";
 import { apiAccess } from "./api-access.ts";
 import { RecentChanges } from "./change-feed.ts";
-import { DiskWatch } from "./disk-watch.ts";
 import { LoadSamples } from "./load-samples.ts";
 import { localAccess } from "./local-access.ts";
 import { memberLocations } from "./member-locations.ts";
@@ -56,11 +55,10 @@ export async function startAdmin(context: AdminContext): Promise<AdminServer> {
 }
 
 function startInsights(
-  { config, ports, storage, timeline, machine, gateway, view, traffic }: AdminContext,
+  { config, ports, storage, timeline, machine, gateway, view, traffic, diskWatch }: AdminContext,
   ownPort: () => number,
 ): Insights & { stop(): void } {
-  const { clock, timer, measureDisk = async () => null } = ports;
-  const disks = new DiskWatch([config.files.dataDir, config.files.dataLogDir], measureDisk, timeline, timer);
+  const { clock, timer } = ports;
   const load = new LoadSamples({
     clock,
     timer,
@@ -79,7 +77,7 @@ function startInsights(
   });
   return {
     timeline: () => timeline.events(),
-    disks: () => disks.disks(),
+    disks: async () => diskWatch?.disks() ?? [],
     loadSamples: () => load.samples,
     topTraffic: (limit) => traffic.top(limit),
     settings: () => settingsInEffect(config, view.quorum()?.membership),
@@ -92,9 +90,6 @@ function startInsights(
       const quorum = view.quorum();
       return quorum === null ? [] : memberLocations(config, quorum.membership, ownPort());
     },
-    stop() {
-      disks.stop();
-      load.stop();
-    },
+    stop: () => load.stop(),
   };
 }

@@ -1,7 +1,6 @@
 import type { AdminView } from "../../admin/admin-view.ts";
 import type { Config } from "../../config/config.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
-import type { MeasureDisk } from "../admin/disk-watch.ts";
 import type { OpenStorage, StoragePorts } from "../disk/open-storage.ts";
 import type { SnapshotWorker } from "../disk/snapshot-worker.ts";
 import type { HistoryService } from "../history/history-service.ts";
@@ -12,7 +11,7 @@ import type { Restorer } from "./restorer.ts";
 /** What backups and restores need from the running server. */
 export interface ServerBackupContext {
   readonly config: Config;
-  readonly ports: StoragePorts & { readonly measureDisk?: MeasureDisk | undefined };
+  readonly ports: StoragePorts;
   readonly storage: Pick<OpenStorage, "storageFactory" | "snapshots">;
   readonly metrics: Pick<ServerMetrics, "registry">;
   readonly view: Pick<AdminView, "isServing" | "serverState">;

@@ -1,7 +1,8 @@
-import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import { ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { ServerContext } from "../server-context.ts";
 import { ExitCode } from "../startup/exit-code.ts";
 import { LogWorker } from "./log-worker.ts";
+import { NeededLogs } from "./needed-logs.ts";
 import type { OpenStorage } from "./open-storage.ts";
 import { type DatabaseServer, ServedSnapshot } from "./served-snapshot.ts";
 import { SnapshotWorker } from "./snapshot-worker.ts";
@@ -34,6 +35,7 @@ export function createSnapshotWorker(
     newest: isNew
       ? { zxid: recovered.lastZxid, timestampS: Math.floor(clock.now().wallMs / 1000) }
       : undefined,
+    neededLogs: new NeededLogs(storage.logStarts, recovered.snapshotZxid ?? ZXID_ZERO),
     failed: (error) => failed(ExitCode.snapshotFailed, "the snapshot could not be written", error),
     observe(elapsedMs, { zxid, bytes }) {
       metrics.snapshot(elapsedMs);
@@ -53,7 +55,7 @@ export function createLogWorker(
   persisted: (zxid: Zxid) => void,
 ): LogWorker {
   const { flushDelayMs, writeQueuePollTimeMaxMs, batchTxnsMax } = config.storage;
-  return new LogWorker({
+  const worker = new LogWorker({
     log,
     policy,
     clock: ports.clock,
@@ -63,7 +65,10 @@ export function createLogWorker(
     batchRecordsMax: batchTxnsMax,
     persisted,
     snapshotDue: (logBytes) => snapshots.due(logBytes),
+    fileStarted: (zxid) => snapshots.logStarted(zxid),
     failed: (error) => failed(ExitCode.unexpected, "the transaction log cannot be written", error),
     observe: metrics.log,
   });
+  snapshots.useLog(worker);
+  return worker;
 }

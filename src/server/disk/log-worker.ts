@@ -12,7 +12,7 @@ export interface AppendLog {
   close(): Promise<void>;
 }
 
-/** Decides after which record a new log file and a snapshot are due (`storage/snapshot/snapshot-policy.ts`). */
+/** Decides after which record a snapshot is due (`storage/snapshot/snapshot-policy.ts`). */
 export interface RollPolicy {
   appended(records: number, fileBytes: number): boolean;
 }
@@ -42,6 +42,8 @@ export interface LogWorkerOptions {
   readonly persisted: (zxid: Zxid) => void;
   /** A snapshot is due. `logBytes` is the size of the txns since the last one was due. */
   readonly snapshotDue: (logBytes: number) => void;
+  /** This txn is the first of a file, because the log was opened or {@link LogWorker.roll} was called. */
+  readonly fileStarted?: (zxid: Zxid) => void;
   /** The log cannot be written any more. Called once. */
   readonly failed: (error: unknown) => void;
   readonly observe: LogObserver;
@@ -69,7 +71,8 @@ export class LogWorker {
   /** The commits that were requested from the log and are not durable yet, oldest first. */
   readonly #commits = new Fifo<Commit>();
   #lastAppended = 0 as Zxid;
-  #bytesSinceRoll = 0;
+  #bytesSinceDue = 0;
+  #startsFile = true;
   #isFailed = false;
   #drainWaiters: (() => void)[] = [];
 
@@ -91,11 +94,14 @@ export class LogWorker {
       for (const entry of entries) {
         log.append(entry.zxid, entry.bytes);
         this.#lastAppended = entry.zxid;
-        this.#bytesSinceRoll += entry.bytes.length;
+        this.#bytesSinceDue += entry.bytes.length;
+        if (this.#startsFile) {
+          this.#startsFile = false;
+          this.#options.fileStarted?.(entry.zxid);
+        }
         if (!policy.appended(1, log.fileBytes)) continue;
-        log.roll();
-        this.#options.snapshotDue(this.#bytesSinceRoll);
-        this.#bytesSinceRoll = 0;
+        this.#options.snapshotDue(this.#bytesSinceDue);
+        this.#bytesSinceDue = 0;
       }
     } catch (error) {
       this.#fail(error);
@@ -105,6 +111,12 @@ export class LogWorker {
     this.#held += entries.length;
     observe.appended(entries.length, this.waiting, clock.now().elapsedMs - beganMs);
     this.#schedule();
+  }
+
+  /** Makes the next record start a new file. */
+  roll(): void {
+    this.#options.log.roll();
+    this.#startsFile = true;
   }
 
   /** Flushes the held records. Resolves when all records are durable, or the log has failed. */

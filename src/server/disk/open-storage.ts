@@ -2,11 +2,13 @@ import { invariant } from "../../base/invariant.ts";
 import type { Disk } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import type { Database } from "../../core/tree/database.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
 import {
   type DataDirectory,
   type DataDirectoryOptions,
   openDataDirectory,
 } from "../../storage/directory/data-directory.ts";
+import { logNames } from "../../storage/directory/file-names.ts";
 import type { TxnLog } from "../../storage/log/txn-log.ts";
 import type { Recovered } from "../../storage/recovery/recovery.ts";
 import type { SnapshotPolicy } from "../../storage/snapshot/snapshot-policy.ts";
@@ -14,6 +16,7 @@ import type { SnapshotStore } from "../../storage/snapshot/snapshot-store.ts";
 import type { DataRepair } from "../ensemble/repair/data-repair.ts";
 import { recoverMember } from "../ensemble/repair/recover-member.ts";
 import type { ModulePorts } from "../lazy-modules.ts";
+import { purgeIfNearlyFull } from "./purge-schedule.ts";
 import { SetAsideWatch } from "./set-aside-watch.ts";
 import { StorageFactory, type StorageObserver, type StoragePorts } from "./storage-factory.ts";
 
@@ -29,6 +32,8 @@ export interface OpenStorage {
   /** Leaves the database to the state machine, so that its memory is freed when a snapshot replaces it. */
   releaseDatabase(): void;
   readonly log: TxnLog;
+  /** The first zxids of the log files that held txns at the start. */
+  readonly logStarts: readonly Zxid[];
   readonly snapshots: SnapshotStore;
   readonly policy: SnapshotPolicy;
   readonly setAside: SetAsideWatch;
@@ -55,6 +60,8 @@ export async function openStorage(
       : { recovered: await storageFactory.recover(directory), repair: undefined };
     const setAside = new SetAsideWatch({ disk: ports.disk, directory }, ports);
     await setAside.load();
+    await purgeIfNearlyFull(config.storage, ports, directory);
+    const logs = logNames(await ports.disk.list(directory.logDir));
     const { target, ...facts } = recovered;
     let database: Database | undefined = target;
     return {
@@ -62,6 +69,7 @@ export async function openStorage(
       directory,
       recovered: facts,
       repair,
+      logStarts: logs.map(({ zxid }) => zxid).filter((zxid) => zxid <= recovered.lastZxid),
       setAside,
       get database() {
         invariant(database !== undefined, "the recovered database is read after the start");

@@ -1,3 +1,4 @@
+import { isNearlyFull } from "../../admin/insights.ts";
 import type { Log, Timer } from "../../base/ports.ts";
 import type { HistoryKeep } from "../../config/schema/history-options.ts";
 import type { DataDirectory } from "../../storage/directory/data-directory.ts";
@@ -17,18 +18,52 @@ export interface RetentionConfig {
 /** Starts the purges that a server's configuration enables. Returns a function that stops them. */
 export function startPurges(
   config: RetentionConfig,
-  { disk, clock, timer, log }: StoragePorts,
+  ports: StoragePorts,
   directory: DataDirectory,
 ): () => Promise<void> {
+  return startPurgeSchedule(purgesOf(config, ports, directory));
+}
+
+/** Whether the configuration lets the server delete old files. */
+export function purges({ purgeIntervalMs, historyKeep }: RetentionConfig): boolean {
+  return purgeIntervalMs > 0 || historyKeep !== null;
+}
+
+/** Runs the configured purge once, if there is one. Resolves with whether it has deleted anything. */
+export async function purgeNow(
+  config: RetentionConfig,
+  ports: StoragePorts,
+  directory: DataDirectory,
+): Promise<boolean> {
+  return purges(config) && purgeOnce(purgesOf(config, ports, directory));
+}
+
+/** The first scheduled purge runs while the server serves. On a nearly full disk, a write could fail before it ends. */
+export async function purgeIfNearlyFull(
+  config: RetentionConfig,
+  ports: StoragePorts,
+  directory: DataDirectory,
+): Promise<void> {
+  if (!purges(config)) return;
+  const disks = [await ports.measureDisk?.(directory.snapDir), await ports.measureDisk?.(directory.logDir)];
+  if (disks.some((disk) => disk && isNearlyFull(disk.freeBytes, disk.totalBytes)))
+    await purgeNow(config, ports, directory);
+}
+
+function purgesOf(
+  config: RetentionConfig,
+  { disk, clock, timer, log }: StoragePorts,
+  directory: DataDirectory,
+): PurgeScheduleOptions {
   const { purgeIntervalMs, purgeRetainCount: snapRetainCount, historyKeep } = config;
   const history = () => (historyKeep === null ? undefined : { ...historyKeep, nowMs: clock.now().wallMs });
-  return startPurgeSchedule({
+  return {
     timer,
     log,
     intervalMs: purgeIntervalMs || (historyKeep === null ? 0 : HISTORY_PURGE_INTERVAL_MS),
     purge: () =>
       purgeDirectory({ disk, directory, snapRetainCount, history: history(), nowMs: clock.now().wallMs }),
-  });
+  };
 }
 
 export interface PurgeScheduleOptions {
@@ -63,13 +98,15 @@ export function startPurgeSchedule(options: PurgeScheduleOptions): () => Promise
   };
 }
 
-async function purgeOnce({ log, purge }: PurgeScheduleOptions): Promise<void> {
+async function purgeOnce({ log, purge }: PurgeScheduleOptions): Promise<boolean> {
   try {
     const { removed, damaged } = await purge();
     for (const file of damaged)
       log.warn({ file }, "purge: this snapshot is damaged; an older one is kept in its place");
     if (removed.length > 0) log.info({ files: removed.length }, "purged old snapshots and logs");
+    return removed.length > 0;
   } catch (error) {
     log.warn({}, `purge failed, the next one will try again: ${(error as Error).message}`);
+    return false;
   }
 }

@@ -42,8 +42,14 @@ export class SnapshotInterval {
     this.#logBytes += logBytes;
     const leftMs = this.#endsAtMs - this.#options.clock.now().elapsedMs;
     if (leftMs <= 0 || this.#logBytes >= this.#snapshotBytes) return false;
-    if (this.#cancelTimer === undefined && !this.#isStopped) this.#wait(leftMs);
+    this.#wait(leftMs);
     return true;
+  }
+
+  /** Tries again soon, because a snapshot could not begin or was abandoned. */
+  retry(): void {
+    this.#cancel();
+    this.#wait(RETRY_MS);
   }
 
   /** A snapshot has begun, for whatever reason. It replaces the one that was waiting. */
@@ -65,6 +71,7 @@ export class SnapshotInterval {
   }
 
   #wait(ms: number): void {
+    if (this.#cancelTimer !== undefined || this.#isStopped) return;
     this.#cancelTimer = this.#options.timer.after(ms, () => {
       this.#cancelTimer = undefined;
       if (!this.#options.tryStart()) this.#wait(RETRY_MS);

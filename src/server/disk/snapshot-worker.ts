@@ -1,7 +1,8 @@
 import type { Clock, Log, Timer } from "../../base/ports.ts";
-import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
+import { ZXID_ZERO, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { SnapshotSource } from "../../storage/snapshot/snapshot-port.ts";
 import type { SnapshotFile } from "../../storage/snapshot/snapshot-store.ts";
+import { NeededLogs } from "./needed-logs.ts";
 import { SnapshotAbandonedError } from "./served-snapshot.ts";
 import { SnapshotInterval } from "./snapshot-interval.ts";
 
@@ -21,6 +22,8 @@ export interface SnapshotWorkerOptions {
   readonly minIntervalMs: number;
   /** The newest snapshot on disk when the server starts; undefined if there is none. */
   readonly newest: NewestSnapshot | undefined;
+  /** The logs on disk when the server starts. By default there are none. */
+  readonly neededLogs?: NeededLogs;
   /** A snapshot could not be written. */
   readonly failed: (error: unknown) => void;
   /** Called after each snapshot with its duration in ms. */
@@ -35,16 +38,23 @@ export interface NewestSnapshot {
 /**
  * Writes snapshots, one at a time. The store writes in slices while the tree keeps changing. Replaying the log makes
  * such a snapshot consistent (storage-formats 3.4).
+ *
+ * It also decides when the log rolls, so that a restart needs only the newest three logs. The log rolls only when a
+ * snapshot begins. If restarts or abandoned snapshots have added files, a snapshot is written without a roll.
  */
 export class SnapshotWorker {
   readonly #options: SnapshotWorkerOptions;
   readonly #interval: SnapshotInterval;
+  readonly #neededLogs: NeededLogs;
+  #log: { roll(): void } | undefined;
   #running: Promise<void> | undefined;
+  #hasReportedSkip = false;
   #last: NewestSnapshot | undefined;
 
   constructor(options: SnapshotWorkerOptions) {
     this.#options = options;
     this.#last = options.newest;
+    this.#neededLogs = options.neededLogs ?? new NeededLogs([], ZXID_ZERO);
     const { minIntervalMs, clock, timer } = options;
     this.#interval = new SnapshotInterval({ minIntervalMs, clock, timer, tryStart: () => this.#tryStart() });
   }
@@ -52,6 +62,22 @@ export class SnapshotWorker {
   /** The newest snapshot that is known to be good. */
   get last(): NewestSnapshot | undefined {
     return this.#last;
+  }
+
+  /** Whether a snapshot must be written before another log file is started. */
+  get isOverdue(): boolean {
+    return this.#neededLogs.isAtLimit;
+  }
+
+  /** Sets the log that rolls when a snapshot begins. */
+  useLog(log: { roll(): void }): void {
+    this.#log = log;
+  }
+
+  /** The txn with this zxid is the first of a log file. */
+  logStarted(zxid: Zxid): void {
+    this.#neededLogs.fileStarted(zxid);
+    if (this.isOverdue && this.#running === undefined) this.start();
   }
 
   /**
@@ -68,14 +94,19 @@ export class SnapshotWorker {
 
   /** Starts a snapshot. It is skipped if the previous one is still being written. */
   start(): void {
-    if (this.#running === undefined) this.#tryStart();
-    else
+    if (this.#running === undefined) {
+      if (!this.#tryStart()) this.#interval.retry();
+    } else if (!this.#hasReportedSkip) {
+      this.#hasReportedSkip = true;
       this.#options.log.warn({}, "a snapshot is due, but the previous one is still being written: skipped");
+    }
   }
 
   #tryStart(): boolean {
     const source = this.#running === undefined ? this.#options.source() : undefined;
     if (source === undefined) return false;
+    this.#hasReportedSkip = false;
+    if (!this.isOverdue) this.#log?.roll();
     this.#running = this.#write(source).finally(() => {
       this.#running = undefined;
     });
@@ -93,12 +124,14 @@ export class SnapshotWorker {
       )
       .finally(() => {
         this.#running = undefined;
+        if (this.isOverdue) this.#interval.retry();
       });
     return await running;
   }
 
   /** Records the newest snapshot. */
   written(zxid: Zxid): void {
+    this.#neededLogs.snapshotWritten(zxid);
     this.#last = { zxid, timestampS: Math.floor(this.#options.clock.now().wallMs / 1000) };
   }
 
@@ -123,8 +156,9 @@ export class SnapshotWorker {
     try {
       await this.#measured(() => store.write(source));
     } catch (error) {
-      if (error instanceof SnapshotAbandonedError) log.info({}, `no snapshot was written: ${error.message}`);
-      else failed(error);
+      if (!(error instanceof SnapshotAbandonedError)) return failed(error);
+      log.info({}, `no snapshot was written: ${error.message}`);
+      if (this.isOverdue) this.#interval.retry();
     }
   }
 

@@ -13,6 +13,7 @@ import { completeInstall } from "../../storage/snapshot/snapshot-install.ts";
 import { SnapshotPolicy } from "../../storage/snapshot/snapshot-policy.ts";
 import { SnapshotStore } from "../../storage/snapshot/snapshot-store.ts";
 import { reportDigestMismatch, reportTree } from "../logging/tree-log.ts";
+import type { MeasureDisk } from "./disk-watch.ts";
 
 export interface StoragePorts {
   readonly disk: Disk;
@@ -24,6 +25,8 @@ export interface StoragePorts {
   readonly budget?: MemoryBudget;
   /** What that memory leaves to background work. By default there is no limit. */
   readonly workingMemory?: WorkingMemory;
+  /** Absent if the data is not on a real disk. */
+  readonly measureDisk?: MeasureDisk | undefined;
 }
 
 /** Receives the measurements of the storage for the metrics. */

@@ -42,6 +42,7 @@ export interface ExportedServer {
   readonly view: Pick<AdminView, "isServing" | "serverState" | "quorum">;
   readonly traffic: TrafficMeter;
   readonly highSequenceCounter: () => number;
+  readonly disks?: () => OwnReadings["disks"];
   readonly holds?: OwnReadings["holds"];
 }
 
@@ -137,6 +138,7 @@ export class PrometheusExporter {
       serverId: config.files.serverId,
       role: isServing ? view.serverState() : null,
       highSequenceCounter: isServing ? this.#server.highSequenceCounter() : null,
+      disks: this.#server.disks?.(),
       holds: this.#server.holds,
       eventLoopLagMs: this.#eventLoopLagMs,
       fsyncMs: registry.summary("fsynctime"),

@@ -1,5 +1,5 @@
 import { type Disk, DiskError, type DiskLock } from "../../base/ports.ts";
-import { diskAdvice } from "../disk-advice.ts";
+import { diskAdvice, isOutOfSpace } from "../disk-advice.ts";
 import { StartRejectedError } from "../start-rejected-error.ts";
 import { isLogFileName, isSnapshotFileName, pathIn } from "./file-names.ts";
 
@@ -23,6 +23,8 @@ export interface DataDirectoryOptions {
   readonly dataLogDir?: string | undefined;
   /** `zookeeper.datadir.autocreate` (default true): create missing version-2 directories instead of failing. */
   readonly isAutocreated?: boolean;
+  /** Goes on without a lock for which the disk has no room, provided that no other server holds it. For a purge only. */
+  readonly isLockOptional?: boolean;
 }
 
 /** The subdirectory that holds the data files. Version 2 is the only storage format. */
@@ -54,12 +56,19 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
   const release = async (): Promise<void> => {
     for (const lock of locks.splice(0).reverse()) await lock.release();
   };
+  const lock = async (directory: string, key: string): Promise<void> => {
+    try {
+      locks.push(await lockDirectory(disk, directory, key));
+    } catch (error) {
+      if (!options.isLockOptional || !isOutOfSpace(error)) throw error;
+    }
+  };
   try {
     await requireDirectory(disk, snapDir, isAutocreated, "dataDir");
     if (logDir !== snapDir) await requireDirectory(disk, logDir, isAutocreated, "dataLogDir");
-    locks.push(await lockDirectory(disk, dataDir, "dataDir"));
+    await lock(dataDir, "dataDir");
     if (logDir !== snapDir) {
-      locks.push(await lockDirectory(disk, dataLogDir, "dataLogDir"));
+      await lock(dataLogDir, "dataLogDir");
       await rejectMisplacedFiles(disk, snapDir, logDir);
     }
   } catch (error) {
@@ -132,9 +141,7 @@ function inaccessible(directory: string, key: string, error: unknown): Error {
   return new StartRejectedError(
     "directory-inaccessible",
     `${key} ${directory} cannot be used: ${error.message}.${hint === undefined ? "" : ` ${hint}.`}`,
-    {
-      file: directory,
-    },
+    { file: directory, cause: error },
   );
 }
 

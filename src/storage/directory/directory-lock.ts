@@ -1,4 +1,5 @@
 import { DiskError, type DiskLock, type Log } from "../../base/ports.ts";
+import { isOutOfSpace } from "../disk-advice.ts";
 
 /**
  * A lock that keeps two servers from using the same directory. Apache has no such lock, so ours must not get in its way
@@ -78,7 +79,10 @@ interface LockState {
   readonly isHeld: boolean;
 }
 
-/** Locks `directory`, logging any wait. If it is in use, rejects with a DiskError EBUSY that names the holder. */
+/**
+ * Locks `directory`, logging any wait. If it is in use, rejects with a DiskError EBUSY that names the holder, even on a
+ * full disk.
+ */
 export async function lockDirectory(
   system: LockSystem,
   directory: string,
@@ -98,9 +102,15 @@ export async function lockDirectory(
   try {
     const publish = (isHeld: boolean): Promise<void> =>
       system.publish(path, JSON.stringify({ ...system.self, device, isHeld, since: name }));
-    await publish(false);
+    const contenders = new Contenders(system, directory, name, log);
+    await publish(false).catch(async (error: unknown) => {
+      if (!isOutOfSpace(error)) throw error;
+      // A full disk must not hide a running server. Deleting the lock files of dead ones may also make room.
+      await contenders.resolveContention();
+      await publish(false);
+    });
     stopHeartbeat = system.heartbeat(path);
-    await new Contenders(system, directory, name, log).resolveContention();
+    await contenders.resolveContention();
     await publish(true);
   } catch (error) {
     await release();

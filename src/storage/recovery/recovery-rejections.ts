@@ -220,7 +220,7 @@ export function rejectInaccessible(error: DiskError): StartRejectedError {
     "data-inaccessible",
     `the data of this server cannot be read or prepared: ${error.message}. Check the disk, its free space, and that the ` +
       "user of this process may read and write there.",
-    { file: error.path },
+    { file: error.path, cause: error },
   );
 }
 

@@ -83,7 +83,7 @@ async function tryRecovery(
     return recovered;
   } catch (error) {
     if (!(error instanceof StartRejectedError)) throw error;
-    if (error.cause instanceof DiskError) throw error.cause;
+    if (error.reason !== "data-inaccessible" && error.cause instanceof DiskError) throw error.cause;
     if (![...LOG_FAULTS, ...SNAPSHOT_FAULTS].includes(error.reason)) throw error;
     return error;
   }

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { promises, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, expect, it, onTestFinished } from "vitest";
+import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import type { Disk } from "../../../src/base/ports.ts";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { OMITTED_METRICS } from "../../../src/metrics/omitted-metrics.ts";
@@ -193,6 +193,16 @@ it("an alert fires for a sequence counter near its end", async () => {
   await fires("SequenceCounterNearEnd", async () =>
     (await client(`127.0.0.1:${port}`)).create("/lock/child"),
   );
+});
+
+it("an alert fires for a disk that is nearly full", async () => {
+  const space = { bsize: 4096, blocks: 1000, bavail: 500 };
+  const statfs = vi.spyOn(promises, "statfs").mockImplementation(async () => ({ ...space }) as never);
+  onTestFinished(() => statfs.mockRestore());
+  const { server } = await startInProcessServer(EXPORTER);
+  const { fires, scrapes } = await watchAlerts([server.metricsPort!]);
+  await scrapes();
+  await fires("DiskNearlyFull", () => void Object.assign(space, { bavail: 150 }));
 });
 
 it("alerts fire for a tree that fills its memory", async () => {

@@ -139,7 +139,7 @@ describe("every acknowledged write survives a restart", () => {
     await until("the first snapshot is written", () => first.output.includes("snapshot written"), 30_000);
     const written = await writeAndEnd(600, async () => expect(await first.kill(signal)).toBe(code));
     const names = readdirSync(`${dataDir}/version-2`);
-    expect(names.filter((name) => name.startsWith("log.")).length).toBeGreaterThan(20);
+    expect(names.filter((name) => name.startsWith("log."))).toHaveLength(2);
     // The snapshot of the empty tree, and the first one that was due.
     expect(names.filter((name) => name.startsWith("snapshot."))).toHaveLength(2);
     await start({ flags });

@@ -8,15 +8,16 @@ import { configFromEntries, loadConfig } from "../../../src/config/load.ts";
 import { allOptions } from "../../../src/config/schema.ts";
 import { ServerStats } from "../../../src/core/pipeline/accounting/server-stats.ts";
 import { RecentChanges } from "../../../src/server/admin/change-feed.ts";
-import { DiskWatch } from "../../../src/server/admin/disk-watch.ts";
 import { LoadSamples } from "../../../src/server/admin/load-samples.ts";
 import { memberLocations } from "../../../src/server/admin/member-locations.ts";
 import { settingsInEffect } from "../../../src/server/admin/settings-in-effect.ts";
+import { DiskWatch } from "../../../src/server/disk/disk-watch.ts";
 import { FeedHub } from "../../../src/server/feed/feed-hub.ts";
 import { FEED_LIMITS } from "../../../src/server/feed/limits.ts";
 import { EVENTS_PER_KIND_MAX, Timeline } from "../../../src/server/observability/timeline.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
+import { RecordedLog } from "../../support/servers/test-server.ts";
 import { servingCluster, write } from "../../support/zab/cluster-fixtures.ts";
 
 function recording() {
@@ -82,17 +83,20 @@ describe("the timeline", () => {
     ]);
   });
 
-  test("reports once that a disk is low, and once that it has recovered", async () => {
+  test("reports that a disk is low, that the rest has halved, and that it has recovered", async () => {
     const { clock, timer } = new ManualPorts();
-    const [timeline, free] = [new Timeline(clock), [50, 9, 11, 8, 30, 40]];
+    const [timeline, free] = [new Timeline(clock), [50, 19, 21, 18, 9, 8, 30, 40]];
+    const log = new RecordedLog();
     const watch = new DiskWatch(
       ["/d", "/d"],
       async () => ({ freeBytes: free.shift()!, totalBytes: 100 }),
       timeline,
       timer,
+      log,
     );
     while (free.length > 0) expect(await watch.disks()).toHaveLength(1);
-    expect(timeline.events().map(({ level }) => level)).toEqual(["warn", "info"]);
+    expect(timeline.events().map(({ level }) => level)).toEqual(["warn", "warn", "info"]);
+    expect(log.lines.map(({ fields }) => fields.freeBytes)).toEqual([19, 9, 30]);
   });
 
   test("keeps an election however many snapshots follow", () => {

@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { startPurgeSchedule } from "../../../src/server/disk/purge-schedule.ts";
+import { SnapshotAbandonedError } from "../../../src/server/disk/served-snapshot.ts";
 import { SnapshotWorker } from "../../../src/server/disk/snapshot-worker.ts";
 import { startStallMonitor } from "../../../src/server/observability/stall-monitor.ts";
 import type { SnapshotSource } from "../../../src/storage/snapshot/snapshot-port.ts";
@@ -128,6 +129,36 @@ describe("SnapshotWorker", () => {
     await clock.advance(1000);
     expect(writes).toHaveLength(2);
     expect(log.messages("warn")).toEqual([]);
+  });
+
+  it("rolls the log only when a snapshot begins, and not while a restart would need three logs", async () => {
+    const { clock, writes, worker } = await afterOne(1000);
+    let rolls = 0;
+    worker.useLog({ roll: () => rolls++ });
+    worker.due(1);
+    expect(rolls).toBe(0);
+    await clock.advance(900);
+    expect([rolls, writes.length]).toEqual([1, 2]);
+    for (const zxid of [10, 20]) worker.logStarted(zxid as Zxid);
+    writes[1]!.reject(new SnapshotAbandonedError());
+    await worker.idle();
+    await clock.advance(1000);
+    expect([rolls, writes.length]).toEqual([1, 3]);
+    writes[2]!.resolve(20);
+    await worker.idle();
+    expect(worker.isOverdue).toBe(false);
+  });
+
+  it("writes a snapshot once a member serves whose restarts have added logs", async () => {
+    const { clock, writes, tree, worker } = create();
+    tree.isServed = false;
+    for (const zxid of [1, 10]) worker.logStarted(zxid as Zxid);
+    expect(worker.isOverdue).toBe(false);
+    worker.logStarted(20 as Zxid);
+    await clock.advance(5000);
+    tree.isServed = true;
+    await clock.advance(1000);
+    expect(writes).toHaveLength(1);
   });
 
   it("keeps a deferred snapshot when an operator's request fails", async () => {

@@ -50,7 +50,6 @@ function create(options: Partial<LogWorkerOptions> = {}) {
   const persisted: number[] = [];
   const failures: unknown[] = [];
   const flushes: number[][] = [];
-  let snapshots = 0;
   const worker = new LogWorker({
     log,
     policy: { appended: () => false },
@@ -60,12 +59,12 @@ function create(options: Partial<LogWorkerOptions> = {}) {
     idleFlushMs: 0,
     batchRecordsMax: 1000,
     persisted: (zxid) => persisted.push(zxid),
-    snapshotDue: () => snapshots++,
+    snapshotDue() {},
     failed: (error) => failures.push(error),
     observe: { appended() {}, flushed: (...flush) => flushes.push(flush) },
     ...options,
   });
-  return { log, time, persisted, failures, flushes, worker, snapshots: () => snapshots };
+  return { log, time, persisted, failures, flushes, worker };
 }
 
 const entries = (...zxids: number[]) =>
@@ -111,12 +110,17 @@ describe("LogWorker", () => {
     expect(persisted).toEqual([]);
   });
 
-  it("rolls the log and requests a snapshot after the record that the policy selects", () => {
+  it("requests a snapshot after the record that the policy selects, and reports the first record of each file", () => {
     let count = 0;
-    const { log, worker, snapshots } = create({ policy: { appended: () => ++count === 2 } });
+    const starts: number[] = [];
+    const { log, worker } = create({
+      policy: { appended: () => ++count === 2 },
+      snapshotDue: () => worker.roll(),
+      fileStarted: (zxid) => starts.push(zxid),
+    });
     worker.append(entries(1, 2, 3));
     expect(log.done).toEqual(["append 1", "append 2", "roll", "append 3", "commit"]);
-    expect(snapshots()).toBe(1);
+    expect(starts).toEqual([1, 3]);
   });
 
   it("reports a failed append or commit once, and accepts nothing more", async () => {

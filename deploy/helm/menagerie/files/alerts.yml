@@ -63,6 +63,14 @@ groups:
           summary: "The data of {{ $labels.instance }} differs from what its transactions should have made"
           description: Stop this server and copy its data directory. Then see docs/guides/troubleshooting.md.
 
+      - alert: MenagerieDiskNearlyFull
+        expr: menagerie_disk_free_bytes < clamp_max(menagerie_disk_size_bytes / 5, 10 * 2 ^ 30)
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B free in {{ $labels.directory }}"
+          description: The server exits when this disk is full. Purge old snapshots and logs, or add space.
+
       - alert: MenagerieSlowDisk
         expr: >-
           increase((menagerie_fsync_seconds_count

@@ -63,7 +63,7 @@ export const DISK_ROWS: readonly Difference[] = [
     case: "when a snapshot is taken",
     apache: "whenever `snapCount` rolls the log",
     menagerie:
-      "the log rolls as often, but the snapshot [may wait](internals/storage-format.md#snapshots) for a minute. It does not wait if `snapCount` or `snapSizeLimitInKb` is set",
+      "the snapshot and the roll [may wait](internals/storage-format.md#snapshots) for a minute, unless `snapCount` or `snapSizeLimitInKb` is set. A start adds a snapshot only if the next start would need a fourth log",
     why: "a burst of small writes would rewrite a large tree every second",
     check: "always",
   },

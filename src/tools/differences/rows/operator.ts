@@ -89,6 +89,20 @@ export const OPERATOR_ROWS: readonly Difference[] = [
     check: "callers",
   },
   {
+    case: "SIGQUIT (`kill -3`)",
+    apache: "prints the JVM's threads",
+    menagerie: "logs a [diagnostic report](guides/maintenance.md#signals)",
+    why: "there is no JVM",
+    check: "callers",
+  },
+  {
+    case: "a server that is run by `menagerie server` or `zkServer start-foreground` instead of `zkServer.sh`",
+    apache: "has `QuorumPeerMain` in `ps`, and stops at SIGHUP unless it runs under `nohup`",
+    menagerie: "has only that command in `ps`, and ignores SIGHUP unless its output is a terminal",
+    why: "only a script can set the arguments of Node.js, and see that a signal was ignored",
+    check: "callers",
+  },
+  {
     case: "`zkServer-initialize.sh --force` while a server runs",
     apache: "destroys its data",
     menagerie: "rejected",
@@ -125,6 +139,14 @@ export const OPERATOR_ROWS: readonly Difference[] = [
     menagerie: "listens on every address that it can bind, and logs the others",
     why: "a client or peer may try any of the addresses",
     check: "dns",
+  },
+  {
+    case: "the name service fails or hangs",
+    apache: "waits for each lookup that Java has not cached; dials the last address if it fails",
+    menagerie:
+      "waits 50 ms at most, and then dials or listens at [the last address](internals/membership.md#host-names)",
+    why: "an election must not depend on the name service",
+    check: "failure",
   },
   {
     case: "`snapshot` during writes",

@@ -1,6 +1,6 @@
 import type { StatsFs } from "node:fs";
+import { isNearlyFull } from "../../../admin/insights.ts";
 import { CONDITIONS } from "../../../monitor/conditions.ts";
-import { isNearlyFull } from "../../../monitor/health-rules.ts";
 import {
   installNames,
   isLogFileName,
@@ -29,7 +29,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
   {
     id: "disk-nearly-full",
     level: "warning",
-    when: "Less than 10 % and less than 10 GiB of a data disk are free.",
+    when: "Less than 20 % and less than 10 GiB of a data disk are free.",
     meaning:
       "A server stops when it cannot write its log. The disks of all members tend to fill up together.",
     fix: MAKE_ROOM,

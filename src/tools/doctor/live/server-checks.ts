@@ -1,9 +1,9 @@
+import { isNearlyFull } from "../../../admin/insights.ts";
 import { WARNING_FULLNESS } from "../../../core/memory/memory-guard.ts";
 import { condition } from "../../../monitor/conditions.ts";
 import {
   hasDigestMismatch,
   hasRequestBacklog,
-  isNearlyFull,
   isShortOfDescriptors,
   STORM_PER_S,
 } from "../../../monitor/health-rules.ts";
@@ -71,7 +71,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
   {
     ...condition("server-disk-nearly-full"),
     level: "warning",
-    when: "Menagerie's AdminServer reports less than 10 % and less than 10 GiB of free space.",
+    when: "Menagerie's AdminServer reports less than 20 % and less than 10 GiB of free space.",
     find: ({ disk }) =>
       disk !== undefined &&
       isNearlyFull(disk.freeBytes, disk.totalBytes) &&

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { DiskError } from "../../../../src/base/ports.ts";
 import {
   type LockHolder,
   type LockSystem,
@@ -103,6 +104,21 @@ describe("lockDirectory", () => {
     await expect(world.acquire(world.boot({ pid: 0 }))).rejects.toThrow("in use by process 10");
     expect(world.nowMs).toBe(0);
     expect(namesIn(world)).toEqual(ofLockFile("10.0"));
+  });
+
+  it("names the live holder on a full disk too, and takes the room of a dead one", async () => {
+    const world = new World();
+    const holder = world.boot({ pid: 10 });
+    await world.acquire(holder);
+    const system = world.boot({ pid: 20 });
+    const publish: LockSystem["publish"] = async (path, text) => {
+      if (world.files.has("/data/menagerie.lock.10.0")) throw new DiskError("ENOSPC", "create", path);
+      await system.publish(path, text);
+    };
+    await expect(world.acquire({ ...system, publish })).rejects.toMatchObject({ code: "EBUSY" });
+    world.kill(holder);
+    await world.acquire({ ...system, publish });
+    expect(namesIn(world)).toEqual(ofLockFile("20.2"));
   });
 
   it("cannot be held twice by one process either", async () => {

@@ -1,0 +1,92 @@
+import { type DiskSpace, isNearlyFull } from "../../admin/insights.ts";
+import type { Log, Timer } from "../../base/ports.ts";
+import type { Timeline } from "../observability/timeline.ts";
+
+/** Queries the space on the file system of a directory. The result is null if that is unknown. */
+export type MeasureDisk = (
+  directory: string,
+) => Promise<{ readonly freeBytes: number; readonly totalBytes: number } | null>;
+
+const INTERVAL_MS = 5_000;
+/** A disk has recovered at this multiple of the threshold, so that one near the threshold does not fill the log. */
+const RECOVERY_MARGIN = 1.2;
+
+/**
+ * Reports to the log and the timeline when a data directory runs low on space, whenever the rest has halved, and when
+ * it has enough again.
+ */
+export class DiskWatch {
+  readonly #directories: ReadonlySet<string>;
+  readonly #measure: MeasureDisk;
+  readonly #timeline: Timeline;
+  readonly #log: Log;
+  /** The directories that are low on space, with the free space at the last warning. */
+  readonly #reportedBytes = new Map<string, number>();
+  /** The last measurement. */
+  latest: readonly DiskSpace[] = [];
+  #measuring: Promise<DiskSpace[]> | undefined;
+  #cancel = (): void => {};
+
+  constructor(
+    directories: readonly string[],
+    measure: MeasureDisk,
+    timeline: Timeline,
+    timer: Timer,
+    log: Log,
+  ) {
+    this.#log = log;
+    this.#directories = new Set(directories);
+    this.#measure = measure;
+    this.#timeline = timeline;
+    const check = (): void => {
+      void this.disks();
+      this.#cancel = timer.after(INTERVAL_MS, check);
+    };
+    check();
+  }
+
+  stop(): void {
+    this.#cancel();
+  }
+
+  /** Callers share one measurement, so that a hanging disk cannot take the threads that write the log. */
+  disks(): Promise<DiskSpace[]> {
+    this.#measuring ??= this.#measureAll().finally(() => {
+      this.#measuring = undefined;
+    });
+    return this.#measuring;
+  }
+
+  async #measureAll(): Promise<DiskSpace[]> {
+    const disks: DiskSpace[] = [];
+    for (const directory of this.#directories) {
+      const space = await this.#measure(directory);
+      if (space === null) continue;
+      disks.push({ directory, free_bytes: space.freeBytes, total_bytes: space.totalBytes });
+      this.#report(directory, space.freeBytes, space.totalBytes);
+    }
+    this.latest = disks;
+    return disks;
+  }
+
+  #report(directory: string, freeBytes: number, totalBytes: number): void {
+    const free = `${Math.floor(freeBytes / 2 ** 20)} MiB (${Math.floor((freeBytes / totalBytes) * 100)} %)`;
+    const reported = this.#reportedBytes.get(directory);
+    if (isNearlyFull(freeBytes, totalBytes) && (reported === undefined || freeBytes < reported / 2)) {
+      this.#reportedBytes.set(directory, freeBytes);
+      const text = `Only ${free} are free in ${directory}: purge old files or add space`;
+      this.#timeline.add("disk_space", "warn", text);
+      this.#log.warn(
+        { directory, freeBytes },
+        `the disk is nearly full, and the server exits when it is full. ${text}`,
+      );
+    } else if (
+      !isNearlyFull(freeBytes / RECOVERY_MARGIN, totalBytes) &&
+      this.#reportedBytes.delete(directory)
+    ) {
+      const text = `${free} are free again in ${directory}`;
+      this.#timeline.add("disk_space", "info", text);
+      this.#log.info({ directory, freeBytes }, text);
+    }
+  }
+}
