@@ -54,6 +54,8 @@ export class DrillServer {
   properties: Readonly<Record<string, string>> = {};
   /** Additional environment variables. */
   environment: Readonly<Record<string, string>> = {};
+  /** A program that runs the server, such as `nohup`. */
+  wrapper: readonly string[] = [];
   /** Whether the operator counts on it. Only members get load, and only they are judged at the end. */
   isMember = true;
   /** Whether the operator has given it the data of another ensemble, or the identity of another server. */
@@ -179,7 +181,13 @@ export class DrillServer {
       dataDir: this.dataDir,
       host: this.host,
       systemProperties: this.properties,
-      launcher: [...this.#place.launcher, ...this.#place.machine.launcher, SMALL_JVM, ...variables],
+      launcher: [
+        ...this.#place.launcher,
+        ...this.#place.machine.launcher,
+        SMALL_JVM,
+        ...variables,
+        ...this.wrapper,
+      ],
       ...(checkout === undefined ? {} : { program: join(checkout, "dist/bin/zk-server.js") }),
     };
     this.#subject = new Subject(kind, options, this.ports.client);
