@@ -229,6 +229,23 @@ it("alerts fire for members that protect data", async () => {
   await fires("DoubtfulTxns", () => fires("Halted", () => halt(ensemble, start)));
 });
 
+it("alerts fire for backups that fail", async () => {
+  const port = await freePort();
+  const { fires } = await watchAlerts([port]);
+  const settings = {
+    ...EXPORTER,
+    "metricsProvider.httpPort": String(port),
+    "backup.to": "/dev/null/backups",
+  };
+  await fires("BackupOverdue", () => fires("BackupFailing", () => startInProcessServer(settings)));
+});
+
+it("an alert fires when there is no server to scrape", async () => {
+  const { isFiring } = await watchAlerts([]);
+  await until("NoServers fires", () => isFiring("NoServers"), 30_000);
+  fired.add("NoServers");
+});
+
 it("every rule has been made to fire", () => {
   expect(fired).toEqual(new Set([...RULES.matchAll(/alert: Menagerie(\w+)/g)].map(([, name]) => name)));
 });

@@ -10,6 +10,15 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           description: Start the server. If it has ended by itself, the last line of its log says why.
 
+      # A pod without an address is not a target, so it has no `up` at all.
+      - alert: MenagerieNoServers
+        expr: absent(up{job="zookeeper"})
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus finds no server of {{ $labels.job }}"
+          description: Check that the servers or their pods exist, and that Prometheus discovers them.
+
       - alert: MenagerieNoQuorum
         expr: menagerie_writable == 0 unless on (job, instance) menagerie_safety_state
         for: 30s
@@ -142,6 +151,23 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects writes because the tree has reached its memory limit"
           description: Creates fail with APIERROR. Delete znodes, or give all members more memory.
+
+      - alert: MenagerieBackupFailing
+        expr: backup_failures > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The scheduled backups of {{ $labels.instance }} fail"
+          description: The server's log gives the reason. It tries again every five minutes.
+
+      # 3600 is backup.interval in seconds. Only the leader takes backups, and a restart resets the time to 0.
+      - alert: MenagerieBackupOverdue
+        expr: time() - max by (job) (backup_last_success_time) > 3 * 3600
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "No server of {{ $labels.job }} has stored a backup for three intervals"
+          description: Check that the ensemble has a leader, and read that server's log.
 
       - alert: MenagerieSequenceCounterNearEnd
         expr: menagerie_high_sequence_counter > 2000000000
