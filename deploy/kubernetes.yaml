@@ -6,6 +6,7 @@
 # - To open the dashboard, run `kubectl port-forward zookeeper-1 8080`.
 # - `kubectl scale` does not change the membership. For five servers, change both `replicas` and `ZOO_SERVERS` before
 #   the first start.
+# - A change to the pod template restarts no pod. Delete the pods one at a time, each while the other two are ready.
 # - `/conf` is regenerated for each pod. If you set `reconfigEnabled=true`, move that directory to the `data` volume.
 apiVersion: v1
 kind: Service
@@ -65,6 +66,8 @@ spec:
   ordinals: { start: 1 }
   # If the pods started one after the other, the first would wait for a quorum forever.
   podManagementPolicy: Parallel
+  # RollingUpdate would delete a pod even while another one is down, and the ensemble would lose its quorum.
+  updateStrategy: { type: OnDelete }
   minReadySeconds: 10
   selector:
     matchLabels: { app.kubernetes.io/name: zookeeper }
