@@ -1,5 +1,5 @@
 // Generates the reference sections of the manual, between `<!-- begin NAME -->` and `<!-- end NAME -->`, from the
-// tables in src/. Each page has its generator in scripts/docs/.
+// tables in src/. Each page has its generator in scripts/docs/. The Helm chart's table of options is generated whole.
 //
 //   node scripts/generate-docs.mjs            writes the pages
 //   node scripts/generate-docs.mjs --check    changes nothing; exits with code 1 if a page is out of date
@@ -8,6 +8,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Command } from "commander";
 import { adminCommandSections } from "./docs/admin-commands.mjs";
+import { chartOptions } from "./docs/chart-options.mjs";
 import { commandSections } from "./docs/commands.mjs";
 import { differenceSections } from "./docs/differences.mjs";
 import { errorSections } from "./docs/errors.mjs";
@@ -27,12 +28,13 @@ const GENERATORS = {
   "docs/reference/errors.md": errorSections,
   "docs/reference/metrics.md": metricSections,
   "docs/reference/shell.md": shellSections,
+  "deploy/helm/menagerie/files/options.yaml": chartOptions,
 };
 
 const sources = await loadSources();
 for (const [path, generate] of Object.entries(GENERATORS)) {
   const page = await readFile(join(ROOT, path), "utf8");
-  const filled = fillSections(path, page, generate(sources));
+  const filled = path.endsWith(".md") ? fillSections(path, page, generate(sources)) : generate(sources);
   if (filled === page) continue;
   if (check) {
     console.error(`${path} is out of date: run \`npm run docs\``);

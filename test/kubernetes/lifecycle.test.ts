@@ -117,25 +117,22 @@ test("all pods come back after they are deleted at once, and after they are kill
   await expectHealthy(3);
 });
 
-test("kubectl scale loses no data, helm test reports the stopped voters, and an upgrade removes them", async () => {
+test("kubectl scale changes the voters, even to fewer than a majority", async () => {
   await kubectl("scale", "statefulset", "zk", "--replicas=5");
   await expectHealthy(5);
-  await kubectl("scale", "statefulset", "zk", "--replicas=3");
-  await cluster.awaitPods("zk", 3);
-  await writer.verify([hostOf("zk")]);
   await expect(cluster.api.run("helm", "test", "zk")).rejects.toThrow();
-  expect(cluster.logOf("zk-test")).toContain("3 of 5 voters are serving");
-  await cluster.upgrade("zk");
+  expect(cluster.logOf("zk-test")).toContain("5 of 5 voters are serving, and 3 are expected");
+  await kubectl("scale", "statefulset", "zk", "--replicas=1");
+  await expectHealthy(1);
+  await cluster.upgrade("zk", "--force-conflicts");
   await expectHealthy(3);
 });
 
-test("a scale below the majority stops the service until the pods return", async () => {
-  await kubectl("scale", "statefulset", "zk", "--replicas=1");
-  await eventually("no server is ready", async () =>
-    SEEDS.every((name) => !cluster.kubelet.pod(name).runner.isReady),
-  );
+test("a server without a quorum is live but not ready", async () => {
+  await Promise.all(["zk-1", "zk-2"].map((name) => cluster.takeDown(name)));
+  await eventually("no server is ready", async () => !cluster.kubelet.pod("zk-0").runner.isReady);
   await cluster.exec("zk-0", "bash", "/chart/probe.sh", "live");
-  await cluster.upgrade("zk", "--force-conflicts");
+  cluster.kubelet.unschedulable.clear();
   await expectHealthy(3);
 });
 

@@ -8,7 +8,7 @@ import { type ConnectOptions, connect } from "menagerie";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { stopProcess } from "../interop/tools/deployment.ts";
 import { eventually, hostOf, KubeCluster, s3Peers } from "./support/cluster.ts";
-import { NODE_ADDRESS } from "./support/pod-network.ts";
+import { NODE_ADDRESS } from "./support/control-plane.ts";
 import { LoadWriter } from "./support/writer.ts";
 
 const S3 = `${NODE_ADDRESS}:9000`;

@@ -1,4 +1,8 @@
 # See docs/guides/kubernetes.md. Unknown values are rejected.
+#
+# These global values apply: imageRegistry replaces the registry of image.repository, imagePullSecrets adds to
+# image.pullSecrets, storageClass and defaultStorageClass are defaults for persistence.storageClass, and
+# compatibility.openshift.adaptSecurityContext is a default for `openshift`.
 
 # The number of voters: 1, 3, 5 or 7. Change it with `helm upgrade`. New servers catch up as observers and then vote.
 # Existing pods restart only if there was one replica. A pod is ready while its server votes in a quorum, and stays live
@@ -6,7 +10,8 @@
 replicas: 3
 
 image:
-  # The image that you built from deploy/Dockerfile. Its build arguments are needed only for S3 and Kerberos.
+  # Set this to the image that you built from deploy/Dockerfile. Nobody has published the default, so it works only on
+  # nodes that already have it, and the chart warns of it. The build arguments are needed only for S3 and Kerberos.
   repository: menagerie
   # The default is the chart's appVersion.
   tag: ""
@@ -19,10 +24,27 @@ image:
 fullnameOverride: ""
 clusterDomain: cluster.local
 
-# For this long after the installation, empty servers may create or restore an ensemble. With 0 they never do.
+# For this long after the controller first runs, empty servers may create or restore an ensemble. With 0 they never do.
 bootstrapMinutes: 15
 
-# Further lines of zoo.cfg. Keys that the chart manages are rejected.
+# A pod that checks a new configuration, replaces the servers' pods without endangering the quorum, and removes the
+# members that are scaled away. It needs a Role in the namespace, and a connection to the Kubernetes API.
+controller:
+  # Without it, Kubernetes replaces the pods even if the quorum needs them, and renderings differ from each other.
+  enabled: true
+  podLabels: {}
+  podAnnotations: {}
+
+hooks:
+  # A Job that fails `helm upgrade` if the ensemble cannot safely shrink to `replicas`. No other upgrade has a hook.
+  shrink: true
+  # The pod of `helm test`.
+  test: true
+  # These pods never end if they get a sidecar. Turn it off here.
+  podLabels: {}
+  podAnnotations: {}
+
+# Further lines of zoo.cfg. Keys that the chart manages and invalid values are rejected.
 config:
   tickTime: 2000
   initLimit: 10
@@ -66,15 +88,15 @@ tls:
 # An upgrade cannot change these values.
 persistence:
   size: 10Gi
-  # The default is the cluster's default class.
+  # The default is the cluster's default class. With "-", the claims have no class and bind to existing volumes.
   storageClass: ""
 
-# The tree's memory limit follows limits.memory.
+# The tree's memory limit follows limits.memory. A default gives way to a lower limit or a higher request.
 resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1Gi }
 
-# For the pods of the hooks and of `helm test`.
+# For the pods of the controller and the hooks.
 toolResources:
   requests: { cpu: 100m, memory: 128Mi }
   limits: { memory: 256Mi }
@@ -132,7 +154,9 @@ nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 
+# How long every pod must have been ready before a rollout replaces the next one.
 minReadySeconds: 10
+# A server that is scaled away waits for its removal until 10 of these seconds remain.
 terminationGracePeriodSeconds: 30
 # How long a server may take to load its data.
 startupSeconds: 600
@@ -141,13 +165,17 @@ service:
   annotations: {}
 serviceAccount:
   annotations: {}
+# For the servers' pods. The controller and the hooks have their own.
 podAnnotations: {}
 podLabels: {}
+# A preStop hook other than `exec` replaces the chart's, which lets a server leave the ensemble before it is scaled away.
 lifecycle: {}
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
+# Leaves out the default user and groups below, because OpenShift assigns its own. `auto` detects OpenShift's API.
+openshift: auto
 # These defaults meet the `restricted` Pod Security level.
 podSecurityContext:
   runAsNonRoot: true

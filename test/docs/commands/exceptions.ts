@@ -43,6 +43,11 @@ export const EXCEPTIONS: readonly Exception[] = [
   { page: "docs/guides/kubernetes.md", command: "helm test zk", why: CLUSTER },
   {
     page: "docs/guides/kubernetes.md",
+    command: "kubectl rollout status deployment/zk-controller",
+    why: CLUSTER,
+  },
+  {
+    page: "docs/guides/kubernetes.md",
     command: "kubectl get secret zk-users --output 'go-template={{.data.app | base64decode}}'",
     why: CLUSTER,
   },

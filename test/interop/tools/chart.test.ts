@@ -52,6 +52,23 @@ const VALUE_SETS = {
     extraVolumes: [{ name: "extra", emptyDir: {} }],
     extraVolumeMounts: [{ name: "extra", mountPath: "/extra" }],
   },
+  "no controller and no hooks": { controller: { enabled: false }, hooks: { shrink: false, test: false } },
+  "empty maps and lists": {
+    ...Object.fromEntries(
+      [
+        "global",
+        "config",
+        "resources",
+        "podLabels",
+        "podAnnotations",
+        "lifecycle",
+        "tolerations",
+        "controller",
+        "hooks",
+      ].map((key) => [key, null]),
+    ),
+    auth: { users: null },
+  },
 };
 /** The validator has no schemas for the kinds of cert-manager and the Prometheus Operator. */
 const CUSTOM_KINDS = ["Certificate", "ServiceMonitor", "PrometheusRule"];
@@ -75,8 +92,8 @@ function helm(values: object, ...args: string[]) {
   return spawnSync(join(bin, "helm"), [...args, CHART, "--values", file], options);
 }
 
-function render(values: object) {
-  const { status, stdout, stderr } = helm(values, "template", "zk");
+function render(values: object, ...args: string[]) {
+  const { status, stdout, stderr } = helm(values, "template", "zk", ...args);
   expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
   // Unlike Helm's parser, this one rejects a duplicate key.
   const documents = parseAllDocuments(stdout);
@@ -84,12 +101,19 @@ function render(values: object) {
   return documents.map((document) => document.toJS()).filter((object) => object !== null);
 }
 
+const serversOf = (values: object, ...args: string[]) =>
+  render(values, ...args).find(({ kind }) => kind === "StatefulSet").spec;
+const podsOf = (values: object, ...args: string[]) =>
+  render(values, ...args)
+    .map((object) => (object.kind === "Pod" ? object : object.spec?.template))
+    .filter((pod) => pod !== undefined);
+
 test.each(Object.entries(VALUE_SETS))("the chart passes helm lint with the values %s", (_, values) => {
   expect(helm(values, "lint", "--strict")).toMatchObject({ status: 0 });
 });
 
 test("the rendered objects fit the schemas of Kubernetes 1.28 and 1.37", () => {
-  const objects = Object.values(VALUE_SETS).flatMap(render);
+  const objects = Object.values(VALUE_SETS).flatMap((values) => render(values));
   const builtIn = objects.filter(({ kind }) => !CUSTOM_KINDS.includes(kind));
   const distinct = new Set(builtIn.map((object) => JSON.stringify(object)));
   expect(objects.length - builtIn.length).toBe(CUSTOM_KINDS.length);
@@ -107,6 +131,14 @@ test.each([
   [{ config: { snapCount: "1\nskipACL=yes" } }, "snapCount"],
   [{ metrics: { serviceMonitor: ON } }, "needs metrics.enabled"],
   [{ backup: { to: "s3://a/b" }, restore: { from: "s3://a/b/" } }, "must differ"],
+  [{ config: { tickTime: "2s00" } }, "config.tickTime"],
+  [{ config: { tickTime: 0 } }, "config.tickTime"],
+  [{ config: { "log.threshold": "loud" } }, "config.log.threshold"],
+  [{ global: { imageRegistyr: "a" } }, "global.imageRegistyr"],
+  [{ resources: { requests: { memory: "4Gi" }, limits: { memory: "3G" } } }, "resources.requests.memory"],
+  [{ resources: { limits: { memory: "1GB" } } }, "resources.limits.memory"],
+  [{ podSecurityContext: { enabled: true } }, "podSecurityContext/enabled"],
+  [{ auth: null }, "auth"],
 ])("the values %j are rejected", (values, reason) => {
   expect(helm(values, "template", "zk")).toMatchObject({
     status: 1,
@@ -115,10 +147,120 @@ test.each([
 });
 
 test("the number of replicas is not in the pod template, so scaling restarts no server", () => {
-  const templateOf = (values: object) =>
-    render(values).find(({ kind }) => kind === "StatefulSet").spec.template;
+  const templateOf = (values: object) => serversOf(values).template;
   expect(templateOf({ replicas: 5 })).toEqual(templateOf({}));
   expect(templateOf({ config: { tickTime: 1000 } })).not.toEqual(templateOf({}));
+});
+
+test("a rendering is the same every time, and has no hook but the test", () => {
+  const objects = render(VALUE_SETS.everything);
+  expect(render(VALUE_SETS.everything, "--is-upgrade")).toEqual(objects);
+  expect(JSON.stringify(objects)).not.toMatch(/"bootstrapUntil":/);
+  expect(objects.flatMap(({ metadata }) => metadata.annotations?.["helm.sh/hook"] ?? [])).toEqual(["test"]);
+  expect(podsOf(VALUE_SETS["no controller and no hooks"])).toHaveLength(1);
+});
+
+test("every pod takes labels, annotations and the global values", () => {
+  const marks = { podLabels: { mesh: "off" }, podAnnotations: { "sidecar.istio.io/inject": "false" } };
+  const global = { imageRegistry: "mirror.test:5000", imagePullSecrets: ["a", { name: "b" }] };
+  const image = { repository: "old.test/team/menagerie", tag: "1", pullSecrets: [{ name: "a" }] };
+  const pod = {
+    metadata: { labels: marks.podLabels, annotations: marks.podAnnotations },
+    spec: {
+      imagePullSecrets: [{ name: "a" }, { name: "b" }],
+      containers: [{ image: "mirror.test:5000/team/menagerie:1" }],
+    },
+  };
+  expect(podsOf({ ...marks, controller: marks, hooks: marks, global, image })).toMatchObject([pod, pod, pod]);
+});
+
+test.each([
+  [{}, undefined],
+  [{ persistence: { storageClass: "-" } }, ""],
+  [{ global: { storageClass: "a" } }, "a"],
+  [{ global: { defaultStorageClass: "a" }, persistence: { storageClass: "b" } }, "b"],
+])("the values %j give the storage class %j", (values, name) => {
+  expect(serversOf(values).volumeClaimTemplates[0].spec.storageClassName).toBe(name);
+});
+
+test.each([
+  [{ limits: { memory: "512Mi", cpu: 0.25 } }, { cpu: 0.25, memory: "512Mi" }, "512Mi"],
+  [{ requests: { memory: "2Gi" } }, { cpu: "500m", memory: "2Gi" }, "2Gi"],
+  [{ limits: { memory: 2_000_000_000 } }, { cpu: "500m", memory: "1Gi" }, 2_000_000_000],
+])("the defaults give way to the resources %j", (resources, requests, memory) => {
+  const [container] = serversOf({ resources }).template.spec.containers;
+  expect(container.resources).toMatchObject({ requests, limits: { memory } });
+});
+
+test("YAML's booleans reach zoo.cfg as the words that each option takes", () => {
+  const config = { leaderServes: false, "log.threshold": false, "admin.dashboard": true, syncEnabled: false };
+  const { data } = render({ config }).find(({ metadata }) => metadata.name === "zk-config");
+  expect(data["zoo.cfg"].split("\n")).toEqual(
+    expect.arrayContaining([
+      "leaderServes=no",
+      "log.threshold=off",
+      "admin.dashboard=on",
+      "syncEnabled=false",
+    ]),
+  );
+});
+
+test("on OpenShift, no pod has the default user or groups", () => {
+  const idsOf = (values: object, ...args: string[]) =>
+    new Set(
+      podsOf(values, ...args).flatMap(({ spec: { securityContext: context } }) => [
+        context.runAsUser,
+        context.runAsGroup,
+        context.fsGroup,
+      ]),
+    );
+  const api = "--api-versions=security.openshift.io/v1";
+  expect(idsOf({}, api)).toEqual(new Set([undefined]));
+  expect(idsOf({ openshift: true, podSecurityContext: { fsGroup: 7 } })).toEqual(new Set([undefined, 7]));
+  expect(idsOf({ openshift: false }, api)).toEqual(new Set([1000]));
+});
+
+test("the default image and values without an effect get a warning, which a good rendering lacks", () => {
+  const warningsOf = (values: object) =>
+    helm(values, "template", "zk", "--is-upgrade").stdout.match(/(?<=^# WARNING: )\S+/gm);
+  expect(warningsOf({ global: { other: 1 }, config: { tickTme: 1 } })).toEqual([
+    "image.repository",
+    '"global.other"',
+    "config.tickTme",
+  ]);
+  expect(warningsOf({ image: { repository: "a/b" }, config: { "authProvider.1": "a" } })).toBeNull();
+});
+
+test.each([
+  ["all pods are gone", "1+0x5 stale", "0+0x5 stale", "0+60x5 stale", ["NoServers"]],
+  ["backups succeed", "1+0x99", "0+0x99", "0+60x99", []],
+  ["backups fail", "1+0x99", "1+1x99", "0+0x99", ["BackupFailing", "BackupOverdue"]],
+  ["backups stop", "1+0x99", "0+0x99", "60+0x99", ["BackupOverdue"]],
+])("the release's alerts are right when %s", (_, up, failures, successTime, alerts) => {
+  const values = { metrics: VALUE_SETS.everything.metrics, backup: { to: "s3://a/b", interval: "15m" } };
+  const { spec } = render(values).find(({ kind }) => kind === "PrometheusRule");
+  const series = { up, backup_failures: failures, backup_last_success_time: successTime };
+  const scenario = {
+    input_series: Object.entries(series).map(([name, values]) => ({
+      series: `${name}{job="default/zk",instance="zk-0"}`,
+      values,
+    })),
+    promql_expr_test: [
+      {
+        expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: "70m",
+        exp_samples: alerts.map((name) => ({ labels: `{alertname="Menagerie${name}"}`, value: 1 })),
+      },
+    ],
+  };
+  writeFileSync(join(directory, "rules.json"), JSON.stringify(spec));
+  writeFileSync(
+    join(directory, "test.json"),
+    JSON.stringify({ rule_files: ["rules.json"], tests: [{ interval: "1m", ...scenario }] }),
+  );
+  expect(
+    spawnSync("promtool", ["test", "rules", "test.json"], { cwd: directory, encoding: "utf8" }),
+  ).toMatchObject({ status: 0 });
 });
 
 test("the alert rules and the Grafana dashboard match the manual's, and promtool accepts the rules", () => {

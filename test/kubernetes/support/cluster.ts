@@ -11,7 +11,7 @@ import { secretData } from "./pod-inputs.ts";
 import { PodNetwork } from "./pod-network.ts";
 
 export const DEADLINE_MS = 300_000;
-const CHART = join(REPOSITORY, "deploy/helm/menagerie");
+export const CHART = join(REPOSITORY, "deploy/helm/menagerie");
 
 /** The S3 client and server that isolate.sh has installed. */
 export function s3Peers(): { modules: string; rclone: string } {
@@ -84,6 +84,64 @@ export class KubeCluster {
 
   logOf(pod: string): string {
     return readFileSync(this.kubelet.pod(pod).log, "utf8");
+  }
+
+  /** The address of each of the first pods. A replacement has another. */
+  addresses(release: string, count = 3): string[] {
+    return Array.from(
+      { length: count },
+      (_, ordinal) => this.kubelet.pod(`${release}-${ordinal}`).sandbox.address,
+    );
+  }
+
+  /** Deletes a pod and keeps its replacement pending, as after the loss of its node. */
+  async takeDown(pod: string): Promise<void> {
+    this.kubelet.unschedulable.add(pod);
+    await this.api.run("kubectl", "delete", "pod", pod);
+  }
+
+  /** Runs `action`, and waits until a controller logs this text afterwards. */
+  async awaitController(text: string, action: () => Promise<unknown>): Promise<void> {
+    const logs = () =>
+      [...this.kubelet.pods.values()]
+        .filter(({ name }) => name.includes("-controller-"))
+        .map(({ log }) => readFileSync(log, "utf8"));
+    const before = logs();
+    await action();
+    await eventually(`a controller logs "${text}"`, async () =>
+      logs().some((log, index) => log.includes(text, before[index]?.length)),
+    );
+  }
+
+  /** Waits until every pod has the newest template, and the controller reports the end of the rollout. */
+  async awaitRollout(release: string): Promise<void> {
+    await eventually("all pods are updated", async () => {
+      const { metadata, spec, status } = await this.api.call(
+        "GET",
+        `/apis/apps/v1/namespaces/${NAMESPACE}/statefulsets/${release}`,
+      );
+      return status.observedGeneration === metadata.generation && status.updatedReplicas === spec.replicas;
+    });
+    await this.api.run(
+      "kubectl",
+      "rollout",
+      "status",
+      `deployment/${release}-controller`,
+      `--timeout=${DEADLINE_MS}ms`,
+    );
+  }
+
+  /** Runs `action`, and resolves with the lowest number of servers that were ready and not terminating meanwhile. */
+  async fewestServers(release: string, action: () => Promise<unknown>): Promise<number> {
+    const isServer = new RegExp(`^${release}-\\d$`);
+    const count = () =>
+      [...this.kubelet.pods.values()].filter(
+        ({ name, runner }) => isServer.test(name) && runner.isReady && !runner.isDeleted,
+      ).length;
+    let fewest = count();
+    const timer = setInterval(() => (fewest = Math.min(fewest, count())), 100);
+    await action().finally(() => clearInterval(timer));
+    return fewest;
   }
 
   async members(release: string): Promise<{ id: number; role: string; state: string }[]> {

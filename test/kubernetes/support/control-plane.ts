@@ -13,10 +13,14 @@ import { until } from "../../support/until.ts";
 export type KubeObject = any;
 
 export const NAMESPACE = "zoo";
-const SERVER = "https://127.0.0.1:6443";
+/** The address at which pods reach the API server and the test's process. */
+export const NODE_ADDRESS = "10.1.0.1";
+export const API_PORT = 6443;
+const SERVER = `https://${NODE_ADDRESS}:${API_PORT}`;
 const ETCD = "http://127.0.0.1:2379";
 /** Those for nodes are left out, because the stand-in for the kubelet sends no heartbeats. */
-const CONTROLLERS = "statefulset,job,garbagecollector,endpointslice,serviceaccount,pvc-protection,disruption";
+const CONTROLLERS =
+  "statefulset,deployment,replicaset,job,garbagecollector,endpointslice,serviceaccount,pvc-protection,disruption";
 
 /** The real etcd, API server and controller manager, with Helm and kubectl. The ports are private to the namespace. */
 export class ControlPlane {
@@ -39,14 +43,15 @@ export class ControlPlane {
     const config = this.#write("kubeconfig", JSON.stringify(this.#kubeconfig()));
     this.#spawn("etcd", {
       "data-dir": this.#path("etcd"),
+      "unsafe-no-fsync": "true",
       "listen-client-urls": ETCD,
       "advertise-client-urls": ETCD,
     });
     this.#spawn("kube-apiserver", {
       "etcd-servers": ETCD,
       "cert-dir": this.#directory,
-      "bind-address": "127.0.0.1",
-      "advertise-address": "10.1.0.1",
+      "bind-address": NODE_ADDRESS,
+      "advertise-address": NODE_ADDRESS,
       "endpoint-reconciler-type": "none",
       "service-cluster-ip-range": "10.2.0.0/24",
       "service-account-issuer": SERVER,
@@ -69,6 +74,10 @@ export class ControlPlane {
     await until("the controllers run", hasAccount, 300_000);
   }
 
+  get certificate(): string {
+    return readFileSync(this.#path("apiserver.crt"), "utf8");
+  }
+
   /** Calls the API. A path without a leading slash is a core resource of the namespace. */
   async call(method: string, path: string, body?: object): Promise<KubeObject> {
     const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
@@ -76,7 +85,7 @@ export class ControlPlane {
     const sent = request(SERVER + (path.startsWith("/") ? path : `/api/v1/namespaces/${NAMESPACE}/${path}`), {
       method,
       agent: this.#agent,
-      ca: readFileSync(this.#path("apiserver.crt")),
+      ca: this.certificate,
       headers: {
         authorization: `Bearer ${this.#token}`,
         "content-type": type,
@@ -93,10 +102,11 @@ export class ControlPlane {
     return (await this.call("GET", path)).items;
   }
 
-  /** Resolves with the output of a client, and rejects if it fails. */
+  /** Resolves with the output of a client, and rejects if it fails. The variable HELM can name another Helm. */
   async run(program: "helm" | "kubectl", ...args: string[]): Promise<string> {
     const env = { HOME: this.#directory, KUBECONFIG: this.#path("kubeconfig") };
-    return (await promisify(execFile)(join(this.#bin, program), args, { env })).stdout;
+    const file = (program === "helm" && process.env.HELM) || join(this.#bin, program);
+    return (await promisify(execFile)(file, args, { env })).stdout;
   }
 
   async stop(): Promise<void> {

@@ -2,15 +2,19 @@ import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { Container, type ContainerPlan } from "./container.ts";
-import { type ControlPlane, type KubeObject, NAMESPACE } from "./control-plane.ts";
-import { environmentOf, type PodSources, PodVolumes } from "./pod-inputs.ts";
+import { API_PORT, type ControlPlane, type KubeObject, NAMESPACE, NODE_ADDRESS } from "./control-plane.ts";
+import { environmentOf, identityOf, type PodSources, PodVolumes } from "./pod-inputs.ts";
 import type { PodNetwork, Sandbox } from "./pod-network.ts";
 import { PodRunner } from "./pod-runner.ts";
 
 const NODE = "node";
 const POLL_MS = 500;
+const API_VARIABLES = { KUBERNETES_SERVICE_HOST: NODE_ADDRESS, KUBERNETES_SERVICE_PORT: String(API_PORT) };
 
-/** What the stand-in works with. Every image name stands for `image`. */
+/** An image with this tag cannot be pulled. */
+export const MISSING_TAG = "missing";
+
+/** What the stand-in works with. Every image that can be pulled stands for `image`. */
 export interface KubeletDeps {
   readonly api: ControlPlane;
   readonly network: PodNetwork;
@@ -32,6 +36,8 @@ export interface StartedPod {
 export class Kubelet {
   /** Every pod so far by its uid, oldest first. */
   readonly pods = new Map<string, StartedPod>();
+  /** The names of the pods that no node has room for. */
+  readonly unschedulable = new Set<string>();
   readonly #parts: KubeletDeps;
   #sources: PodSources = { secrets: [], configmaps: [], claims: [] };
   #loop: Promise<void> | undefined;
@@ -84,6 +90,7 @@ export class Kubelet {
   async #syncPod(pod: KubeObject): Promise<void> {
     const { api } = this.#parts;
     const { name, uid, deletionTimestamp, deletionGracePeriodSeconds } = pod.metadata;
+    if (!pod.spec.nodeName && this.unschedulable.has(name)) return;
     if (!pod.spec.nodeName)
       return api.call("POST", `pods/${name}/binding`, { metadata: { name, uid }, target: { name: NODE } });
     const started = this.pods.get(uid) ?? (deletionTimestamp ? undefined : await this.#startPod(pod));
@@ -98,7 +105,9 @@ export class Kubelet {
 
   async #startPod(pod: KubeObject): Promise<StartedPod> {
     const { image, network, logs } = this.#parts;
-    const volumes = new PodVolumes(pod, this.#parts.volumes);
+    if (pod.spec.containers[0].image.endsWith(`:${MISSING_TAG}`))
+      throw new Error("the image cannot be pulled");
+    const volumes = new PodVolumes(pod, this.#parts.volumes, await this.#accountOf(pod));
     volumes.update(this.#sources);
     // A missing source of a variable keeps the pod pending.
     for (const container of [...(pod.spec.initContainers ?? []), ...pod.spec.containers])
@@ -118,9 +127,8 @@ export class Kubelet {
           })),
         ],
         isRootReadOnly: container.securityContext.readOnlyRootFilesystem,
-        user: pod.spec.securityContext.runAsUser,
-        group: pod.spec.securityContext.runAsGroup,
-        env: { ...image.env, ...environmentOf(pod, container, this.#sources) },
+        ...identityOf(pod),
+        env: { ...image.env, ...API_VARIABLES, ...environmentOf(pod, container, this.#sources) },
         command: [...container.command, ...(container.args ?? [])],
         log,
       });
@@ -128,6 +136,16 @@ export class Kubelet {
     const started = { name: pod.metadata.name, runner, sandbox, volumes, log };
     this.pods.set(pod.metadata.uid, started);
     return started;
+  }
+
+  /** A real token, so that the API server enforces the pod's Role. */
+  async #accountOf({ spec }: KubeObject): Promise<Record<string, string>> {
+    if (spec.automountServiceAccountToken === false) return {};
+    const { api } = this.#parts;
+    const { status } = await api.call("POST", `serviceaccounts/${spec.serviceAccountName}/token`, {
+      spec: {},
+    });
+    return { token: status.token, "ca.crt": api.certificate, namespace: NAMESPACE };
   }
 
   async #reportStatus(pod: KubeObject, { runner, sandbox }: StartedPod): Promise<void> {

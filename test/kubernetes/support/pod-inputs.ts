@@ -10,6 +10,8 @@ import {
 import { basename, join } from "node:path";
 import type { KubeObject } from "./control-plane.ts";
 
+const ASSIGNED_ID = 1_000_680_000;
+
 /** The objects of the namespace that pods refer to. */
 export interface PodSources {
   readonly secrets: readonly KubeObject[];
@@ -22,6 +24,17 @@ function named(objects: readonly KubeObject[], name: string): KubeObject {
   const found = objects.find(({ metadata }) => metadata.name === name);
   if (found === undefined) throw new Error(`${name} does not exist`);
   return found;
+}
+
+/** @throws Error if the key does not exist, which keeps a pod pending */
+function entryOf(entries: Record<string, string>, key: string): string {
+  if (entries[key] === undefined) throw new Error(`the key ${key} does not exist`);
+  return entries[key];
+}
+
+/** The user and the group of a pod. If it names none, it gets ones like those that OpenShift assigns. */
+export function identityOf({ spec: { securityContext } }: KubeObject): { user: number; group: number } {
+  return { user: securityContext.runAsUser ?? ASSIGNED_ID, group: securityContext.fsGroup ?? ASSIGNED_ID };
 }
 
 /** The decoded entries of a Secret. */
@@ -43,7 +56,7 @@ export function environmentOf(
     if (valueFrom === undefined)
       env[name] = value.replace(/\$\((\w+)\)/g, (whole: string, other: string) => env[other] ?? whole);
     else if (fieldRef?.fieldPath === "metadata.name") env[name] = pod.metadata.name;
-    else if (entry !== undefined) env[name] = named(sources.configmaps, entry.name).data[entry.key];
+    else if (entry !== undefined) env[name] = entryOf(named(sources.configmaps, entry.name).data, entry.key);
     else throw new Error(`the stand-in cannot resolve ${name}`);
   }
   return env;
@@ -53,10 +66,13 @@ export function environmentOf(
 export class PodVolumes {
   readonly #pod: KubeObject;
   readonly #directory: string;
+  readonly #account: Record<string, string>;
   readonly #paths = new Map<string, string>();
   readonly #versions = new Map<string, string>();
 
-  constructor(pod: KubeObject, directory: string) {
+  /** @param account the files of the pod's service account */
+  constructor(pod: KubeObject, directory: string, account: Record<string, string>) {
+    this.#account = account;
     this.#pod = pod;
     this.#directory = directory;
   }
@@ -68,9 +84,9 @@ export class PodVolumes {
   /** Creates missing volumes, and updates those of Secrets and ConfigMaps. */
   update(sources: PodSources): void {
     for (const volume of this.#pod.spec.volumes ?? []) {
-      const { name, secret, configMap, emptyDir, persistentVolumeClaim } = volume;
+      const { name, secret, configMap, emptyDir, projected, persistentVolumeClaim } = volume;
       if (!this.#paths.has(name)) {
-        if (!(secret || configMap || emptyDir || persistentVolumeClaim))
+        if (!(secret || configMap || emptyDir || projected || persistentVolumeClaim))
           throw new Error(`the stand-in cannot mount ${name}`);
         const claim =
           persistentVolumeClaim && named(sources.claims, persistentVolumeClaim.claimName).metadata;
@@ -81,9 +97,11 @@ export class PodVolumes {
         this.#paths.set(name, path);
       }
       if (secret) {
-        const object = named(sources.secrets, secret.secretName);
-        this.#project(name, secretData(object), secret.defaultMode);
+        const all = secretData(named(sources.secrets, secret.secretName));
+        const chosen = secret.items?.map(({ key, path }: KubeObject) => [path, entryOf(all, key)]);
+        this.#project(name, chosen ? Object.fromEntries(chosen) : all, secret.defaultMode);
       }
+      if (projected) this.#project(name, this.#account, projected.defaultMode);
       if (configMap)
         this.#project(name, named(sources.configmaps, configMap.name).data, configMap.defaultMode);
     }
@@ -110,7 +128,7 @@ export class PodVolumes {
   }
 
   #grant(path: string, mode: number): void {
-    chownSync(path, 0, this.#pod.spec.securityContext.fsGroup ?? 0);
+    chownSync(path, 0, identityOf(this.#pod).group);
     chmodSync(path, mode);
   }
 }

@@ -3,10 +3,8 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { type KubeObject, NAMESPACE } from "./control-plane.ts";
+import { type KubeObject, NAMESPACE, NODE_ADDRESS } from "./control-plane.ts";
 
-/** The address at which pods reach the test's process. */
-export const NODE_ADDRESS = "10.1.0.1";
 const HOSTS_BYTES = 8192;
 
 /** The network namespace of a pod. */

@@ -26,6 +26,10 @@ export class PodRunner {
     this.ended = this.#run();
   }
 
+  get isDeleted(): boolean {
+    return this.#isDeleted;
+  }
+
   /** Begins the graceful end of the pod. */
   delete(graceSeconds: number): void {
     if (this.#isDeleted) return;

@@ -13,6 +13,8 @@ export class LoadWriter {
   readonly #client: Client;
   readonly #options: ConnectOptions;
   readonly #loop: Promise<void>;
+  #lastWriteMs = performance.now();
+  #longestPauseMs = 0;
   #failure: unknown;
   #isStopped = false;
 
@@ -61,6 +63,13 @@ export class LoadWriter {
     }
   }
 
+  /** Describes the time since the last call. It is only printed, because it depends on the machine's load. */
+  takeReport(): string {
+    const report = `the longest pause between two writes was ${Math.round(this.#longestPauseMs)} ms`;
+    this.#longestPauseMs = 0;
+    return report;
+  }
+
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#client.close();
@@ -75,6 +84,8 @@ export class LoadWriter {
         await this.#client.create(`/load/${name}`);
         this.acknowledged.push(name);
         this.#unknown.delete(name);
+        this.#longestPauseMs = Math.max(this.#longestPauseMs, performance.now() - this.#lastWriteMs);
+        this.#lastWriteMs = performance.now();
       } catch (error) {
         if (!(error instanceof ConnectionError)) this.#failure = error;
       }

@@ -60,7 +60,9 @@ write_server_files() {
   write_client_login
   write_server_logins
   [ ! -d /secrets/tls ] || write_key_store
-  { cat /chart/zoo.cfg && echo "member.address=$MEMBER_ADDRESS"; } >/conf/zoo.cfg
+  # A container that restarts keeps the settings of its pod. The ConfigMap may already hold ones that are rejected.
+  [ -e /conf/settings.cfg ] || { cp /chart/zoo.cfg /conf/settings.new && mv /conf/settings.new /conf/settings.cfg; }
+  { cat /conf/settings.cfg && echo "member.address=$MEMBER_ADDRESS"; } >/conf/zoo.cfg
 }
 
 # Removes the files of a restore that did not finish. No server has used them, because start.sh calls this too.

@@ -41,35 +41,42 @@
 {{- if .passwordSecret }}{{ $_ := set $own "backup.passwordFile" "/secrets/backup/password" }}{{ end -}}
 {{- end -}}
 {{- end -}}
+{{- $options := .Files.Get "files/options.yaml" | fromYaml -}}
 {{- range $key, $value := .Values.config -}}
 {{- if or (hasKey $own $key) (regexMatch "^(member\\.|server\\.|(dataLogDir|clientPort|secureClientPort|reconfigEnabled|admin\\.forceHttps)$)" $key) -}}
 {{- fail (printf "config cannot set %s, because the chart manages it." $key) -}}
 {{- end -}}
-{{- $_ := set $own $key $value -}}
+{{- if not (kindIs "invalid" $value) -}}
+{{- $_ := set $own $key (include "menagerie.optionText" (list $key $value (get $options $key | default dict))) -}}
+{{- end -}}
 {{- end -}}
 {{- range $key, $value := $own -}}
+{{- if not (kindIs "invalid" $value) -}}
 {{- /* Helm would print a large number with an exponent. */ -}}
 {{ $key }}={{ kindIs "string" $value | ternary $value (toJson $value) }}
 {{ end -}}
 {{- end -}}
+{{- end -}}
 
-{{/* Rejects combinations of values that the schema cannot describe. */}}
-{{- define "menagerie.validate" -}}
-{{- with .Values -}}
-{{- if and .tls.enabled (eq (empty .tls.existingSecret) (empty .tls.certManager.issuerRef.name)) -}}
-{{- fail "tls.enabled needs either tls.existingSecret or tls.certManager.issuerRef.name." -}}
+{{/*
+The text of a value in zoo.cfg. It rejects what the server would reject for its type. The controller checks the rest.
+Arguments: the key, the value, the key's row in files/options.yaml.
+*/}}
+{{- define "menagerie.optionText" -}}
+{{- $value := index . 1 -}}
+{{- $option := last . -}}
+{{- $text := kindIs "string" $value | ternary $value (toJson $value) -}}
+{{- /* YAML reads yes, no, on and off as booleans. */ -}}
+{{- if and (kindIs "bool" $value) $option.booleans -}}
+{{- $text = get $option.booleans $text | default $text -}}
 {{- end -}}
-{{- if and (not .tls.enabled) (or .tls.existingSecret .tls.certManager.issuerRef) -}}
-{{- fail "A certificate is configured, but tls.enabled is false." -}}
+{{- $trimmed := trim $text -}}
+{{- $isValid := regexMatch ($option.pattern | default "") $trimmed -}}
+{{- if and (hasKey $option "min") (regexMatch "^(0|-?[1-9][0-9]*)$" $trimmed) -}}
+{{- $isValid = and (ge (float64 $trimmed) (float64 $option.min)) (le (float64 $trimmed) (float64 $option.max)) -}}
 {{- end -}}
-{{- if and .metrics.serviceMonitor.enabled (not .metrics.enabled) -}}
-{{- fail "metrics.serviceMonitor needs metrics.enabled." -}}
+{{- if not $isValid -}}
+{{- fail (printf "config.%s cannot be %q. Allowed: %s." (first .) $text $option.allowed) -}}
 {{- end -}}
-{{- if and .metrics.prometheusRule.enabled (not .metrics.serviceMonitor.enabled) -}}
-{{- fail "metrics.prometheusRule needs metrics.serviceMonitor, whose job its rules select." -}}
-{{- end -}}
-{{- if and .restore.from (eq (trimSuffix "/" .restore.from) (trimSuffix "/" .backup.to)) (eq .restore.endpoint .backup.endpoint) -}}
-{{- fail "backup.to must differ from restore.from, because each ensemble needs its own location." -}}
-{{- end -}}
-{{- end -}}
+{{- $text -}}
 {{- end -}}

@@ -65,12 +65,33 @@ metadata:
 {{ default (print (include "menagerie.name" .) "-tls") .Values.tls.existingSecret }}
 {{- end -}}
 
-{{/* Arguments: the root, the name of a Secret, its keys. A password that the cluster already has is kept. */}}
-{{- define "menagerie.passwords" -}}
-{{- $stored := (lookup "v1" "Secret" (first .).Release.Namespace (index . 1)).data | default dict -}}
-{{- $data := dict -}}
-{{- range last . -}}
-{{- $_ := set $data . (get $stored . | default (randAlphaNum 32 | b64enc)) -}}
+{{/* Not empty if the release has a controller. --reuse-values can leave out any value that is newer than the release. */}}
+{{- define "menagerie.hasController" -}}
+{{ if ne (toString (.Values.controller).enabled) "false" }}true{{ end }}
 {{- end -}}
-{{ toYaml $data }}
+
+{{/*
+Not empty if the controller generates the passwords. It does so when `lookup` finds nothing, not even an empty list, as
+in `helm template`. A rendering could then not keep the passwords of the one before.
+*/}}
+{{- define "menagerie.defersPasswords" -}}
+{{ if and (include "menagerie.hasController" .) (not (lookup "apps/v1" "StatefulSet" .Release.Namespace "")) }}true{{ end }}
+{{- end -}}
+
+{{/* The keys of the generated passwords as YAML, by the name of their Secret. */}}
+{{- define "menagerie.generatedPasswords" -}}
+{{- $keys := dict -}}
+{{- if not .Values.auth.existingSecret -}}
+{{- $_ := set $keys (include "menagerie.authSecret" .) (list "admin-password" "quorum-password") -}}
+{{- end -}}
+{{- if not .Values.auth.existingUsersSecret -}}
+{{- $_ := set $keys (include "menagerie.usersSecret" .) (.Values.auth.users | default list) -}}
+{{- end -}}
+{{ toYaml $keys }}
+{{- end -}}
+
+{{/* The labels of a pod that is not a server. Arguments: the root, its component, its values. */}}
+{{- define "menagerie.toolLabels" -}}
+{{- $own := set (include "menagerie.releaseLabels" (first .) | fromYaml) "app.kubernetes.io/component" (index . 1) -}}
+{{ merge $own ((index . 2).podLabels | default dict) | toYaml }}
 {{- end -}}

@@ -1,9 +1,8 @@
 {{/* The fields that all pods share. */}}
 {{- define "menagerie.pod" -}}
-automountServiceAccountToken: false
 enableServiceLinks: false
-securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
-{{- with .Values.image.pullSecrets }}
+securityContext: {{- include "menagerie.podSecurityContext" . | nindent 2 }}
+{{- with include "menagerie.pullSecrets" . | fromYamlArray }}
 imagePullSecrets: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- with .Values.nodeSelector }}
@@ -19,12 +18,12 @@ priorityClassName: {{ quote . }}
 
 {{/* The fields that all containers share. It ends in `env`, so that the caller can add variables. */}}
 {{- define "menagerie.container" -}}
-{{- with .Values.image -}}
-image: "{{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ default $.Chart.AppVersion .tag }}{{ end }}"
-imagePullPolicy: {{ .pullPolicy }}
+image: {{ include "menagerie.image" . | quote }}
+{{- with .Values.image.pullPolicy }}
+imagePullPolicy: {{ . }}
 {{- end }}
 terminationMessagePolicy: FallbackToLogsOnError
-securityContext: {{- toYaml .Values.securityContext | nindent 2 }}
+securityContext: {{- toYaml (.Values.securityContext | default dict) | nindent 2 }}
 env:
   - { name: MENAGERIE_SERVER, value: {{ include "menagerie.seeds" . | quote }} }
   - { name: MENAGERIE_CLIENT_CONFIGURATION, value: /conf/client.properties }
@@ -42,12 +41,14 @@ env:
 - { name: CLIENT_PORT, value: {{ include "menagerie.clientPort" . | quote }} }
 - { name: ZOO_LOG_DIR, value: /tmp }
 - name: BOOTSTRAP_UNTIL
+{{- if .Values.bootstrapMinutes }}
   valueFrom: { configMapKeyRef: { name: {{ include "menagerie.name" . }}-install, key: bootstrapUntil } }
+{{- end }}
 {{- with .Values.restore }}
 {{- if .from }}
 - { name: RESTORE_FROM, value: {{ quote .from }} }
-- { name: RESTORE_AT, value: {{ quote .at }} }
-- { name: RESTORE_ENDPOINT, value: {{ quote .endpoint }} }
+- { name: RESTORE_AT, value: {{ .at | default "" | quote }} }
+- { name: RESTORE_ENDPOINT, value: {{ .endpoint | default "" | quote }} }
 {{- end }}
 {{- end }}
 {{- with .Values.extraEnv }}
@@ -77,18 +78,50 @@ env:
 {{- end }}
 {{- end -}}
 
-{{/* Arguments: the name of the volume, the name of the Secret. 288 is the mode 0440. */}}
+{{/*
+Arguments: the name of the volume, the name of the Secret, and the keys that the pod waits for, by the names of Secrets.
+288 is the mode 0440.
+*/}}
 {{- define "menagerie.secretVolume" -}}
-- { name: {{ first . }}, secret: { secretName: {{ last . | quote }}, defaultMode: 288 } }
+- name: {{ first . }}
+  secret:
+    secretName: {{ index . 1 | quote }}
+    defaultMode: 288
+    {{- with get (last .) (index . 1) }}
+    items:
+      {{- range . }}
+      - { key: {{ quote . }}, path: {{ quote . }} }
+      {{- end }}
+    {{- end }}
 {{- end -}}
 
+{{/* Arguments: the root, the keys that the pod waits for. */}}
 {{- define "menagerie.volumes" -}}
-- { name: chart, configMap: { name: {{ include "menagerie.name" . }}-config } }
+{{- $root := first . -}}
+- { name: chart, configMap: { name: {{ include "menagerie.name" $root }}-config } }
 - { name: conf, emptyDir: { medium: Memory, sizeLimit: 8Mi } }
 - { name: tmp, emptyDir: {} }
-{{ include "menagerie.secretVolume" (list "auth" (include "menagerie.authSecret" .)) }}
-{{- if .Values.tls.enabled }}
-{{ include "menagerie.secretVolume" (list "tls" (include "menagerie.tlsSecret" .)) }}
+{{ include "menagerie.secretVolume" (list "auth" (include "menagerie.authSecret" $root) (last .)) }}
+{{- if $root.Values.tls.enabled }}
+{{ include "menagerie.secretVolume" (list "tls" (include "menagerie.tlsSecret" $root) dict) }}
+{{- end }}
+{{- end -}}
+
+{{/* The volumes for menagerie.serverMounts, except `data`. Arguments: the root, the keys that the pod waits for. */}}
+{{- define "menagerie.serverVolumes" -}}
+{{- $root := first . -}}
+{{- $users := include "menagerie.usersSecret" $root -}}
+{{ include "menagerie.volumes" . }}
+{{- if and (hasKey (last .) $users) (not $root.Values.auth.users) }}
+- { name: users, emptyDir: {} }
+{{- else }}
+{{ include "menagerie.secretVolume" (list "users" $users (last .)) }}
+{{- end }}
+{{- if and $root.Values.backup.to $root.Values.backup.passwordSecret }}
+{{ include "menagerie.secretVolume" (list "backup" $root.Values.backup.passwordSecret dict) }}
+{{- end }}
+{{- with $root.Values.extraVolumes }}
+{{ toYaml . }}
 {{- end }}
 {{- end -}}
 
@@ -96,13 +129,14 @@ env:
 {{- define "menagerie.toolPod" -}}
 {{- $root := first . -}}
 {{ include "menagerie.pod" $root }}
+automountServiceAccountToken: false
 restartPolicy: Never
 containers:
   - name: menagerie
     command: {{ last . | toJson }}
     {{- include "menagerie.container" $root | nindent 4 }}
       - { name: SERVICE, value: "{{ include "menagerie.serviceHost" $root }}:{{ include "menagerie.clientPort" $root }}" }
-    resources: {{- toYaml $root.Values.toolResources | nindent 6 }}
+    resources: {{- include "menagerie.resources" (list $root "toolResources") | nindent 6 }}
     volumeMounts: {{- include "menagerie.mounts" $root | nindent 6 }}
-volumes: {{- include "menagerie.volumes" $root | nindent 2 }}
+volumes: {{- include "menagerie.volumes" (list $root dict) | nindent 2 }}
 {{- end -}}

@@ -11,5 +11,5 @@ spec:
   usages: [digital signature, server auth, client auth]
   dnsNames:
     - "*.{{ include "menagerie.memberDomain" . }}"
-    {{- concat (list $name $namespaced (print $namespaced ".svc") (include "menagerie.serviceHost" .)) .Values.tls.extraDnsNames | toYaml | nindent 4 }}
+    {{- concat (list $name $namespaced (print $namespaced ".svc") (include "menagerie.serviceHost" .)) (.Values.tls.extraDnsNames | default list) | toYaml | nindent 4 }}
 {{- end }}

@@ -4,14 +4,15 @@
 {{- if and $stored.addressSuffix (ne $suffix (toString $stored.addressSuffix)) -}}
 {{- fail "tls.enabled and clusterDomain cannot change, because the members' addresses contain them. Restore a backup into a new release." -}}
 {{- end -}}
-{{- $until := "" -}}
-{{- if .Values.bootstrapMinutes -}}
-{{- $fresh := dateInZone "2006-01-02T15:04:05Z" (dateModify (printf "%dm" (int .Values.bootstrapMinutes)) now) "UTC" -}}
-{{- $until = ternary $fresh (get $stored "bootstrapUntil") .Release.IsInstall -}}
-{{- end -}}
 apiVersion: v1
 kind: ConfigMap
 {{ include "menagerie.metadata" (list . "-install") }}
 data:
   addressSuffix: {{ quote $suffix }}
-  bootstrapUntil: {{ quote $until }}
+  {{- /* The controller adds this key when it first runs, so the time that the image takes to arrive does not count. */}}
+  {{- if hasKey $stored "bootstrapUntil" }}
+  bootstrapUntil: {{ quote $stored.bootstrapUntil }}
+  {{- else if not (include "menagerie.hasController" .) }}
+  {{- $until := dateInZone "2006-01-02T15:04:05Z" (dateModify (printf "%dm" (int .Values.bootstrapMinutes)) now) "UTC" }}
+  bootstrapUntil: {{ and .Release.IsInstall .Values.bootstrapMinutes | empty | ternary "" $until | quote }}
+  {{- end }}

@@ -24,10 +24,15 @@ spec:
 {{- if .enabled }}
 {{- /* Each rule is limited to this release, so that two releases do not raise each other's alerts. */}}
 {{- $selector := printf "job=%q" $job }}
-{{- $rules := $.Files.Get "files/alerts.yml" | replace "job=\"zookeeper\"" $selector | fromYaml }}
+{{- $interval := $.Values.backup.interval | default "1h" }}
+{{- $unit := get (dict "ms" 0.001 "s" 1 "m" 60 "h" 3600 "d" 86400) (regexFind "[a-z]+" $interval) }}
+{{- $overdue := printf "> 3 * %d" (max 600 (int (mulf (regexFind "[0-9]+" $interval) $unit))) }}
+{{- $rules := $.Files.Get "files/alerts.yml" | replace "job=\"zookeeper\"" $selector | replace "> 3 * 3600" $overdue | fromYaml }}
 {{- range $rules.groups }}
 {{- range .rules }}
+{{- if not (hasPrefix "absent(" .expr) }}
 {{- $_ := set . "expr" (printf "(%s) and on (job) up{%s}" .expr $selector) }}
+{{- end }}
 {{- end }}
 {{- end }}
 ---

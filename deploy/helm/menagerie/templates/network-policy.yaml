@@ -14,7 +14,7 @@ spec:
     - ports: [{ port: {{ include "menagerie.clientPort" . }} }]
       {{- with .Values.networkPolicy.clients }}
       from:
-        # Joining servers, the hooks and the test are clients too.
+        # Joining servers, the controller and the hooks are clients too.
         - podSelector:
             matchLabels: {{- include "menagerie.releaseLabels" $ | nindent 14 }}
         {{- toYaml . | nindent 8 }}

@@ -1,24 +1,26 @@
+{{- /* A named template, so that the controller's pod can depend on its checksum. */ -}}
+{{- define "menagerie.statefulSetSpec" -}}
 {{- $name := include "menagerie.name" . -}}
-apiVersion: apps/v1
-kind: StatefulSet
-{{ include "menagerie.metadata" (list . "") }}
+{{- $hasController := include "menagerie.hasController" . | empty | not -}}
 spec:
   serviceName: {{ $name }}-members
   replicas: {{ .Values.replicas }}
   # The first server creates the ensemble only when all seeds answer.
   podManagementPolicy: Parallel
-  minReadySeconds: {{ .Values.minReadySeconds }}
-  updateStrategy: { type: RollingUpdate }
+  minReadySeconds: {{ int .Values.minReadySeconds }}
+  # RollingUpdate deletes a pod even if the quorum needs it, so the release's controller replaces the pods.
+  updateStrategy: { type: {{ $hasController | ternary "OnDelete" "RollingUpdate" }} }
   selector:
     matchLabels: {{- include "menagerie.serverLabels" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- merge (include "menagerie.serverLabels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+      labels: {{- merge (include "menagerie.serverLabels" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       annotations:
         checksum/config: {{ list (include "menagerie.zooCfg" .) (.Files.Glob "scripts/*").AsConfig .Values.auth.users | toJson | sha256sum | quote }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       {{- include "menagerie.pod" . | nindent 6 }}
+      automountServiceAccountToken: false
       serviceAccountName: {{ quote $name }}
       # On SIGTERM a server answers what it has accepted, and a leader hands over.
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
@@ -48,7 +50,7 @@ spec:
           {{- with .Values.restore.credentialsSecret }}
           envFrom: [{ secretRef: { name: {{ quote . }} } }]
           {{- end }}
-          resources: {{- toYaml .Values.resources | nindent 12 }}
+          resources: {{- include "menagerie.resources" (list . "resources") | nindent 12 }}
           volumeMounts:
             {{- include "menagerie.serverMounts" . | nindent 12 }}
             {{- if .Values.restore.passwordSecret }}
@@ -84,21 +86,17 @@ spec:
             exec: { command: [bash, /chart/probe.sh, ready] }
             periodSeconds: 3
             timeoutSeconds: 5
-          {{- with .Values.lifecycle }}
+          {{- with include "menagerie.lifecycle" . | fromYaml }}
           lifecycle: {{- toYaml . | nindent 12 }}
           {{- end }}
-          resources: {{- toYaml .Values.resources | nindent 12 }}
+          resources: {{- include "menagerie.resources" (list . "resources") | nindent 12 }}
           volumeMounts: {{- include "menagerie.serverMounts" . | nindent 12 }}
       volumes:
-        {{- include "menagerie.volumes" . | nindent 8 }}
-        {{- include "menagerie.secretVolume" (list "users" (include "menagerie.usersSecret" .)) | nindent 8 }}
-        {{- if and .Values.backup.to .Values.backup.passwordSecret }}
-        {{- include "menagerie.secretVolume" (list "backup" .Values.backup.passwordSecret) | nindent 8 }}
-        {{- end }}
+        {{- $awaited := include "menagerie.defersPasswords" . | empty | ternary dict (include "menagerie.generatedPasswords" . | fromYaml) }}
+        {{- include "menagerie.serverVolumes" (list . $awaited) | nindent 8 }}
         {{- if and .Values.restore.from .Values.restore.passwordSecret }}
-        {{- include "menagerie.secretVolume" (list "restore" .Values.restore.passwordSecret) | nindent 8 }}
+        {{- include "menagerie.secretVolume" (list "restore" .Values.restore.passwordSecret dict) | nindent 8 }}
         {{- end }}
-        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
@@ -106,8 +104,19 @@ spec:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ quote . }}
+        {{- with include "menagerie.storageClass" . }}
+        storageClassName: {{ eq . "-" | ternary "" . | quote }}
         {{- end }}
         resources:
           requests: { storage: {{ quote .Values.persistence.size }} }
+{{- end -}}
+
+{{- range include "menagerie.warnings" . | fromYamlArray -}}
+# WARNING: {{ . }}
+{{ end -}}
+apiVersion: apps/v1
+kind: StatefulSet
+{{ include "menagerie.metadata" (list . "") }}
+  annotations:
+    checksum/release: {{ include "menagerie.statefulSetSpec" . | sha256sum | quote }}
+{{ include "menagerie.statefulSetSpec" . }}

@@ -1,0 +1,166 @@
+// Brings the pods and the members into line with the StatefulSet. It stores nothing, so it may stop at any time.
+import { execFile } from "node:child_process";
+import { storeInstallValues } from "./install-values.mjs";
+import { callApi } from "./kube-api.mjs";
+import { DOWN_MS, isServing, nextStep } from "./rollout-plan.mjs";
+import { srvr } from "./srvr.mjs";
+
+const COMMAND_TIMEOUT_MS = 60_000;
+/** A rejected configuration can become valid when the kubelet updates a Secret. */
+const RECHECK_MS = 15_000;
+
+/**
+ * Runs commands with the functions of common.sh.
+ *
+ * @param {string} script
+ * @returns {Promise<{ isOk: boolean, output: string }>}
+ */
+function run(script, input = "") {
+  return new Promise((resolve) => {
+    const args = ["-c", `. /chart/common.sh; ${script}`];
+    const child = execFile("bash", args, { timeout: COMMAND_TIMEOUT_MS }, (error, stdout, stderr) =>
+      resolve({ isOk: error === null, output: `${stdout}${stderr}`.trim() }),
+    );
+    child.stdin.on("error", () => {}).end(input);
+  });
+}
+
+const ordinalOf = (/** @type {any} */ pod) => Number(/\d+$/.exec(pod.metadata.name));
+
+export class Reconciler {
+  #settings;
+  /** The generation of the StatefulSet whose rollout has ended. */
+  #doneGeneration = 0;
+  /** The generation and the number of surplus pods with which the members were last trimmed. */
+  #trimmed = { generation: 0, surplus: 0 };
+  #rollout = { revision: "", startedMs: 0 };
+  #verdict = { subject: "", rejection: "", untilMs: 0 };
+
+  /** @param {import("./controller.mjs").Settings} settings */
+  constructor(settings) {
+    this.#settings = settings;
+  }
+
+  /**
+   * Takes at most one step.
+   *
+   * @returns {Promise<string | undefined>} what is still going on, or undefined if the rollout has ended
+   */
+  async step() {
+    const { name, checksum, selector } = this.#settings;
+    const set = await callApi("GET", `statefulsets/${name}`);
+    const { generation, annotations = {} } = set.metadata;
+    const isCurrent = annotations["checksum/release"] === checksum;
+    if (isCurrent && generation === this.#doneGeneration) return undefined;
+    if (set.status.observedGeneration !== generation) return "Waiting for the StatefulSet controller.";
+    if (set.status.updateRevision !== this.#rollout.revision)
+      this.#rollout = { revision: set.status.updateRevision, startedMs: Date.now() };
+
+    const { items } = await callApi("GET", `pods?labelSelector=${encodeURIComponent(selector)}`);
+    const objects = items.filter(({ metadata }) => metadata.ownerReferences?.[0]?.uid === set.metadata.uid);
+    const pods = await Promise.all(
+      Array.from({ length: set.spec.replicas }, (_, ordinal) =>
+        this.#examine(
+          `${name}-${ordinal}`,
+          objects.find((pod) => ordinalOf(pod) === ordinal),
+        ),
+      ),
+    );
+    // Surplus pods are already terminating, so this cannot wait for the controller of the next release.
+    const surplus = objects.filter((pod) => ordinalOf(pod) >= pods.length).length;
+    const isTrimmed = pods.length === 0 || (pods.some(isServing) && (await this.#trim(set, surplus)));
+    if (!isCurrent) return "The StatefulSet belongs to another revision of the release.";
+
+    const hasRun = objects.some(({ status }) => status.phase === "Running");
+    await storeInstallValues(this.#settings, hasRun);
+    const isOutdated = pods.some((pod) => pod.uid !== undefined && !pod.isUpdated);
+    const rejection = isOutdated ? await this.#rejection(generation) : "";
+    if (rejection !== "") return `No pod is replaced, because the configuration is invalid: ${rejection}`;
+
+    const minReadyMs = (set.spec.minReadySeconds ?? 0) * 1000;
+    const step = nextStep(pods, { minReadyMs, hasSurplus: surplus > 0 || !isTrimmed });
+    if (step.kind === "wait") return step.reason;
+    if (step.kind !== "done") return await this.#replace(step, generation);
+    this.#doneGeneration = generation;
+    return undefined;
+  }
+
+  /** Whether a terminating pod may stop. One that is scaled away keeps voting until its server has been removed. */
+  async mayStop(/** @type {number} */ ordinal) {
+    const { metadata, spec } = await callApi("GET", `statefulsets/${this.#settings.name}`);
+    const isSurplus = ordinal >= spec.replicas && spec.replicas > 0 && !metadata.deletionTimestamp;
+    return !isSurplus || this.#trimmed.generation === metadata.generation;
+  }
+
+  /** @returns {Promise<import("./rollout-plan.mjs").Pod & { uid?: string }>} */
+  async #examine(/** @type {string} */ name, /** @type {any} */ pod) {
+    const absent = { isUpdated: false, isRecent: false, isReady: false, stableMs: 0 };
+    if (pod === undefined) return { name, placement: "terminating", state: "unreachable", ...absent };
+    const { metadata, spec, status } = pod;
+    const { memberDomain, clientPort } = this.#settings;
+    const answer =
+      status.podIP && (await srvr(`${name}.${memberDomain}`, clientPort, status.podIP).catch(() => ""));
+    const ready = status.conditions?.find(({ type }) => type === "Ready");
+    const ageMs = (/** @type {string} */ time) => Date.now() - Date.parse(time);
+    const leaving =
+      metadata.deletionTimestamp && (ageMs(metadata.deletionTimestamp) > DOWN_MS ? "stuck" : "terminating");
+    return {
+      name,
+      uid: metadata.uid,
+      placement: leaving || (spec.nodeName ? "scheduled" : "unscheduled"),
+      state: answer ? (/^Mode: (leader|follower)$/m.exec(answer)?.[1] ?? "not serving") : "unreachable",
+      isUpdated: metadata.labels["controller-revision-hash"] === this.#rollout.revision,
+      // The API rounds times down to seconds, and has its own clock.
+      isRecent: Date.parse(metadata.creationTimestamp) > this.#rollout.startedMs - DOWN_MS,
+      isReady: ready?.status === "True",
+      stableMs: ageMs(ready?.lastTransitionTime ?? metadata.creationTimestamp),
+    };
+  }
+
+  /** Removes the members above the number of replicas. It does so again as their pods go, because one may rejoin. */
+  async #trim(/** @type {any} */ { metadata: { generation }, spec }, /** @type {number} */ surplus) {
+    if (this.#trimmed.generation === generation && this.#trimmed.surplus === surplus) return true;
+    // Without --force, the members would stay although their pods stop, which is worse for the quorum.
+    const { isOk, output } = await run(
+      `write_client_login; exec menagerie member remove --above ${spec.replicas} --force`,
+    );
+    if (!output.startsWith("Nothing to do"))
+      console.log(`Removing the members above ${spec.replicas}: ${output}`);
+    // The servers learn a new admin-password only from the rollout, so a failed login must not hold it up.
+    if (!isOk && (surplus > 0 || !/auth|login/i.test(output))) return false;
+    this.#trimmed = { generation, surplus };
+    return true;
+  }
+
+  /** Why a server would not start with the new configuration, or "" if it would. */
+  async #rejection(/** @type {number} */ generation) {
+    // The mounted copy may be a minute behind.
+    const config = (await callApi("GET", `configmaps/${this.#settings.name}-config`)).data["zoo.cfg"];
+    const subject = `${generation} ${config}`;
+    if (this.#verdict.subject !== subject || Date.now() > this.#verdict.untilMs) {
+      const script = "cat >/conf/settings.cfg; write_server_files; exec menagerie check /conf/zoo.cfg";
+      const { isOk, output } = await run(script, config);
+      // `check` also fails for differences from Apache ZooKeeper, with which a server does start.
+      const starts = isOk || output.includes("would not work as on Apache ZooKeeper");
+      if (starts) console.log(output);
+      const untilMs = starts ? Number.POSITIVE_INFINITY : Date.now() + RECHECK_MS;
+      this.#verdict = {
+        subject,
+        rejection: starts ? "" : output || "menagerie check did not finish",
+        untilMs,
+      };
+    }
+    return this.#verdict.rejection;
+  }
+
+  /** An eviction is checked against the disruption budget, so it cannot coincide with that of a node drain. */
+  async #replace({ kind, pod: { name, uid } }, /** @type {number} */ generation) {
+    const { metadata } = await callApi("GET", `statefulsets/${this.#settings.name}`);
+    if (metadata.generation !== generation) return "The StatefulSet has changed.";
+    const deleteOptions = { preconditions: { uid } };
+    const eviction = { apiVersion: "policy/v1", kind: "Eviction", metadata: { name }, deleteOptions };
+    if (kind === "evict") await callApi("POST", `pods/${name}/eviction`, eviction);
+    else await callApi("DELETE", `pods/${name}`, deleteOptions);
+    return `Replacing ${name}${kind === "evict" ? "" : ", which is not part of a quorum"}.`;
+  }
+}

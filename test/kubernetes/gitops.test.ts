@@ -1,0 +1,91 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { CHART, hostOf, KubeCluster } from "./support/cluster.ts";
+import { LoadWriter } from "./support/writer.ts";
+
+/** Like Argo CD on OpenShift. It skips the pod of `helm test`, and would run any other hook. */
+const RENDER = ["template", "zk", CHART, "--skip-tests", "--api-versions=security.openshift.io/v1"];
+
+let cluster: KubeCluster;
+let writer: LoadWriter;
+const values = ["--set=minReadySeconds=1,image.repository=registry.test/menagerie"];
+
+beforeAll(async () => {
+  cluster = new KubeCluster("gitops");
+  await cluster.start();
+});
+afterEach(() => console.log(writer?.takeReport()));
+afterAll(async () => {
+  await writer?.stop();
+  await cluster.stop();
+});
+
+const serversOf = (count: number) => Array.from({ length: count }, (_, ordinal) => hostOf("zk", ordinal));
+const manifest = () => join(cluster.directory, "rendering.yaml");
+const passwords = () => Promise.all([cluster.secret("zk-auth"), cluster.secret("zk-users")]);
+
+/** Renders the chart without the cluster, and applies it on the server's side, as Flux does. */
+async function sync(...changes: string[]): Promise<void> {
+  values.push(...changes);
+  const rendering = await cluster.api.run("helm", ...RENDER, ...values);
+  expect(rendering).not.toContain("helm.sh/hook");
+  writeFileSync(manifest(), rendering);
+  await cluster.api.run("kubectl", "apply", "--server-side", "--filename", manifest());
+}
+
+async function expectHealthy(count: number): Promise<void> {
+  await cluster.awaitRollout("zk");
+  await cluster.expectVoters("zk", count);
+  await writer.verify(serversOf(count));
+}
+
+test("the first sync creates the passwords and the ensemble, under the user that OpenShift assigns", async () => {
+  await sync();
+  await cluster.awaitRollout("zk");
+  const { app } = await cluster.secret("zk-users");
+  writer = await LoadWriter.start(serversOf(3).join(), {
+    sasl: { mechanism: "DIGEST-MD5", username: "app", password: app! },
+  });
+  await expectHealthy(3);
+  expect(await cluster.exec("zk-0", "id", "-u")).toBe("1000680000\n");
+});
+
+test("another sync finds no drift and changes nothing", async () => {
+  const state = async () => [
+    cluster.addresses("zk"),
+    await passwords(),
+    await cluster.api.list("configmaps"),
+  ];
+  const before = await state();
+  await sync();
+  expect(await cluster.api.run("kubectl", "diff", "--server-side", "--filename", manifest())).toBe("");
+  await expectHealthy(3);
+  expect(await state()).toEqual(before);
+});
+
+test("a sync adds a user while a pod is down", async () => {
+  const [, { app }] = await passwords();
+  await cluster.takeDown("zk-0");
+  const fewest = await cluster.fewestServers("zk", async () => {
+    await cluster.awaitController("Waiting for zk-0 to be ready", () => sync("--set=auth.users={app,other}"));
+    await writer.verify([]);
+    cluster.kubelet.unschedulable.clear();
+    await expectHealthy(3);
+  });
+  expect(fewest).toBe(2);
+  const users = await cluster.secret("zk-users");
+  expect(users.app).toBe(app);
+  expect(await cluster.exec("zk-1", "cat", "/conf/server.jaas")).toContain(`user_other="${users.other}"`);
+});
+
+test("a sync scales to five, and back to three while one of those three is down", async () => {
+  await sync("--set=replicas=5");
+  await expectHealthy(5);
+  await cluster.takeDown("zk-1");
+  await cluster.awaitController("Voters afterwards: 1, 2, 3.", () => sync("--set=replicas=3"));
+  await Promise.all(["zk-3", "zk-4"].map((pod) => cluster.kubelet.pod(pod).runner.ended));
+  await writer.verify([hostOf("zk", 0), hostOf("zk", 2)]);
+  cluster.kubelet.unschedulable.clear();
+  await expectHealthy(3);
+});
