@@ -27,6 +27,8 @@ export interface ScriptedClusterOptions {
   readonly checkers?: readonly Checker[];
   /** Whether a member that fails or loses power at a write is restarted. The default is true. */
   readonly restartsMembers?: boolean;
+  /** Lines of zoo.cfg that override the usual ones. */
+  readonly settings?: readonly string[];
   /** Receives a human-readable trace. */
   readonly write?: TraceWriter | undefined;
 }
@@ -70,6 +72,7 @@ export class ScriptedCluster {
     voters = 3,
     observers: observerCount = 0,
     wallMs,
+    settings = [],
   }: ScriptedClusterOptions) {
     this.clock = new VirtualClock(wallMs === undefined ? {} : { wallMs });
     const { clock } = this;
@@ -80,6 +83,7 @@ export class ScriptedCluster {
       observers,
       operator: "none",
       snapCount: 1000,
+      settings: [...shapeOf(seed, voters, "plain").settings, ...settings],
     } as const;
     const membership = membershipTextOf(shape);
     this.world = new World({ membership, checkers, trace: new Trace(nowMs, write), nowMs });

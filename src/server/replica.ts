@@ -30,6 +30,10 @@ export interface IoHandlers<Out extends Ready = Ready> {
   report(event: Ready["events"][number]): void;
 }
 
+/** The interval at which a long turn calls {@link ReplicaOptions.busy}, and how many inputs pass between two checks. */
+const BUSY_MS = 100;
+const INPUTS_PER_BUSY_CHECK = 32;
+
 /** Called after each turn with its number of inputs, and the times spent in the machine and on its I/O. */
 export type TurnObserver = (inputCount: number, stepMs: number, performMs: number) => void;
 
@@ -43,6 +47,8 @@ export interface ReplicaOptions<In = Input, Out extends Ready = Ready> {
   readonly observe: TurnObserver;
   /** Called with the delay of each tick. A long delay means that the process did not run. */
   readonly late?: (delayMs: number) => void;
+  /** Called repeatedly during a long turn, whose output has not been performed yet. It must not step the machine. */
+  readonly busy?: () => void;
 }
 
 /**
@@ -57,6 +63,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
   readonly #failed: (error: unknown) => void;
   readonly #observe: TurnObserver;
   readonly #late: ((delayMs: number) => void) | undefined;
+  readonly #busy: (() => void) | undefined;
   readonly #outputs: OutputPacer;
   readonly #turn = (): void => this.#endTurn();
   #now: Instant | undefined;
@@ -64,6 +71,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
   #connection: number | undefined;
   #link: number | undefined;
   #beganMs = 0;
+  #busyAtMs = 0;
   #inputCount = 0;
   #isTurnDue = false;
   #isStopped = false;
@@ -78,6 +86,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
     this.#failed = options.failed;
     this.#observe = options.observe;
     this.#late = options.late;
+    this.#busy = options.busy;
     this.#outputs = new OutputPacer(options.timer, (output) => {
       if (this.#handlers.send(output)) this.#machine.reuse(output);
       else this.#handlers.whenReleased?.(output.connection, () => this.#machine.reuse(output));
@@ -99,8 +108,10 @@ export class Replica<In = Input, Out extends Ready = Ready> {
       this.#now = this.#clock.now();
     this.#connection = connection;
     this.#link = link;
-    if (this.#inputCount === 0) this.#beganMs = this.#now.elapsedMs;
-    this.#inputCount++;
+    if (this.#inputCount === 0) this.#busyAtMs = (this.#beganMs = this.#now.elapsedMs) + BUSY_MS;
+    if (++this.#inputCount % INPUTS_PER_BUSY_CHECK === 0 && this.#busy !== undefined)
+      this.#checkBusy(this.#clock.now().elapsedMs);
+    else this.#checkBusy(this.#now.elapsedMs);
     try {
       this.#machine.step(input, this.#now);
     } catch (error) {
@@ -117,6 +128,12 @@ export class Replica<In = Input, Out extends Ready = Ready> {
     this.#isStopped = true;
     this.#outputs.stop();
     this.#cancelTick?.();
+  }
+
+  #checkBusy(nowMs: number): void {
+    if (nowMs < this.#busyAtMs) return;
+    this.#busyAtMs = nowMs + BUSY_MS;
+    this.#busy?.();
   }
 
   #endTurn(): void {

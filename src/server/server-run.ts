@@ -250,7 +250,7 @@ export class ServerRun implements RunningServer {
     const stopped = Promise.all([this.#clientPort.stop(), this.#securePort.stop()]);
     gateway.pauseAll();
     await stopped;
-    await finishClients(this.#server, this.#system.timer, this.#config.requests.shutdownTimeoutMs);
+    await finishClients(this.#server, this.#system, this.#config.requests.shutdownTimeoutMs);
     replica.stop();
     await ensemble?.end();
     try {

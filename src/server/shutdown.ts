@@ -1,7 +1,12 @@
-import type { Timer } from "../base/ports.ts";
+import type { Clock, Timer } from "../base/ports.ts";
 import type { Connection } from "../core/pipeline/connections/connection.ts";
 import type { ClientConnection } from "../transport/client-connection.ts";
 import type { AssembledServer } from "./assembled-server.ts";
+
+interface Time {
+  readonly clock: Clock;
+  readonly timer: Timer;
+}
 
 type ShutdownContext = Pick<AssembledServer, "gateway" | "machine" | "ensemble">;
 
@@ -9,7 +14,7 @@ type ShutdownContext = Pick<AssembledServer, "gateway" | "machine" | "ensemble">
 const CLOSE_MAX_MS = 2_000;
 /** A client whose output has been blocked for this long is disconnected. */
 const UNREAD_MAX_MS = 1_000;
-/** How long a leader's replies can delay its hand-over, and how long that can delay the release of its clients. */
+/** How long a leader's replies can delay its hand-over. The release of its clients waits twice as long at most. */
 const STEP_MAX_MS = 250;
 /** The longest wait for a connection's replies, as a fraction of its session timeout. Its pings are not read. */
 const SESSION_WAIT_MAX = 1 / 3;
@@ -24,14 +29,13 @@ const PAUSE_MS = 5;
  *
  * @param limitMs the limit for the hand-over and the replies
  */
-export async function finishClients(context: ShutdownContext, timer: Timer, limitMs: number): Promise<void> {
+export async function finishClients(context: ShutdownContext, time: Time, limitMs: number): Promise<void> {
+  const { timer } = time;
   const { ensemble, gateway } = context;
   ensemble?.beginStop();
-  const release = new ClientRelease(context, timer);
+  const release = new ClientRelease(context, time);
   const resign = async (): Promise<void> => {
-    const isLeading = (): boolean => context.machine().role === "leader";
-    for (let ms = 0; ms < STEP_MAX_MS && isLeading() && release.awaitsReplies; ms += PAUSE_MS)
-      await pause(timer);
+    while (context.machine().role === "leader" && release.delaysHandOver) await pause(timer);
     await ensemble?.resign();
   };
   const finish = async (): Promise<void> => {
@@ -49,19 +53,23 @@ export async function finishClients(context: ShutdownContext, timer: Timer, limi
 /** Releases the connections of a server that stops. No connection waits for another one's requests or client. */
 class ClientRelease {
   readonly #context: ShutdownContext;
-  readonly #timer: Timer;
+  readonly #time: Time;
   /** For each connection with pending output: how many requests were unanswered, and since when that has not changed. */
   readonly #unread = new Map<ClientConnection, { readonly queued: number; readonly sinceMs: number }>();
+  readonly #beganMs: number;
   #waitedMs = 0;
+  #isWaiting = true;
   #done: Promise<void> | undefined;
 
-  constructor(context: ShutdownContext, timer: Timer) {
+  constructor(context: ShutdownContext, time: Time) {
     this.#context = context;
-    this.#timer = timer;
+    this.#time = time;
+    this.#beganMs = time.clock.now().elapsedMs;
   }
 
-  /** Whether a request waits for this server, and not for its own client. */
-  get awaitsReplies(): boolean {
+  /** Whether a request waits for this server, and not for its own client, and may still delay the hand-over. */
+  get delaysHandOver(): boolean {
+    if (this.#time.clock.now().elapsedMs - this.#beganMs >= STEP_MAX_MS) return false;
     return [...this.#context.machine().connections.values()].some(
       (each) => hasUnanswered(each) && !each.isOutputFull,
     );
@@ -73,13 +81,14 @@ class ClientRelease {
   }
 
   stopWaiting(): void {
-    this.#waitedMs = Number.POSITIVE_INFINITY;
+    this.#isWaiting = false;
   }
 
   async #run(): Promise<void> {
     const left = new Set(this.#context.gateway.connections());
     const groupSize = Math.ceil(left.size / RELEASE_GROUPS_MAX);
     while (left.size > 0) {
+      this.#waitedMs = this.#time.clock.now().elapsedMs - this.#beganMs;
       const group: ClientConnection[] = [];
       for (const connection of left) {
         if (this.#hasStoppedReading(connection)) connection.destroy();
@@ -87,20 +96,19 @@ class ClientRelease {
         if (group.push(connection) === groupSize) break;
       }
       // The last replies are sent at the end of their turn.
-      await turnEnded(this.#timer);
+      await turnEnded(this.#time.timer);
       for (const connection of group) {
         left.delete(connection);
         // The connections of an embedder's own `listen` port may lack this method.
         if (connection.release === undefined) connection.close();
         else connection.release();
       }
-      if (left.size > 0) await pause(this.#timer);
-      this.#waitedMs += PAUSE_MS;
+      if (left.size > 0) await pause(this.#time.timer);
     }
   }
 
   #isFinished({ id, outputBytes }: ClientConnection): boolean {
-    if (this.#waitedMs === Number.POSITIVE_INFINITY) return true;
+    if (!this.#isWaiting) return true;
     // A hold hides the connections, and ends by its own limits.
     if (this.#context.ensemble?.holdsClients() === true) return false;
     const connection = this.#context.machine().connections.get(id);

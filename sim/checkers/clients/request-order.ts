@@ -12,15 +12,15 @@ interface Mark {
 
 /**
  * Decision 45: a session's requests get their replies and take effect in the order in which they were sent, also across
- * elections and reconnects. A write that was sent before a sync takes effect before that sync, or never. The xids of a
+ * elections and reconnects. A write takes effect before any later request that succeeds, or never. The xids of a
  * simulated client only increase.
  */
 export class RequestOrder implements Checker {
   readonly name = "request-order";
   readonly kinds = ["committed", "replied"] as const;
-  /** By session: the last write that took effect, the last completed sync, and the last reply of each connection. */
+  /** By session: the last write that took effect, the last successful request, and the last reply of each connection. */
   readonly #written = new Map<string, Mark>();
-  readonly #synced = new Map<string, Mark>();
+  readonly #completed = new Map<string, Mark>();
   readonly #answered = new Map<number, number>();
 
   see(seen: Observation): string | undefined {
@@ -30,7 +30,7 @@ export class RequestOrder implements Checker {
       const last = this.#answered.get(connection) ?? 0;
       if (xid <= last) return `server ${seen.server} answers request ${xid} of ${seen.client} after ${last}`;
       this.#answered.set(connection, xid);
-      if (op === OpCode.sync && err === 0) this.#synced.set(session, { xid, zxid });
+      if (err === 0) this.#completed.set(session, { xid, zxid });
       return undefined;
     }
     if (seen.kind !== "committed") return undefined;
@@ -38,7 +38,7 @@ export class RequestOrder implements Checker {
       const { header, body } = decodeTxn(bytes);
       if (header.cxid <= 0 || !isOrdered(body)) continue;
       const session = header.clientId.key;
-      for (const mark of [this.#written.get(session), this.#synced.get(session)]) {
+      for (const mark of [this.#written.get(session), this.#completed.get(session)]) {
         if (mark === undefined || mark.xid < header.cxid || mark.zxid >= zxid) continue;
         return `request ${header.cxid} of session ${session} takes effect in ${show(zxid)}, after request ${mark.xid} in ${show(mark.zxid)}`;
       }

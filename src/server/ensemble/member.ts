@@ -1,6 +1,7 @@
 import type { Instant, Log } from "../../base/ports.ts";
 import { ServerStats } from "../../core/pipeline/accounting/server-stats.ts";
 import type { QuorumView } from "../../core/quorum/quorum-view.ts";
+import { busyPings } from "../../core/zab/failure-detection/busy-ping.ts";
 import { statusIn } from "../../core/zab/failure-detection/status-message.ts";
 import type { StoredLineage } from "../../core/zab/lineage/lineage-tracker.ts";
 import { Peer } from "../../core/zab/peer.ts";
@@ -157,6 +158,7 @@ function createReplica(context: ServerContext, member: Member): Replica<PeerInpu
     failed: (error) => failed(ExitCode.unexpected, "the server's state machine failed", error),
     observe: metrics.turn,
     late: (delayMs) => reportStall(log, delayMs),
+    busy: () => member.network.links.send(busyPings(member.machine.role)),
   });
 }
 

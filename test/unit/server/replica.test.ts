@@ -72,6 +72,16 @@ function create() {
 const closed = (connection: number): Input => ({ kind: "connectionClosed", connection });
 
 describe("Replica", () => {
+  it("reports a long turn while it lasts, even if all its inputs come from one socket", () => {
+    const { machine, time, handlers } = create();
+    const clock = { now: () => ({ elapsedMs: machine.inputs.length, wallMs: 0 }) };
+    const busyAtMs: number[] = [];
+    const busy = () => void busyAtMs.push(clock.now().elapsedMs);
+    const replica = new Replica({ machine, clock, timer: time, handlers, failed() {}, observe() {}, busy });
+    for (let count = 0; count < 300; count++) replica.step(closed(1));
+    expect([busyAtMs, machine.taken]).toEqual([[127, 255], 0]);
+  });
+
   it("steps inputs immediately, and performs their effects once at the end of the turn", () => {
     const { machine, time, done, turns, replica } = create();
     replica.step(closed(1));

@@ -4,6 +4,7 @@ import { finishClients } from "../../../src/server/shutdown.ts";
 
 const LIMIT_MS = 10_000;
 
+const clock = { now: () => ({ elapsedMs: Date.now(), wallMs: Date.now() }) };
 const timer: Timer = {
   after(delayMs, callback) {
     const timeout = setTimeout(callback, delayMs);
@@ -41,7 +42,7 @@ function stop(role: string, clients: Client[], resignMs = 0) {
     ensemble: { beginStop() {}, holdsClients: () => false, resign },
     gateway: { connections: () => sockets, closeAll: async () => step("close")() },
   } as unknown as Parameters<typeof finishClients>[0];
-  void finishClients(context, timer, LIMIT_MS);
+  void finishClients(context, { clock, timer }, LIMIT_MS);
   return steps;
 }
 

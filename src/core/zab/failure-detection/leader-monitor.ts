@@ -6,10 +6,13 @@ import type { PeerContext } from "../peer-context.ts";
 import type { Role } from "../role.ts";
 import { encodeStatus, type StatusMessage, statusIn } from "./status-message.ts";
 
-/** The detection time is measured as this many checks, so that a pause of this process counts as only one. */
+/** The detection time is measured as this many checks, so that a pause of this process does not count. */
 const CHECKS = 6;
 /** A report is repeated at each of the first checks, and then twice per detection time. */
 const EAGER_REPORTS = 4;
+/** For this long after a leader has shown that it is starved, it gets this many detection times. */
+const STARVED_MS = 10_000;
+const STARVED_PATIENCE = 4;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
@@ -93,6 +96,7 @@ export class LeaderMonitor {
 
   #check(learner: Learner): void {
     const { nowMs, out, sid, view } = this.#context;
+    const isLate = nowMs - this.#checkAtMs > this.detectionTimeMs / CHECKS;
     this.#checkedAtMs = nowMs;
     if (learner.heardAtMs !== this.#heardAtMs) {
       this.#heardAtMs = learner.heardAtMs;
@@ -102,8 +106,9 @@ export class LeaderMonitor {
       this.#isReporting = false;
     }
     if (!learner.probes.isWaiting) learner.probes.send(() => {});
-    // If the start of a term overloads every leader, quick elections would never let one finish it.
-    const overdue = ++this.#missed - CHECKS * 2 ** (this.#isEarly(learner) ? this.#earlyFailures : 0);
+    // Whatever has delayed this process may have delayed the leader too.
+    if (isLate) return;
+    const overdue = ++this.#missed - CHECKS * this.#patienceWith(learner);
     if (overdue < 0 || this.#leaveMaster(learner)) return;
     if (overdue >= EAGER_REPORTS && overdue % (CHECKS / 2) !== 0) return;
     if (!this.#isReporting) {
@@ -125,6 +130,14 @@ export class LeaderMonitor {
     if (masterSid === leaderSid || this.#context.server!.leaseEndedAtMs <= heardAtMs) return false;
     this.#leave(`observer master ${masterSid} does not confirm the sessions of this server`, masterSid);
     return true;
+  }
+
+  /** How many detection times the leader gets. */
+  #patienceWith(learner: Learner): number {
+    // A single step of a starved leader can take seconds, and an election among starved servers is no faster.
+    if (learner.heardAtMs - learner.starvedAtMs < STARVED_MS) return STARVED_PATIENCE;
+    // If the start of a term overloads every leader, quick elections would never let one finish it.
+    return 2 ** (this.#isEarly(learner) ? this.#earlyFailures : 0);
   }
 
   #isEarly({ heardAtMs }: Learner): boolean {
@@ -178,9 +191,10 @@ export class LeaderMonitor {
    */
   #leaveIfAgreed(role: Role): boolean {
     const { nowMs, view } = this.#context;
+    const newestMs = this.#countAtMs;
     this.#countAtMs = NEVER;
     for (const [sid, atMs] of this.#reports)
-      if (nowMs - atMs > this.detectionTimeMs) this.#reports.delete(sid);
+      if (newestMs - atMs > this.detectionTimeMs) this.#reports.delete(sid);
     const voters = [...this.#reports.keys()].sort((a, b) => a - b);
     if (!containsAllQuorums(view, new Set(voters))) return false;
     if (role instanceof Learner) this.#earlyFailures = this.#isEarly(role) ? this.#earlyFailures + 1 : 0;

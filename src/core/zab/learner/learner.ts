@@ -3,7 +3,7 @@ import { unreachable } from "../../../base/invariant.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
-import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
+import { ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { MembershipError } from "../../quorum/membership.ts";
 import type { LogEntry } from "../../ready.ts";
 import type { LeaderProbes } from "../failure-detection/leader-probes.ts";
@@ -34,6 +34,8 @@ import { LeaderLink } from "./leader-link.ts";
 import { ReceivedProposals } from "./received-proposals.ts";
 
 const NO_OBSERVERS: ReadonlyMap<LinkId, ServedLearner> = new Map();
+/** This many busy pings in a row show that the leader is starved of processor time. */
+const STARVED_PINGS = 3;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
@@ -53,6 +55,9 @@ export class Learner implements Role {
   readonly #relay: ClientRelay;
   /** Packets buffered during a log truncation, a snapshot install or an epoch change. */
   readonly #held = new Fifo<QuorumPacket>();
+  /** The busy pings since the last other packet, and when a long run of them last arrived. */
+  #busyPings = 0;
+  starvedAtMs: number = Number.NEGATIVE_INFINITY;
   #isStopped = false;
 
   constructor(context: PeerContext, end: RoleEnd, leaderSid: number) {
@@ -198,7 +203,7 @@ export class Learner implements Role {
       return;
     }
     this.#link.restartClock();
-    if (packet.type !== PacketType.PING || this.#trustsPings) this.#link.heardAtMs = this.#context.nowMs;
+    this.#heard(packet);
     try {
       if (this.#holds(packet.type)) this.#held.push(keep(packet));
       else this.#packet(packet);
@@ -210,11 +215,17 @@ export class Learner implements Role {
   }
 
   /**
-   * A leader that cannot receive still sends pings, so they prove nothing while a probe waits. The exception is a
-   * leader of an earlier version, whose reply to a probe may wait for slow disks.
+   * A leader that cannot receive still sends pings, so they prove nothing while a probe waits. The exceptions are
+   * a leader that is too busy to reply, and one of an earlier version, whose reply may wait for slow disks.
    */
-  get #trustsPings(): boolean {
-    return !this.probes.isWaiting || (this.#link.isLeaderOurs && !this.#link.hasStatusMessages);
+  #heard({ type, zxid }: QuorumPacket): void {
+    const { nowMs } = this.#context;
+    const isPing = type === PacketType.PING;
+    this.#busyPings = isPing && zxid === ZXID_NONE ? this.#busyPings + 1 : 0;
+    if (this.#busyPings >= STARVED_PINGS) this.starvedAtMs = nowMs;
+    const isEarlierVersion = this.#link.isLeaderOurs && !this.#link.hasStatusMessages;
+    if (!isPing || !this.probes.isWaiting || this.#busyPings > 0 || isEarlierVersion)
+      this.#link.heardAtMs = nowMs;
   }
 
   #holds(type: number): boolean {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { decodeNotification } from "../../../../src/core/election/notification.ts";
+import { busyPings } from "../../../../src/core/zab/failure-detection/busy-ping.ts";
 import { encodeStatus, statusIn } from "../../../../src/core/zab/failure-detection/status-message.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { zk } from "../../../support/core/core-client.ts";
@@ -160,6 +161,21 @@ describe("no member looks for a leader", () => {
     cluster.stall(3, 500, () => {});
     cluster.advance(2000);
     expect(searches(cluster)).toEqual(before);
+  });
+
+  test("if the leader is in one long turn, or stalls soon after one", () => {
+    const cluster = servingCluster(3);
+    const before = searches(cluster);
+    cluster.stall(3, 5000, () => {
+      for (const send of busyPings(cluster.peer(3).role)) cluster.network.send(cluster.nodes.get(3)!, send);
+    });
+    cluster.advance(2000);
+    cluster.stall(3, 4000, () => {});
+    expect(searches(cluster)).toEqual(before);
+    // The extra patience ends when the leader has been responsive for a while.
+    cluster.advance(10_000);
+    cluster.stall(3, 1500, () => {});
+    expect(epochs(cluster, 1, 2)).toEqual([2, 2]);
   });
 
   test("if the followers lose the leader one after the other", () => {

@@ -51,7 +51,7 @@ describe("exactly-once", () => {
 });
 
 describe("request-order", () => {
-  it("fails on a write that takes effect after a later write or sync, and on an out-of-order reply", () => {
+  it("fails on a write that takes effect after a later request, and on an out-of-order reply", () => {
     const checker = new RequestOrder();
     expect(checker.see(committed(1, 5))).toBeUndefined();
     expect(checker.see(committed(2, 4, { type: OpCode.error, err: ErrorCode.SESSIONMOVED }))).toBeUndefined();
@@ -59,6 +59,8 @@ describe("request-order", () => {
     expect(checker.see(replied(8, 3, { op: OpCode.sync }))).toBeUndefined();
     expect(checker.see(committed(4, 6))).toMatch(/after request 8/);
     expect(checker.see(replied(8, 4))).toMatch(/answers request 8 of c1 after 8/);
+    expect(checker.see(replied(10, 4, { op: OpCode.exists }))).toBeUndefined();
+    expect(checker.see(committed(5, 9))).toMatch(/after request 10/);
   });
 });
 

@@ -1,0 +1,19 @@
+import { ZXID_NONE } from "../../../protocol/zxid.ts";
+import { Leader } from "../leader/leader.ts";
+import { encodeBare, PacketType } from "../packets.ts";
+import type { LinkSend } from "../peer-io.ts";
+import type { Role } from "../role.ts";
+
+/** Earlier versions answer it like any PING. */
+const BUSY_PING = encodeBare(PacketType.PING, ZXID_NONE);
+
+/**
+ * The packets that tell a leader's learners that it is busy and not silent. On a starved machine one turn can take
+ * seconds, so the host sends them during the turn, ahead of its output.
+ */
+export function busyPings(role: Role | null): LinkSend[] {
+  if (!(role instanceof Leader)) return [];
+  return [...role.learners.values()]
+    .filter(({ isOurs, phase }) => isOurs && phase === "serving")
+    .map(({ link }) => ({ kind: "packet", link, bytes: BUSY_PING }));
+}
