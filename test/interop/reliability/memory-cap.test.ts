@@ -1,9 +1,9 @@
 // These tests need root on Linux, as the other interop tests do. They limit only the servers that they start.
-import { existsSync, mkdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { rmSync } from "node:fs";
 import { afterAll, expect, it, onTestFinished } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { freePort } from "../../support/free-port.ts";
+import { MemoryCgroup } from "../../support/servers/memory-cgroup.ts";
 import { removeServerProgram, ServerProcess } from "../../support/servers/server-process.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 
@@ -17,17 +17,10 @@ afterAll(removeServerProgram);
 
 /** Returns the shell command that puts a process under the cap: a cgroup below our own, or else a resource limit. */
 function cap(): { prelude: string; isCgroup: boolean } {
-  const own = readFileSync("/proc/self/cgroup", "utf8");
-  const version1 = /^\d+:memory:(.*)$/m.exec(own)?.[1];
-  const parent = join("/sys/fs/cgroup", version1 ? `memory${version1}` : /^0::(.*)$/m.exec(own)![1]!);
-  const group = join(parent, `menagerie-test-${process.pid}`);
-  const files = version1 ? ["memory.limit_in_bytes", "memory.swappiness"] : ["memory.max", "memory.swap.max"];
   try {
-    mkdirSync(group);
-    onTestFinished(() => rmdirSync(group));
-    writeFileSync(join(group, files[0]!), String(CAP_BYTES), { flag: "r+" });
-    if (existsSync(join(group, files[1]!))) writeFileSync(join(group, files[1]!), "0");
-    return { prelude: `echo $$ > '${group}/cgroup.procs' || exit 1`, isCgroup: true };
+    const cgroup = new MemoryCgroup("test", CAP_BYTES);
+    onTestFinished(() => cgroup.remove());
+    return { prelude: cgroup.prelude, isCgroup: true };
   } catch (error) {
     console.warn(`using ulimit, because no cgroup can be made: ${(error as Error).message}`);
     // Thread stacks and reserved pages count towards this limit too.
