@@ -136,6 +136,11 @@ export class WatchManager implements ChangeSink, WatchedPaths {
     return this.#table.dataCount + this.#table.childCount;
   }
 
+  /** An estimate of the memory of all watches. */
+  get bytes(): number {
+    return this.#table.bytes;
+  }
+
   /** The totals for the `wchs` four-letter word. As in Apache, only data watches are counted. */
   summary(): { readonly connections: number; readonly paths: number; readonly watches: number } {
     let paths = 0;

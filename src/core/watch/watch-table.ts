@@ -18,6 +18,8 @@ export const CHILD_MODES: number = WatchMode.childOnce | WatchMode.childPersiste
 
 /** A single watcher is packed into a number as `connection * MODES_BASE + modes`. */
 const MODES_BASE = 32;
+/** The memory of a watch without its path. */
+export const WATCH_BYTES = 128;
 
 /** The watchers of a path: a packed number in the common case of one, otherwise a map from connection to modes. */
 type Watchers = number | Map<ConnectionId, number>;
@@ -37,6 +39,7 @@ export class WatchTable {
   readonly #longPaths = new Map<TextKey, string>();
   #dataCount = 0;
   #childCount = 0;
+  #bytes = 0;
   /** The number of recursive watches for each path length. */
   readonly #recursiveByLength = new Map<number, number>();
 
@@ -48,6 +51,11 @@ export class WatchTable {
   /** The number of (connection, path) pairs with a child watch. */
   get childCount(): number {
     return this.#childCount;
+  }
+
+  /** An estimate of the memory of all watches. */
+  get bytes(): number {
+    return this.#bytes;
   }
 
   get hasRecursive(): boolean {
@@ -236,6 +244,7 @@ export class WatchTable {
   #count(path: string, before: number, after: number): void {
     const pathChars = path.length;
     this.bySubtree.changed(path, Math.sign(after) - Math.sign(before));
+    this.#bytes += (Math.sign(after) - Math.sign(before)) * (WATCH_BYTES + pathChars);
     this.#dataCount += has(after, DATA_MODES) - has(before, DATA_MODES);
     this.#childCount += has(after, CHILD_MODES) - has(before, CHILD_MODES);
     const recursive = has(after, WatchMode.recursive) - has(before, WatchMode.recursive);

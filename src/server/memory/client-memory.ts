@@ -3,9 +3,8 @@ import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { Gateway } from "../clients/gateway.ts";
 import type { ClientMemory } from "./memory-arbiter.ts";
 
-/** Estimates for an idle connection with its session, and for a watch on a path of its own. */
+/** An estimate for an idle connection with its session. */
 export const CONNECTION_BYTES = 8 * 1024;
-export const WATCH_BYTES = 256;
 
 /** The parts of a server that hold the memory of its clients. */
 export interface ClientsContext {
@@ -18,7 +17,7 @@ export interface ClientsContext {
 export function watchMemory({ machine, gateway, log }: ClientsContext): ClientMemory {
   return {
     isOnHeap: true,
-    bytes: () => machine().watches.watchCount * WATCH_BYTES,
+    bytes: () => machine().watches.bytes,
     shed(bytes, reason) {
       const { watches } = machine();
       const watchers = [...gateway.connections()].map(({ id, peerAddress }) => ({
@@ -26,10 +25,11 @@ export function watchMemory({ machine, gateway, log }: ClientsContext): ClientMe
         peerAddress,
         count: watches.pathCountOf(id),
       }));
-      let leftBytes = bytes;
+      const total = watchers.reduce((sum, { count }) => sum + count, 0);
+      let left = (total * bytes) / watches.bytes;
       for (const { id, peerAddress, count } of watchers.sort((a, b) => b.count - a.count)) {
-        if (leftBytes <= 0 || count === 0) return;
-        leftBytes -= count * WATCH_BYTES;
+        if (left <= 0 || count === 0) return;
+        left -= count;
         const advice = "Give the server more memory, or limit watches with clientLimits";
         log.warn(
           { peer: peerAddress },

@@ -76,10 +76,13 @@ export class MemoryArbiter implements WorkingMemory {
     return { grow: (bytes) => this.#grow(claim, bytes), release: () => this.#release(claim) };
   }
 
-  /** Notes that clients hold `bytes` more. A burst can be over the limit before the next regular {@link check}. */
+  /**
+   * Notes that backlogs hold `bytes` more, because a burst can be over the limit before the next regular {@link check}.
+   * This happens during a turn of the server, so it sheds nothing on the heap.
+   */
   clientsGrew(bytes: number): void {
     this.#unmeasuredBytes += bytes;
-    if (this.#unmeasuredBytes >= 4 * UNMEASURED_BYTES_MAX) this.check();
+    if (this.#unmeasuredBytes >= 4 * UNMEASURED_BYTES_MAX) this.check(false);
   }
 
   /** Whether the process is about to run out of memory, and `bytes` are a considerable part of it. */
@@ -88,12 +91,12 @@ export class MemoryArbiter implements WorkingMemory {
   }
 
   /** Measures the process, and resolves a shortage. It has to be called regularly. */
-  check(): void {
+  check(shedsHeap = true): void {
     const hasWork = [...this.#claims].some(({ bytes }) => bytes > SMALL_CLAIM_BYTES);
     const usage = this.#measure(hasWork ? WORK_LEVEL : CRITICAL_LEVEL);
     const freedBytes = this.#evict(this.#shortageOf(usage, WORK_LEVEL), BACKGROUND_WORK.length);
     this.#isCritical = this.#shortageOf(usage, CRITICAL_LEVEL) > freedBytes;
-    if (this.#isCritical) this.#shedClients(usage);
+    if (this.#isCritical) this.#shedClients(usage, shedsHeap);
   }
 
   #grow(claim: Claim, bytes: number): void {
@@ -134,13 +137,13 @@ export class MemoryArbiter implements WorkingMemory {
   }
 
   /** Sheds down to the level of background work, so that the next burst does not find the process at its limit. */
-  #shedClients(usage: MemoryUsage): void {
+  #shedClients(usage: MemoryUsage, shedsHeap: boolean): void {
     const isHeapOnly = usage.bytes <= this.#limit.bytes * CRITICAL_LEVEL.share;
     const reason = `the server has nearly used up its ${this.#limitText}`;
     let shortage = this.#shortageOf(usage, WORK_LEVEL);
     for (const clients of this.clients) {
       const bytes = Math.min(shortage, clients.bytes() - this.#floorBytes(clients.isOnHeap));
-      if (bytes <= 0 || (isHeapOnly && !clients.isOnHeap)) continue;
+      if (bytes <= 0 || (clients.isOnHeap ? !shedsHeap : isHeapOnly)) continue;
       shortage -= bytes;
       this.#live = undefined;
       clients.shed(bytes, reason);
