@@ -12,6 +12,7 @@ import { FEATURES, type Feature, type FullEnsemble } from "./features.ts";
 import { fill, logged, metric, watchPeak } from "./measure.ts";
 
 const FULL_DURATION_MS = 600_000;
+const BACKUP_WAIT_MS = 180_000;
 const IDS = [1, 2, 3];
 /** The share of the tree that consists of znodes with 100 bytes. The others have 100 kB. */
 const SMALL_SHARE = 0.05;
@@ -52,7 +53,7 @@ export async function allFeatures(
       FEATURES.map((feature) => repeat(feature, ensemble, durationMs, ended)),
     );
     verdicts.push({ check: "a client of the leader", scope: "stays connected", findings: [...states] });
-    verdicts.push(backupVerdict(ensemble.leader, backupsBefore));
+    verdicts.push(await backupVerdict(ensemble.leader, backupsBefore, signal));
     for (const [index, server] of servers.entries()) {
       const tree = server.isRunning ? await metric(server, "tree_memory_bytes") : 0;
       const { kills } = cgroups[index]!;
@@ -146,7 +147,14 @@ async function repeat(
 }
 
 /** A backup may give way to clients, but it must say so, and others must succeed. */
-function backupVerdict(leader: Subject, storedBefore: number): CheckVerdict {
+async function backupVerdict(
+  leader: Subject,
+  storedBefore: number,
+  signal: AbortSignal,
+): Promise<CheckVerdict> {
+  // In a short run or on a slow machine, the first one may still be under way.
+  const patience = AbortSignal.any([signal, AbortSignal.timeout(BACKUP_WAIT_MS)]);
+  while (logged(leader, "backup is stored") === storedBefore && !patience.aborted) await sleep(500);
   const stored = logged(leader, "backup is stored") - storedBefore;
   const failures = leader.log().match(/the scheduled backup failed.*/g) ?? [];
   const findings = failures.filter((line) => !line.includes("needs at least"));

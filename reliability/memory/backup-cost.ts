@@ -27,7 +27,10 @@ export async function backupCost(
     work: (server: Subject) => Promise<T>,
   ): Promise<T> => {
     const options = { dataDir: join(root, "data"), readyTimeoutMs: 300_000 };
-    const server = await startSubject("menagerie", { ...options, config: { forceSync: "no", ...config } });
+    const server = await startSubject("menagerie", {
+      ...options,
+      config: { forceSync: "no", clientPortAddress: "127.0.0.1", ...config },
+    });
     return work(server).finally(() => server.stop().then(() => server.dispose()));
   };
   const backedUp = async (server: Subject): Promise<void> => {

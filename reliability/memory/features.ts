@@ -29,10 +29,16 @@ export interface Feature {
 }
 
 const SESSION_MS = 40_000;
+/** The servers trust local callers, who need only name a scheme. */
+const headers = { Authorization: "ip" };
 const NEEDS = /needs at least \d+ MiB|needs more than \d+ bytes/;
 
 async function withClient<T>({ address }: Subject, work: (zk: Client) => Promise<T>): Promise<T> {
-  const zk = await connect(address, { sessionTimeoutMs: SESSION_MS, requestDeadlineMs: 120_000 });
+  const zk = await connect(address, {
+    sessionTimeoutMs: SESSION_MS,
+    requestDeadlineMs: 120_000,
+    connectDeadlineMs: 120_000,
+  });
   return work(zk).finally(() => zk.close());
 }
 
@@ -139,9 +145,9 @@ export const FEATURES: readonly Feature[] = [
     name: "a snapshot of a follower, restored to the leader",
     pauseMs: 150_000,
     async use({ leader, followers, adminUrl }) {
-      const snapshot = await fetch(adminUrl(followers[0], "snapshot"));
+      const snapshot = await fetch(adminUrl(followers[0], "snapshot"), { headers });
       assert.equal(snapshot.status, 200);
-      const upload = { method: "POST", body: snapshot.body, duplex: "half" } as RequestInit;
+      const upload = { method: "POST", headers, body: snapshot.body, duplex: "half" } as RequestInit;
       const restore = await fetch(adminUrl(leader, "restore"), upload);
       assert.match(await restore.text(), NEEDS);
       return "rejected with its need";

@@ -150,7 +150,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} rejects writes because the tree has reached its memory limit"
-          description: Creates fail with APIERROR. Delete znodes, or give all members more memory.
+          description: New data is rejected with APIERROR. Delete znodes, or give all members more memory.
 
       - alert: MenagerieBackupFailing
         expr: backup_failures > 0

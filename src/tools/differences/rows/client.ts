@@ -280,8 +280,15 @@ export const CLIENT_ROWS: readonly Difference[] = [
   {
     case: "a write adds data when the tree already fills the memory",
     apache: "accepted, until the servers run out of heap",
-    menagerie: "fails with `APIERROR`, above `treeMemoryLimit`",
+    menagerie: "fails with `APIERROR` above `treeMemoryLimit`, except for small ephemerals and their parents",
     why: "[one client must not crash all servers](guides/overload.md#limit-the-memory-of-the-tree)",
+    check: "requests",
+  },
+  {
+    case: "watches or connections have nearly used up the memory",
+    apache: "accepts more, until the server runs out of heap",
+    menagerie: "closes the connections with the most watches, or refuses new ones; sessions stay open",
+    why: "[the other clients keep their server](internals/memory-limit.md#one-budget-for-the-process)",
     check: "requests",
   },
   {

@@ -89,7 +89,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     id: "tree-memory-low",
     level: "warning",
     when: "The tree of a Menagerie server takes over 80 % of its memory limit.",
-    meaning: "At the limit, creates and other writes that grow the tree fail with APIERROR.",
+    meaning: "At the limit, writes that grow the tree fail with APIERROR, except for small ephemerals.",
     fix: "Delete znodes, or give all members more memory and raise treeMemoryLimit if it is set.",
     find: ({ numbers: { tree_memory_bytes: bytes = 0, tree_memory_limit_bytes: limit = 0 } }) =>
       limit > 0 &&

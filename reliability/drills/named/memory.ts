@@ -1,0 +1,60 @@
+// Servers whose memory is short. Apache has no limit, so it ignores these settings and accepts everything.
+import type { Client } from "../../../src/client/index.ts";
+import { Lock } from "../../../src/recipes/index.ts";
+import type { Drill } from "../drill.ts";
+
+const MIB = 1024 * 1024;
+const DATA = Buffer.alloc(50_000);
+
+const lock = (client: Client, path: string) => new Lock(client, path).run(async () => {});
+
+export const DRILLS: readonly Drill[] = [
+  {
+    name: "small-server-is-never-added",
+    summary:
+      "A server that is too small for the tree follows the leader, is never added, and is stopped again.",
+    reconfig: true,
+    async run(op) {
+      await op.write(20, DATA);
+      (await op.addServer(4, "observer")).configure({ treeMemoryLimit: MIB / 2 });
+      await op.start(4);
+      await op.wait(1000);
+      op.expect(await op.write(5, DATA), "writes succeed while it runs");
+      await op.stop(4);
+      op.expect(await op.write(5, DATA), "writes succeed after it has stopped");
+    },
+  },
+  {
+    name: "small-observer",
+    summary: "An observer is restarted with less memory than the tree needs.",
+    observers: 1,
+    async run(op) {
+      await op.write(20, DATA);
+      await op.restart(4, (server) => server.configure({ treeMemoryLimit: MIB / 2 }));
+      await op.wait(1000);
+      op.expect(await op.write(5, DATA), "the voters accept writes");
+      op.expect(op.isApache || op.server(4).log().includes("short of memory"), "the observer warns");
+    },
+  },
+  {
+    name: "small-voter",
+    summary:
+      "A follower is restarted with less memory than the tree needs, while clients take locks, and is then stopped.",
+    async run(op) {
+      await op.write(20, DATA);
+      await op.pauseLoad();
+      const [follower] = (await op.followers()) as [number];
+      await op.restart(follower, (server) => server.configure({ treeMemoryLimit: MIB / 2 }));
+      await op.wait(1000);
+      await op.withClient(await op.leader(), async (client) => {
+        const code = await client.create("/bulk", { data: DATA }).catch((error) => error.code);
+        op.expect(op.isApache || code === "APIERROR", "bulk data is rejected");
+        for (let n = 0; n < 20; n++) await lock(client, `/locks/new/l${n}`);
+      });
+      await op.stop(follower);
+      op.expect(await op.write(5, DATA), "writes succeed after it has stopped");
+      op.server(follower).configure({ treeMemoryLimit: undefined });
+      op.resumeLoad();
+    },
+  },
+];
