@@ -1,8 +1,6 @@
 import type { SrvRecord } from "node:dns";
 import type { Resolver } from "node:dns/promises";
 
-type Variables = Readonly<Record<string, string | undefined>>;
-
 /** Returns the targets of a DNS SRV record, most preferred first. node:dns is loaded only by programs that need it. */
 export async function lookupSrv(
   name: string,
@@ -17,7 +15,7 @@ export async function lookupSrv(
   const cancel = (): void => resolver.cancel();
   signal.addEventListener("abort", cancel);
   try {
-    const records = await search(resolver, name, searchNames(name, resolvConf, process.env), signal);
+    const records = await search(resolver, name, searchNames(name, resolvConf), signal);
     return (
       records
         .sort((one, other) => one.priority - other.priority)
@@ -57,20 +55,17 @@ async function search(
 }
 
 /** The names to query, in the order of resolv.conf(5). Node.js applies the search list only to addresses. */
-export function searchNames(name: string, resolvConf: string, variables: Variables): string[] {
+export function searchNames(name: string, resolvConf: string): string[] {
   if (name.endsWith(".")) return [name];
-  const lines = resolvConf.split("\n").map((line) => wordsOf(line.replace(/[#;].*/, "")));
-  const listed = lines.findLast(([keyword]) => keyword === "search" || keyword === "domain")?.slice(1) ?? [];
-  const domains = variables.LOCALDOMAIN === undefined ? listed : wordsOf(variables.LOCALDOMAIN);
-  const options = [
-    ...lines.filter(([keyword]) => keyword === "options").flat(),
-    ...wordsOf(variables.RES_OPTIONS),
-  ];
+  const lines = resolvConf.split("\n").map((line) =>
+    line
+      .replace(/[#;].*/, "")
+      .trim()
+      .split(/\s+/),
+  );
+  const domains = lines.findLast(([keyword]) => keyword === "search" || keyword === "domain")?.slice(1) ?? [];
+  const options = lines.filter(([keyword]) => keyword === "options").flat();
   const ndots = Number(options.findLast((option) => /^ndots:\d+$/.test(option))?.slice("ndots:".length) ?? 1);
   const qualified = domains.filter((domain) => domain !== ".").map((domain) => `${name}.${domain}`);
   return name.split(".").length > ndots ? [name, ...qualified] : [...qualified, name];
-}
-
-function wordsOf(text = ""): string[] {
-  return text.match(/\S+/g) ?? [];
 }

@@ -2,13 +2,12 @@ import { expect, test } from "vitest";
 import { searchNames } from "../../../src/transport/srv-lookup.ts";
 
 test.each([
-  ["_c._tcp.zk", "search a b\noptions ndots:5\n", {}, ["_c._tcp.zk.a", "_c._tcp.zk.b", "_c._tcp.zk"]],
-  ["_c._tcp.zk", "search a\r\noptions rotate ndots:2", {}, ["_c._tcp.zk", "_c._tcp.zk.a"]],
-  ["_c._tcp.zk.", "search a\noptions ndots:5", {}, ["_c._tcp.zk."]],
-  ["zk", "search a\ndomain b # c\n; search d", {}, ["zk.b", "zk"]],
-  ["zk", "search .", {}, ["zk"]],
-  ["zk", "", {}, ["zk"]],
-  ["x.zk", "search a\noptions ndots:1", { LOCALDOMAIN: "b", RES_OPTIONS: "ndots:2" }, ["x.zk.b", "x.zk"]],
-])("%s with %j and %j is searched as %j", (name, resolvConf, variables, expected) => {
-  expect(searchNames(name, resolvConf, variables)).toEqual(expected);
+  ["_c._tcp.zk", "search a b\noptions ndots:5\n", ["_c._tcp.zk.a", "_c._tcp.zk.b", "_c._tcp.zk"]],
+  ["_c._tcp.zk", "search a\r\noptions rotate ndots:2", ["_c._tcp.zk", "_c._tcp.zk.a"]],
+  ["_c._tcp.zk.", "search a\noptions ndots:5", ["_c._tcp.zk."]],
+  ["zk", "search a\ndomain b # c\n; search d", ["zk.b", "zk"]],
+  ["zk", "search .", ["zk"]],
+  ["zk", "", ["zk"]],
+])("%s with %j is searched as %j", (name, resolvConf, expected) => {
+  expect(searchNames(name, resolvConf)).toEqual(expected);
 });
