@@ -42,7 +42,7 @@ export interface InspectedMember {
 }
 
 /** The report about a member, and the tree that it describes. */
-export interface Inspection {
+export interface MemberInspection {
   readonly report: MemberReport;
   readonly database: Database | undefined;
 }
@@ -52,7 +52,7 @@ export async function inspectMember(
   disk: Disk,
   member: InspectedMember,
   isRunning: boolean,
-): Promise<Inspection> {
+): Promise<MemberInspection> {
   const { id, location, directory, config } = member;
   // The epochs come first, so that a running server's logs reach at least as far as they say.
   const epochs = await readEpochs(new EpochFiles(disk, directory.snapDir));

@@ -79,7 +79,7 @@ export function setChoiceLines(members: readonly MemberReport[]): string[] {
       if (set.state === "unknown" && !isLoss(gain)) return [];
       const losses = members.map((holder) => lossOf(history, holder));
       return [
-        `Server ${member.id} has set aside txns that its present data lacks${gain.txns > 0 ? `: ${rangesText(gain.ranges)}` : ""}.`,
+        `Apart from that, server ${member.id} has set aside txns that its present data lacks${gain.txns > 0 ? `: ${rangesText(gain.ranges)}` : ""}.`,
         ...(set.tree === null ? [] : lossLines(subject, losses)),
       ];
     }),

@@ -49,6 +49,7 @@ const SERVER_COLUMNS: Columns<MemberStatus> = {
 const LEADERS_MAX = 3;
 const ROWS_PER_LEADER = 24;
 const NAME_CHARS_MAX = 48;
+const ADVICE_COLUMNS_MAX = 120;
 
 const USAGE_COLUMNS: Columns<TrafficUsage> = {
   "REQ/S": (row) => Math.round(row.requests),
@@ -78,7 +79,9 @@ function trafficLines({ traffic }: TopSample, view: View): Line[] {
 function adviceLines({ findings: [worst] }: TopSample, { columns }: View): Line[] {
   if (worst?.level !== "bad") return [];
   const lines =
-    worst.advice.match(new RegExp(`\\S.{0,${Math.max(columns - 1, 0)}}(?=\\s|$)|\\S+`, "g")) ?? [];
+    worst.advice.match(
+      new RegExp(`\\S.{0,${Math.min(Math.max(columns, 1), ADVICE_COLUMNS_MAX) - 1}}(?=\\s|$)|\\S+`, "g"),
+    ) ?? [];
   return lines.map((text) => ({ text }));
 }
 

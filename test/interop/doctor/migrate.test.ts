@@ -121,7 +121,7 @@ describe("an ensemble of Apache 3.8 and 3.9 under writes", () => {
     };
     examineServers(servers.map((server) => ({ ...server, numbers: new Proxy(server.numbers, { get }) })));
     expect(isReported.size).toBeGreaterThan(20);
-    const own = ["tree_memory_bytes", "tree_memory_limit_bytes"];
+    const own = ["set_aside_doubtful", "tree_memory_bytes", "tree_memory_limit_bytes"];
     expect([...isReported.keys()].filter((name) => !isReported.get(name))).toEqual(own);
   });
 

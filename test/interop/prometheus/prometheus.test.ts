@@ -217,11 +217,14 @@ it("alerts fire for a tree that fills its memory", async () => {
 
 it("alerts fire for members that protect data", async () => {
   const ports = [await freePort(), await freePort(), await freePort()];
-  const { fires } = await watchAlerts(ports);
   const ensemble = await InProcessEnsemble.create(3, EXPORTER);
   onTestFinished(() => ensemble.end());
   const start = (id: number) =>
     ensemble.startWith(id, {}, { "metricsProvider.httpPort": String(ports[id - 1]) });
+  await Promise.all(ensemble.ids.map(start));
+  const { fires } = await watchAlerts(ports);
+  for (const id of ensemble.ids) await ensemble.stop(id);
+  for (const id of ensemble.ids) ensemble.wipe(id);
   await fires("ServerStaysOut", () => stayOut(ensemble, start));
   for (const id of ensemble.ids) await ensemble.stop(id);
   ensemble.wipe(1);

@@ -44,6 +44,7 @@ async function reports(ensemble: InProcessEnsemble) {
     srvr: await members[0]!.word("srvr"),
     mntr: await members[0]!.word("mntr"),
     status: (await runMenagerie(["status", "--server", servers])).out,
+    top: (await runMenagerie(["top", "--server", servers, "--once"])).out,
     doctor: examineServers(await observeServers(members, async () => 1)).findings.filter(
       ({ level }) => level === "error",
     ),
@@ -59,7 +60,7 @@ it.each([
   async ({ state, cause, id }) => {
     const ensemble = await create();
     await cause(ensemble, (sid) => ensemble.start(sid));
-    const all = await reports(ensemble);
+    const { top, ...all } = await reports(ensemble);
     for (const [name, report] of Object.entries(all))
       expect(JSON.stringify(report), name).toContain(NEXT_STEPS[state]);
     for (const text of [all.ready, all.monitor])
@@ -72,6 +73,8 @@ it.each([
       new RegExp(`^menagerie_safety_state\\{state="${state}",.*server="1",.* 1`, "m"),
     );
     expect(all.status).toMatch(/^Server 1 .* to protect/m);
+    expect(top).toMatch(/^Server 1 .* to protect.*\n.{80,120}\n/m);
+    expect(top.replaceAll("\n", " ")).toContain(NEXT_STEPS[state]);
     expect(all.doctor).toMatchObject([{ id, problems: [expect.stringMatching(/^Server 1 /)] }]);
     expect(all.dashboard).toMatchObject([{ id, title: expect.stringMatching(/^Server 1 /) }]);
   },

@@ -376,7 +376,7 @@ describe("set-aside txns", () => {
     const { fixture, set } = await truncated();
     const { stdout } = await recover([await reportFile(fixture)]);
     expect(stdout).toContain(`set aside as ${set} (DOUBTFUL`);
-    expect(stdout).toContain("Server 1 has set aside txns that its present data lacks: 0x6 to 0x9.");
+    expect(stdout).toContain("server 1 has set aside txns that its present data lacks: 0x6 to 0x9.");
     expect(stdout).toContain(`(--keep 1 --from ${set}) loses no txn`);
   });
 

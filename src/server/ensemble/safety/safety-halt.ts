@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { NEXT_STEPS } from "../../../admin/safety-report.ts";
 import { memberOf } from "../../../core/quorum/membership.ts";
 import { type EpochStart, hasEpoch } from "../../../core/zab/lineage/lineage.ts";
 import type { LineageTracker } from "../../../core/zab/lineage/lineage-tracker.ts";
@@ -7,9 +8,6 @@ import type { ExchangeLinks, RepairContext } from "../repair/repair-context.ts";
 import { encodeStandalone, type RepairMessage } from "../repair/repair-wire.ts";
 
 const REMINDER_MS = 60_000;
-const RECOVER =
-  "Nothing is discarded. Run `menagerie recover` to compare the members and choose a history. See " +
-  "docs/guides/recovery.md";
 
 type EpochName = Pick<EpochStart, "epoch" | "id">;
 
@@ -105,7 +103,7 @@ export class SafetyHalt {
     this.#logged = { state, atMs };
     if (state === "") return;
     const what = state === "halted" ? "has stopped serving to protect data" : "stays out of the ensemble";
-    ports.log.error({}, `this server ${what}: ${detail}. ${RECOVER}`);
+    ports.log.error({}, `this server ${what}: ${detail}. ${NEXT_STEPS[state]}`);
     if (isNew) timeline.add("start", "warn", `This server ${what}: ${detail}`);
   }
 
