@@ -84,8 +84,7 @@ export function missingFrom(has: readonly string[], wanted: readonly string[]): 
 
 /**
  * Whether the ensemble may stop for safety in this phase: it has served with a quorum that needed an empty or damaged
- * member, and a member has since joined with a write that this quorum lacked. It is impossible to know whether that
- * write was acknowledged.
+ * member, and a member has since joined with an acknowledged write that this quorum lacked.
  */
 export function mayStopForSafety(observations: RecoveryObservations, index: number): boolean {
   const { running } = observations.phases[index]!;
@@ -99,7 +98,7 @@ export function mayStopForSafety(observations: RecoveryObservations, index: numb
       observations,
       running.filter((sid) => !earlier.running.includes(sid)),
     );
-    const brought = returned.flatMap((disk) => readableOn(observations, disk));
+    const brought = returned.flatMap((disk) => readableOn(observations, disk)).filter(isAcknowledged);
     return earlier.services.some(({ writes }) => missingFrom(writes, brought).length > 0);
   });
 }
