@@ -23,7 +23,11 @@ export const ACTIONS = {
   async "rolling restart"({ site, rng }) {
     for (const member of shuffled(site.members, rng)) await restart(site, [member]);
   },
-  "emptied directory": (scene) => tamper(scene, () => new Map()),
+  async "emptied directory"(scene) {
+    // An empty member cannot tell foreign files without a lineage from the real ones.
+    if ([...scene.site.outsiders.values()].every((files) => files.has("safety.lineage")))
+      await tamper(scene, () => new Map());
+  },
   "old directory": (scene) => tamper(scene, () => pick(scene.backups, scene.rng)),
   "deleted epoch files": (scene) => tamper(scene, (files) => without(files, /Epoch$/)),
   async "deleted safety files"(scene) {
@@ -56,6 +60,7 @@ export const ACTIONS = {
       await restart(site, [member]);
     }
   },
+  "old directories on all voters": voterRollback,
   "standalone interlude": standaloneInterlude,
   "wrong dataDir on all": wrongDirectories,
   "elections without writes, and a new disk": reusedEpoch,
@@ -83,6 +88,21 @@ async function tamper({ site, rng }: Scene, change: (files: Files) => Files): Pr
   member.kill();
   await site.replace(member, change(site.files(member)));
   await restart(site, rng.below(2) === 0 ? [member] : shuffled(site.members, rng));
+}
+
+/** An observer then holds committed txns that the voters lack. It must keep them, and must not stop the voters. */
+async function voterRollback({ site, rng }: Scene): Promise<void> {
+  if (site.outsiders.size > 0) return;
+  const old = site.files(site.leader);
+  await site.write();
+  site.writes.pop();
+  for (const member of site.members) member.kill();
+  const observers = site.members.slice(site.voters.length);
+  for (const member of site.voters) await site.replace(member, old);
+  for (const member of observers) site.outsiders.set(member, site.files(member));
+  await restart(site, shuffled(site.members, rng));
+  for (const member of observers) await site.replace(member, new Map());
+  await restart(site, observers);
 }
 
 /** The standalone server and the ensemble both write, under the same zxids. The ensemble's writes must win. */

@@ -167,6 +167,10 @@ export class FastLeaderElection {
     return this.#search?.isBacked === false;
   }
 
+  get proposedLeader(): number | undefined {
+    return this.#search?.vote.leader;
+  }
+
   /** The last txn of the candidate that a quorum backs, while the search waits for a better vote. */
   get backedZxid(): Zxid | undefined {
     return this.#search?.isBacked ? this.#search.vote.zxid : undefined;

@@ -174,9 +174,11 @@ export interface CandidateRequired {
   readonly zxid: Zxid;
 }
 
-/** The votes that count for this member have changed, so a search for a leader must start again. */
+/** Starts the search for a leader again, because this member's vote has changed. */
 export interface Revote {
   readonly kind: "revote";
+  /** Only if it supports this server. The others may already have decided with any other vote. */
+  readonly ifSupporting?: number;
 }
 
 /** Ends the member's role, and keeps it out of elections until `resume` (decision 44). */

@@ -220,7 +220,7 @@ export class Peer {
         this.#roles.repairReady();
         break;
       case "revote":
-        this.#roles.revote();
+        this.#roles.revote(input.ifSupporting);
         break;
       case "candidateRequired":
         this.#roles.requireCandidate(input.zxid);

@@ -170,8 +170,9 @@ export class Roles {
   }
 
   /** Forgets the votes of the current search. A member that stays out does not serve read-only either. */
-  revote(): void {
-    if (!this.#election.isLooking) return;
+  revote(ifSupporting: number | undefined): void {
+    const { isLooking, proposedLeader } = this.#election;
+    if (!isLooking || (ifSupporting !== undefined && ifSupporting !== proposedLeader)) return;
     if (this.#context.lineage?.rejection !== undefined) this.#context.stopServer();
     this.#startElection();
   }

@@ -102,9 +102,9 @@ describe("when a member returns with writes that a quorum lacked", () => {
     ]);
   });
 
-  it("unacknowledged writes may stop the ensemble only if the quorum was incomplete", () => {
+  it("unacknowledged writes must not stop the ensemble, even if the quorum was incomplete", () => {
     const phases = [serving([1, 2], "abcde"), waiting(ALL)];
-    expect(verdictOn("intact,wiped,ahead", ...phases)).toEqual([]);
+    expect(verdictOn("intact,wiped,ahead", ...phases)).toContain("no-worse: no server serves");
     expect(verdictOn("intact,intact,ahead", ...phases)).toEqual([
       "no-worse: no server serves",
       "repair-when-possible: no server serves",

@@ -11,7 +11,7 @@ import {
 } from "./lineage.ts";
 
 /** As `lastZxid`, it says that a history may continue beyond what is known of it. */
-export const OPEN_END = Number.MAX_SAFE_INTEGER as Zxid;
+const OPEN_END = Number.MAX_SAFE_INTEGER as Zxid;
 
 /** Whether both lineages have an epoch of the same election, which proves a common past. */
 export function areRelated(a: Lineage, b: Lineage): boolean {

@@ -1,7 +1,6 @@
 import { decodeNotification, encodeNotification } from "../../../core/election/notification.ts";
 import type { ElectionVote } from "../../../core/election/vote.ts";
 import { containsAllQuorums, isKnown, votersOf } from "../../../core/quorum/quorum-view.ts";
-import { OPEN_END } from "../../../core/zab/lineage/compare-histories.ts";
 import { type History, lastCommitted, unknownLineage } from "../../../core/zab/lineage/lineage.ts";
 import { readHistory, readLineage, writeHistory } from "../../../core/zab/lineage/lineage-codec.ts";
 import { aheadOfEnsemble, isRejected, otherEnsemble, relationOf } from "../../../core/zab/lineage/verdict.ts";
@@ -74,8 +73,14 @@ export class VoteScreen {
     const { history: own, lineage } = this.#machine;
     if (own === undefined) return false;
     if (lineage!.rejection && isRejected(lineage!.rejection, own, history, isServing)) return true;
-    const relation = relationOf(own, history);
-    return relation === "foreign" || relation === "diverged";
+    // An empty member fits any history, so it sides with the members against data from elsewhere.
+    const sides = own.lastZxid <= ZXID_ZERO && history.provenance === "non-member";
+    const members = [...this.#senders.values()]
+      .map((each) => each.history)
+      .filter((each) => each.provenance === "member");
+    return [own, ...(sides ? members : [])].some((each) =>
+      ["foreign", "diverged"].includes(relationOf(each, history)),
+    );
   }
 
   /** A server that is behind votes again with a lower epoch. Its first vote must not be adopted in the meantime. */
@@ -90,7 +95,6 @@ export class VoteScreen {
   #note(sender: Sender, isIgnored: boolean): void {
     const { sid } = sender.history;
     const wasIgnored = this.#ignored.has(sid);
-    const wasExcluded = this.excludes(sid);
     this.#senders.set(sid, sender);
     if (isIgnored) this.#ignored.add(sid);
     else this.#ignored.delete(sid);
@@ -102,27 +106,32 @@ export class VoteScreen {
       );
     }
     if (this.#machine.role !== null || !votersOf(this.#links.view()).has(sid)) return;
-    const hasResponded = this.#respond(sender);
-    if (hasResponded || isIgnored !== wasIgnored || this.excludes(sid) !== wasExcluded)
-      this.#links.step({ kind: "revote" });
+    if (this.#respond(sender)) this.#links.step({ kind: "revote" });
+    for (const [ifSupporting, each] of this.#senders) {
+      if (!this.#ignores(each)) continue;
+      this.#ignored.add(ifSupporting);
+      this.#links.step({ kind: "revote", ifSupporting });
+    }
   }
 
-  /** Responds to a voter's history before a leader is elected. Returns whether this member's vote changes. */
+  /** Responds to a voter's history before a leader is elected. Returns whether this member must search again. */
   #respond({ history, isServing }: Sender): boolean {
-    const { history: own, lineage, view, sid } = this.#machine;
+    const { history: own, lineage, view, sid, server } = this.#machine;
     if (own === undefined) return false;
     const relation = relationOf(own, history);
-    if (relation === "behind") lineage!.yieldedEpoch = Math.max(0, history.currentEpoch - 1);
+    if (relation === "behind") {
+      lineage!.yieldedEpoch = Math.max(0, history.currentEpoch - 1);
+      return true;
+    }
     const apart = new Set([...this.#senders].filter(([, each]) => this.#isApart(each)).map(([each]) => each));
     const isOutvoted = relation === "foreign" && (isServing || containsAllQuorums(view, apart));
-    if (relation !== "diverged" && !isOutvoted) return relation === "behind";
-    const other = { ...history, lastZxid: OPEN_END };
+    if (relation !== "diverged" && !isOutvoted) return false;
     const rejection = isOutvoted
-      ? otherEnsemble(own, other)
-      : aheadOfEnsemble(own, other, lastCommitted(own), true);
-    const isNew = lineage!.rejection === undefined;
+      ? otherEnsemble(own, history)
+      : aheadOfEnsemble(own, history, lastCommitted(own), true);
     lineage!.rejection = { ...rejection, objects: rejection.objects && votersOf(view).has(sid) };
-    return isNew;
+    // It may have begun to serve read-only.
+    return server !== null;
   }
 
   #read(sid: number, vote: ElectionVote, attached: Uint8Array | undefined): Sender {

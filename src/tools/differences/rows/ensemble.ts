@@ -36,11 +36,26 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: "always",
   },
   {
-    case: "a member holds acknowledged transactions that the leader lacks, because other members lost data",
+    case: "a voter holds transactions that it knows to be committed and that the leader lacks, because other members lost data",
     apache: "truncates them, or serves different data under the same zxids",
     menagerie:
       "keeps them, and [all Menagerie members halt](guides/recovery.md#the-safety-halt) while it runs",
     why: "no acknowledged write is discarded without an operator",
+    check: "failure",
+  },
+  {
+    case: "a member holds transactions that the leader lacks, and that may or may not have been acknowledged",
+    apache: "truncates them",
+    menagerie:
+      "sets them aside, joins, and [reports them](guides/recovery.md) until an operator acknowledges it",
+    why: "they may be the only copy",
+    check: "failure",
+  },
+  {
+    case: "a voter has a higher epoch than another voter, but lacks that voter's committed transactions",
+    apache: "it wins the election, and the transactions are truncated",
+    menagerie: "it votes with a lower epoch, so the other voter wins",
+    why: "less data must not win over more",
     check: "failure",
   },
   {
@@ -55,7 +70,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     apache:
       "the leader still counts that ACK, but makes the follower truncate the transaction and log it again",
     menagerie:
-      "a leader discards the ACK. A follower of an Apache leader keeps the transaction, and joins after the commit ([0044](internals/decisions/0044-a-damaged-member-repairs-itself.md#an-apache-leader-counts-old-acks))",
+      "a leader discards the ACK. A follower of an Apache leader keeps the transaction, and joins after the commit ([details](internals/repair.md#an-apache-leader-counts-old-acks))",
     why: "a crash after the truncation would leave a committed transaction on less than a quorum",
     check: "failure",
   },
@@ -193,7 +208,9 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
   {
     case: "a voter has accepted a higher epoch than the leader's",
     apache: "the voter cannot join until the next election",
-    menagerie: "if all servers run Menagerie, the leader moves to a higher epoch",
+    menagerie:
+      "if all servers run Menagerie, the leader moves to a higher epoch once the voter has found that it can join",
+    why: "the voter would otherwise stay out, and the ensemble would tolerate one failure less",
     check: "failure",
   },
   {
@@ -329,10 +346,12 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: "peers",
   },
   {
-    case: "a server has another ensemble's data, with a higher epoch",
-    apache: "it cannot join, no reason is logged, and it wins the next election",
+    case: "a server has another ensemble's data",
+    apache:
+      "its data is replaced or mixed with the leader's. With a higher epoch, it cannot join and wins the next election",
     menagerie:
-      "it cannot join, and the leader logs why. It would still win the next election, so stop it before then",
+      "it [stays out](guides/recovery.md#a-member-stays-out) with its files untouched, and votes only with servers that have the same data",
+    why: "either side may have the real data",
     check: "peers",
   },
   {
