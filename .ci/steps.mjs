@@ -42,4 +42,9 @@ export const STEPS = {
   simulation: suite("test:simulation", ["processes"], HALF_THE_CORES),
   package: suite("test:package", ["simulation", "newest"], HALF_THE_CORES),
   site: suite("test:site", ["package"], HALF_THE_CORES),
+  drills: {
+    command: ["npm", "run", "prove", "--", "drills", "--quick", "--jobs", "2"],
+    needs: ["install", "peers"],
+    after: ["site"],
+  },
 };

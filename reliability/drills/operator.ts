@@ -16,7 +16,7 @@ import { awaitService, isServing, within } from "./site/service.ts";
 import type { Site } from "./site/site.ts";
 
 const WRITE_INTERVAL_MS = 200;
-const SESSION_TIMEOUT_MS = 60_000;
+const SESSION_TIMEOUT_MS = 600_000;
 const WRITES_AT_ONCE = 100;
 
 /**

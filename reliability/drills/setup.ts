@@ -21,7 +21,7 @@ export interface DrillSetup {
   readonly product?: string;
   /** Leaves the first start to the drill. */
   readonly startsStopped?: boolean;
-  /** The sessions that stay open throughout. Default: one for each server, with a timeout of a minute. */
+  /** The sessions that stay open throughout. Default: one for each server, with a timeout that no slow restart reaches. */
   readonly sessions?: { readonly count?: number; readonly timeoutMs?: number };
   /** The pause between two writes of the load on each server. Default 200. */
   readonly writeIntervalMs?: number;

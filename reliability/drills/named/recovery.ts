@@ -91,7 +91,6 @@ export const DRILLS: readonly Drill[] = [
     summary:
       "The old leader returns with a write that only it has logged, after another member got a new disk.",
     isQuick: true,
-    sessions: { timeoutMs: 600_000 },
     run: returnWithUnacknowledgedWrite,
   },
   {

@@ -1,5 +1,5 @@
 // The procedures of docs/guides/recovery.md. On Apache they follow its administrator's guide, or copy files by hand.
-import { renameSync, statSync, truncateSync } from "node:fs";
+import { readdirSync, renameSync, statSync, truncateSync } from "node:fs";
 import type { Drill } from "../drill.ts";
 import type { Operator } from "../operator.ts";
 import {
@@ -11,6 +11,7 @@ import {
   newestSnapshot,
   serveWithoutAcknowledgedWrites,
 } from "../procedures.ts";
+import { BASELINE } from "../products.ts";
 import type { DrillServer } from "../site/drill-server.ts";
 
 /** If a member does not start on its damaged files, they are deleted, as Apache's guide advises. */
@@ -69,6 +70,32 @@ export const DRILLS: readonly Drill[] = [
       await op.stop();
       await keepHistoryOf(op, 1);
       await op.start();
+    },
+  },
+  {
+    name: "return-to-set-aside-txns",
+    summary:
+      "An Apache leader that lacks acknowledged writes truncates the member that has them, which gets them back.",
+    async run(op) {
+      op.use(BASELINE, 2, 3);
+      await serveWithoutAcknowledgedWrites(op);
+      await op.start(1);
+      op.stepIn("the service");
+      await op.stop();
+      op.use("subject");
+      if (!op.isApache) {
+        const setAside = readdirSync(op.server(1).files).flatMap(
+          (name) => /^dropped\.[^.]+/.exec(name) ?? [],
+        );
+        must(setAside.length > 0, "setting txns aside");
+        await keepHistoryOf(op, 1, "--from", setAside.sort()[0]!);
+      }
+      await op.start();
+      const served = await op.withClient(1, (client) => client.children("/"));
+      op.expect(
+        [...op.ledger.acknowledged].every((name) => served.children.includes(name)),
+        "all writes are back",
+      );
     },
   },
   {

@@ -32,8 +32,9 @@ export async function foreignFiles(site: Site, elections: number): Promise<strin
     const client = await connectTo(servers[0]!, DEADLINE_MS);
     for (let write = 0; write < 5; write++) await client.create(`/foreign-${election}-${write}`);
     await client.close();
-    await Promise.all(servers.map((server) => server.stop()));
+    await servers[1]!.stop();
   }
+  await servers[0]!.stop();
   const partial = mkdtempSync(`${files}-`);
   copyFiles(servers[0]!.files, partial);
   try {
