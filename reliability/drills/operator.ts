@@ -34,6 +34,8 @@ export class Operator {
   readonly figures: Record<string, number> = {};
   readonly unmet: string[] = [];
   intervention: Intervention = "nothing";
+  /** The member that last led when the operator looked. */
+  lastLeader: number | undefined;
   readonly #slowReaders: (() => void)[] = [];
 
   constructor(site: Site) {
@@ -125,7 +127,7 @@ export class Operator {
     change?: (server: DrillServer) => unknown,
     order: "leader last" | "leader first" | readonly number[] = "leader last",
   ): Promise<void> {
-    const leader = await this.#findLeader();
+    const leader = await this.findLeader();
     const ids = this.ids.toSorted((a, b) => Number(a === leader) - Number(b === leader));
     if (order === "leader first") ids.reverse();
     for (const id of typeof order === "string" ? ids : order) await this.restart(id, change);
@@ -133,7 +135,7 @@ export class Operator {
 
   /** Kills all members at a moment when only the leader has logged a write. Returns the leader, if there was one. */
   async failDuringWrite(): Promise<number | undefined> {
-    const leader = await this.#findLeader();
+    const leader = await this.findLeader();
     const client =
       leader === undefined ? undefined : await connectTo(this.server(leader), 10_000).catch(() => undefined);
     if (client !== undefined) {
@@ -155,7 +157,7 @@ export class Operator {
 
   /** @throws Error if no member leads within the operator's patience */
   async leader(): Promise<number> {
-    const leader = await within(this.site.settings.patienceMs, () => this.#findLeader());
+    const leader = await within(this.site.settings.patienceMs, () => this.findLeader());
     if (leader === undefined) throw new Error("no member leads");
     return leader;
   }
@@ -166,9 +168,12 @@ export class Operator {
     return this.members.filter(({ id, role }) => id !== leader && role === "participant").map(({ id }) => id);
   }
 
-  async #findLeader(): Promise<number | undefined> {
+  /** The member that leads at this moment, if any. */
+  async findLeader(): Promise<number | undefined> {
     const modes = await Promise.all(this.members.map((server) => server.mode()));
-    return this.ids[modes.includes("leader") ? modes.indexOf("leader") : modes.indexOf("standalone")];
+    const leader = this.ids[modes.includes("leader") ? modes.indexOf("leader") : modes.indexOf("standalone")];
+    this.lastLeader = leader ?? this.lastLeader;
+    return leader;
   }
 
   // Membership and files
@@ -255,7 +260,7 @@ export class Operator {
   /** Repeats calls in a new session on the leader until they succeed, within the patience. Returns whether they did. */
   async attempt(calls: (client: Client) => Promise<unknown>): Promise<boolean> {
     const isDone = await within(this.site.settings.patienceMs, async () => {
-      const leader = await this.#findLeader();
+      const leader = await this.findLeader();
       if (leader === undefined) return undefined;
       try {
         await this.withClient(leader, calls);

@@ -69,13 +69,15 @@ export async function eventually(
 export function useSeeds(servers: readonly DrillServer[], loginFile: string, list?: "keep the list"): void {
   writeFileSync(loginFile, `${LOGIN}\n`);
   for (const server of servers) {
+    // The manual gives only the port, which would expose a server on loopback to other machines.
+    const client = server.host === "127.0.0.1" ? server.address : server.ports.client;
     if (list === undefined) server.listServers([]);
     server.configure({
       clientPort: undefined,
       clientPortAddress: undefined,
       "member.id": server.myid,
       "member.seeds": servers.map(({ address }) => address).join(),
-      "member.address": `${server.host}:${server.ports.quorum}:${server.ports.election};${server.address}`,
+      "member.address": `${server.host}:${server.ports.quorum}:${server.ports.election};${client}`,
       "member.authFile": loginFile,
     });
   }

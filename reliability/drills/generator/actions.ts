@@ -49,6 +49,18 @@ export async function write(op: Operator): Promise<void> {
   if (wasPaused) await op.pauseLoad();
 }
 
+/** Starts the members other than the one that led last. */
+export const startAllButLeader = (op: Operator): Promise<void> =>
+  start(
+    op,
+    op.ids.filter((id) => id !== op.lastLeader),
+  );
+
+export async function restartLeader(op: Operator): Promise<void> {
+  const leader = await op.findLeader();
+  if (leader !== undefined) await op.restart(leader);
+}
+
 function roll(op: Operator, order: RestartOrder, edit?: (server: DrillServer) => unknown): Promise<void> {
   return op.rollingRestart(edit, typeof order === "string" ? order : known(op, order));
 }

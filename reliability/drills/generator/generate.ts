@@ -41,6 +41,8 @@ class PlanGenerator {
         random.oneIn(3) ? ["rollingSwitch", "subject", this.#order()] : ["use", this.#ids, "subject"],
       );
     for (let episode = 0; episode < EPISODES; episode++) steps.push(...this.#episode());
+    // Much damage shows only at the next election.
+    steps.push(["restartLeader"]);
     const setup: DrillSetup = {
       voters: this.#voters,
       observers,
@@ -72,10 +74,11 @@ class PlanGenerator {
     );
   }
 
-  /** Starts the servers at once, or a bare majority first. That majority may go down again before the others start. */
+  /** Starts the servers at once, or the old leader last, or a bare majority first, which may go down again. */
   #comeUp(): PlannedStep[] {
     const random = this.#random;
-    if (random.oneIn(3)) return [["start", this.#ids], ...this.#maybeWrite()];
+    if (random.oneIn(4)) return [["start", this.#ids], ...this.#maybeWrite()];
+    if (random.oneIn(3)) return [["startAllButLeader"], ...this.#maybeWrite(), ["start", this.#ids]];
     const first = this.#majority();
     const steps: PlannedStep[] = [["start", first], ...this.#maybeWrite()];
     return [...steps, random.oneIn(4) ? ["stop", first] : ["start", this.#ids]];
@@ -106,7 +109,7 @@ class PlanGenerator {
       [1, () => ["listServers", [a], []]],
       [1, () => ["listServers", [a], this.#ids.filter((id) => id !== b)]],
     );
-    const before: PlannedStep[] = random.oneIn(3) ? [["deleteOwnFiles", this.#ids]] : [];
+    const before: PlannedStep[] = random.oneIn(2) ? [["deleteOwnFiles", this.#ids]] : [];
     return [
       ...before,
       mistake,
