@@ -1,6 +1,7 @@
 import type { Drill, DrillSetup } from "../drill.ts";
 import type { Operator } from "../operator.ts";
 import { RELEASED_COMMITS } from "../products.ts";
+import { foreignFiles } from "../site/foreign-files.ts";
 import * as act from "./actions.ts";
 
 const ACTIONS = { ...act };
@@ -29,6 +30,8 @@ export function drillOf({ name, setup, steps }: DrillPlan): Drill {
     summary: SUMMARY,
     ...setup,
     async run(op) {
+      // Running the other ensemble takes a while, which must not lengthen an outage.
+      for (const step of steps) if (step[0] === "foreignDirectory") await foreignFiles(op.site, step[2]);
       for (const [action, ...args] of steps) {
         op.note(`== ${action} ${JSON.stringify(args)}`);
         await (ACTIONS[action] as (op: Operator, ...args: unknown[]) => Promise<unknown>)(op, ...args);
