@@ -48,6 +48,11 @@ export function safetyFields(safety: SafetyStatus | undefined): [name: string, v
   });
 }
 
+/** The lines that `mntr` adds. */
+export function safetyMetrics(safety: SafetyStatus | undefined): string[] {
+  return safetyFields(safety).map(([name, value]) => `zk_${name}\t${value}\n`);
+}
+
 /** The lines that `srvr` adds, such as `Safety state: halted`. A healthy member adds none. */
 export function safetyLines(safety: SafetyStatus | undefined, doubtfulSets = 0): string[] {
   return [

@@ -1,6 +1,6 @@
 import type { AdminView } from "../admin-view.ts";
 import { javaDouble } from "../java-number.ts";
-import { safetyFields } from "../safety-report.ts";
+import { safetyMetrics } from "../safety-report.ts";
 import type { WordReply } from "./word.ts";
 
 /** `mntr`: `zk_<name>TAB<value>`; tools want the version and the state first. */
@@ -19,5 +19,5 @@ export function* mntr(view: AdminView): WordReply {
 
 /** The lines of a member that is halted or stays out. */
 export function mntrSafety(view: AdminView): WordReply {
-  return safetyFields(view.quorum()?.safety).map(([name, value]) => `zk_${name}\t${value}\n`);
+  return safetyMetrics(view.quorum()?.safety);
 }

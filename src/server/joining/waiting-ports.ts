@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { rejectionOf, whitelistOf } from "../../admin/four-letter-words/whitelist.ts";
 import { fourLetterWordOf } from "../../admin/four-letter-words/word-table.ts";
 import { NOT_SERVING } from "../../admin/not-serving.ts";
-import { safetyLines } from "../../admin/safety-report.ts";
+import { safetyLines, safetyMetrics } from "../../admin/safety-report.ts";
 import type { Log, Timer } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import { joiningLine } from "../../core/members/member-status.ts";
@@ -79,6 +79,7 @@ export class WaitingPorts implements ClientHandler {
   #answer(word: string): string {
     if (!whitelistOf(this.#config.admin.fourLetterWords, false).has(word)) return rejectionOf(word);
     if (word === "ruok") return "imok";
+    if (word === "mntr") return `${NOT_SERVING}\n${safetyMetrics(this.#safety).join("")}`;
     return `${NOT_SERVING}\n${word === "srvr" ? joiningLine(this.#isNew()) + safetyLines(this.#safety).join("") : ""}`;
   }
 
