@@ -157,3 +157,10 @@ test("a release upgrades to having no controller, and back", async () => {
   }
   await writer.verifyData(SERVERS);
 });
+
+test("a rollback to the first revision keeps what a pod needs to start", async () => {
+  await helm("rollback", "zk", "1", "--wait");
+  await kubectl("delete", "pod", "zk-0");
+  await cluster.expectVoters("zk", 3);
+  expect((await cluster.api.call("GET", "configmaps/zk-install")).data).toHaveProperty("bootstrapUntil");
+});

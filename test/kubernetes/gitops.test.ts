@@ -89,3 +89,10 @@ test("a sync scales to five, and back to three while one of those three is down"
   cluster.kubelet.unschedulable.clear();
   await expectHealthy(3);
 });
+
+test("a sync scales to one server, and back to three", async () => {
+  for (const count of [1, 3]) {
+    await sync(`--set=replicas=${count}`);
+    await expectHealthy(count);
+  }
+});

@@ -104,7 +104,7 @@ export class ControlPlane {
 
   /** Resolves with the output of a client, and rejects if it fails. The variable HELM can name another Helm. */
   async run(program: "helm" | "kubectl", ...args: string[]): Promise<string> {
-    const env = { HOME: this.#directory, KUBECONFIG: this.#path("kubeconfig") };
+    const env = { PATH: process.env.PATH, HOME: this.#directory, KUBECONFIG: this.#path("kubeconfig") };
     const file = (program === "helm" && process.env.HELM) || join(this.#bin, program);
     return (await promisify(execFile)(file, args, { env })).stdout;
   }

@@ -14,7 +14,7 @@ async function complete(resource, keys, generate) {
   const missing = keys.filter((key) => !Object.hasOwn(data, key));
   if (missing.length === 0) return;
   await callApi("PATCH", resource, {
-    metadata: { resourceVersion: metadata.resourceVersion },
+    metadata: { resourceVersion: metadata.resourceVersion, annotations: { "menagerie/completed": "true" } },
     data: Object.fromEntries(missing.map((key) => [key, generate()])),
   });
   console.log(`Stored ${missing.join(", ")} in ${resource}.`);

@@ -8,6 +8,7 @@ import { srvr } from "./srvr.mjs";
 const COMMAND_TIMEOUT_MS = 60_000;
 /** A rejected configuration can become valid when the kubelet updates a Secret. */
 const RECHECK_MS = 15_000;
+const IDLE_STEPS_PER_CHECK = 15;
 
 /**
  * Runs commands with the functions of common.sh.
@@ -31,6 +32,7 @@ export class Reconciler {
   #settings;
   /** The generation of the StatefulSet whose rollout has ended. */
   #doneGeneration = 0;
+  #idleSteps = 0;
   /** The generation and the number of surplus pods with which the members were last trimmed. */
   #trimmed = { generation: 0, surplus: 0 };
   #rollout = { revision: "", startedMs: 0 };
@@ -51,7 +53,11 @@ export class Reconciler {
     const set = await callApi("GET", `statefulsets/${name}`);
     const { generation, annotations = {} } = set.metadata;
     const isCurrent = annotations["checksum/release"] === checksum;
-    if (isCurrent && generation === this.#doneGeneration) return undefined;
+    if (isCurrent && generation === this.#doneGeneration) {
+      // No pod could start if a tool replaced the objects that hold these values.
+      if (++this.#idleSteps % IDLE_STEPS_PER_CHECK === 0) await storeInstallValues(this.#settings, true);
+      return undefined;
+    }
     if (set.status.observedGeneration !== generation) return "Waiting for the StatefulSet controller.";
     if (set.status.updateRevision !== this.#rollout.revision)
       this.#rollout = { revision: set.status.updateRevision, startedMs: Date.now() };

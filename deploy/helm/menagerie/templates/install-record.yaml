@@ -1,5 +1,6 @@
 {{- /* What is decided once, at the installation. It is not in the pods' checksum. */ -}}
-{{- $stored := (lookup "v1" "ConfigMap" .Release.Namespace (print (include "menagerie.name" .) "-install")).data | default dict -}}
+{{- $live := lookup "v1" "ConfigMap" .Release.Namespace (print (include "menagerie.name" .) "-install") -}}
+{{- $stored := $live.data | default dict -}}
 {{- $suffix := include "menagerie.addressSuffix" . -}}
 {{- if and $stored.addressSuffix (ne $suffix (toString $stored.addressSuffix)) -}}
 {{- fail "tls.enabled and clusterDomain cannot change, because the members' addresses contain them. Restore a backup into a new release." -}}
@@ -9,8 +10,10 @@ kind: ConfigMap
 {{ include "menagerie.metadata" (list . "-install") }}
 data:
   addressSuffix: {{ quote $suffix }}
-  {{- /* The controller adds this key when it first runs, so the time that the image takes to arrive does not count. */}}
-  {{- if hasKey $stored "bootstrapUntil" }}
+  {{- /* The controller adds the next key when it first runs, so the time to pull the image does not count. */}}
+  {{- if dig "metadata" "annotations" "menagerie/completed" "" $live }}
+  {{- /* If Helm took the key over, a rollback to the first revision would delete it. */}}
+  {{- else if hasKey $stored "bootstrapUntil" }}
   bootstrapUntil: {{ quote $stored.bootstrapUntil }}
   {{- else if not (include "menagerie.hasController" .) }}
   {{- $until := dateInZone "2006-01-02T15:04:05Z" (dateModify (printf "%dm" (int .Values.bootstrapMinutes)) now) "UTC" }}
