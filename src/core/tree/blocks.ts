@@ -1,7 +1,7 @@
 /**
- * The blocks of memory that a large tree is made of. An ordinary ArrayBuffer is freed only by a full garbage collection,
+ * The blocks of memory that hold the values of a large tree. An ordinary ArrayBuffer is freed only by a full garbage collection,
  * and then stays in the C allocator's heap. A resizable one has its own pages, which shrinking returns to the system at
- * once. It is slower to create views of, so only large trees use it.
+ * once. V8 accesses its elements more slowly, so it is used only for data that is copied as a whole.
  */
 
 /** A structure that is smaller than this uses ordinary blocks. */

@@ -4,7 +4,7 @@ import type { NodeRef } from "./tree-types.ts";
 import type { ZnodeStore } from "./znode-store.ts";
 
 // One step takes about a millisecond. Its work is counted in visited rows.
-const STEP_WORK = 16_384;
+const STEP_WORK = 8192;
 const MOVE_WORK = 8;
 const FREE_WORK = 8;
 const MOVED_BYTES_PER_WORK = 64;
@@ -50,7 +50,7 @@ export class Compaction {
       this.#store.freeRetired(STEP_WORK / FREE_WORK);
       return;
     }
-    if (arena.large.isFragmented) arena.large.compact((STEP_WORK * MOVED_BYTES_PER_WORK) / 2);
+    if (arena.large.isFragmented) arena.large.compact(STEP_WORK * MOVED_BYTES_PER_WORK);
     this.#rows.pack();
     if (arena.isEvacuating) this.#sweep();
     else if (this.#hasSparseSlabs()) {

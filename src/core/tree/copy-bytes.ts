@@ -1,5 +1,5 @@
 /** From this length on, a native copy makes up for the two typed arrays that it needs. */
-export const NATIVE_BYTES_MIN = 384;
+const NATIVE_BYTES_MIN = 384;
 
 /** Copies between two ranges that do not overlap. For the few bytes of a typical znode, it allocates nothing. */
 export function copyBytes(

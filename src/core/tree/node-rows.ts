@@ -46,7 +46,7 @@ const EXTENSION_INTS = 10;
 const REST = 6;
 const FREE = -2;
 /** Packing a chunk takes up to a tenth of a millisecond. */
-const PACKS_PER_STEP = 4;
+const PACKS_PER_STEP = 2;
 
 /**
  * How the ints of the extension are packed while there is none: a field is `((rest >> SHIFT) & MASK) + EMPTY`. The data

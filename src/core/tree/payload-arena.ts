@@ -13,6 +13,8 @@ const SLAB_BYTES_MIN = SLOT_BYTES_MAX;
 const SLAB_BYTES_MAX = 256 * 1024;
 /** Smaller slabs would lose too much by being rounded up to whole pages. */
 const RETURNABLE_SLAB_BYTES_MIN = 64 * 1024;
+/** Smaller payloads are read byte by byte, which is slow in a returnable block. */
+const RETURNABLE_SLOT_BYTES_MIN = 256;
 const SLOT_BITS = 15; // 256 KiB in slots of at least 8 bytes
 const SLOT_MASK = (1 << SLOT_BITS) - 1;
 const SLABS_MAX = 1 << (31 - SLOT_BITS);
@@ -215,7 +217,10 @@ export class PayloadArena {
     );
     const slots = this.#slotsOfNewSlab(sizeClass);
     const bytes = slots * slotBytesOf(sizeClass);
-    const isReturnable = this.#slabBytes >= RETURNABLE_FROM_BYTES && bytes >= RETURNABLE_SLAB_BYTES_MIN;
+    const isReturnable =
+      this.#slabBytes >= RETURNABLE_FROM_BYTES &&
+      bytes >= RETURNABLE_SLAB_BYTES_MIN &&
+      slotBytesOf(sizeClass) >= RETURNABLE_SLOT_BYTES_MIN;
     const slab = new Slab(number, sizeClass, slots, isReturnable);
     this.#slabs[number] = slab;
     slab.roomAt = this.#withRoom[sizeClass]!.push(slab) - 1;

@@ -1,4 +1,3 @@
-import { allocateBlock, RETURNABLE_FROM_BYTES, releaseBlock } from "./blocks.ts";
 import { isStored, layoutOf, positionOf, type RowLayout } from "./row-layout.ts";
 
 /** Row `r` has the index `r & CHUNK_MASK` in chunk `r >> CHUNK_BITS`. */
@@ -9,7 +8,6 @@ export const CHUNK_MASK = CHUNK_ROWS - 1;
 export const FIRST_CHUNK_ROWS = 256;
 /** Chunks are packed while the free rows exceed this share of the used ones, plus two chunks. */
 const FREE_SHARE_MAX = 1 / 8;
-const RETURNABLE_BYTES_MIN = 32 * 1024;
 const NONE = -1;
 
 /** Which rows of a chunk are in use. */
@@ -180,7 +178,6 @@ export class RowTable {
     }
     chunk.stored = stored;
     this.#rowsStored += stored;
-    releaseBlock(oldInts.buffer);
   }
 
   #usedFlags({ number, rows, freeHead }: ChunkUse): Uint8Array {
@@ -194,10 +191,8 @@ export class RowTable {
   }
 
   #setArrays(number: number, rows: number, layout: RowLayout | undefined): void {
-    const bytes = rows * this.#rowBytes;
-    const block = allocateBlock(bytes, bytes >= RETURNABLE_BYTES_MIN && this.bytes >= RETURNABLE_FROM_BYTES);
-    this.doubles[number] = new Float64Array(block, 0, rows * this.#doublesPerRow);
-    this.ints[number] = new Int32Array(block, rows * this.#doublesPerRow * 8, rows * this.#intsPerRow);
+    this.doubles[number] = new Float64Array(rows * this.#doublesPerRow);
+    this.ints[number] = new Int32Array(rows * this.#intsPerRow);
     this.#layouts[number] = layout;
     if (layout !== undefined) this.#packedCount++;
   }
@@ -213,7 +208,6 @@ export class RowTable {
   #release(chunk: ChunkUse): void {
     const { number } = chunk;
     this.#withdraw(chunk);
-    releaseBlock(this.ints[number]!.buffer);
     this.#chunks[number] = this.#layouts[number] = this.doubles[number] = this.ints[number] = undefined;
     this.#releasedNumbers.push(number);
   }
