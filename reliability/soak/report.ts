@@ -1,6 +1,7 @@
 import { loadJson, saveText } from "../reports/files.ts";
 import { type CheckVerdict, count, MIB, writeReport } from "../reports/report.ts";
 import { timeChart } from "../reports/time-chart.ts";
+import { TREE_BYTES_MAX } from "./bulk-churn.ts";
 import { earlyAndLate, isFlat } from "./growth.ts";
 import type { Soak } from "./soak-run.ts";
 
@@ -32,6 +33,9 @@ export function reportSoak(folder: string): number {
       findings: findings.equalTrees,
     },
   ];
+  // Runs of earlier releases have no figure for the tree.
+  const treeBytes = samples.flatMap(({ servers }) => servers.flatMap(({ treeBytes }) => treeBytes ?? []));
+  if (treeBytes.length > 0) verdicts.push(compacted(Math.max(...treeBytes)));
   if (minutes < EVALUATED_FROM_MINUTES)
     paragraphs.push(`Growth is not judged in less than ${EVALUATED_FROM_MINUTES} minutes.`);
   else
@@ -52,6 +56,15 @@ export function reportSoak(folder: string): number {
       ),
     );
   return writeReport(folder, "Soak", paragraphs, verdicts);
+}
+
+function compacted(peakBytes: number): CheckVerdict {
+  const findings = peakBytes <= TREE_BYTES_MAX / 2 ? [] : ["the memory of deleted znodes was not given back"];
+  return {
+    check: "compaction",
+    scope: `the tree took at most ${(peakBytes / MIB).toFixed(1)} MiB`,
+    findings,
+  };
 }
 
 function flat(check: string, values: readonly number[], share: number): CheckVerdict {

@@ -6,6 +6,7 @@ import { EnsembleProcesses, type ProcessMember } from "../../test/support/ensemb
 import { treeErrors } from "../../test/support/ensemble/ensemble-verdict.ts";
 import { until } from "../../test/support/until.ts";
 import { saveJson, saveText } from "../reports/files.ts";
+import { bulkChurn, TREE_BYTES_MAX } from "./bulk-churn.ts";
 import { visit } from "./churn.ts";
 
 /** The state of the servers at one point in time. */
@@ -13,7 +14,11 @@ export interface SoakSample {
   readonly atMs: number;
   /** The requests completed since the start. */
   readonly requests: number;
-  readonly servers: readonly { readonly rssBytes: number; readonly files: number }[];
+  readonly servers: readonly {
+    readonly rssBytes: number;
+    readonly files: number;
+    readonly treeBytes?: number;
+  }[];
 }
 
 /** What a soak measured. It is stored as run.json. */
@@ -36,7 +41,7 @@ export async function runSoak(durationMs: number, intervalMs: number, folder: st
   };
   const ensemble = await EnsembleProcesses.start({
     members: ["menagerie", "menagerie", "menagerie"],
-    config: { tickTime: 2_000, snapCount: 20_000 },
+    config: { tickTime: 2_000, snapCount: 20_000, treeMemoryLimit: TREE_BYTES_MAX },
     systemProperties: { "zookeeper.extendedTypesEnabled": "true", "znode.container.checkIntervalMs": "2000" },
   });
   try {
@@ -67,10 +72,13 @@ async function churn(
   { durationMs, intervalMs, folder }: { durationMs: number; intervalMs: number; folder: string },
 ): Promise<void> {
   const resident = await connect(connectString);
+  await resident.create("/bulk");
+  const bulk = bulkChurn(resident);
   const start = performance.now();
   for (let requests = 0, atMs = 0; atMs < durationMs; ) {
     try {
       requests += await visit(members[soak.visits % members.length]!.address, resident, soak.visits++);
+      if (!(await bulk.next()).done) requests++;
     } catch (error) {
       if (!(error instanceof ZooKeeperError)) throw error;
       soak.findings.requests.push(`${Math.round(atMs / 1000)} s: ${error}`);
@@ -81,13 +89,15 @@ async function churn(
     soak.samples.push({ atMs, requests, servers: await Promise.all(members.map(measure)) });
     saveJson(folder, "run", soak);
   }
+  await resident.deleteAll("/bulk");
   await resident.close();
 }
 
 async function measure(member: ProcessMember): Promise<SoakSample["servers"][number]> {
   // A monitoring system would scrape too, so a leak in the metrics counts.
-  await member.sendCommand("mntr", 60_000);
+  const metrics = await member.sendCommand("mntr", 60_000);
   return {
+    treeBytes: Number(/^zk_tree_memory_bytes\t(\d+)/m.exec(metrics)?.[1]),
     rssBytes: processMemory(member.pid).rssBytes,
     files: readdirSync(`/proc/${member.pid}/fd`).length,
   };

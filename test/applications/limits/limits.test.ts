@@ -1,0 +1,36 @@
+import { expect, onTestFinished, test } from "vitest";
+import { runProgram } from "../../interop/support/program.ts";
+import { startSubject } from "../../support/servers/apache.ts";
+import { CLIENTS } from "./clients.mjs";
+
+/**
+ * Each program holds a lock in a session of 10 s. It exceeds a limit of ephemerals, waits 15 s for a rate limit, fills
+ * the tree and takes another lock in it. Finally it releases its first lock behind a backlog of 30 s.
+ */
+const CONFIG = {
+  clientLimits: "subtree /slow requests=100; subtree /jobs ephemerals=2",
+  treeMemoryLimit: 2_000_000,
+  forceSync: "no",
+};
+
+test.each(Object.keys(CLIENTS))(
+  "%s keeps its session and its lock under limits and in a full tree",
+  async (name) => {
+    const { command, env, limitCode = -100 } = CLIENTS[name]!();
+    const subject = await startSubject("menagerie", { config: CONFIG });
+    onTestFinished(() => subject.dispose());
+    const { lines, exitCode, stderr } = await runProgram([...command, subject.address], subject, { env });
+    expect(lines, stderr).toEqual([
+      "ephemeral 0",
+      "ephemeral 0",
+      `ephemeral ${limitCode}`,
+      "slowed true, failed 0",
+      "full -100",
+      "locked in a full tree",
+      "held true",
+      "released promptly true, failed 0",
+      "disconnections 0",
+    ]);
+    expect(exitCode).toBe(0);
+  },
+);
