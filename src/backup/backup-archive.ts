@@ -1,5 +1,6 @@
+import { UNLIMITED_MEMORY, type WorkingMemory } from "../base/working-memory.ts";
 import { BackupRejectedError, damaged, isRejection } from "./backup-rejected-error.ts";
-import type { Chunks } from "./format/byte-stream.ts";
+import { type Chunks, streamedThrough } from "./format/byte-stream.ts";
 import type { BackupPassword } from "./format/frame-seal.ts";
 import { decodeContent, decodeHeader, encodePart, type PartHeader } from "./format/part-codec.ts";
 import type { BackupStore, StoredPart } from "./locations/store.ts";
@@ -38,9 +39,17 @@ export function isDamage(error: unknown): error is BackupRejectedError {
 export class BackupArchive {
   readonly store: BackupStore;
   readonly progress: Progress;
+  /** What a server can spare for work on these backups. A command-line tool has no limit. */
+  readonly memory: WorkingMemory;
   readonly #password: BackupPassword | undefined;
 
-  constructor(store: BackupStore, password?: BackupPassword, progress: Progress = () => {}) {
+  constructor(
+    store: BackupStore,
+    password?: BackupPassword,
+    progress: Progress = () => {},
+    memory: WorkingMemory = UNLIMITED_MEMORY,
+  ) {
+    this.memory = memory;
     this.store = store;
     this.progress = progress;
     this.#password = password;
@@ -91,7 +100,7 @@ export class BackupArchive {
   /** Yields the verified content of a part. */
   read({ name, bytes }: Part, step: string): Chunks {
     const stored = counted(this.store.read(name), step, bytes, this.progress);
-    return decodeContent(stored, this.store.where(name), this.#password);
+    return streamedThrough(this.memory, decodeContent(stored, this.store.where(name), this.#password));
   }
 
   /** Stores a part, and removes it again if `check` finds it damaged. */

@@ -2,6 +2,7 @@ import { basename, resolve } from "node:path";
 import { decodeText, firstLine } from "../base/decode-text.ts";
 import type { Disk, DiskError, Rng } from "../base/ports.ts";
 import { Secret } from "../base/secret.ts";
+import type { WorkingMemory } from "../base/working-memory.ts";
 import { BackupArchive } from "./backup-archive.ts";
 import { BackupRejectedError } from "./backup-rejected-error.ts";
 import { BackupPassword } from "./format/frame-seal.ts";
@@ -22,6 +23,7 @@ export interface ArchiveSettings {
 interface Ports {
   readonly disk: Disk;
   readonly rng: Rng;
+  readonly workingMemory?: WorkingMemory;
 }
 
 /** Opens a backup location without changing it. The caller closes its store. @throws BackupRejectedError, DiskError */
@@ -32,7 +34,7 @@ export async function openArchive(
 ): Promise<BackupArchive> {
   const { passwordFile = null } = settings;
   const password = passwordFile === null ? undefined : await readPassword(ports.disk, passwordFile);
-  return new BackupArchive(await openStore(settings, ports), password, progress);
+  return new BackupArchive(await openStore(settings, ports), password, progress, ports.workingMemory);
 }
 
 async function readPassword(disk: Disk, path: string): Promise<BackupPassword> {

@@ -1,5 +1,4 @@
 import type { Rng } from "../base/ports.ts";
-import { UNLIMITED_MEMORY, type WorkingMemory } from "../base/working-memory.ts";
 import { type Zxid, zxidText } from "../protocol/zxid.ts";
 import {
   type BackupArchive,
@@ -56,9 +55,8 @@ export async function takeBackup(
   archive: BackupArchive,
   rng: Rng,
   policy: BackupPolicy = {},
-  memory: WorkingMemory = UNLIMITED_MEMORY,
 ): Promise<BackupResult> {
-  const run = new BackupRun(source, archive, rng, await archive.catalog(), memory);
+  const run = new BackupRun(source, archive, rng, await archive.catalog());
   const checkpoint = await run.take(policy);
   const removed = await run.prune(policy, checkpoint);
   return { checkpoint, added: run.added, removed, warnings: run.warnings };
@@ -79,11 +77,9 @@ class BackupRun {
   readonly #catalog: Catalog;
   /** The catalog without partial backups, which say nothing about the data that a source should have. */
   readonly #complete: Catalog;
-  readonly #memory: WorkingMemory;
   #hasDiverged = false;
 
-  constructor(source: Source, archive: BackupArchive, rng: Rng, catalog: Catalog, memory: WorkingMemory) {
-    this.#memory = memory;
+  constructor(source: Source, archive: BackupArchive, rng: Rng, catalog: Catalog) {
     this.#source = source;
     this.#archive = archive;
     this.#rng = rng;
@@ -145,7 +141,6 @@ class BackupRun {
     const txns = new NewTxns(hasTxns ? () => this.#source.txns(after, to.zxid) : async function* () {});
     const next = hasTxns ? { txns, znodes: to.znodes } : undefined;
     const verified = await verifySeries(this.#archive, chain, {
-      memory: this.#memory,
       sought: to.oldest,
       next,
     });
@@ -182,7 +177,7 @@ class BackupRun {
       const name = nextFullName(this.#catalog.at(-1)?.name, this.#rng);
       const header = { name, parent: null, from: { zxid: to.zxid, timeMs: to.timeMs }, to };
       const content = counted(chunks, "Writing a full backup", to.snapshotBytes, archive.progress);
-      const verify = (part: Part) => verifySeries(archive, [part], { memory: this.#memory });
+      const verify = (part: Part) => verifySeries(archive, [part]);
       this.added.push(await archive.add(header, content, verify));
       return to;
     } finally {

@@ -22,10 +22,13 @@ export interface WorkingMemory {
   freeBytes(): number;
   /** @param evicted called if the memory is needed for something more important. Work that may be idle must stop then. */
   claim(work: BackgroundWork, evicted?: (error: MemoryShortageError) => void): MemoryClaim;
+  /** Notes that `bytes` have passed through buffers that are garbage now. */
+  streamed(bytes: number): void;
 }
 
 /** The working memory of a command-line tool or a simulated server. */
 export const UNLIMITED_MEMORY: WorkingMemory = {
   freeBytes: () => Number.POSITIVE_INFINITY,
   claim: () => ({ grow() {}, release() {} }),
+  streamed() {},
 };

@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import type { WorkingMemory } from "../../base/working-memory.ts";
 
 /** A stream of bytes. Its producer never changes a chunk that it has handed out. */
 export type Chunks = AsyncIterable<Uint8Array>;
@@ -48,6 +49,14 @@ export async function* inPieces(chunks: Chunks, length: number): AsyncGenerator<
       yield piece;
   } finally {
     await stream.close();
+  }
+}
+
+/** Passes a stream on, and tells `memory` how much has passed. */
+export async function* streamedThrough(memory: WorkingMemory | undefined, chunks: Chunks): Chunks {
+  for await (const chunk of chunks) {
+    memory?.streamed(chunk.length);
+    yield chunk;
   }
 }
 

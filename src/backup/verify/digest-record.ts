@@ -1,24 +1,20 @@
-// What a znode contributes to the tree digest, without its path and data: the state of the CRC after those two, and then
-// the stat in the order of the digest (quorum-protocol 7).
-import { crc32OfBytes, crc32OfText, crc32OfView } from "../../core/tree/crc32.ts";
+// What a znode contributes to the tree digest (quorum-protocol 7), in 32 bytes. A CRC is linear, so the digest is the XOR
+// of one term for each group of fields that change together. Only the fields that txns compare are kept as they are.
+import { crc32OfBytes, crc32OfInt, crc32OfLong, crc32OfText } from "../../core/tree/crc32.ts";
 import { isBelowZookeeper } from "../../protocol/path.ts";
 import type { StatPersisted } from "../../protocol/records/data.ts";
 
 /** The offsets of a record's fields. */
 export const Field = {
-  crc: 0,
-  czxid: 4,
-  mzxid: 12,
-  pzxid: 20,
-  ctime: 28,
-  mtime: 36,
-  version: 44,
-  cversion: 48,
-  aversion: 52,
-  owner: 56,
+  creationTerm: 0,
+  dataTerm: 4,
+  pzxid: 8,
+  cversion: 16,
+  aversion: 20,
+  owner: 24,
 } as const;
 
-export const RECORD_BYTES = 64;
+export const RECORD_BYTES = 32;
 const TWO_32 = 0x1_0000_0000;
 
 export function getLong(view: DataView, at: number): number {
@@ -30,26 +26,62 @@ export function setLong(view: DataView, at: number, value: number): void {
   view.setInt32(at + 4, value);
 }
 
-export function setData(view: DataView, at: number, path: string, data: Uint8Array | null): void {
-  const crc = crc32OfText(-1, path, 0, path.length);
-  view.setInt32(at + Field.crc, data === null ? crc : crc32OfBytes(crc, data, 0, data.length));
+/** Writes what a setData txn replaces. */
+export function setData(
+  view: DataView,
+  at: number,
+  path: string,
+  data: Uint8Array | null,
+  { mzxid, mtime, version }: Pick<StatPersisted, "mzxid" | "mtime" | "version">,
+): void {
+  const pathCrc = crc32OfText(-1, path, 0, path.length);
+  const crc = data === null ? pathCrc : crc32OfBytes(pathCrc, data, 0, data.length);
+  view.setInt32(at + Field.dataTerm, ofInts(ofLongs(crc, 0, mzxid, 0, 0, mtime), version, 0, 0, 0, 0));
 }
 
+/** Writes the other fields. */
 export function setStat(view: DataView, at: number, stat: StatPersisted): void {
-  setLong(view, at + Field.czxid, stat.czxid);
-  setLong(view, at + Field.mzxid, stat.mzxid);
+  const { hi, lo } = stat.ephemeralOwner;
+  view.setInt32(
+    at + Field.creationTerm,
+    ofInts(ofLongs(0, stat.czxid, 0, 0, stat.ctime, 0), 0, 0, 0, hi, lo),
+  );
   setLong(view, at + Field.pzxid, stat.pzxid);
-  setLong(view, at + Field.ctime, stat.ctime);
-  setLong(view, at + Field.mtime, stat.mtime);
-  view.setInt32(at + Field.version, stat.version);
   view.setInt32(at + Field.cversion, stat.cversion);
   view.setInt32(at + Field.aversion, stat.aversion);
-  view.setInt32(at + Field.owner, stat.ephemeralOwner.hi);
-  view.setInt32(at + Field.owner + 4, stat.ephemeralOwner.lo);
+  view.setInt32(at + Field.owner, hi);
+  view.setInt32(at + Field.owner + 4, lo);
 }
 
 /** The digest of the znode at `path`. */
 export function digestOf(view: DataView, at: number, path: string): number {
   if (isBelowZookeeper(path)) return 0;
-  return ~crc32OfView(view.getInt32(at + Field.crc), view, at + Field.czxid, at + RECORD_BYTES) >>> 0;
+  const crc = ofLongs(0, 0, 0, getLong(view, at + Field.pzxid), 0, 0);
+  const term = ofInts(crc, 0, view.getInt32(at + Field.cversion), view.getInt32(at + Field.aversion), 0, 0);
+  return ~(term ^ view.getInt32(at + Field.creationTerm) ^ view.getInt32(at + Field.dataTerm)) >>> 0;
+}
+
+function ofLongs(
+  crc: number,
+  czxid: number,
+  mzxid: number,
+  pzxid: number,
+  ctime: number,
+  mtime: number,
+): number {
+  return crc32OfLong(
+    crc32OfLong(crc32OfLong(crc32OfLong(crc32OfLong(crc, czxid), mzxid), pzxid), ctime),
+    mtime,
+  );
+}
+
+function ofInts(
+  crc: number,
+  version: number,
+  cversion: number,
+  aversion: number,
+  hi: number,
+  lo: number,
+): number {
+  return crc32OfInt(crc32OfInt(crc32OfInt(crc32OfInt(crc32OfInt(crc, version), cversion), aversion), hi), lo);
 }

@@ -118,12 +118,13 @@ export class TreeShard implements SnapshotSink {
         break;
       case OpCode.setData:
       case OpCode.reconfig:
-        this.#change(body.path, (at, path) => {
-          setData(view, at, path, body.data);
-          view.setInt32(at + Field.version, body.version);
-          setLong(view, at + Field.mzxid, header.zxid);
-          setLong(view, at + Field.mtime, header.time);
-        });
+        this.#change(body.path, (at, path) =>
+          setData(view, at, path, body.data, {
+            mzxid: header.zxid,
+            mtime: header.time,
+            version: body.version,
+          }),
+        );
         break;
       case OpCode.setACL:
         this.#change(body.path, (at) => view.setInt32(at + Field.aversion, body.version));
@@ -209,7 +210,7 @@ export class TreeShard implements SnapshotSink {
   #insert(path: string, data: Uint8Array | null, stat: StatPersisted): void {
     const { view } = this.#records;
     const at = this.#records.insert(this.#key);
-    setData(view, at, path, data);
+    setData(view, at, path, data, stat);
     setStat(view, at, stat);
     this.#count(digestOf(view, at, path), stat.ephemeralOwner);
   }

@@ -1,4 +1,4 @@
-import type { MemoryClaim, WorkingMemory } from "../../base/working-memory.ts";
+import type { MemoryClaim } from "../../base/working-memory.ts";
 import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { SnapshotDecoder } from "../../storage/snapshot/snapshot-decoder.ts";
@@ -16,8 +16,8 @@ import { type Sharding, TreeShard } from "./tree-shard.ts";
 
 const MIB = 1024 * 1024;
 /** The tables of a server take this much, or this share of the snapshot's size, unless memory is short. */
-const TABLE_BYTES = 24 * MIB;
-const TABLE_SHARE = 0.04;
+const TABLE_BYTES = 20 * MIB;
+const TABLE_SHARE = 0.03;
 /** With less, a large tree would take too many passes. */
 const TABLE_BYTES_MIN = 2 * MIB;
 const SHARDS_MAX = 64;
@@ -28,7 +28,6 @@ const TOOL_TABLE_BYTES = 256 * MIB;
 
 /** What to verify beside the stored parts. */
 export interface SeriesCheck {
-  readonly memory: WorkingMemory;
   /** By default it follows from the memory and the size of the tree. */
   readonly tableBytesMax?: number;
   /** The creation of a top-level znode to look for at the end of the stored parts. */
@@ -55,9 +54,9 @@ export interface VerifiedSeries {
 export async function verifySeries(
   archive: BackupArchive,
   chain: readonly Part[],
-  check: SeriesCheck,
+  check: SeriesCheck = {},
 ): Promise<VerifiedSeries> {
-  const claim = check.memory.claim("backup");
+  const claim = archive.memory.claim("backup");
   try {
     return await new SeriesVerifier(archive, chain, check, claim).verify();
   } finally {
@@ -125,7 +124,7 @@ class SeriesVerifier {
     const records = margin * Math.max(1, changed.countAmong(this.#znodesMax));
     const bytesFor = (shards: number) =>
       PathTable.bytesFor(paths / shards, 0) + PathTable.bytesFor(records / shards, RECORD_BYTES);
-    const freeBytes = this.#check.memory.freeBytes();
+    const freeBytes = this.#archive.memory.freeBytes();
     const usualBytes = Number.isFinite(freeBytes)
       ? Math.max(TABLE_BYTES, snapshotBytes * TABLE_SHARE)
       : TOOL_TABLE_BYTES;

@@ -90,9 +90,7 @@ class BackupSchedule {
     try {
       const archive = await openArchive({ ...config.backup, location }, ports, () => signal.throwIfAborted());
       this.#store = archive.store;
-      this.#succeeded(
-        await takeBackup(serverSource(this.#context), archive, ports.rng, config.backup, ports.workingMemory),
-      );
+      this.#succeeded(await takeBackup(serverSource(this.#context), archive, ports.rng, config.backup));
       return config.backup.intervalMs;
     } catch (error) {
       this.#failures++;

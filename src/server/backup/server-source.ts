@@ -1,7 +1,7 @@
 import { BackupError, type BackupQuery, type BackupReply } from "../../admin/backups.ts";
 import { NO_QUORUM } from "../../admin/not-serving.ts";
 import { type Checkpoint, checkpointOf } from "../../backup/checkpoint.ts";
-import type { Chunks } from "../../backup/format/byte-stream.ts";
+import { type Chunks, streamedThrough } from "../../backup/format/byte-stream.ts";
 import { encodeTxnsOrGap } from "../../backup/format/txn-stream.ts";
 import { encodeSource } from "../../backup/snapshot-stream.ts";
 import { loggedTxns, type Source } from "../../backup/source.ts";
@@ -26,9 +26,14 @@ export function serverSource(context: ServerBackupContext): Source {
     async snapshot() {
       const now = checkpoint();
       const snapshot = new ExactSnapshot(machine, ports);
-      return { checkpoint: now, chunks: chunksOf(snapshot), close: () => snapshot.close() };
+      return {
+        checkpoint: now,
+        chunks: streamedThrough(ports.workingMemory, chunksOf(snapshot)),
+        close: () => snapshot.close(),
+      };
     },
-    txns: (after, through) => loggedTxns(history.reader, after, through),
+    txns: (after, through) =>
+      streamedThrough(ports.workingMemory, loggedTxns(history.reader, after, through)),
   };
 }
 

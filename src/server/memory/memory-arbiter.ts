@@ -23,6 +23,8 @@ export const CRITICAL_LEVEL: Level = { share: 0.92, heapShare: 0.85 };
 const SMALL_CLAIM_BYTES = 4 * MIB;
 /** The process is measured again after this much announced growth. */
 const UNMEASURED_BYTES_MAX = MIB;
+/** V8 would let up to 128 MiB of short-lived buffers pile up, depending on its version. */
+const STREAMED_BYTES_MAX = 2 * MIB;
 /** Clients that hold less than this share of the memory or heap are not the cause of a shortage, and are left alone. */
 const CLIENT_SHARE_MIN = 1 / 16;
 /** Garbage is collected again after growth by this share of the memory or heap, or after this time. */
@@ -56,6 +58,7 @@ export class MemoryArbiter implements WorkingMemory {
   readonly #meter: MemoryMeter;
   readonly #claims = new Set<Claim>();
   #unmeasuredBytes = 0;
+  #streamedBytes = 0;
   /** The lowest usage since the last collection. Undefined if work has ended since, which leaves garbage. */
   #live: MemoryUsage | undefined;
   #collectedMs = 0;
@@ -74,6 +77,13 @@ export class MemoryArbiter implements WorkingMemory {
     const claim: Claim = { work, evicted, bytes: 0 };
     this.#claims.add(claim);
     return { grow: (bytes) => this.#grow(claim, bytes), release: () => this.#release(claim) };
+  }
+
+  streamed(bytes: number): void {
+    this.#streamedBytes += bytes;
+    if (this.#streamedBytes < STREAMED_BYTES_MAX) return;
+    this.#streamedBytes = 0;
+    this.#meter.collectYoung();
   }
 
   /**

@@ -20,6 +20,8 @@ export interface MemoryUsage {
 export interface MemoryMeter {
   measure(): MemoryUsage;
   collect(): void;
+  /** Collects only short-lived objects, which takes less than a millisecond. */
+  collectYoung(): void;
   nowMs(): number;
 }
 
@@ -44,6 +46,10 @@ export function processMeter(limitBytes: number): MemoryMeter {
       // Buffers are freed in the background, and the next collection waits for that.
       collect({ type: "minor" });
     },
+    collectYoung() {
+      collect ??= collector();
+      collect({ type: "minor" });
+    },
     nowMs: () => performance.now(),
   };
 }
@@ -53,5 +59,7 @@ function collector(): Collect {
   const exposed = (globalThis as { gc?: Collect }).gc;
   if (exposed !== undefined) return exposed;
   setFlagsFromString("--expose-gc");
-  return runInNewContext("gc") as Collect;
+  const collect = runInNewContext("gc") as Collect;
+  setFlagsFromString("--no-expose-gc");
+  return collect;
 }

@@ -96,8 +96,8 @@ const verdictOf = (check: Promise<unknown>) =>
     () => "accepted",
     (error) => error.kind ?? Promise.reject(error),
   );
-/** An empty table has about 20 kB, so this makes about five shards. */
-const SHARDED = { memory: UNLIMITED_MEMORY, tableBytesMax: 5000 };
+/** An empty table has about 12 kB, so this makes about five shards. */
+const SHARDED = { tableBytesMax: 3000 };
 
 describe("verification without a tree", () => {
   test.each(SEEDS)(
@@ -121,7 +121,7 @@ describe("verification without a tree", () => {
         const part = await archive.add(increment, encodeTxns(rest), async () => {});
         const verdict = await verdictOf(restoreBackup(archive));
         verdicts.push(verdict);
-        for (const check of verdict === "accepted" ? [] : [SHARDED, { memory: UNLIMITED_MEMORY }])
+        for (const check of verdict === "accepted" ? [] : [SHARDED, {}])
           expect(await verdictOf(verifySeries(archive, [full, part], check))).toBe(verdict);
       }
       expect(verdicts).toContain("broken");

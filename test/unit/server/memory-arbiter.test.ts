@@ -15,6 +15,7 @@ function start(tree: number) {
       used.garbage = 0;
       events.push("collected");
     },
+    collectYoung() {},
     nowMs: () => 0,
   };
   const arbiter = new MemoryArbiter({ bytes: 1000 * MIB, heapBytes: 400 * MIB }, meter);
