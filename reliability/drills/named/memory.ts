@@ -1,7 +1,7 @@
 // Servers whose memory is short. Apache has no limit, so it ignores these settings and accepts everything.
 import type { Client } from "../../../src/client/index.ts";
 import { Lock } from "../../../src/recipes/index.ts";
-import type { Drill } from "../drill.ts";
+import { type Drill, SAMPLE_TIMING } from "../drill.ts";
 
 const MIB = 1024 * 1024;
 const DATA = Buffer.alloc(50_000);
@@ -55,6 +55,28 @@ export const DRILLS: readonly Drill[] = [
       op.expect(await op.write(5, DATA), "writes succeed after it has stopped");
       op.server(follower).configure({ treeMemoryLimit: undefined });
       op.resumeLoad();
+    },
+  },
+  {
+    name: "watches-fill-the-heap",
+    summary: "One client watches 100 MB of paths on a follower whose JavaScript heap has 64 MiB.",
+    config: SAMPLE_TIMING,
+    async run(op) {
+      const [follower] = (await op.followers()) as [number];
+      await op.restart(follower, (server) => {
+        server.environment = { NODE_OPTIONS: "--max-old-space-size=64" };
+      });
+      const server = op.server(follower);
+      const { pid } = server;
+      const isShed = () => server.log().includes("closing a connection that watches");
+      await op.withClient(follower, async (client) => {
+        const watch = (n: number) =>
+          client.exists(`/${"w".repeat(4000)}${n}`, { watch() {} }).catch(() => {});
+        for (let done = 0; done < 25_000 && server.isRunning && !isShed(); done += 250)
+          await Promise.all(Array.from({ length: 250 }, (_, n) => watch(done + n)));
+      });
+      op.expect(op.isApache || isShed(), "the server closes that client's connection");
+      op.expect(server.isRunning && server.pid === pid, "the server survives");
     },
   },
 ];
