@@ -14,7 +14,7 @@ export const TEST_ENSEMBLE = options({
    * Extra zoo.cfg settings for every server. They override the test defaults: tickTime 100, session timeouts of 1 to 60
    * s, syncLimit 5 (a partition is detected within 500 ms), TTL and container znodes checked every second, all
    * four-letter words enabled, no AdminServer, and clients disconnected at each election (leaderChange.holdTime 0).
-   * Default: none.
+   * Only syncLimit detects a silent leader (leaderChange.detectionTime 0). Default: none.
    */
   settings: settings.defaultText("none"),
   /** Returns a pino-compatible logger for the server with the given id. Default: nowhere. */
@@ -34,6 +34,8 @@ const DEFAULTS: Readonly<Record<string, string>> = {
   "observer.election.DelayMs": "0",
   // Tests kill the leader to see how an application copes with a lost connection, as it must with Apache's servers.
   "leaderChange.holdTime": "0",
+  // Tests choose by syncLimit how long a partitioned leader keeps its followers.
+  "leaderChange.detectionTime": "0",
 };
 
 /** `tickTime` of the servers, ms. */

@@ -30,3 +30,25 @@ it.each([SUBJECT, ...APACHE_KINDS])(
     await ensemble.heal();
   },
 );
+
+it("the followers replace a frozen Apache leader without syncLimit, and it rejoins when it runs again", async () => {
+  const patient = {
+    ...config,
+    syncLimit: 1000,
+    "leaderChange.detectionTime": "3s",
+    "leaderChange.holdTime": "20s",
+  };
+  await using ensemble = await EnsembleProcesses.start(
+    { members: [SUBJECT, SUBJECT, APACHE_KINDS.at(-1)!], config: patient },
+    3,
+  );
+  await using client = await connect(ensemble.member(1).address, { sessionTimeoutMs: 60_000 });
+  const states: string[] = [];
+  client.on("state", (state) => states.push(state));
+  ensemble.member(3).pause();
+  await client.create("/after");
+  expect(states).toEqual([]);
+  ensemble.member(3).resume();
+  await ensemble.leaderOtherThan(3);
+  await ensemble.awaitServing();
+});

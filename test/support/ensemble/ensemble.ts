@@ -33,6 +33,8 @@ const CONFIG = {
   tickTime: 500,
   initLimit: 10,
   syncLimit: 5,
+  // A busy test machine must cause no election.
+  "leaderChange.detectionTime": 0,
   maxSessionTimeout: 60_000,
   maxClientCnxns: 0,
   preAllocSize: 1024,

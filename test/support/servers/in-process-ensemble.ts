@@ -20,6 +20,8 @@ const DEFAULTS = {
   tickTime: "500",
   initLimit: "20",
   syncLimit: "10",
+  // A busy test machine must cause no election.
+  "leaderChange.detectionTime": "0",
   // A slow-disk warning reflects the test machine, not the server.
   "fsync.warningthresholdms": "1000000",
   "admin.enableServer": "false",
