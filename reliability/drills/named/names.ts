@@ -98,8 +98,12 @@ export const DRILLS: readonly Drill[] = [
       const entries = variables.map((variable) => variable.split("=") as [string, string]);
       for (const [name, value] of entries) process.env[name] = value;
       let failures = 0;
-      for (let run = 0; run < 4; run++)
-        if ((await op.programs.zkCli("zk.test:2181", "ls", "/")).code !== 0) failures++;
+      for (let run = 0; run < 4; run++) {
+        const { code, text } = await op.programs.zkCli("zk.test:2181", "ls", "/");
+        if (code === 0) continue;
+        failures++;
+        op.note(text);
+      }
       for (const [name] of entries) delete process.env[name];
       op.note(`${failures} of 4 shells failed`);
       op.expect(failures === 0, "every shell finds a server with a quorum");
