@@ -168,6 +168,11 @@ export class Client implements AsyncDisposable {
     return this.#machine.failures;
   }
 
+  /** How many servers a round of attempts covers, as far as names have been looked up. @internal */
+  get serverCount(): number {
+    return this.#machine.serverCount;
+  }
+
   /**
    * Calls `listener` on every state change, or for every new session. Returns a function that removes the listener.
    * @example

@@ -1,7 +1,6 @@
 import { setMaxListeners } from "node:events";
 import type { Log } from "../../base/ports.ts";
 import type { Client } from "../../client/client.ts";
-import { parseConnectTarget } from "../../client/connect-string.ts";
 import type { ClientState } from "../../client/types.ts";
 import { CallFailure, interrupted, type ServerReason } from "./failure.ts";
 
@@ -15,7 +14,6 @@ const DEAD: ReadonlySet<ClientState> = new Set<ClientState>(["expired", "authFai
 export class Connection {
   readonly connectString: string;
   readonly #client: Client;
-  readonly #serverCount: number;
   readonly #waiting = new Set<() => void>();
   #failures: ServerReason[] = [];
   protected isClosing = false;
@@ -23,7 +21,6 @@ export class Connection {
   /** @throws MisuseError if the connect string is invalid */
   constructor(connectString: string, open: OpenClient) {
     this.connectString = connectString;
-    this.#serverCount = Math.max(1, parseConnectTarget(connectString).servers.length);
     this.#client = open(connectString, this.#log());
     this.#client.on("state", () => {
       if (this.isConnected) this.#failures = [];
@@ -58,7 +55,8 @@ export class Connection {
     while (!this.isConnected && this.isAlive) {
       if (signal?.aborted === true) throw interrupted();
       const left = deadline - Date.now();
-      if (this.#failures.length - before >= this.#serverCount || left <= 0) throw this.lossError(path);
+      const hasTriedAll = this.#failures.length - before >= Math.max(1, this.#client.serverCount);
+      if (hasTriedAll || left <= 0) throw this.lossError(path);
       await this.#change(left, signal);
     }
   }

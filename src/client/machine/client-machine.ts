@@ -63,6 +63,11 @@ export class ClientMachine {
     return this.#attempts.list.servers;
   }
 
+  /** The number of servers, counting each address of a name. */
+  get serverCount(): number {
+    return this.#attempts.list.size;
+  }
+
   /** Each server's latest failure since its last successful connection. */
   get failures(): readonly ConnectionError[] {
     return this.#attempts.failures;

@@ -2,7 +2,8 @@ import dns from "node:dns";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
-import { connect } from "../../../src/client/index.ts";
+import { Connection } from "../../../src/cli/session/connection.ts";
+import { connect, connectLazily } from "../../../src/client/index.ts";
 import { freePort } from "../../support/free-port.ts";
 import { startInProcessServer, stopInProcessServers } from "../../support/servers/test-server.ts";
 
@@ -57,4 +58,13 @@ test("one round gets past the addresses that accept and do not serve, even if th
   await using zk = await connect(`zk.test:${port}`, { serverOrder: "asListed" });
   expect(refused).toEqual(ADDRESSES.slice(0, 2));
   expect(zk.server).toBe(`zk.test:${port}`);
+
+  // The commands and the shell give up after one round.
+  lookups = 0;
+  const command = new Connection(`zk.test:${port}`, (servers, log) =>
+    connectLazily(servers, { serverOrder: "asListed", log }),
+  );
+  onTestFinished(() => command.close());
+  await command.ready(60_000);
+  expect(command.state).toBe("connected");
 });
