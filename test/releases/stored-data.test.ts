@@ -1,8 +1,10 @@
-import { cpSync, readdirSync, rmSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../src/client/index.ts";
+import { loadConfig } from "../../src/config/load.ts";
 import { startTestServer } from "../../src/testing/index.ts";
+import { runMenagerie } from "../support/cli/run-menagerie.ts";
 import { RELEASES, recordedLines } from "../support/release/releases.ts";
 import {
   fill,
@@ -11,6 +13,7 @@ import {
   OWNER,
   PASSWORD,
   SETTINGS,
+  seedConfig,
   shell,
 } from "../support/release/stored-data.ts";
 import { InProcessEnsemble } from "../support/servers/in-process-ensemble.ts";
@@ -122,5 +125,39 @@ describe.each(RELEASES)("what $commit stored", (release) => {
       server.connect({ sasl: { mechanism: "DIGEST-MD5", username: "ann", password } });
     expect(await (await logIn(PASSWORD)).whoAmI()).toContainEqual({ scheme: "sasl", user: "ann" });
     await expect(logIn("wrong")).rejects.toMatchObject({ name: "AuthFailedError" });
+  });
+
+  if (!release.hasRecoveryFiles) return;
+
+  it("a recovery report is accepted, and today's report of the same files says no less", async () => {
+    const dataDir = dataDirOf("member-2");
+    writeFileSync(join(dataDir, "myid"), "2");
+    const today = (await menagerie(["recover", dataDir, "--json"])).replace(
+      /"location":"[^"]*"/,
+      '"location":"/data on zk2"',
+    );
+    expect(JSON.parse(today)).toMatchObject(JSON.parse(recorded("tools/report.json").join("")));
+    expect(await menagerie(["recover", toolFile("report.json")])).toMatch(/server 2/i);
+  });
+
+  it("a redacted value stays hidden", async () => {
+    await using server = await startTestServer({ storage: "disk", dataDir: dataDirOf("tools/redacted") });
+    const { out, err } = await runMenagerie(["history", "/key", "--server", server.connectString]);
+    expect([out.includes("leaked"), err.includes("redacted")]).toEqual([false, true]);
+  });
+
+  it("a member list is used", () => {
+    const dataDir = newDirectory();
+    for (const name of readdirSync(toolFile("seed")))
+      writeFileSync(
+        join(dataDir, name),
+        readFileSync(toolFile(`seed/${name}`), "utf8").replaceAll("DATA_DIR", dataDir),
+      );
+    writeFileSync(join(dataDir, "zoo.cfg"), seedConfig(dataDir));
+    const { joining, ensemble } = loadConfig(join(dataDir, "zoo.cfg"));
+    expect([joining?.membersFrom, ensemble.membership?.servers.map(({ id }) => id)]).toEqual([
+      "members.cfg",
+      [1],
+    ]);
   });
 });

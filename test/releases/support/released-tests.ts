@@ -20,8 +20,9 @@ export const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
  * The tests of a release that use the client, the recipes and `menagerie/testing` through their public exports. The other
  * unit tests import internal modules, except `arguments.test.ts`, which only asserts what is rejected or not exported.
  */
-export const INCLUDED = [
+const INCLUDED = [
   "test/scenario/{client,recipes,testing}-*.test.ts",
+  "test/scenario/{client,recipes,testing}/*.test.ts",
   "test/docs/testing-guide/*.test.ts",
   "test/unit/client/texts.test.ts",
   "test/unit/testing/{closing,fake-timers,fault-proxy,test-ensemble,test-server}.test.ts",
@@ -35,6 +36,19 @@ const REPLACED: Readonly<Record<string, readonly string[]>> = {
   server: ["server/index", "server/start-server", "config/load"],
   testing: ["testing/index"],
 };
+
+/**
+ * The tests of a release that have changed or gone since. The others are today's tests too, so a release adds to the
+ * suite only what would otherwise be lost.
+ */
+export function changedTests({ commit }: Release): string[] {
+  const patterns = INCLUDED.flatMap((pattern) => {
+    const [, before, choices = "", after] = /^(.*)\{(.*)\}(.*)$/.exec(pattern) ?? [];
+    return before === undefined ? [pattern] : choices.split(",").map((choice) => before + choice + after);
+  });
+  const args = ["diff", "--name-only", "--no-renames", "--diff-filter=MD", commit, "--", ...patterns];
+  return execFileSync("git", args, { cwd: ROOT, encoding: "utf8" }).split("\n").filter(Boolean);
+}
 
 /**
  * Extracts a release from the git history and points its tests at today's build. Returns the directory. The other

@@ -7,6 +7,8 @@ export interface Release {
   readonly recording: string;
   /** Whether it had backups, history indexes and password files. */
   readonly hasOperatorFiles: boolean;
+  /** Whether it had lineages, commit records, member lists, recovery reports and redactions. */
+  readonly hasRecoveryFiles?: boolean;
 }
 
 const recording = (name: string): string => join(import.meta.dirname, "../../golden/vectors/releases", name);
@@ -15,6 +17,7 @@ const recording = (name: string): string => join(import.meta.dirname, "../../gol
 export const RELEASES: readonly Release[] = [
   { commit: "89656238", recording: recording("0.1.0"), hasOperatorFiles: false },
   { commit: "1b53b295", recording: recording("1b53b295"), hasOperatorFiles: true },
+  { commit: "b222ed35", recording: recording("b222ed35"), hasOperatorFiles: true, hasRecoveryFiles: true },
 ];
 
 /** The lines of a text file in a release's recording. */

@@ -15,6 +15,11 @@ export const PASSWORD = "s3cr3t";
 /** The options of a client that may read everything that {@link fill} writes. */
 export const OWNER = { auth: [{ scheme: "digest", auth: `ann:${PASSWORD}` }], sessionTimeoutMs: 3_600_000 };
 
+/** The configuration of a server that is its own seed. Only the recording starts it. */
+export const seedConfig = (dataDir: string): string =>
+  `dataDir=${dataDir}\ninitLimit=10\nsyncLimit=5\nadmin.enableServer=false\nmember.id=1\n` +
+  "member.seeds=127.0.0.1:21810\nmember.address=127.0.0.1:21812:21813;21810\n";
+
 /** Writes every kind of znode below `root`. */
 export async function fill(zk: Client, root: string): Promise<void> {
   await zk.create(root, { data: null });
@@ -54,4 +59,15 @@ export async function menagerie(args: readonly string[], input = ""): Promise<st
 /** Runs one line in the shell, as {@link OWNER}. */
 export function shell(servers: string, line: string): Promise<string> {
   return menagerie(["cli", "-server", servers], `addauth digest ann:${PASSWORD}\n${line}\n`);
+}
+
+/** Like {@link menagerie}, for any exit code. */
+export function runMenagerieProcess(
+  args: readonly string[],
+): Promise<{ code: unknown; out: string; err: string }> {
+  return new Promise((done) =>
+    execFile(process.execPath, ["dist/bin/menagerie.js", ...args], (error, out, err) =>
+      done({ code: error?.code ?? 0, out, err }),
+    ),
+  );
 }
