@@ -4,10 +4,38 @@ export type Origin =
   | { readonly kind: "entry" }
   | { readonly kind: "flag" };
 
+/** The kinds of problems that tools tell apart. They are the ids of the doctor's findings. */
+export type ProblemCode =
+  | "myid-missing"
+  | "myid-invalid"
+  | "myid-not-listed"
+  | "port-conflict"
+  | "dynamic-file-missing"
+  | "files-misplaced";
+
+/** The same for notices. */
+export type NoticeCode =
+  | "dynamic-file-empty"
+  | "servers-share-address"
+  | "single-server-line"
+  | "voter-count"
+  | "peer-type-mismatch"
+  | "peer-type-omitted"
+  | "key-misspelled"
+  | "key-unknown"
+  | "option-inactive"
+  | "key-repeated"
+  | "comment-in-value"
+  | "path-relative"
+  | "path-misread"
+  | "auth-provider-unknown"
+  | "sasl-without-users";
+
 /** One thing that is wrong with the configuration. */
 export interface ConfigProblem {
   /** What is wrong, in Apache's wording if Apache has a message for it (configuration 1.5). */
   readonly reason: string;
+  readonly code?: ProblemCode;
   readonly origin?: Origin;
   readonly key?: string;
   /** The value as written. It is omitted for secrets. */
@@ -39,7 +67,7 @@ export function inFile(file: string | null): (problem: ConfigProblem) => ConfigP
  * Formats a problem as one line, for example:
  * `zoo.cfg line 4: tickTime=abc: For input string: "abc" (allowed: 0 or more ms). Write a whole number`
  */
-function describeProblem({ reason, origin, key, value, allowed, advice }: ConfigProblem): string {
+export function describeProblem({ reason, origin, key, value, allowed, advice }: ConfigProblem): string {
   const where = origin === undefined ? "" : `${describeOrigin(origin)}: `;
   const what = key === undefined ? "" : `${key}${value === undefined ? "" : `=${value}`}: `;
   const range = allowed === undefined || allowed === "" ? "" : ` (allowed: ${allowed})`;

@@ -1,4 +1,5 @@
 import type { EnsembleSettings } from "./config-ensemble.ts";
+import type { NoticeCode } from "./config-error.ts";
 import type { JoiningConfig } from "./config-joining.ts";
 import type { AdminConfig, AuditConfig, LogConfig, MetricsConfig } from "./config-operator.ts";
 import type { AuthConfig, TlsConfig } from "./config-security.ts";
@@ -48,6 +49,8 @@ export interface ConfigNotice {
   /** The key as the operator wrote it; undefined when the notice is about no single key. */
   readonly key: string | undefined;
   readonly message: string;
+  /** The kind of notice, if tools tell it apart. */
+  readonly code?: NoticeCode;
 }
 
 /** The locations of the server's files. All paths are absolute. */

@@ -39,7 +39,7 @@ export function noticesAboutInactiveOptions(config: Config, reader: OptionReader
     for (const key of keys) reported.add(key);
     const isIntended = isCommon || (toggle !== undefined && reader.find(toggle) !== undefined);
     const message = `${keys.join(", ")} ${keys.length === 1 ? "has" : "have"} no effect without ${needs}`;
-    notices.push({ level: isIntended ? "info" : "warn", key: keys[0], message });
+    notices.push({ level: isIntended ? "info" : "warn", key: keys[0], message, code: "option-inactive" });
   }
   return notices;
 }

@@ -48,7 +48,7 @@ export function noticesAboutDuplicates(settings: FileSettings, where = ""): Conf
   for (const { key, origin, overriddenLine } of settings.values()) {
     if (origin.kind !== "file" || overriddenLine === undefined) continue;
     const message = `${where}${key} is set twice, with different values: line ${origin.line} counts, line ${overriddenLine} does not`;
-    notices.push({ level: "warn", key, message });
+    notices.push({ level: "warn", key, message, code: "key-repeated" });
   }
   return notices;
 }
@@ -59,10 +59,10 @@ function aboutUnknown(setting: Setting): ConfigNotice {
   const what = `${placeOf(setting)}${shown} is not an option of this server`;
   if (shown !== key) {
     const advice = "it contains an invisible character. Retype the line";
-    return { level: "warn", key, message: `${what}: ${advice}` };
+    return { level: "warn", key, message: `${what}: ${advice}`, code: "key-misspelled" };
   }
   const near = nearestKey(key);
   return near === undefined
-    ? { level: "info", key, message: `${what}; it has no effect` }
-    : { level: "warn", key, message: `${what}; did you mean ${near}?` };
+    ? { level: "info", key, message: `${what}; it has no effect`, code: "key-unknown" }
+    : { level: "warn", key, message: `${what}; did you mean ${near}?`, code: "key-misspelled" };
 }

@@ -127,5 +127,6 @@ function relativePathNotices(file: string, settings: FileSettings): ConfigNotice
     level: "warn",
     key: undefined,
     message: `${path} is relative. Prepend ./ to indicate that you're sure!`,
+    code: "path-relative",
   }));
 }

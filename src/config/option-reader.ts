@@ -1,4 +1,5 @@
 import type { ConfigNotice } from "./config.ts";
+import type { NoticeCode } from "./config-error.ts";
 import { type ConfigProblem, showHidden } from "./config-error.ts";
 import { nearestKey } from "./known-keys.ts";
 import type { Option, OptionSection, ValuesOf } from "./option.ts";
@@ -102,20 +103,18 @@ export class OptionReader {
     this.problems.push(near === undefined ? problem : { ...problem, origin: near.origin, advice });
   }
 
-  warn(key: string | undefined, message: string): void {
-    this.notices.push({ level: "warn", key, message });
+  warn(key: string | undefined, message: string, code?: NoticeCode): void {
+    this.notices.push({ level: "warn", key, message, ...(code && { code }) });
   }
 
   /** A suspicious value is used as written, as in Apache, but it gets a warning. */
   #logValueWarnings({ type }: Option<unknown>, setting: Setting): void {
-    const warnings = [
-      type.name === "path" ? pathWarning(setting) : undefined,
-      commentWarning(setting, type.isSecret),
-      setting.remark,
-    ];
-    for (const warning of warnings) {
-      if (warning !== undefined) this.warn(setting.key, showHidden(`${placeOf(setting)}${warning}`));
-    }
+    const warn = (text: string | undefined, code?: NoticeCode): void => {
+      if (text !== undefined) this.warn(setting.key, showHidden(`${placeOf(setting)}${text}`), code);
+    };
+    if (type.name === "path") warn(pathWarning(setting), "path-misread");
+    warn(commentWarning(setting, type.isSecret), "comment-in-value");
+    warn(setting.remark);
   }
 
   #warnOfMissingFeature(option: Option<unknown>, setting: Setting): void {

@@ -12,7 +12,7 @@ import { replayAt, wholeSpan, zxidAtTime } from "./replay/reach.ts";
 import { heldFor } from "./replay/replay.ts";
 
 /** What a {@link HistoryReader} reads. */
-export interface TimeMachineOptions extends HistoryFiles {
+export interface HistoryReaderOptions extends HistoryFiles {
   /** Present inside a running server. */
   readonly server?: {
     /** The last committed zxid. Later txns are never shown, because they may still be discarded. */
@@ -30,9 +30,9 @@ const LOG_WAITS_MS = [5, 20, 100, 400, 1500, 3000];
  */
 export class HistoryReader {
   readonly index: LogIndex;
-  readonly #options: TimeMachineOptions;
+  readonly #options: HistoryReaderOptions;
 
-  constructor(options: TimeMachineOptions, index: LogIndex = new LogIndex(options)) {
+  constructor(options: HistoryReaderOptions, index: LogIndex = new LogIndex(options)) {
     this.#options = options;
     this.index = index;
   }

@@ -39,11 +39,7 @@ export function testConfig(
 ): Config {
   const texts = Object.fromEntries(Object.entries(settings).map(([key, value]) => [key, String(value)]));
   const config = configFromEntries({ ...TEST_SETTINGS, ...defaults, ...texts, ...fixed }, [], readFile);
-  // The notice about an unknown key is a warning if a known key resembles it.
-  const misspelt = config.notices.find(
-    ({ level, key, message }) =>
-      level === "warn" && key !== undefined && key in texts && message.startsWith(`${key} is not an option`),
-  );
+  const misspelt = config.notices.find(({ code, key }) => code === "key-misspelled" && key! in texts);
   if (misspelt !== undefined) throw new MisuseError(`settings.${misspelt.message}`);
   return config;
 }

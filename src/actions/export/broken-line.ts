@@ -5,14 +5,14 @@ export function brokenLine(text: string): number {
   let bad = lines.length;
   while (bad - good > 1) {
     const middle = (good + bad) >> 1;
-    if (mayGoOn(lines.slice(0, middle).join("\n"))) good = middle;
+    if (isValidPrefix(lines.slice(0, middle).join("\n"))) good = middle;
     else bad = middle;
   }
   return bad;
 }
 
 /** Whether `start` is a prefix of valid JSON: it either parses, or fails only at its very end. */
-function mayGoOn(start: string): boolean {
+function isValidPrefix(start: string): boolean {
   try {
     JSON.parse(start);
     return true;

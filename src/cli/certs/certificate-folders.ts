@@ -9,7 +9,7 @@ import {
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { decodeText } from "../../base/decode-text.ts";
-import { CertsError } from "./certs-problem.ts";
+import { CertsError } from "./certs-error.ts";
 import { type CertificateContent, newCertificate } from "./new-certificate.ts";
 import { makeFolder, replaceFiles } from "./private-files.ts";
 import { newRevocationList, revokedSerialNumbers } from "./revocation-list.ts";

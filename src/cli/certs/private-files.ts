@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeDirectory } from "../../storage/node-directory.ts";
-import { CertsError } from "./certs-problem.ts";
+import { CertsError } from "./certs-error.ts";
 
 type Files = Readonly<Record<string, string | Buffer>>;
 

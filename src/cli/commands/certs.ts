@@ -4,7 +4,7 @@ import { formatTable } from "../../base/table.ts";
 import { parseIpAddress } from "../../core/auth/ip-address.ts";
 import { ExitCode } from "../../server/startup/exit-code.ts";
 import { CA_FOLDER, CertificateFolders, type Certified } from "../certs/certificate-folders.ts";
-import { CertsError } from "../certs/certs-problem.ts";
+import { CertsError } from "../certs/certs-error.ts";
 import { clientSettings, serverSettings } from "../certs/settings-text.ts";
 import type { Output } from "../output.ts";
 

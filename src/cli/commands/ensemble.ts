@@ -116,8 +116,8 @@ async function run(processes: readonly MemberProcess[], output: Output): Promise
   await Promise.race([stopped, Promise.all(processes.map(({ ended }) => ended))]);
   end.isOver = true;
   await Promise.all(processes.map((each) => each.stop()));
-  const goOn = await Promise.all(watched);
-  output.out(goOn.includes(true) ? "The others have ended.\n" : "All servers have ended.\n");
+  const othersRan = await Promise.all(watched);
+  output.out(othersRan.includes(true) ? "The others have ended.\n" : "All servers have ended.\n");
   return end.isRequested ? 0 : 1;
 }
 

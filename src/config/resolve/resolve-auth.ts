@@ -32,7 +32,11 @@ export function resolveAuth(
   for (const [key, provider] of family(AUTH_PROVIDER_PREFIX, settings, properties, reader)) {
     const scheme = schemeOf(provider);
     if (scheme === undefined) {
-      reader.warn(key, `${key}=${provider}: there is no such provider here, the scheme is not available`);
+      reader.warn(
+        key,
+        `${key}=${provider}: there is no such provider here, the scheme is not available`,
+        "auth-provider-unknown",
+      );
       continue;
     }
     schemes.add(scheme);
@@ -62,7 +66,8 @@ function loginOf(
 ): SaslLoginConfig | null {
   let login: SaslLoginConfig | null = null;
   try {
-    const warn = (message: string): void => reader.warn("java.security.auth.login.config", message);
+    const warn = (message: string): void =>
+      reader.warn("java.security.auth.login.config", message, "sasl-without-users");
     login = resolveLogin(options, readFile, warn, properties);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
@@ -73,7 +78,11 @@ function loginOf(
     const { jaasFile, saslServerSection } = options;
     const why =
       jaasFile === null ? "there is no JAAS file" : `${jaasFile} has no section ${saslServerSection}`;
-    reader.warn("authProvider", `no user can log in by SASL: ${why}, and sasl.passwordFile is not set`);
+    reader.warn(
+      "authProvider",
+      `no user can log in by SASL: ${why}, and sasl.passwordFile is not set`,
+      "sasl-without-users",
+    );
   }
   return login;
 }

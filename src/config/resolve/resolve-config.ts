@@ -132,6 +132,7 @@ function readServerId(dataDir: string, { readFile }: ConfigSources, reader: Opti
   const [blank = ""] = /^\s*/.exec(decodeText(bytes)) ?? [];
   reader.problems.push({
     reason: `serverid ${text === "" ? "null" : text.slice(0, 40)} is not a number`,
+    code: "myid-invalid",
     advice: "Write the N of this server's line server.N into the file, and nothing else",
     origin: { kind: "file", file: path, line: text === "" ? 1 : lineCount(blank) },
   });

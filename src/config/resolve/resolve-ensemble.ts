@@ -93,6 +93,7 @@ function readCurrent(
   if (bytes === undefined) {
     reader.problems.push({
       reason: `Error processing ${dynamicFile}: ${dynamicFile} (No such file or directory)`,
+      code: "dynamic-file-missing",
       key: "dynamicConfigFile",
       advice: "Correct the path; or remove the setting, and write the lines server.N into this file",
     });
@@ -116,7 +117,7 @@ function readCurrent(
   // Apache accepts an empty file too. But it may have been truncated, which would split this server from its ensemble.
   if (lines.length === 0) {
     const message = `${dynamicFile} names no server: this one serves alone. If it belongs to an ensemble, stop it and copy that file from another member`;
-    reader.notices.push({ level: "error", key: "dynamicConfigFile", message });
+    reader.notices.push({ level: "error", key: "dynamicConfigFile", message, code: "dynamic-file-empty" });
   }
   return readMembership(lines.filter(isMemberLine), versionOfFileName(dynamicFile), rules, reader);
 }
@@ -168,12 +169,16 @@ function checkMembers(
     }
     if (observers === 0 && hasMembership) {
       const message = "Invalid configuration, only one server specified (ignoring)";
-      reader.notices.push({ level: "error", key: undefined, message });
+      reader.notices.push({ level: "error", key: undefined, message, code: "single-server-line" });
     }
   } else if (voters <= 2) {
-    reader.warn(undefined, "No server failure will be tolerated. You need at least 3 servers.");
+    reader.warn(
+      undefined,
+      "No server failure will be tolerated. You need at least 3 servers.",
+      "voter-count",
+    );
   } else if (voters % 2 === 0) {
-    reader.warn(undefined, "Non-optimal configuration, consider an odd number of servers.");
+    reader.warn(undefined, "Non-optimal configuration, consider an odd number of servers.", "voter-count");
   }
 }
 
@@ -200,8 +205,12 @@ function checkDistributed(
     const path = fullPath(dataDir ?? "", "myid");
     const why = whyMissing?.(path);
     const advice = "Mount the disk that belongs there, or correct dataDir";
-    if (why === undefined) reader.problems.push({ reason: `myid file is missing: write ${id} into ${path}` });
-    else reader.problems.push({ reason: `myid file is missing: ${why}`, advice });
+    if (why === undefined)
+      reader.problems.push({
+        reason: `myid file is missing: write ${id} into ${path}`,
+        code: "myid-missing",
+      });
+    else reader.problems.push({ reason: `myid file is missing: ${why}`, advice, code: "myid-missing" });
   }
   warnOfSharedAddresses(membership?.servers ?? [], reader);
 }
@@ -215,6 +224,7 @@ function warnOfSharedAddresses(servers: Membership["servers"], reader: OptionRea
       reader.warn(
         `server.${other.id}`,
         `server.${server.id} and server.${other.id} have the same address ${address}: one of the lines is wrong`,
+        "servers-share-address",
       );
     }
   }
@@ -243,7 +253,11 @@ function resolvePeerType(
   const listed = membership?.servers.find(({ id }) => id === serverId)?.peerType ?? "participant";
   if (listed !== configured && implied === undefined) {
     const roles = `(${listed.toUpperCase()}) doesn't match peerType (${configured.toUpperCase()})`;
-    reader.warn("peerType", `Peer type from servers list ${roles}. Defaulting to servers list.`);
+    reader.warn(
+      "peerType",
+      `Peer type from servers list ${roles}. Defaulting to servers list.`,
+      configured === "observer" ? "peer-type-mismatch" : "peer-type-omitted",
+    );
   }
   return listed;
 }

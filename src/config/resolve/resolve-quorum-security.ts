@@ -37,7 +37,7 @@ export function resolveQuorumSecurity(
     if (!sasl.learnerRequires) {
       // No login is required yet, so the server can do its work without the section.
       for (const { reason } of error.problems)
-        reader.warn("quorum.auth.enableSasl", `no server can log in here: ${reason}`);
+        reader.warn("quorum.auth.enableSasl", `no server can log in here: ${reason}`, "sasl-without-users");
       return NO_QUORUM_LOGINS;
     }
     // The logins of clients come from the same file, so a mistake in it may have been reported already.

@@ -1,3 +1,5 @@
+import type { ProblemCode } from "../../config/config-error.ts";
+
 /** The process exit codes. They match Apache's, because supervisors act on them (configuration 1.5). */
 export const ExitCode = {
   /** A normal shutdown. */
@@ -24,9 +26,12 @@ export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode];
 export class ServerFailure extends Error {
   override readonly name = "ServerFailure";
   readonly exitCode: ExitCode;
+  /** The kind of problem, if tools tell it apart. */
+  readonly code: ProblemCode | undefined;
 
-  constructor(exitCode: ExitCode, message: string, cause?: unknown) {
+  constructor(exitCode: ExitCode, message: string, cause?: unknown, code?: ProblemCode) {
     super(message, cause === undefined ? undefined : { cause });
     this.exitCode = exitCode;
+    this.code = code;
   }
 }

@@ -25,7 +25,8 @@ export async function prepareStart(
   rejectNonMember(config);
   await checkKerberosSetup(config.auth);
   const conflict = portConflict(config);
-  if (conflict !== undefined) throw new ServerFailure(ExitCode.unexpected, conflict);
+  if (conflict !== undefined)
+    throw new ServerFailure(ExitCode.unexpected, conflict, undefined, "port-conflict");
   return { clientTls: await prepareClientTls(config, system) };
 }
 
@@ -44,5 +45,7 @@ export function rejectNonMember({ ensemble, files, joining }: Config): void {
     `My id ${sid} not in the peer list: ${dataDir}/myid contains ${sid}, and ` +
       `${dynamicConfigFile ?? configFile ?? "the configuration"} lists ` +
       `${membership.servers.map(({ id }) => `server.${id}`).join(", ")}. Correct myid, or add a line server.${sid}`,
+    undefined,
+    "myid-not-listed",
   );
 }

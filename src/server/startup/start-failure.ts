@@ -24,6 +24,7 @@ export function startFailure(error: unknown, config: Config): ServerFailure {
       isDirectory ? ExitCode.dataDirInaccessible : ExitCode.unexpected,
       error.message,
       error,
+      error.reason.startsWith("misplaced-") ? "files-misplaced" : undefined,
     );
   }
   const { code, syscall, port } = error as NodeJS.ErrnoException & { readonly port?: number };

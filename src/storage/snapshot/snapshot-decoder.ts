@@ -176,21 +176,21 @@ export class SnapshotDecoder {
   #readPart(): boolean {
     switch (this.#part) {
       case "header":
-        return this.#readHeader() && this.#goOn("sessions");
+        return this.#readHeader() && this.#advanceTo("sessions");
       case "sessions":
-        return this.#readSessions() && this.#goOn("ACL map");
+        return this.#readSessions() && this.#advanceTo("ACL map");
       case "ACL map":
-        return this.#readAcls() && this.#goOn("nodes");
+        return this.#readAcls() && this.#advanceTo("nodes");
       case "nodes":
-        return this.#readNodes() && this.#goOn(this.#isBare ? "end" : "first seal");
+        return this.#readNodes() && this.#advanceTo(this.#isBare ? "end" : "first seal");
       case "first seal":
-        return this.#readSeal("first seal") && this.#goOn("end");
+        return this.#readSeal("first seal") && this.#advanceTo("end");
       case "end":
         return false;
     }
   }
 
-  #goOn(part: Part): true {
+  #advanceTo(part: Part): true {
     this.#part = part;
     this.#count = undefined;
     return true;

@@ -1,6 +1,6 @@
 import { Database } from "../../../src/core/tree/database.ts";
 import { NO_CHANGE_SINK } from "../../../src/core/tree/tree-types.ts";
-import { HistoryReader, type TimeMachineOptions } from "../../../src/history/history-reader.ts";
+import { HistoryReader, type HistoryReaderOptions } from "../../../src/history/history-reader.ts";
 import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
 import { encodeTxn, type LoggedTxn } from "../../../src/protocol/txn.ts";
 import { SnapshotEncoder } from "../../../src/storage/snapshot/snapshot-format.ts";
@@ -17,7 +17,7 @@ export class HistoryFixture {
     release: async () => {},
   };
 
-  machine(options: Partial<TimeMachineOptions> = {}): HistoryReader {
+  machine(options: Partial<HistoryReaderOptions> = {}): HistoryReader {
     return new HistoryReader({ disk: this.disk, directory: this.directory, savesIndex: true, ...options });
   }
 

@@ -1,7 +1,7 @@
 import { readdir, readFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Config } from "../../../config/config.ts";
-import { ConfigError } from "../../../config/config-error.ts";
+import { ConfigError, describeProblem } from "../../../config/config-error.ts";
 import { fullPath } from "../../../config/full-path.ts";
 import { loadConfig, loadSettings } from "../../../config/load.ts";
 import { SILENT_LOG } from "../../../server/start-server.ts";
@@ -58,16 +58,20 @@ async function load(
   flags: readonly string[],
 ): Promise<LoadFacts & { config: Config | undefined }> {
   let config: Config | undefined;
-  let rejections: string[] = [];
+  let rejections: LoadFacts["rejections"] = [];
   try {
     config = loadConfig(file, flags);
     await checkStart(config, SILENT_LOG);
   } catch (error) {
     if (!(error instanceof ConfigError || error instanceof ServerFailure)) throw error;
-    rejections = error.message.split("\n");
+    const source = error.cause instanceof ConfigError ? error.cause : error;
+    rejections =
+      source instanceof ConfigError
+        ? source.problems.map((problem) => ({ code: problem.code, message: describeProblem(problem) }))
+        : [source];
   }
   const notices = (config?.notices ?? []).filter(({ level, key }) => level !== "info" || key !== undefined);
-  return { config, rejections, notices: notices.map(({ message }) => message) };
+  return { config, rejections, notices };
 }
 
 async function hostFacts(file: string, config: Config, machine: HostMachine): Promise<HostFacts> {

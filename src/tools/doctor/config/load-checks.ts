@@ -1,19 +1,27 @@
+import type { NoticeCode, ProblemCode } from "../../../config/config-error.ts";
 import type { Check, CheckText } from "../check.ts";
 
-/** The messages of the server's own configuration loader. They already name the line and the value. */
-export interface LoadFacts {
-  readonly rejections: readonly string[];
-  readonly notices: readonly string[];
+/** A message of the server's own configuration loader. It already names the line and the value. */
+interface Message {
+  readonly code?: ProblemCode | NoticeCode | undefined;
+  readonly message: string;
 }
 
-/** A check that explains the messages that match its pattern, unless an earlier row matches them too. */
-type Explanation = CheckText & { readonly pattern: RegExp };
+/** What the loader has said about a file. */
+export interface LoadFacts {
+  readonly rejections: readonly Message[];
+  readonly notices: readonly Message[];
+}
+
+/** A check that explains the messages whose code is its id. The last row of a table takes those without a code. */
+type Explanation = CheckText & {
+  readonly id: ProblemCode | NoticeCode | "config-refused" | "value-not-applied";
+};
 
 const REJECTIONS: readonly Explanation[] = [
   {
     id: "myid-missing",
     level: "error",
-    pattern: /myid file is missing/,
     when: "A member of an ensemble has no myid file.",
     meaning: "The server does not know which member it is, and does not start.",
     fix: "Check that the data disk is mounted. On a new server, write its id into dataDir/myid.",
@@ -21,7 +29,6 @@ const REJECTIONS: readonly Explanation[] = [
   {
     id: "myid-invalid",
     level: "error",
-    pattern: /serverid .* is not a number/,
     when: "The myid file holds no number.",
     meaning: "The server does not start. A template that was not filled in is the usual cause.",
     fix: "Write only the N of this server's server.N line into the file.",
@@ -29,7 +36,6 @@ const REJECTIONS: readonly Explanation[] = [
   {
     id: "myid-not-listed",
     level: "error",
-    pattern: /not in the peer list/,
     when: "No server line has the id in myid.",
     meaning: "The server does not start. It was removed, or it has the data directory of another server.",
     fix: "Correct myid or the server lines. Never give it the id of a server that is running.",
@@ -37,7 +43,6 @@ const REJECTIONS: readonly Explanation[] = [
   {
     id: "port-conflict",
     level: "error",
-    pattern: /use the same port/,
     when: "Two settings of one server name the same port.",
     meaning: "The second listener cannot open, so the server does not start.",
     fix: "Use different ports for clients, the quorum, elections, metrics and the AdminServer.",
@@ -45,7 +50,6 @@ const REJECTIONS: readonly Explanation[] = [
   {
     id: "dynamic-file-missing",
     level: "error",
-    pattern: /dynamicConfigFile: Error processing/,
     when: "The file that dynamicConfigFile names does not exist.",
     meaning: "The server does not know its ensemble, and does not start.",
     fix: "Copy the current dynamic file from another member, and keep it on a persistent disk.",
@@ -53,7 +57,6 @@ const REJECTIONS: readonly Explanation[] = [
   {
     id: "files-misplaced",
     level: "error",
-    pattern: /, where data(Log)?Dir expects it/,
     when: "Logs lie in the snapshot directory, or snapshots in the log directory.",
     meaning:
       "A directory was changed without moving its files. The server refuses to start without their data.",
@@ -62,18 +65,17 @@ const REJECTIONS: readonly Explanation[] = [
   {
     id: "config-refused",
     level: "error",
-    pattern: /./,
     when: "The server would refuse a value, a key store, a JAAS file or a directory.",
     meaning: "A server that is running now will not come back after its next restart.",
     fix: "Correct what the message names, and run the doctor again.",
   },
 ];
 
+/** The membership checks judge the number of voters, and an observer needs no peerType, so those codes have no row. */
 const NOTICES: readonly Explanation[] = [
   {
     id: "dynamic-file-empty",
     level: "error",
-    pattern: /names no server/,
     when: "The dynamic file lists no server.",
     meaning: "The server starts alone and accepts writes that its ensemble never sees.",
     fix: "Stop the server, and copy the dynamic file from another member.",
@@ -81,7 +83,6 @@ const NOTICES: readonly Explanation[] = [
   {
     id: "servers-share-address",
     level: "error",
-    pattern: /have the same address/,
     when: "Two server lines have the same host and port.",
     meaning:
       "One of the two members can never be reached, but it still counts towards the size of the quorum.",
@@ -90,7 +91,6 @@ const NOTICES: readonly Explanation[] = [
   {
     id: "single-server-line",
     level: "advice",
-    pattern: /only one server specified/,
     when: "There is exactly one server line.",
     meaning: "The line is ignored. The server runs standalone, and no other server can join it.",
     fix: "Add the other members, or set standaloneEnabled=false to grow the ensemble later.",
@@ -98,7 +98,6 @@ const NOTICES: readonly Explanation[] = [
   {
     id: "peer-type-mismatch",
     level: "warning",
-    pattern: /doesn't match peerType \(OBSERVER/,
     when: "peerType says observer, but the server's line does not.",
     meaning: "The line decides, so this server votes and counts towards the quorum.",
     fix: "Add :observer to its line on every member, or remove peerType.",
@@ -106,7 +105,6 @@ const NOTICES: readonly Explanation[] = [
   {
     id: "key-misspelled",
     level: "warning",
-    pattern: /is not an option.*(did you mean|invisible)/,
     when: "An unknown key is close to a known one, or has an invisible character.",
     meaning: "The line is ignored, and the option keeps its default.",
     fix: "Correct the key. Keys are case-sensitive, and have no zookeeper. prefix in this file.",
@@ -114,7 +112,6 @@ const NOTICES: readonly Explanation[] = [
   {
     id: "key-unknown",
     level: "advice",
-    pattern: /is not an option/,
     when: "A key is not an option of ZooKeeper.",
     meaning: "The line has no effect, unless a Java plugin of an Apache server reads it.",
     fix: "Remove the line if nothing needs it.",
@@ -122,7 +119,6 @@ const NOTICES: readonly Explanation[] = [
   {
     id: "option-inactive",
     level: "advice",
-    pattern: /no effect without/,
     when: "An option is set, but the feature that it belongs to is off.",
     meaning: "The line has no effect.",
     fix: "Add the setting that the message names, or remove the line.",
@@ -130,7 +126,6 @@ const NOTICES: readonly Explanation[] = [
   {
     id: "key-repeated",
     level: "warning",
-    pattern: /is set twice/,
     when: "A key is set twice with different values.",
     meaning: "Only the last line counts, so a change to the first one does nothing.",
     fix: "Remove one of the lines.",
@@ -138,7 +133,6 @@ const NOTICES: readonly Explanation[] = [
   {
     id: "comment-in-value",
     level: "warning",
-    pattern: /a comment after a value/,
     when: "A comment follows a value on the same line.",
     meaning: "The comment becomes part of the path, password or list.",
     fix: "Move the comment to a line of its own. If the value is a data directory, move its data too.",
@@ -146,7 +140,6 @@ const NOTICES: readonly Explanation[] = [
   {
     id: "path-relative",
     level: "warning",
-    pattern: /is relative\./,
     when: "A data directory is a relative path without a leading dot.",
     meaning: "A server that is started from another directory finds no data and starts empty.",
     fix: "Write the absolute path of the directory that holds the data now.",
@@ -154,7 +147,6 @@ const NOTICES: readonly Explanation[] = [
   {
     id: "path-misread",
     level: "warning",
-    pattern: /a backslash|quotes are part|are not replaced|Windows path/,
     when: "A path has quotes, single backslashes, a tilde or a shell variable.",
     meaning: "No shell reads this file, so the server uses another path than the one that was meant.",
     fix: "Write the plain absolute path with forward slashes, and move any data there.",
@@ -162,7 +154,6 @@ const NOTICES: readonly Explanation[] = [
   {
     id: "auth-provider-unknown",
     level: "warning",
-    pattern: /no such provider/,
     when: "An authProvider is not one of ZooKeeper's own.",
     meaning: "Clients of its scheme cannot log in to Menagerie, or to an Apache server that lacks the class.",
     fix: "Correct the class name, or move those clients to sasl, x509 or digest.",
@@ -170,7 +161,6 @@ const NOTICES: readonly Explanation[] = [
   {
     id: "sasl-without-users",
     level: "warning",
-    pattern: /no (user|server) can log in/,
     when: "SASL is enabled without a usable source of logins.",
     meaning: "Every SASL login fails.",
     fix: "Name the JAAS file in SERVER_JVMFLAGS, for the doctor too, or set sasl.passwordFile.",
@@ -178,8 +168,6 @@ const NOTICES: readonly Explanation[] = [
   {
     id: "value-not-applied",
     level: "warning",
-    // The membership checks judge the number of voters, and an observer needs no peerType.
-    pattern: /^(?!No server failure|Non-optimal|Peer type from)/,
     when: "The server would correct a value or leave it without effect.",
     meaning: "The server behaves differently from what the file says.",
     fix: "Write the value that the message names, or remove the line.",
@@ -193,6 +181,6 @@ function checksOf(rows: readonly Explanation[], source: keyof LoadFacts): Check<
   return rows.map((row) => ({
     ...row,
     find: (facts) =>
-      facts[source].filter((message) => rows.find(({ pattern }) => pattern.test(message)) === row),
+      facts[source].filter(({ code = rows.at(-1)!.id }) => code === row.id).map(({ message }) => message),
   }));
 }

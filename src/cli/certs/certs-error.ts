@@ -1,4 +1,4 @@
 /** An error that the user of `menagerie certs` can fix. The message says how. */
 export class CertsError extends Error {
-  override readonly name = "CertsProblem";
+  override readonly name = "CertsError";
 }
