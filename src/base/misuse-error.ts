@@ -1,4 +1,4 @@
-import type { Reason, SettingProblem } from "./setting-problem.ts";
+import type { SettingProblem } from "./setting-problem.ts";
 import { shortened } from "./shortened.ts";
 
 /**
@@ -31,9 +31,14 @@ export abstract class ZooKeeperError extends Error {
     this.#reason = message;
   }
 
-  /** @internal The cause without the client's call, for programs that report their own command and settings. */
-  get diagnosis(): Reason {
-    return { message: shortened(this.#reason), problem: this.#problem };
+  /** @internal The message without the client's call, for programs that report their own command. */
+  get messageWithoutCall(): string {
+    return shortened(this.#reason);
+  }
+
+  /** @internal The cause as data, for programs that have their own names for the settings. */
+  get settingProblem(): SettingProblem | undefined {
+    return this.#problem;
   }
 
   /** @internal */

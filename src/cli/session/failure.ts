@@ -55,7 +55,7 @@ export const PROPERTY_ADVICE = {
 export function callFailure(error: unknown, path?: string): CallFailure | undefined {
   if (error instanceof CallFailure) return error;
   if (!(error instanceof ZooKeeperError)) return undefined;
-  const { outcome, diagnosis: reason } = error;
+  const [{ outcome }, reason] = [error, reasonOf(error)];
   if (error instanceof KeeperError) return new CallFailure(error.code, error.path, [], outcome);
   if (error instanceof AuthFailedError) return new CallFailure("AUTHFAILED", path, [reason], outcome);
   if (error instanceof SessionExpiredError) return new CallFailure("SESSIONEXPIRED", undefined, [], outcome);
@@ -87,11 +87,15 @@ export function cliErrorOf(error: unknown, wording: Wording, path?: string): Cli
   }
   const failure = callFailure(error);
   if (failure === undefined)
-    return error instanceof ZooKeeperError ? new CliError(reasonText(error.diagnosis, wording)) : undefined;
+    return error instanceof ZooKeeperError ? new CliError(reasonText(reasonOf(error), wording)) : undefined;
   const hint = error instanceof KeeperError ? error.hint : undefined;
   const lines = new Set(failure.reasons.map((reason) => reasonText(reason, wording)));
   const headline = wording.headline(failure.code, path ?? failure.path, hint);
   return new CliError([headline, ...lines].join("\n"), CliExit.failed, failure.code);
+}
+
+function reasonOf({ messageWithoutCall: message, settingProblem: problem }: ZooKeeperError): Reason {
+  return { message, problem };
 }
 
 function reasonText({ message, problem, server }: ServerReason, { settings }: Wording): string {

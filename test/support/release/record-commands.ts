@@ -58,7 +58,7 @@ async function recordMemberList(): Promise<void> {
   writeFileSync(join(dataDir, "initialize"), "");
   writeFileSync(join(scratch, "seed.cfg"), seedConfig(dataDir));
   const server = spawn(process.execPath, ["dist/bin/menagerie.js", "server", join(scratch, "seed.cfg")]);
-  await (await connect("127.0.0.1:21810", { connectTimeoutMs: 120_000 })).close();
+  await (await connect("127.0.0.1:21810")).close();
   server.kill();
   await once(server, "exit");
   mkdirSync(tool("seed"));

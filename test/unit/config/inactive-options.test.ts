@@ -24,7 +24,7 @@ test.each([
   ["connection_throttle_fill_count", "2", "connection_throttle_tokens", "10"],
 ])("%s=%s gets a warning that names %s, until that is set", (key, value, needed, neededValue) => {
   expect(noticesOf({ [key]: value })).toEqual([
-    { level: "warn", key, message: expect.stringContaining(needed) },
+    { level: "warn", key, code: "option-inactive", message: expect.stringContaining(needed) },
   ]);
   expect(noticesOf({ [key]: value, [needed]: neededValue }).map((notice) => notice.key)).not.toContain(key);
 });
@@ -50,7 +50,7 @@ test.each([
   ["superUser", "ann"],
 ])("%s gets a warning until clients can log in by SASL", (key, value) => {
   expect(noticesOf({ [key]: value })).toEqual([
-    { level: "warn", key, message: expect.stringContaining("JAAS") },
+    { level: "warn", key, code: "option-inactive", message: expect.stringContaining("JAAS") },
   ]);
   const entries = { dataDir: "/data", clientPort: "0", [key]: value, "sasl.passwordFile": "/users" };
   const { notices } = configFromEntries(entries, [], (path) =>

@@ -74,6 +74,7 @@ describe("SASL users", () => {
     const file = `Server { ${kerberos} com.example.Mine required; };`;
     expect(resolve(AT, { "/jaas.conf": file }).notices).toContainEqual({
       level: "warn",
+      code: "sasl-without-users",
       key: "java.security.auth.login.config",
       message:
         "/jaas.conf, section Server: no user can log in by com.example.Mine: this server knows DIGEST-MD5 and Kerberos only",
