@@ -196,7 +196,7 @@ export class ClientHold {
 }
 
 /** Whether an election separates the two, so that no request sent to the earlier leader can be committed any more. */
-function isLaterTerm(term: Term, before: Term): boolean {
+export function isLaterTerm(term: Term, before: Term): boolean {
   if (term.epoch <= before.epoch) return false;
   if (term.isElected) return true;
   return term.id !== 0 && before.id !== 0 ? term.id !== before.id : term.leaderSid !== before.leaderSid;

@@ -62,6 +62,7 @@ describe("a membership change", () => {
     ["VVv", { kind: "remove", ids: [2] }, /needs 2 of the 2 .*server 3 is unreachable/],
     ["VVV", { kind: "remove", ids: [1, 2, 3] }, /no voter would remain/],
     ["VVvO", { kind: "replace", id: 2, by: 4 }, /needs 2 of the 3/],
+    ["VVVb", { kind: "replace", id: 3, by: 4 }, /server 4 is behind/],
     ["VVV", { kind: "move", server: server(3, "participant", "new") }, /still running/],
   ])("is rejected even if forced for %s: %j", (letters, request, reason) => {
     expect(outcome(letters, request, true)).toMatch(reason);

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { INPUT_BYTES_MAX, OUTPUT_BYTES_MAX } from "../../../../src/core/pipeline/hold/held-clients.ts";
+import { isLaterTerm } from "../../../../src/core/zab/client-hold.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { decodeConnectResponse } from "../../../../src/protocol/handshake.ts";
@@ -429,4 +430,15 @@ test("the txn that records a move is not audited, even if the session may not re
   bodyOf(moved, sync(moved));
   const audited = cluster.events.flatMap(({ event }) => (event.kind === "audit" ? event.operation : []));
   expect(audited).toEqual(["setAcl"]);
+});
+
+test.each([
+  ["the same Apache leader in the same epoch", { epoch: 4, isElected: true }, false],
+  ["an earlier epoch", { epoch: 3, isElected: true }, false],
+  ["an elected leader of a later epoch", { epoch: 5, isElected: true }, true],
+  ["the same leader, which has rolled its epoch", { epoch: 5 }, false],
+  ["another leader behind an observer master", { epoch: 5, leaderSid: 2 }, true],
+])("writes are resubmitted only after an election: %s", (_case, term, isLater) => {
+  const before = { leaderSid: 3, epoch: 4, id: 0, isElected: false };
+  expect(isLaterTerm({ ...before, ...term }, before)).toBe(isLater);
 });
