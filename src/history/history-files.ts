@@ -18,6 +18,8 @@ export interface HistoryFiles {
   readonly claim?: Pick<MemoryClaim, "grow">;
   /** Called with the reason why a part of the index could not be saved. Results stay correct without it. */
   readonly onSaveFailed?: (error: DiskError) => void;
+  /** Called with the size of each piece of a log that was read to build its index. */
+  readonly onScanned?: (bytes: number) => void;
   /** Called with the number of log files that have been scanned. */
   readonly onProgress?: (done: number, total: number) => void;
 }

@@ -146,7 +146,7 @@ export class LogIndex {
     const name = indexName(logName, start);
     const known = await verified(log, logName, await this.#store.head(name));
     if (known?.start === start && !(await hasGrown(log, known))) return known;
-    const index = await scan(log, logName, start, pace);
+    const index = await scan(log, logName, start, pace, this.#files.onScanned);
     return index && verified(log, logName, this.#store.put(name, index));
   }
 
@@ -159,12 +159,13 @@ async function scan(
   log: DiskReader,
   logName: string,
   start: number,
-  pace?: Pace,
+  pace: Pace | undefined,
+  onScanned: HistoryFiles["onScanned"],
 ): Promise<Buffer | undefined> {
   const header = await readAt(log, 0, LOG_HEADER_BYTES);
   if (header.length < LOG_HEADER_BYTES) return undefined;
   if (header.readUInt32BE(0) !== LOG_MAGIC || header.readUInt32BE(4) !== LOG_VERSION) return undefined;
-  return scanSegment(log, start, pace).catch((error) => {
+  return scanSegment(log, start, pace, onScanned).catch((error) => {
     if (!(error instanceof JuteError || error instanceof RangeError)) throw error;
     throw new HistoryUnavailableError(`${logName} has a txn that cannot be decoded: ${error.message}`);
   });

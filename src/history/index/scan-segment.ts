@@ -20,11 +20,13 @@ export async function scanSegment(
   log: DiskReader,
   start: number,
   pace: Pace = async (work) => work(),
+  onRead?: (bytes: number) => void,
 ): Promise<Buffer | undefined> {
   const scan = new SegmentScan(start);
   for (let isOpen = true; isOpen && scan.end - start < SEGMENT_BYTES; ) {
     const [from, to] = [scan.end, scan.end + SLICE_BYTES];
     const chunk = await readChunk(log, from, to);
+    onRead?.(chunk.length);
     isOpen = await pace(() => scan.take(parseRecords(chunk, from, to)));
   }
   return pace(() => scan.finish());

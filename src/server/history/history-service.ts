@@ -125,6 +125,7 @@ function createReader(context: HistoryContext): HistoryReader {
     disk,
     directory: context.storage.directory,
     savesIndex: true,
+    onScanned: (bytes) => context.ports.workingMemory?.streamed(bytes),
     onSaveFailed({ message }) {
       if (!hasWarned)
         log.warn({}, `the history index cannot be saved, so history will be slower: ${message}`);
