@@ -75,11 +75,10 @@ function trafficLines({ traffic }: TopSample, view: View): Line[] {
   ];
 }
 
-/** The advice for the worst finding, if it is critical. There is no room for more. */
-function adviceLines({ findings: [worst] }: TopSample, { columns }: View): Line[] {
-  if (worst?.level !== "bad") return [];
+/** Wraps advice. The screen has room only for that of the worst finding. */
+function adviceLines(advice: string, { columns }: View): Line[] {
   const lines =
-    worst.advice.match(
+    advice.match(
       new RegExp(`\\S.{0,${Math.min(Math.max(columns, 1), ADVICE_COLUMNS_MAX) - 1}}(?=\\s|$)|\\S+`, "g"),
     ) ?? [];
   return lines.map((text) => ({ text }));
@@ -94,8 +93,10 @@ export function screenOf(sample: TopSample, view: View): Line[] {
   const { members, clients, findings, unlisted } = sample;
   const head: Line[] = [
     { text: summaryOf(sample) },
-    ...findings.map(({ title }): Line => ({ text: title, style: "alert" })),
-    ...adviceLines(sample, view),
+    ...findings.flatMap((finding, at): Line[] => [
+      { text: finding.title, style: "alert" },
+      ...(at === 0 && finding.level === "bad" ? adviceLines(finding.advice, view) : []),
+    ]),
     { text: "" },
     ...table(SERVER_COLUMNS, members, view.columns),
     { text: "" },
