@@ -8,13 +8,12 @@ const COPY_JAR = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy";
 const here = (name) => join(import.meta.dirname, name);
 
 function java(classPath, program) {
-  // With SASL, the client of 3.4 cannot connect on Java 14 and later.
-  const flags = ["-XX:TieredStopAtLevel=1", "-Dzookeeper.sasl.client=false"];
-  return { command: ["java", ...flags, "-cp", classPath, here(program)], env: {} };
+  return { command: ["java", "-XX:TieredStopAtLevel=1", "-cp", classPath, here(program)], env: {} };
 }
 
 function java34() {
-  const artifacts = ["org.apache.zookeeper:zookeeper:3.4.14", "org.slf4j:slf4j-api:1.7.25"];
+  // The last releases of 3.4 cannot resolve any address on Java 14 and later.
+  const artifacts = ["org.apache.zookeeper:zookeeper:3.4.6", "org.slf4j:slf4j-api:1.7.25"];
   const jars = cached(CACHE, "zookeeper-3.4", artifacts, (cwd) => {
     for (const artifact of artifacts)
       run(artifact, "mvn", ["-q", "-B", COPY_JAR, `-Dartifact=${artifact}`, `-DoutputDirectory=${cwd}`], {
