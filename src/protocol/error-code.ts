@@ -56,7 +56,8 @@ export const ErrorCode = {
    */
   RECONFIGINPROGRESS: -14,
   /**
-   * The write would grow a tree that has reached `treeMemoryLimit`.
+   * The write would grow a tree that has reached `treeMemoryLimit`. Other client libraries also get this code when a
+   * rule of `clientLimits` rejects a request.
    * @remarks Delete znodes, or give the servers more memory.
    */
   APIERROR: -100,

@@ -102,6 +102,24 @@ describe("connection timing", () => {
     expect(zk.tick()).toBe(3000);
   });
 
+  it("pings while its calls go unanswered, although it keeps sending", () => {
+    const zk = new MachineClient().connect();
+    for (const pauseMs of [1000, 1000, 0]) {
+      zk.call(OpCode.sync, "/");
+      zk.nowMs += pauseMs;
+    }
+    zk.takeSent();
+    expect(zk.tick()).toBeLessThanOrEqual(2000);
+    expect(zk.takeSent()).toMatchObject([{ type: OpCode.ping }]);
+  });
+
+  it("tells the APIERROR of a limit from that of a full tree by its zxid", () => {
+    const zk = new MachineClient().connect();
+    const calls = [0, 1].map(() => zk.call(OpCode.delete, "/a", { number: -1 }));
+    for (const { xid } of zk.takeSent()) zk.reply(xid, 7, -100);
+    expect(calls.map(({ error }) => error)).toMatchObject([{ code: "APIERROR" }, { code: "THROTTLEDOP" }]);
+  });
+
   it("tries another server after receiving nothing for two thirds of the timeout", () => {
     const zk = new MachineClient({ servers: THREE }).connect();
     const call = zk.call(OpCode.setData, "/a", { number: -1 });
