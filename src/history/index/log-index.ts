@@ -110,7 +110,9 @@ export class LogIndex {
     const known = await this.#store.blocks(name, head, keys);
     if (known !== undefined) return known;
     const log = await this.#open(logName);
-    const index = await scan(log, logName, start).finally(() => log.close());
+    const index = await scan(log, logName, start, undefined, this.#files.onScanned).finally(() =>
+      log.close(),
+    );
     const reached = index === undefined ? start : summaryOf(index)!.end;
     if (index === undefined || reached < end) throw damaged(logName, reached);
     this.#store.put(name, index);
