@@ -1,5 +1,6 @@
 import type { FastifyPluginAsync } from "fastify";
 import type { Log } from "../base/ports.ts";
+import type { WorkingMemory } from "../base/working-memory.ts";
 import type { FeedPage, FeedScope, FeedStart } from "../protocol/feed.ts";
 import type { SessionId } from "../protocol/session-id.ts";
 import type { LocalAccess } from "./dashboard-host.ts";
@@ -19,6 +20,8 @@ export interface ApiAccess extends Pick<LocalAccess, "requestBytesMax" | "reject
   readonly allowedOrigins: readonly string[];
   /** Whether clients must log in by SASL. */
   readonly requiresSasl: boolean;
+  /** Grants the memory for large replies. */
+  readonly memory: WorkingMemory;
   /** `admin.dashboardHosts` and the hosts of the members. */
   allowedHosts(): readonly string[];
   /** False while the server has no leader. */

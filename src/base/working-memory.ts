@@ -1,5 +1,5 @@
 /** The kinds of background work that need memory, in the order in which they have to give it up. */
-export const BACKGROUND_WORK = ["history query", "change feed", "backup", "restore"] as const;
+export const BACKGROUND_WORK = ["history query", "HTTP reply", "change feed", "backup", "restore"] as const;
 
 export type BackgroundWork = (typeof BACKGROUND_WORK)[number];
 

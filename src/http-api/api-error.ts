@@ -1,3 +1,4 @@
+import { MemoryShortageError } from "../base/working-memory.ts";
 import { AuthFailedError, KeeperError, MisuseError, ZooKeeperError } from "../client/index.ts";
 import { FeedEndedError } from "../protocol/feed.ts";
 
@@ -52,6 +53,8 @@ export function apiErrorOf(error: unknown): ApiError | undefined {
       "AUTHFAILED",
       "The credentials are wrong, or the server requires a login. Check the Authorization header.",
     );
+  if (error instanceof MemoryShortageError)
+    return new ApiError(503, "BUSY", `${error.message}. Try again later, or read less at once.`);
   if (error instanceof MisuseError) return badRequest(error.message);
   if (!(error instanceof ZooKeeperError)) return undefined;
   if (error.outcome === "unknown")

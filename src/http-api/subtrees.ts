@@ -6,6 +6,7 @@ import { pacedWalk, withData } from "../actions/walk/paced-walk.ts";
 import type { Client } from "../client/index.ts";
 import { ApiError, apiErrorOf, badRequest } from "./api-error.ts";
 import { dataToJson, statToJson } from "./json-forms.ts";
+import type { ReplyMemory } from "./reply-memory.ts";
 
 /** The limits of one recursive request. The bytes are those of the paths and the data. */
 export const SUBTREE_LIMITS = { readZnodes: 10_000, readBytes: 16 * 1024 * 1024, deletedZnodes: 100_000 };
@@ -13,7 +14,7 @@ export const SUBTREE_LIMITS = { readZnodes: 10_000, readBytes: 16 * 1024 * 1024,
 const UNDELETABLE = ["/", "/zookeeper", "/zookeeper/quota"];
 
 /** Reads the znodes below `root`, sorted by path. Those that the caller may not read are listed in `denied`. */
-export async function readDescendants(client: Client, root: string) {
+export async function readDescendants(client: Client, root: string, memory: ReplyMemory) {
   const { readZnodes, readBytes } = SUBTREE_LIMITS;
   const descendants = [];
   const denied = new Set<string>();
@@ -32,9 +33,12 @@ export async function readDescendants(client: Client, root: string) {
     znodes += below.length;
     for (const { path, stat } of below) bytes += Buffer.byteLength(path) + stat.dataLength;
     if (znodes + denied.size > readZnodes || bytes > readBytes) tooLarge();
-    for await (const batch of withData(client, below, onDenied))
-      for (const { path, data, stat } of batch)
+    for await (const batch of withData(client, below, onDenied)) {
+      for (const { path, data, stat } of batch) {
+        memory.add(path.length + stat.dataLength);
         descendants.push({ path, ...dataToJson(data), stat: statToJson(stat) });
+      }
+    }
   }
   return { descendants: sortedByPath(descendants), denied: [...denied].sort() };
 }

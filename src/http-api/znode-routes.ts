@@ -23,6 +23,7 @@ import { version, znodePath } from "../protocol/argument-schemas.ts";
 import { type ApiCall, flag, isSet } from "./api-call.ts";
 import { badRequest } from "./api-error.ts";
 import { dataFromJson, dataToJson, statToJson } from "./json-forms.ts";
+import { ReplyMemory } from "./reply-memory.ts";
 import { parsePutBody, rawBody } from "./request-bodies.ts";
 import { deleteRecursively, readDescendants } from "./subtrees.ts";
 
@@ -77,6 +78,7 @@ export function getZnode(call: ApiCall) {
     throw badRequest("?raw returns the data of one znode. Leave out ?children and ?recursive.");
   if (isPaged && (!isListed || isRecursive))
     throw badRequest("pageSize and cursor need ?children, and do not work with ?recursive.");
+  const memory = () => new ReplyMemory(call.host.memory, call.reply);
   return call.withClient(async (client) => {
     const linearizable = isSet(query.linearizable) || isSet(query.sync);
     const znode = await client.get(path, { linearizable });
@@ -85,7 +87,9 @@ export function getZnode(call: ApiCall) {
       return Buffer.from(znode.data ?? []);
     }
     const { data, stat, children } =
-      isListed && !isPaged ? await withChildren(client, path, znode) : { ...znode, children: undefined };
+      isListed && !isPaged
+        ? await withChildren(client, path, znode, memory())
+        : { ...znode, children: undefined };
     const pageOptions = { cursor: query.cursor, pageSize: numberOf(query.pageSize) as number | undefined };
     const page = isPaged ? await client.childrenPage(path, pageOptions) : undefined;
     return {
@@ -94,7 +98,7 @@ export function getZnode(call: ApiCall) {
       stat: statToJson(stat),
       children: page?.children ?? children?.sort(),
       cursor: page?.cursor,
-      ...(isRecursive && (await readDescendants(client, path))),
+      ...(isRecursive && (await readDescendants(client, path, memory()))),
     };
   });
 }
@@ -104,11 +108,15 @@ async function withChildren(
   client: Client,
   path: string,
   known: GetResult,
+  memory: ReplyMemory,
 ): Promise<GetResult & { children: string[] }> {
   if (known.stat.numChildren > ATOMIC_CHILDREN_MAX) {
     const names = new Set<string>();
     for await (const page of client.childrenPages(path, { pageSize: 10_000 }))
-      for (const name of page.children) names.add(name);
+      for (const name of page.children) {
+        memory.add(name.length);
+        names.add(name);
+      }
     return { ...known, children: [...names] };
   }
   const [znode, list] = await client.multiRead([op.get(path), op.children(path)]);

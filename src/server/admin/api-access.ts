@@ -1,4 +1,5 @@
 import type { ApiAccess } from "../../admin/api-host.ts";
+import { UNLIMITED_MEMORY } from "../../base/working-memory.ts";
 import { isSessionPassword } from "../../core/session/session-password.ts";
 import { FeedEndedError } from "../../protocol/feed.ts";
 import type { AdminContext } from "./admin-context.ts";
@@ -15,6 +16,7 @@ export function apiAccess(context: AdminContext, memberHosts: () => readonly str
     mode: httpApiMode === "auto" && dashboardMode !== "on" ? dashboardMode : httpApiMode,
     allowedOrigins: httpApiOrigins,
     requiresSasl: config.auth.requiredSchemes.includes("sasl"),
+    memory: context.ports.workingMemory ?? UNLIMITED_MEMORY,
     allowedHosts: () => [...dashboardHosts, ...memberHosts()],
     isServing: () => isRunning() && machine().role !== "read-only",
     afterElection: async () => await context.hold?.passed(),

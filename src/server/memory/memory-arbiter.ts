@@ -19,7 +19,7 @@ export const WORK_LEVEL: Level = { share: 0.85, heapShare: 0.75 };
 /** Above this, the process is about to be killed, so even clients have to give up memory. */
 export const CRITICAL_LEVEL: Level = { share: 0.92, heapShare: 0.85 };
 
-/** Work that stays below this size is always allowed, so that small queries and backups never fail. */
+/** Each kind of work may always have this much, so that small queries and backups do not fail in a full process. */
 const SMALL_CLAIM_BYTES = 4 * MIB;
 /** The process is measured again after this much announced growth. */
 const UNMEASURED_BYTES_MAX = MIB;
@@ -57,7 +57,9 @@ export class MemoryArbiter implements WorkingMemory {
   readonly #limit: MemoryUsage;
   readonly #meter: MemoryMeter;
   readonly #claims = new Set<Claim>();
+  /** The growth of work, and of backlogs, since it has last caused a measurement. */
   #unmeasuredBytes = 0;
+  #backlogGrowthBytes = 0;
   #streamedBytes = 0;
   /** The lowest usage since the last collection. Undefined if work has ended since, which leaves garbage. */
   #live: MemoryUsage | undefined;
@@ -91,8 +93,10 @@ export class MemoryArbiter implements WorkingMemory {
    * This happens during a turn of the server, so it sheds nothing on the heap.
    */
   clientsGrew(bytes: number): void {
-    this.#unmeasuredBytes += bytes;
-    if (this.#unmeasuredBytes >= 4 * UNMEASURED_BYTES_MAX) this.check(false);
+    this.#backlogGrowthBytes += bytes;
+    if (this.#backlogGrowthBytes < 4 * UNMEASURED_BYTES_MAX) return;
+    this.#backlogGrowthBytes = 0;
+    this.check(false);
   }
 
   /** Whether the process is about to run out of memory, and `bytes` are a considerable part of it. */
@@ -113,10 +117,18 @@ export class MemoryArbiter implements WorkingMemory {
     if (claim.error !== undefined) throw claim.error;
     claim.bytes += bytes;
     this.#unmeasuredBytes += bytes;
-    if (claim.bytes <= SMALL_CLAIM_BYTES || this.#unmeasuredBytes < UNMEASURED_BYTES_MAX) return;
+    if (this.#unmeasuredBytes < UNMEASURED_BYTES_MAX || this.#bytesOf(claim.work) <= SMALL_CLAIM_BYTES)
+      return;
+    this.#unmeasuredBytes = 0;
     const shortage = this.#shortageOf(this.#measure(WORK_LEVEL, bytes, true), WORK_LEVEL, bytes);
     if (shortage <= 0 || this.#evict(shortage, BACKGROUND_WORK.indexOf(claim.work)) >= shortage) return;
     throw this.#end(claim, shortage);
+  }
+
+  #bytesOf(work: BackgroundWork): number {
+    let bytes = 0;
+    for (const claim of this.#claims) if (claim.work === work) bytes += claim.bytes;
+    return bytes;
   }
 
   #release(claim: Claim): void {
@@ -162,7 +174,6 @@ export class MemoryArbiter implements WorkingMemory {
 
   /** Measures the process. If `addedBytes` more would exceed the level, garbage is collected first. */
   #measure(level: Level, addedBytes = 0, isRequest = false): MemoryUsage {
-    this.#unmeasuredBytes = 0;
     const usage = this.#meter.measure();
     const live = this.#live;
     if (live !== undefined && usage.bytes < live.bytes) this.#live = usage;

@@ -69,3 +69,11 @@ test("a restore that does not fit changes nothing", async () => {
   expect(await zk.exists("/later")).not.toBeNull();
   expect(open.size).toBe(0);
 });
+
+test("a recursive read over HTTP that does not fit says what it needs", async () => {
+  const { fixture, open, denied } = await start();
+  denied.add("HTTP reply");
+  const response = await fixture.http("/v1/znodes/?recursive");
+  expect([response.status, await response.text()]).toEqual([503, expect.stringContaining(SHORTAGE.message)]);
+  await vi.waitFor(() => expect(open.size).toBe(0), 20_000);
+});

@@ -55,6 +55,7 @@ it("allows small work even in a process that is full", () => {
   work("backup", 3).grow(1);
   arbiter.check();
   expect(actions()).toEqual([]);
+  expect(() => work("backup", 1)).toThrow("needs");
 });
 
 it("a backup displaces a history query, but not the reverse", () => {
