@@ -235,7 +235,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "abandoned-write",
     summary: "A create is stuck at a follower. Its client moves and reads, and then the leader dies.",
-    config: SAMPLE_TIMING,
+    config: { ...SAMPLE_TIMING, "leaderChange.holdTime": 10_000 },
     async run(op) {
       const leader = await op.leader();
       const [first, second] = (await op.followers()) as [number, number];
@@ -250,10 +250,9 @@ export const DRILLS: readonly Drill[] = [
       await after.exists("/lock");
       await op.kill(leader);
       await op.wait(500);
-      await before.close({ session: "keep" });
-      op.hazards.heal();
       await op.settle();
       await op.write(1);
+      await before.close({ session: "keep" });
       const stat = await op.withClient(await op.leader(), (client) => client.exists("/lock"));
       op.measure("znodes created by the abandoned write", stat === null ? 0 : 1);
       await after.close({ session: "keep" });
@@ -269,13 +268,14 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "transfer-with-frozen-apache-follower",
     summary: "The leader is asked to hand over just after one of its two Apache followers has frozen.",
-    config: SAMPLE_TIMING,
+    config: { ...SAMPLE_TIMING, "admin.enableServer": true },
     startsStopped: true,
     properties: {
       "zookeeper.DigestAuthenticationProvider.superDigest": `super:${createHash("sha1").update("super:s3cr3t").digest("base64")}`,
     },
     async run(op) {
       op.use("apache-3.9", 1, 2);
+      for (const id of [1, 2]) op.server(id).configure({ "admin.enableServer": false });
       await op.start(1, 3);
       await op.start(2);
       op.resumeLoad();
@@ -285,7 +285,7 @@ export const DRILLS: readonly Drill[] = [
       if (!op.isApache) {
         const request = { method: "POST", headers: { authorization: "digest super:s3cr3t" } };
         const response = await fetch(
-          `http://${op.server(3).host}:8080/commands/transfer_leadership`,
+          `http://${op.server(3).host}:${op.server(3).ports.admin}/commands/transfer_leadership`,
           request,
         );
         op.expect(
