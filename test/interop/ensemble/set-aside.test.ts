@@ -60,6 +60,11 @@ it("recover returns to data that an empty Apache leader has replaced on every me
   }
 
   const first = ours[0]!;
+  expect(await first.monitored("zk_set_aside_doubtful")).toBe("1");
+  // Only those who can read the files see set-aside txns.
+  const history = await runMenagerie(["history", "/", "-R", "--server", first.address]);
+  expect(history.out).not.toContain("/real");
+  expect(history.code).toBe(0);
   const isRolled = () => write(leader, "/wrong", 100).then(() => namesOf(first, "snapshot.").length > 3);
   await until("there are snapshots to purge", isRolled, 30_000);
   expect((await runMenagerie(["purge", first.dataDir, "-n", "3"])).out).toContain("Removing file");
