@@ -19,7 +19,7 @@ async function expectSetAside(disk: VirtualDisk): Promise<void> {
 
 async function truncateWithCut(seed: number, kind: CrashKind, to: number, cutAt: number): Promise<boolean> {
   const rng = createPrng(seed);
-  const disk = (await writeHistory([20, 40, 60], 5)).disk.reboot("kept", rng);
+  const disk = (await writeHistory([20, 40, 50], 5)).disk.reboot("kept", rng);
   const { directory } = await recoverZxids(disk);
   const drop = { state: "doubtful", after: zx(to), last: zx(HISTORY_LAST) } as const;
   disk.cutPowerAt(disk.changes + cutAt);

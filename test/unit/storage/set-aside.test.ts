@@ -29,7 +29,7 @@ describe("a truncation", () => {
   });
 
   it("leaves a history that outlasts the member's own files", async () => {
-    const files = await writeHistory([20, 40, 60]);
+    const files = await writeHistory([20, 40, 57]);
     await truncateLog({ ...files, zxid: zx(55) });
     for (const path of livePaths(files.disk)) await files.disk.remove(path);
     expect(await zxidsInSet(files.disk, setsOn(files.disk)[0]!)).toEqual(ALL);
