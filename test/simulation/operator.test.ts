@@ -1,6 +1,8 @@
 import { describe, expect, it } from "vitest";
+import { ScriptedCluster } from "../../sim/damage/scripted-cluster.ts";
 import type { ActionName } from "../../sim/operator/actions.ts";
 import { planOf, runOperator } from "../../sim/operator/operator-run.ts";
+import { Site } from "../../sim/operator/site.ts";
 
 // `npm run sim -- --operator` runs further seeds.
 describe("an operator's mistakes", { timeout: 120_000 }, () => {
@@ -17,5 +19,32 @@ describe("an operator's mistakes", { timeout: 120_000 }, () => {
 
   it.each([1, 2])("seed %i causes no deviation", async (seed) => {
     expect(await runOperator(planOf(seed))).toBeUndefined();
+  });
+});
+
+it("a voter's proof halts every member, until that voter stops", { timeout: 120_000 }, async () => {
+  await ScriptedCluster.run({ seed: 1, checkers: [] }, async (cluster) => {
+    const site = new Site(cluster, 3);
+    const [complete, behind, replaced] = [site.members[0]!, site.members[1]!, site.members[2]!];
+    for (const member of [behind, replaced, complete]) member.start();
+    await site.settle();
+    await site.write();
+    behind.kill();
+    await site.settle();
+    await site.write();
+    site.writes.pop();
+    complete.kill();
+    await site.replace(replaced, new Map());
+    for (const member of [behind, replaced]) member.start();
+    await site.settle();
+    await site.write();
+    complete.start();
+    const isHalted = () => site.members.every(({ peer }) => peer?.safety?.state === "halted");
+    expect(await cluster.advanceUntil(1_000, isHalted)).toBe(true);
+    await cluster.clock.advance(5_000);
+    expect(site.members.map(({ database }) => database)).toEqual([undefined, undefined, undefined]);
+    expect([behind, replaced].map(({ peer }) => peer?.safety?.server)).toEqual([1, 1]);
+    complete.kill();
+    await site.settle();
   });
 });

@@ -1,5 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import type { Config } from "../../config/config.ts";
+import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
 import {
   admissionStep,
   bootstrapBlocker,
@@ -50,13 +51,32 @@ export async function awaitAdmission(config: Config, ports: AdmissionPorts): Pro
     const { membership, lastSeenMembership } = config.ensemble;
     const copy =
       contents === "data" && membersFrom === "members.cfg" ? copiedIdentity(own, membership!) : undefined;
-    if (contents !== "data" || membersFrom === "none" || copy !== undefined)
-      return await new Admission(config, ports, files, contents, copy).run();
+    if (copy !== undefined) {
+      const moved = atOwnPorts(config);
+      return await new Admission(
+        moved,
+        ports,
+        new JoinFiles(moved, ports.disk, directory),
+        contents,
+        copy,
+      ).run();
+    }
+    if (contents !== "data" || membersFrom === "none")
+      return await new Admission(config, ports, files, contents).run();
     if (membersFrom === "members.cfg") return config;
     return await files.storeMembers({ committed: membership!, lastSeen: lastSeenMembership });
   } finally {
     await directory.release();
   }
+}
+
+/** The client ports of a copy have come from the original's line in the stored members, and must stay free. */
+function atOwnPorts(config: Config): Config {
+  const { client, secureClient } = config.joining!.own;
+  const hostOf = (host: string): string | null => (isAnyAddress(host) ? null : host);
+  const plain = client && { address: hostOf(client.host), port: client.port };
+  const secure = secureClient && { secureAddress: hostOf(secureClient.host), securePort: secureClient.port };
+  return { ...config, clients: { ...config.clients, ...plain, ...secure } };
 }
 
 class Admission {

@@ -127,7 +127,7 @@ it("keeps a copy of a member's directory with its own member.address out of the 
   cpSync(entries(home).dataDir, entries(away).dataDir, { recursive: true });
   await start("copy", entries(away)).logs("stays out because the data directory belongs to server 1");
   // The copy has left the original's ports free.
-  await start("original", entries(home)).logs("has joined");
+  await (await start("original", entries(home)).server).ready();
 }, 120_000);
 
 it("keeps a member that has lost only its dataLogDir from electing one that lacks a write", async () => {

@@ -12,7 +12,7 @@ import {
   reuses,
   txnAtOrBelow,
 } from "./compare-histories.ts";
-import { type EpochStart, type History, lastCommitted, skips } from "./lineage.ts";
+import { type EpochStart, type History, hasEpoch, lastCommitted, skips } from "./lineage.ts";
 import type { SafetyReason } from "./safety-status.ts";
 
 /** The member follows the leader. */
@@ -120,7 +120,9 @@ export function aheadOfEnsemble(own: History, other: History, missing: Zxid, obj
     `the history of server ${other.sid} (epoch ${other.currentEpoch}) lacks txn ${zxidText(missing)}, which server ` +
     `${own.sid} holds and which may have been acknowledged to a client`;
   const fork = epochOf(lastShared(own, other));
-  const epochs = other.lineage.epochs.filter(({ epoch }, at, all) => epoch > fork || at === all.length - 1);
+  // An objection to an epoch that this member has too would halt the servers that share its history.
+  const others = other.lineage.epochs.filter((start) => !hasEpoch(own.lineage, start));
+  const epochs = others.filter((start) => start.epoch > fork || start === other.lineage.epochs.at(-1));
   return { kind: "reject", reason: "ahead-of-ensemble", detail, objects, epochs };
 }
 

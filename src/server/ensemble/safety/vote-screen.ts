@@ -129,6 +129,8 @@ export class VoteScreen {
     const rejection = isOutvoted
       ? otherEnsemble(own, history)
       : aheadOfEnsemble(own, history, lastCommitted(own), true);
+    // The other server has not left an epoch of this history, so it is the one to object.
+    if (rejection.epochs.length === 0) return false;
     lineage!.rejection = { ...rejection, objects: rejection.objects && votersOf(view).has(sid) };
     // It may have begun to serve read-only.
     return server !== null;
