@@ -2,11 +2,14 @@ import { epochOf, nextZxid, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { QuorumView } from "../quorum/quorum-view.ts";
 import type { LogEntry } from "../ready.ts";
 import type { Database } from "../tree/database.ts";
+import { BUSY_PING } from "./failure-detection/busy-ping.ts";
 import { Leader } from "./leader/leader.ts";
-import { encodeBare, PacketType } from "./packets.ts";
 import type { PeerContext } from "./peer-context.ts";
 import type { LinkAccepted } from "./peer-io.ts";
 import type { Role } from "./role.ts";
+
+/** The pings replace the replies to probes, so they must come well within the detection time of a silent leader. */
+const PING_MAX_MS = 100;
 
 /** Returns why a member cannot restore a snapshot now, or undefined if it can. */
 export function restoreBlocker(role: Role | null, view: QuorumView): string | undefined {
@@ -84,10 +87,9 @@ class RestoringLeader implements Role {
       this.#end(`the restored snapshot was not written within initLimit (${initLimitMs} ms)`);
       return;
     }
-    this.nextDeadline = nowMs + tickMs / 2;
-    const ping = encodeBare(PacketType.PING, this.#leader.lastProposed);
+    this.nextDeadline = nowMs + Math.min(tickMs / 2, PING_MAX_MS);
     for (const { link, isForwarding } of this.#leader.learners.values())
-      if (isForwarding) out.send(link, ping);
+      if (isForwarding) out.send(link, BUSY_PING);
   }
 
   jobDone(): void {

@@ -14,12 +14,14 @@ type Crashes = (step: ServerStep) => boolean;
  * order, each log entry and each file is a task, and later entries may overtake the files.
  */
 export class PeerDisks {
-  /** Servers whose disk writes are not durable until {@link persist}. */
   /** The size that an inspection reports for any log. A snapshot has 1 MB. */
   logBytes = 1;
+  /** Servers whose disk writes are not durable until {@link persist}. */
   readonly slow = new Set<number>();
   /** Servers that learn that their epochs are stored only through {@link reportStored}. */
   readonly slowEpochs = new Set<number>();
+  /** While this is set, storage jobs are collected here instead of being run. */
+  delayedJobs: (() => void)[] | undefined;
   readonly #world: PeerWorld;
   readonly #network: PeerNetwork;
   readonly #unpersisted = new Map<number, Zxid>();
@@ -57,7 +59,8 @@ export class PeerDisks {
         for (const job of ready.jobs) {
           const run = () =>
             crashes({ kind: "job", job: job.kind }) || this.#world.input(node, this.#job(node, job));
-          schedule.add(ifRunning(run), `files ${sid}`);
+          if (this.delayedJobs !== undefined) this.delayedJobs.push(ifRunning(run));
+          else schedule.add(ifRunning(run), `files ${sid}`);
         }
       });
     }

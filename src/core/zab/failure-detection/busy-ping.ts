@@ -1,11 +1,11 @@
 import { ZXID_NONE } from "../../../protocol/zxid.ts";
 import { Leader } from "../leader/leader.ts";
 import { encodeBare, PacketType } from "../packets.ts";
-import type { LinkSend } from "../peer-io.ts";
+import type { LinkSend, Packet } from "../peer-io.ts";
 import type { Role } from "../role.ts";
 
-/** Earlier versions answer it like any PING. */
-const BUSY_PING = encodeBare(PacketType.PING, ZXID_NONE);
+/** A PING from a leader that runs but cannot answer probes now. Earlier versions answer it like any other. */
+export const BUSY_PING: Packet = encodeBare(PacketType.PING, ZXID_NONE);
 
 /**
  * The packets that tell a leader's learners that it is busy and not silent. On a starved machine one turn can take

@@ -70,6 +70,18 @@ describe("a restore on the leader", () => {
     expect(new TextDecoder().decode(tree.data(tree.lookup("/zookeeper/config"))!)).not.toContain("server.5");
   });
 
+  test("causes no election while the leader stores the snapshot", () => {
+    const cluster = withOldData();
+    const jobs: (() => void)[] = [];
+    cluster.disks.delayedJobs = jobs;
+    restore(cluster);
+    cluster.advance(15_000);
+    expect([1, 2].map((sid) => cluster.peer(sid).leaderSid)).toEqual([3, 3]);
+    cluster.disks.delayedJobs = undefined;
+    for (const run of jobs) run();
+    expect(agreedData(cluster)).toBe("/new");
+  });
+
   test("is ordered after the outstanding proposals", () => {
     const cluster = withOldData();
     const client = cluster.connect(3);
