@@ -117,7 +117,7 @@ function withFixedConfiguration(code: string): Disk {
   };
   return new Proxy(disk, {
     get(target, name: keyof Disk) {
-      const method = target[name].bind(target) as (...args: string[]) => unknown;
+      const method = target[name]!.bind(target) as (...args: string[]) => unknown;
       if (name !== "create" && name !== "rename") return method;
       return async (...args: string[]) => {
         reject(name, args[name === "rename" ? 1 : 0]!);
