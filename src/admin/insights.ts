@@ -112,7 +112,9 @@ export interface Insights {
 /** The time between two load samples. */
 export const LOAD_SAMPLE_INTERVAL_MS = 5_000;
 
-/** Whether a disk has less than 20 % and less than 10 GiB of free space. The servers and all tools warn by this rule. */
+/**
+ * Whether a disk has less than 20 % and less than 10 GiB of free space. The servers and all tools warn by this rule.
+ */
 export function isNearlyFull(freeBytes: number, totalBytes: number): boolean {
   return freeBytes < Math.min(totalBytes / 5, 10 * 2 ** 30);
 }

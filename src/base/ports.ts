@@ -173,6 +173,8 @@ export interface Network {
     opened: (link: NetLink) => NetLinkHandler,
     failed: (reason: string) => void,
   ): () => void;
-  /** Looks a host up ahead of a dial, which uses the result if the name service has failed by then. Rejects if it fails. */
+  /**
+   * Looks a host up ahead of a dial, which uses the result if the name service has failed by then. Rejects if it fails.
+   */
   refreshName?(host: string): Promise<void>;
 }

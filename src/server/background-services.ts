@@ -24,8 +24,8 @@ interface BackgroundContext
 }
 
 /**
- * The services that clients need not wait for: purges, the disk watch, the maintenance of history, the stall monitor, scheduled
- * backups and the AdminServer. They start after the client ports are open.
+ * The services that clients need not wait for: purges, the disk watch, the maintenance of history, the stall
+ * monitor, scheduled backups and the AdminServer. They start after the client ports are open.
  */
 export class BackgroundServices {
   readonly #context: BackgroundContext;

@@ -105,7 +105,9 @@ function hasIpv6(): boolean {
   return Object.values(networkInterfaces()).some((of) => of?.some(({ family }) => family === "IPv6"));
 }
 
-/** The addresses of the servers that this process listens as, or talks to. It is shared, as the resolver's threads are. */
+/**
+ * The addresses of the servers that this process listens as, or talks to. It is shared, as the resolver's threads are.
+ */
 export const SERVER_ADDRESSES: AddressCache = new AddressCache(resolveBySystem, {
   after(delayMs, callback) {
     const timeout = setTimeout(callback, delayMs);

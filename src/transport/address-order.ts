@@ -37,7 +37,9 @@ export class AddressOrder {
     };
   }
 
-  /** An address keeps its rank, because name servers rotate their answers, and a round must still reach every server. */
+  /**
+   * An address keeps its rank, because name servers rotate their answers, and a round must still reach every server.
+   */
   #sorted(name: string, found: readonly LookupAddress[]): LookupAddress[] {
     const before = this.#ranks.get(name);
     const distinct = [...new Map(found.map((each) => [each.address, each])).values()];

@@ -23,7 +23,9 @@ export interface DataDirectoryOptions {
   readonly dataLogDir?: string | undefined;
   /** `zookeeper.datadir.autocreate` (default true): create missing version-2 directories instead of failing. */
   readonly isAutocreated?: boolean;
-  /** Goes on without a lock for which the disk has no room, provided that no other server holds it. For a purge only. */
+  /**
+   * Goes on without a lock for which the disk has no room, provided that no other server holds it. For a purge only.
+   */
   readonly isLockOptional?: boolean;
 }
 
