@@ -31,9 +31,13 @@ export const kill = (op: Operator, ids: number[]): Promise<void> =>
   onKnown(op, ids, (each) => op.kill(...each));
 export const freeze = (op: Operator, ids: number[]): Promise<void> =>
   onKnown(op, ids, (each) => op.freeze(...each));
-export const failDuringWrite = (op: Operator): Promise<unknown> => op.failDuringWrite();
 export const pauseLoad = (op: Operator): Promise<void> => op.pauseLoad();
 export const wait = (op: Operator, ms: number): Promise<void> => op.wait(ms);
+
+export async function failDuringWrite(op: Operator): Promise<void> {
+  if (!hasActiveMajority(op.members)) await op.start();
+  await op.failDuringWrite();
+}
 
 export async function heal(op: Operator): Promise<void> {
   op.heal();
