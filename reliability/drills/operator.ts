@@ -12,7 +12,7 @@ import { copyFiles, type DrillServer } from "./site/drill-server.ts";
 import { foreignFiles } from "./site/foreign-files.ts";
 import { Hazards } from "./site/hazards.ts";
 import { DrillPrograms } from "./site/programs.ts";
-import { awaitService, isServing, within } from "./site/service.ts";
+import { awaitService, isServing, needsForeignVote, within } from "./site/service.ts";
 import type { Site } from "./site/site.ts";
 
 const WRITE_INTERVAL_MS = 200;
@@ -42,7 +42,9 @@ export class Operator {
     this.site = site;
     this.hazards = new Hazards(site);
     this.programs = new DrillPrograms(site);
-    this.load = new WriteLoad(this.ledger, site.setup.writeIntervalMs ?? WRITE_INTERVAL_MS);
+    this.load = new WriteLoad(this.ledger, site.setup.writeIntervalMs ?? WRITE_INTERVAL_MS, () =>
+      needsForeignVote(this.members),
+    );
   }
 
   /** Whether this is the run for comparison. A procedure may need other commands there. */

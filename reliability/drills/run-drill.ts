@@ -86,6 +86,7 @@ async function assess(op: Operator): Promise<DrillOutcome> {
     sessions: sum(op.groups.map(({ clients }) => clients.length)),
     sessionsLost,
     longestOutageMs: Math.round(op.load.longestOutageMs),
+    foreignVoteOutageMs: Math.round(op.load.longestOutageMs - op.load.longestUnexcusedOutageMs),
     intervention: INTERVENTIONS.findLast((each) => each === left || each === op.intervention)!,
     hasHalted: servers.some((server) => HALT.test(server.log())),
     areOnlyForeignOut: out.length > 0 && !isDivided && out.every(({ isForeign }) => isForeign),

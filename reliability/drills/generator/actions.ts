@@ -130,8 +130,10 @@ export async function swapDirectories(op: Operator, a: number, b: number, withMy
   await op.stop(a, b);
   const [first, second] = op.servers(a, b) as [DrillServer, DrillServer];
   const copy = op.saveFiles(a, "swapped");
+  const wereForeign = [first.isForeign, second.isForeign] as const;
   first.replaceFiles(second.files);
   second.replaceFiles(copy);
+  [second.isForeign, first.isForeign] = wereForeign;
   rmSync(copy, { recursive: true });
   if (!withMyid) return;
   first.writeMyid(b);

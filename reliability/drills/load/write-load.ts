@@ -22,16 +22,32 @@ export function connectTo(
   });
 }
 
+/** The longest time between two events, not counting pauses. */
+class LongestGap {
+  #lastMs: number | undefined;
+  #longestMs = 0;
+
+  get ms(): number {
+    return Math.max(this.#longestMs, this.#lastMs === undefined ? 0 : performance.now() - this.#lastMs);
+  }
+
+  mark(isPaused = false): void {
+    this.#longestMs = this.ms;
+    this.#lastMs = isPaused ? undefined : performance.now();
+  }
+}
+
 /** One client for each member writes at a steady pace. There is service whenever any of them is acknowledged. */
 export class WriteLoad {
   readonly #ledger: WriteLedger;
   readonly #intervalMs: number;
   readonly #writers = new Map<DrillServer, Promise<void>>();
   #isRunning = false;
-  #servedAtMs = 0;
-  #longestGapMs = 0;
+  readonly #outage = new LongestGap();
+  readonly #unexcusedOutage = new LongestGap();
 
-  constructor(ledger: WriteLedger, intervalMs: number) {
+  constructor(ledger: WriteLedger, intervalMs: number, isExcused: () => boolean) {
+    setInterval(() => this.#isRunning && isExcused() && this.#unexcusedOutage.mark(), RETRY_MS).unref();
     this.#ledger = ledger;
     this.#intervalMs = intervalMs;
   }
@@ -42,21 +58,32 @@ export class WriteLoad {
 
   /** The longest time without an acknowledged write while the load was running, including the current one. */
   get longestOutageMs(): number {
-    return Math.max(this.#longestGapMs, this.#isRunning ? performance.now() - this.#servedAtMs : 0);
+    return this.#outage.ms;
+  }
+
+  /** The same, without the times that were excused. */
+  get longestUnexcusedOutageMs(): number {
+    return this.#unexcusedOutage.ms;
+  }
+
+  #mark(): void {
+    for (const gap of [this.#outage, this.#unexcusedOutage]) gap.mark(!this.#isRunning);
   }
 
   /** Starts the load, or extends it to more servers. */
   resume(servers: Iterable<DrillServer>): void {
-    if (!this.#isRunning) this.#servedAtMs = performance.now();
-    this.#isRunning = true;
+    if (!this.#isRunning) {
+      this.#isRunning = true;
+      this.#mark();
+    }
     for (const server of servers)
       if (!this.#writers.has(server)) this.#writers.set(server, this.#write(server));
   }
 
   /** Resolves when no write is under way. */
   async pause(): Promise<void> {
-    this.#longestGapMs = this.longestOutageMs;
     this.#isRunning = false;
+    this.#mark();
     await Promise.all(this.#writers.values());
     this.#writers.clear();
   }
@@ -73,8 +100,7 @@ export class WriteLoad {
         if (server.isMember && server.isRunning) {
           client ??= await connectTo(server);
           await this.#ledger.write(client, "load");
-          this.#longestGapMs = this.longestOutageMs;
-          this.#servedAtMs = performance.now();
+          this.#mark();
         }
         await sleep(client === undefined ? RETRY_MS : this.#intervalMs);
       } catch (error) {

@@ -1,4 +1,4 @@
-import { type DrillOutcome, INTERVENTIONS, totalOf, type WriteCounts } from "./outcome.ts";
+import { type DrillOutcome, FLAWLESS, INTERVENTIONS, totalOf, type WriteCounts } from "./outcome.ts";
 
 /** A time may exceed Apache's by this share, and by the tolerance in milliseconds. */
 export const TOLERATED_SHARE = 0.2;
@@ -29,21 +29,31 @@ export interface DrillVerdict {
 
 interface DrillException {
   readonly name: string;
-  readonly excuses: readonly Shortfall[];
-  applies(ours: DrillOutcome, apache: DrillOutcome): boolean;
+  /** Our outcome without what the exception excuses. */
+  excuse(ours: DrillOutcome, apache: DrillOutcome): DrillOutcome;
 }
 
 /** The cases in which Menagerie may be worse. docs/compatibility.md has the reasons. None excuses a destroyed write. */
 export const DRILL_EXCEPTIONS: readonly DrillException[] = [
   {
     name: "safety halt",
-    excuses: ["unserved", "sessions", "time", "intervention"],
-    applies: (ours, apache) => ours.hasHalted && apache.unserved.scripted > 0,
+    excuse(ours, apache) {
+      if (!ours.hasHalted || apache.unserved.scripted === 0) return ours;
+      const { unserved, sessionsLost, longestOutageMs, intervention } = FLAWLESS;
+      return { ...ours, unserved, sessionsLost, longestOutageMs, intervention };
+    },
   },
   {
     name: "foreign member",
-    excuses: ["intervention"],
-    applies: (ours) => ours.intervention === "a member" && ours.areOnlyForeignOut,
+    excuse(ours, apache) {
+      // To a majority that began again with empty directories, the member with the real data is the foreign one.
+      const isJustified = ours.areOnlyForeignOut || ours.destroyed.scripted < apache.destroyed.scripted;
+      return {
+        ...ours,
+        intervention: isJustified && ours.intervention === "a member" ? "nothing" : ours.intervention,
+        longestOutageMs: Math.max(0, ours.longestOutageMs - ours.foreignVoteOutageMs),
+      };
+    },
   },
 ];
 
@@ -53,15 +63,16 @@ export function compareOutcomes(
   apache: DrillOutcome,
   toleranceMs = TOLERANCE_MS,
 ): DrillVerdict {
-  const all = shortfallsOf(ours, apache, toleranceMs);
-  const used = DRILL_EXCEPTIONS.filter(
-    (exception) =>
-      exception.applies(ours, apache) && all.some(({ shortfall }) => exception.excuses.includes(shortfall)),
-  );
-  return {
-    findings: all.filter(({ shortfall }) => !used.some(({ excuses }) => excuses.includes(shortfall))),
-    exceptions: used.map(({ name }) => name),
-  };
+  const exceptions: string[] = [];
+  let judged = ours;
+  let findings = shortfallsOf(judged, apache, toleranceMs);
+  for (const { name, excuse } of DRILL_EXCEPTIONS) {
+    judged = excuse(judged, apache);
+    const remaining = shortfallsOf(judged, apache, toleranceMs);
+    if (remaining.length < findings.length) exceptions.push(name);
+    findings = remaining;
+  }
+  return { findings, exceptions };
 }
 
 function shortfallsOf(ours: DrillOutcome, apache: DrillOutcome, toleranceMs: number): DrillFinding[] {

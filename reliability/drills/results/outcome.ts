@@ -18,6 +18,8 @@ export interface DrillOutcome {
   readonly sessions: number;
   readonly sessionsLost: number;
   readonly longestOutageMs: number;
+  /** How much shorter it is without the times in which a quorum needed the vote of a foreign member. */
+  readonly foreignVoteOutageMs: number;
   readonly intervention: Intervention;
   /** Whether a server reported a safety halt. */
   readonly hasHalted: boolean;
@@ -43,6 +45,7 @@ export const FLAWLESS: DrillOutcome = {
   sessions: 0,
   sessionsLost: 0,
   longestOutageMs: 0,
+  foreignVoteOutageMs: 0,
   intervention: "nothing",
   hasHalted: false,
   areOnlyForeignOut: false,

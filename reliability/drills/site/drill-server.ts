@@ -154,12 +154,14 @@ export class DrillServer {
 
   /** Leaves only `myid` in `dataDir`, as on a new disk. */
   empty(): void {
+    this.isForeign = false;
     for (const name of readdirSync(this.dataDir))
       if (name !== "myid") rmSync(join(this.dataDir, name), { recursive: true });
   }
 
   /** Replaces `version-2` with a copy of that directory. */
   replaceFiles(source: string): void {
+    this.isForeign = false;
     rmSync(this.files, { recursive: true, force: true });
     copyFiles(source, this.files);
   }

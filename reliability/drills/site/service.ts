@@ -25,9 +25,17 @@ export const isServing = (mode: string | undefined): boolean => mode !== undefin
 const isActive = ({ isWanted, isFrozen }: DrillServer): boolean => isWanted && !isFrozen;
 
 /** Whether the operator can expect service from these members. */
-export function hasActiveMajority(members: readonly DrillServer[]): boolean {
+export function hasActiveMajority(
+  members: readonly DrillServer[],
+  counts: (server: DrillServer) => boolean = () => true,
+): boolean {
   const voters = members.filter(({ role }) => role === "participant");
-  return 2 * voters.filter(isActive).length > voters.length;
+  return 2 * voters.filter(isActive).filter(counts).length > voters.length;
+}
+
+/** Whether the active voters are a majority only with those that have foreign data. */
+export function needsForeignVote(members: readonly DrillServer[]): boolean {
+  return hasActiveMajority(members) && !hasActiveMajority(members, ({ isForeign }) => !isForeign);
 }
 
 /** Waits until the active servers among `awaited` serve. It waits only for their startup if too few voters are active. */

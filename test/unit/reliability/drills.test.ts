@@ -63,6 +63,15 @@ describe("the comparison with Apache", () => {
     expect(shortfalls({ areOnlyForeignOut: true, intervention: "the service" })).toEqual(["intervention"]);
   });
 
+  test("excuses a member that stays out with writes that Apache destroys", () => {
+    expect(shortfalls({ intervention: "a member" }, { destroyed: scripted(1) })).toEqual([]);
+  });
+
+  test("excuses only the part of an outage in which a quorum needed a foreign member", () => {
+    expect(shortfalls({ longestOutageMs: 9000, foreignVoteOutageMs: 8000 })).toEqual([]);
+    expect(shortfalls({ longestOutageMs: 9000, foreignVoteOutageMs: 1000 })).toEqual(["time"]);
+  });
+
   test("has exactly the exceptions that the manual lists", () => {
     const page = readFileSync(join(REPOSITORY, "docs/compatibility.md"), "utf8");
     const section = page.split("\n## ").find((each) => each.includes("| Exception |"))!;
