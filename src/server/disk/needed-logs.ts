@@ -5,28 +5,33 @@ const KEPT_LOGS_MIN = 3;
 
 /** Counts the log files that a restart would need, in addition to the newest snapshot. */
 export class NeededLogs {
-  /** The first zxids of the files that begin after the txn that follows the snapshot. That txn may be in one more. */
+  /** The first zxids of the files, in order, from the one that may hold the txn after the snapshot. */
   #starts: readonly Zxid[];
-  #snapshotZxid = -1;
+  #snapshotZxid: Zxid;
 
+  /** @param starts the first zxids of all files, in order */
   constructor(starts: readonly Zxid[], snapshotZxid: Zxid) {
-    this.#starts = starts;
-    this.snapshotWritten(snapshotZxid);
+    this.#snapshotZxid = snapshotZxid;
+    this.#starts = this.#needed(starts);
   }
 
   /** Whether one more file would make a restart depend on a log that a clean-up job may delete. */
   get isAtLimit(): boolean {
-    return this.#starts.length + 1 >= KEPT_LOGS_MIN;
+    return this.#starts.length >= KEPT_LOGS_MIN;
   }
 
   /** A file that is listed with a later zxid has been truncated away. */
   fileStarted(zxid: Zxid): void {
-    this.#starts = this.#starts.filter((start) => start < zxid);
-    if (zxid > this.#snapshotZxid + 1) this.#starts = [...this.#starts, zxid];
+    this.#starts = this.#needed([...this.#starts.filter((start) => start < zxid), zxid]);
   }
 
   snapshotWritten(zxid: Zxid): void {
     this.#snapshotZxid = zxid;
-    this.#starts = this.#starts.filter((start) => start > zxid + 1);
+    this.#starts = this.#needed(this.#starts);
+  }
+
+  #needed(starts: readonly Zxid[]): readonly Zxid[] {
+    const first = starts.findLastIndex((start) => start <= this.#snapshotZxid + 1);
+    return starts.slice(Math.max(0, first));
   }
 }

@@ -139,7 +139,7 @@ describe("SnapshotWorker", () => {
     expect(rolls).toBe(0);
     await clock.advance(900);
     expect([rolls, writes.length]).toEqual([1, 2]);
-    for (const zxid of [10, 20]) worker.logStarted(zxid as Zxid);
+    for (const zxid of [1, 10, 20]) worker.logStarted(zxid as Zxid);
     writes[1]!.reject(new SnapshotAbandonedError());
     await worker.idle();
     await clock.advance(1000);
