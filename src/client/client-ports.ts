@@ -1,6 +1,6 @@
 import type { Clock, Rng, Timer } from "../base/ports.ts";
 import type { LinkFailure, LoginResult, LoginStep } from "./machine/ready.ts";
-import type { Target } from "./machine/server-list.ts";
+import type { DialTarget } from "./machine/server-list.ts";
 import type { ClientLog } from "./options.ts";
 
 /** One connection to a server, as the client uses it. */
@@ -41,6 +41,6 @@ export interface ClientPorts {
   readonly login?: ExternalLogin | undefined;
   /** Creates a Kerberos login for an additional connection. */
   readonly newLogin?: (() => ExternalLogin) | undefined;
-  dial(server: Target, handler: ClientLinkHandler): ClientLink;
+  dial(server: DialTarget, handler: ClientLinkHandler): ClientLink;
   md5(bytes: Uint8Array): Uint8Array;
 }

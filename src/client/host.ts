@@ -2,7 +2,7 @@ import type { ClientLink, ClientPorts } from "./client-ports.ts";
 import { Deliverer } from "./deliverer.ts";
 import type { ClientMachine } from "./machine/client-machine.ts";
 import type { ClientInput, Delivery, LoginStep } from "./machine/ready.ts";
-import type { Target } from "./machine/server-list.ts";
+import type { DialTarget } from "./machine/server-list.ts";
 import type { ClientState, GapEvent, WatchEvent } from "./types.ts";
 
 /** How long a server may take to answer `isro`. */
@@ -120,7 +120,7 @@ export class Host {
     }
   }
 
-  #dial(link: number, server: Target): void {
+  #dial(link: number, server: DialTarget): void {
     this.#link?.close();
     this.#linkNumber = link;
     this.#link = this.#ports.dial(server, {
@@ -132,7 +132,7 @@ export class Host {
   }
 
   /** Sends `isro` on a separate connection. The server answers `rw`, `ro`, `null` or nothing. */
-  #probe(server: Target): void {
+  #probe(server: DialTarget): void {
     this.#endProbe?.();
     let answer = "";
     const end = (): void => {

@@ -16,7 +16,7 @@ import { closedError } from "./pending-calls.ts";
 import { ReadOnlySearch } from "./read-only-search.ts";
 import type { ClientReady, LinkFailure, LoginResult, LoginStep } from "./ready.ts";
 import { authFailure, type RequestFlow } from "./request-flow.ts";
-import type { Target } from "./server-list.ts";
+import type { DialTarget } from "./server-list.ts";
 import { readConnectResponse, writeConnectRequest } from "./session-handshake.ts";
 
 /** How long `close` waits for the server to end the session. */
@@ -41,7 +41,7 @@ export class ConnectionLife {
   /** These fields are collected for the next `Ready`. */
   dial: ClientReady["dial"] = null;
   hangUp = 0;
-  probe: Target | null = null;
+  probe: DialTarget | null = null;
   login: ClientReady["login"] = null;
   readonly #options: ClientMachineOptions;
   readonly #flow: RequestFlow;
@@ -52,9 +52,9 @@ export class ConnectionLife {
   #frames: FrameReader;
   #phase: Phase = "waiting";
   #link = 0;
-  #server: Target | undefined;
+  #server: DialTarget | undefined;
   /** The server whose probe ended last. The next probe goes to its successor. */
-  #probed: Target | undefined;
+  #probed: DialTarget | undefined;
   #hasSeenReadWrite: boolean;
   #isReadOnlyServer = false;
   #dialAtMs = 0;
@@ -396,7 +396,7 @@ export class ConnectionLife {
 
   // Server list
 
-  probed(server: Target, isReadWrite: boolean, nowMs: number): void {
+  probed(server: DialTarget, isReadWrite: boolean, nowMs: number): void {
     this.#probed = server;
     if (!isReadWrite || this.#phase !== "serving" || !this.#isReadOnlyServer) return;
     this.#attempts.list.prefer(server);

@@ -3,7 +3,7 @@ import type { ServerAddress } from "../connect-string.ts";
 import type { ConnectionFailure } from "../errors.ts";
 import type { ClientState, GapEvent, WatchEvent } from "../types.ts";
 import type { Call } from "./call.ts";
-import type { Target } from "./server-list.ts";
+import type { DialTarget } from "./server-list.ts";
 import type { Watcher, WatchTableName } from "./watch-registry.ts";
 
 /** The reason why a link ended, as the dialer describes it. */
@@ -39,7 +39,7 @@ export type ClientInput =
   | { readonly kind: "lost"; readonly link: number; readonly failure: LinkFailure }
   | { readonly kind: "login"; readonly link: number; readonly result: LoginResult }
   /** The result of a probe: whether that server is connected to a quorum. */
-  | { readonly kind: "probed"; readonly server: Target; readonly isReadWrite: boolean }
+  | { readonly kind: "probed"; readonly server: DialTarget; readonly isReadWrite: boolean }
   /** The application has cancelled the call. */
   | { readonly kind: "withdrawn"; readonly call: Call; readonly reason: unknown }
   | {
@@ -75,9 +75,9 @@ export interface ClientReady {
   /** Close this link after sending `output`. Its later events are ignored. */
   readonly hangUp: number;
   /** Open a link with this number. */
-  readonly dial: { readonly link: number; readonly server: Target } | null;
+  readonly dial: { readonly link: number; readonly server: DialTarget } | null;
   /** Send `isro` to this server and report the reply with a `probed` input. */
-  readonly probe: Target | null;
+  readonly probe: DialTarget | null;
   /** Perform this step and report its result with a `login` input. */
   readonly login: { readonly link: number; readonly step: LoginStep } | null;
   readonly deliveries: readonly Delivery[];

@@ -2,7 +2,7 @@ import type { Rng } from "../../base/ports.ts";
 import { formatAddress, type ServerAddress } from "../connect-string.ts";
 
 /** One server. A name with several addresses stands for several. */
-export interface Target extends ServerAddress {
+export interface DialTarget extends ServerAddress {
   /** Which of the name's addresses to use. It is absent for the first. */
   readonly addressIndex?: number;
 }
@@ -15,10 +15,10 @@ export class ServerList {
   /** The number of addresses of each name that has been looked up. */
   readonly #addressCounts = new Map<string, number>();
   /** The server that was chosen last. */
-  #last: Target | undefined;
+  #last: DialTarget | undefined;
   #triesOfRound = 0;
   /** Servers to try first after the list changed, see {@link update}. */
-  #preferred: Target[] = [];
+  #preferred: DialTarget[] = [];
 
   constructor(servers: readonly ServerAddress[], rng: Rng, isShuffled: boolean) {
     this.#rng = rng;
@@ -39,7 +39,7 @@ export class ServerList {
     return this.#triesOfRound >= this.size;
   }
 
-  next(): Target {
+  next(): DialTarget {
     if (this.isRoundDone) this.#triesOfRound = 0;
     this.#triesOfRound++;
     this.#last = this.#preferred.shift() ?? this.#successorOf(this.#last);
@@ -58,7 +58,7 @@ export class ServerList {
   }
 
   /** Makes `server` the next one. */
-  prefer(server: Target): void {
+  prefer(server: DialTarget): void {
     this.#preferred = [server];
   }
 
@@ -66,7 +66,7 @@ export class ServerList {
    * Returns the server after `server` without advancing, for probing while connected to `current`. Undefined if there
    * is no other.
    */
-  after(server: Target, current: Target = server): Target | undefined {
+  after(server: DialTarget, current: DialTarget = server): DialTarget | undefined {
     if (this.size < 2) return undefined;
     const next = this.#successorOf(server);
     const isCurrent =
@@ -79,7 +79,7 @@ export class ServerList {
    * clients end up evenly distributed (ZOOKEEPER-1355). When the ensemble grows, only the new servers' share of the
    * clients moves. When it shrinks, servers that already have clients receive fewer of the displaced ones.
    */
-  update(servers: readonly ServerAddress[], current: Target | undefined): boolean {
+  update(servers: readonly ServerAddress[], current: DialTarget | undefined): boolean {
     const old = new Set(this.#servers.map(formatAddress));
     const before = this.#servers.length;
     this.#servers = this.#ordered(servers);
@@ -107,7 +107,7 @@ export class ServerList {
     return true;
   }
 
-  #successorOf(target: Target | undefined): Target {
+  #successorOf(target: DialTarget | undefined): DialTarget {
     if (target === undefined) return this.#servers[0]!;
     const at = this.#indexOf(target);
     const addressIndex = (target.addressIndex ?? 0) + 1;
