@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { promises, readFileSync, writeFileSync } from "node:fs";
+import { promises, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import type { Disk } from "../../../src/base/ports.ts";
@@ -17,6 +17,7 @@ import {
   RecordedLog,
   startInProcessServer,
   stopInProcessServers,
+  temporaryDirectory,
 } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 import { RULES, startPrometheus } from "./prometheus-process.ts";
@@ -233,14 +234,19 @@ it("alerts fire for members that protect data", async () => {
 });
 
 it("alerts fire for backups that fail", async () => {
-  const port = await freePort();
-  const { fires } = await watchAlerts([port]);
-  const settings = {
+  const [port, folder] = [await freePort(), temporaryDirectory("backups")];
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const started = await startInProcessServer({
     ...EXPORTER,
     "metricsProvider.httpPort": String(port),
-    "backup.to": "/dev/null/backups",
-  };
-  await fires("BackupOverdue", () => fires("BackupFailing", () => startInProcessServer(settings)));
+    "backup.to": folder,
+  });
+  const { fires } = await watchAlerts([port]);
+  const belowFile = join(started.dataDir, "file/backups");
+  writeFileSync(join(started.dataDir, "file"), "");
+  await fires("BackupOverdue", () =>
+    fires("BackupFailing", () => started.restart({ "backup.to": belowFile })),
+  );
 });
 
 it("an alert fires when there is no server to scrape", async () => {
