@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { setMaxListeners } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -49,6 +50,7 @@ export async function allFeatures(
     const backupsBefore = logged(ensemble.leader, "backup is stored");
 
     const ended = AbortSignal.any([signal, AbortSignal.timeout(durationMs)]);
+    setMaxListeners(FEATURES.length, ended);
     const verdicts = await Promise.all(
       FEATURES.map((feature) => repeat(feature, ensemble, durationMs, ended)),
     );
