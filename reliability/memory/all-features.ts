@@ -10,7 +10,7 @@ import { MemoryCgroup } from "../../test/support/servers/memory-cgroup.ts";
 import { saveText } from "../reports/files.ts";
 import { type CheckVerdict, count, MIB } from "../reports/report.ts";
 import { FEATURES, type Feature, type FullEnsemble } from "./features.ts";
-import { fill, logged, metric, watchPeak } from "./measure.ts";
+import { fill, metric, watchPeak } from "./measure.ts";
 
 const FULL_DURATION_MS = 600_000;
 const BACKUP_WAIT_MS = 180_000;
@@ -47,15 +47,15 @@ export async function allFeatures(
     const ensemble = { ...(await fillEnsemble(servers)), scale: memoryBytes / (1024 * MIB), adminUrl };
     const states: string[] = [];
     ensemble.zk.on("state", (state) => states.push(`it became ${state}`));
-    const backupsBefore = logged(ensemble.leader, "backup is stored");
+    const fullZxid = (await ensemble.zk.exists("/bulk"))!.pzxid;
 
-    const ended = AbortSignal.any([signal, AbortSignal.timeout(durationMs)]);
+    const ended = abortedAfter(durationMs, signal);
     setMaxListeners(FEATURES.length, ended);
     const verdicts = await Promise.all(
       FEATURES.map((feature) => repeat(feature, ensemble, durationMs, ended)),
     );
     verdicts.push({ check: "a client of the leader", scope: "stays connected", findings: [...states] });
-    verdicts.push(await backupVerdict(ensemble.leader, backupsBefore, signal));
+    verdicts.push(await backupVerdict(ensemble.leader, fullZxid, signal));
     for (const [index, server] of servers.entries()) {
       const tree = server.isRunning ? await metric(server, "tree_memory_bytes") : 0;
       const { kills } = cgroups[index]!;
@@ -77,6 +77,15 @@ export async function allFeatures(
     for (const cgroup of cgroups) cgroup.remove();
     rmSync(root, { recursive: true, force: true });
   }
+}
+
+/** `AbortSignal.any` lets the garbage collector take an `AbortSignal.timeout`, which then never fires. */
+function abortedAfter(ms: number, signal: AbortSignal): AbortSignal {
+  const ended = new AbortController();
+  void sleep(ms, undefined, { signal, ref: false })
+    .catch(() => {})
+    .then(() => ended.abort());
+  return ended.signal;
 }
 
 async function sharedConfig(
@@ -149,15 +158,15 @@ async function repeat(
 }
 
 /** A backup may give way to clients, but it must say so, and others must succeed. */
-async function backupVerdict(
-  leader: Subject,
-  storedBefore: number,
-  signal: AbortSignal,
-): Promise<CheckVerdict> {
+async function backupVerdict(leader: Subject, fullZxid: number, signal: AbortSignal): Promise<CheckVerdict> {
+  const storedCount = () =>
+    [...leader.log().matchAll(/backup is stored.* zxid=(\w+)/g)].filter(
+      ([, zxid]) => Number(zxid) >= fullZxid,
+    ).length;
   // In a short run or on a slow machine, the first one may still be under way.
-  const patience = AbortSignal.any([signal, AbortSignal.timeout(BACKUP_WAIT_MS)]);
-  while (logged(leader, "backup is stored") === storedBefore && !patience.aborted) await sleep(500);
-  const stored = logged(leader, "backup is stored") - storedBefore;
+  const patience = abortedAfter(BACKUP_WAIT_MS, signal);
+  while (storedCount() === 0 && !patience.aborted) await sleep(500);
+  const stored = storedCount();
   const failures = leader.log().match(/the scheduled backup failed.*/g) ?? [];
   const findings = failures.filter((line) => !line.includes("needs at least"));
   if (stored === 0) findings.push("no backup of the full tree was stored");
