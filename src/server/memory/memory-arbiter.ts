@@ -18,6 +18,8 @@ interface Level {
 export const WORK_LEVEL: Level = { share: 0.85, heapShare: 0.75 };
 /** Above this, the process is about to be killed, so even clients have to give up memory. */
 export const CRITICAL_LEVEL: Level = { share: 0.92, heapShare: 0.85 };
+/** Garbage is collected from here on. A tree that is being replaced is garbage, and its successor grows quickly. */
+const COLLECTION_LEVEL: Level = { share: WORK_LEVEL.share, heapShare: CRITICAL_LEVEL.heapShare };
 
 /** Each kind of work may always have this much, so that small queries and backups do not fail in a full process. */
 const SMALL_CLAIM_BYTES = 4 * MIB;
@@ -107,7 +109,7 @@ export class MemoryArbiter implements WorkingMemory {
   /** Measures the process, and resolves a shortage. It has to be called regularly. */
   check(shedsHeap = true): void {
     const hasWork = [...this.#claims].some(({ bytes }) => bytes > SMALL_CLAIM_BYTES);
-    const usage = this.#measure(hasWork ? WORK_LEVEL : CRITICAL_LEVEL);
+    const usage = this.#measure(hasWork ? WORK_LEVEL : COLLECTION_LEVEL);
     const freedBytes = this.#evict(this.#shortageOf(usage, WORK_LEVEL), BACKGROUND_WORK.length);
     this.#isCritical = this.#shortageOf(usage, CRITICAL_LEVEL) > freedBytes;
     if (this.#isCritical) this.#shedClients(usage, shedsHeap);

@@ -16,7 +16,7 @@ export const RUNTIME_BYTES: number = 160 * MIB;
 export const TREE_SHARE = 0.75;
 /** What sessions and watches take beyond this share of the memory is deducted from the tree's default limit. */
 const CLIENT_SHARE = 1 / 8;
-const CHECK_MS = 100;
+const CHECK_MS = 50;
 
 /** The memory of a process, and the servers that run in it. */
 export interface ProcessMemory {
