@@ -9,7 +9,7 @@ import { fourLetterWord, freePort, Subject } from "../../test/support/servers/ap
 import { MemoryCgroup } from "../../test/support/servers/memory-cgroup.ts";
 import { saveText } from "../reports/files.ts";
 import { type CheckVerdict, count, MIB } from "../reports/report.ts";
-import { FEATURES, type Feature, type FullEnsemble } from "./features.ts";
+import { FEATURES, type FeatureUse, type FullEnsemble } from "./features.ts";
 import { fill, metric, watchPeak } from "./measure.ts";
 
 const FULL_DURATION_MS = 600_000;
@@ -135,7 +135,7 @@ async function fillEnsemble(servers: readonly Subject[]): Promise<Omit<FullEnsem
 }
 
 async function repeat(
-  feature: Feature,
+  feature: FeatureUse,
   ensemble: FullEnsemble,
   durationMs: number,
   ended: AbortSignal,

@@ -21,7 +21,7 @@ export interface FullEnsemble {
 }
 
 /** Something that users do again and again. `use` returns its outcome, and throws if that is not acceptable. */
-export interface Feature {
+export interface FeatureUse {
   readonly name: string;
   /** The pause between two uses in a run of ten minutes. */
   readonly pauseMs: number;
@@ -58,7 +58,7 @@ function queryHistory(server: Subject, path: string): Promise<string> {
   });
 }
 
-export const FEATURES: readonly Feature[] = [
+export const FEATURES: readonly FeatureUse[] = [
   {
     name: "locks",
     pauseMs: 200,

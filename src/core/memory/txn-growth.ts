@@ -18,7 +18,7 @@ export const TREE_FULL: ErrorCode = ErrorCode.APIERROR;
 const MULTI_BYTES_MAX = 4 * SMALL_ZNODE_BYTES;
 
 /** The kind of a new znode. A `permanent` one is neither an ephemeral, nor a container, nor a TTL znode. */
-export type Lifetime = "permanent" | "ephemeral" | "container" | "ttl";
+export type ZnodeLifetime = "permanent" | "ephemeral" | "container" | "ttl";
 
 /**
  * Adds up by how much the txn being prepared will grow the tree. Each `hasRoomFor` method charges one change, and
@@ -64,7 +64,7 @@ export class TxnGrowth {
     return this.#hasRoom();
   }
 
-  hasRoomForCreate(path: string, dataLength: number, acl: readonly ACL[], lifetime: Lifetime): boolean {
+  hasRoomForCreate(path: string, dataLength: number, acl: readonly ACL[], lifetime: ZnodeLifetime): boolean {
     const bytes = znodeBytes(path, dataLength, lifetime !== "permanent") + this.#tree.addedAclBytes(acl);
     const isParent = dataLength === 0 && (lifetime === "permanent" || lifetime === "container");
     const writeClass = this.#classOf(path, bytes, lifetime === "ephemeral", isParent);

@@ -8,7 +8,7 @@ import { ACL } from "../../protocol/records/data.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
 import { checkMarkerWrite, isRedactionPath } from "../access/redactions.ts";
 import { Perms } from "../auth/perms.ts";
-import { type Lifetime, TREE_FULL } from "../memory/txn-growth.ts";
+import { TREE_FULL, type ZnodeLifetime } from "../memory/txn-growth.ts";
 import type { ChangeRecord } from "../pipeline/txns/outstanding-changes.ts";
 import { hasSlashAndNoNul, sequenceSuffix, validatePath } from "../tree/path.ts";
 import { checkCreateFlags, isEphemeralFlags, isSequentialFlags } from "./create-flags.ts";
@@ -97,7 +97,7 @@ function createTxn(
   }
 }
 
-function lifetimeOf({ type, flags }: CreateArguments): Lifetime {
+function lifetimeOf({ type, flags }: CreateArguments): ZnodeLifetime {
   if (type === OpCode.createContainer) return "container";
   if (type === OpCode.createTTL) return "ttl";
   return isEphemeralFlags(flags) ? "ephemeral" : "permanent";
