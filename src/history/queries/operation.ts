@@ -8,6 +8,7 @@ import type { Segment } from "../index/log-index.ts";
 import { RECORD_BYTES_MAX, timeOf } from "../index/read-records.ts";
 import type { Archive } from "../replay/archive.ts";
 import { recordOf } from "../replay/reach.ts";
+import type { Changed } from "./changed-paths.ts";
 
 /** Txns of one session do not belong together across a longer pause, unless a marker says so. */
 const PAUSE_MS = 3 * MARKER_INTERVAL_MS;
@@ -22,8 +23,8 @@ export interface Operation {
   readonly last: Zxid;
   /** How many of its txns change znodes. */
   readonly txns: number;
-  /** The subtree that it has deleted, or else the paths that it has changed. Undefined if its txn does not list them. */
-  readonly changed: { readonly root: string } | { readonly paths: readonly string[] } | undefined;
+  /** Undefined if its txn does not list its paths. */
+  readonly changed: Changed | undefined;
 }
 
 interface Txn {
@@ -42,7 +43,12 @@ export async function operationOf(archive: Archive, zxid: Zxid, isSingle: boolea
   const { body } = txnOf(record);
   const paths =
     body.type === OpCode.closeSession ? body.paths2Delete?.flatMap((path) => path ?? []) : pathsOf(body);
-  const single = { first: zxid, last: zxid, txns: 1, changed: paths && { paths } };
+  const single = {
+    first: zxid,
+    last: zxid,
+    txns: 1,
+    changed: paths && { paths: new Set(paths), areSubtrees: false },
+  };
   if (isSingle || pathsOf(body).length === 0) return single;
   const operation = (await markedOperation(archive, record)) ?? (await recursiveDelete(archive, record));
   return operation !== undefined && operation.txns > 1 ? operation : single;
@@ -50,13 +56,18 @@ export async function operationOf(archive: Archive, zxid: Zxid, isSingle: boolea
 
 async function markedOperation(archive: Archive, record: LogRecord): Promise<Operation | undefined> {
   const { zxid, timeMs } = txnOf(record);
-  const found = { first: zxid, last: zxid, txns: 0, changed: { paths: [] as string[] } };
+  const found = {
+    first: zxid,
+    last: zxid,
+    txns: 0,
+    changed: { paths: new Set<string>(), areSubtrees: false },
+  };
   const add = ({ zxid, body }: Txn): void => {
     const paths = pathsOf(body);
     if (paths.length === 0) return;
     [found.first, found.last] = [Math.min(found.first, zxid) as Zxid, Math.max(found.last, zxid) as Zxid];
     found.txns++;
-    if (found.changed.paths.length <= PATHS_MAX) for (const path of paths) found.changed.paths.push(path);
+    if (found.changed.paths.size <= PATHS_MAX) for (const path of paths) found.changed.paths.add(path);
   };
   let state: "unmarked" | "progress" | "begin" = "unmarked";
   let markedMs: number | undefined;
@@ -83,7 +94,7 @@ async function markedOperation(archive: Archive, record: LogRecord): Promise<Ope
     throw new HistoryUnavailableError(
       `${part} whose beginning is not in the log. Undo a range, or only that txn`,
     );
-  if (found.changed.paths.length <= PATHS_MAX) return found;
+  if (found.changed.paths.size <= PATHS_MAX) return found;
   throw new HistoryUnavailableError(
     `${part} on more than ${PATHS_MAX} znodes. Undo its subtree from ${zxidText((found.first - 1) as Zxid)} to ${zxidText(found.last)}`,
   );
@@ -112,7 +123,7 @@ async function recursiveDelete(archive: Archive, record: LogRecord): Promise<Ope
     if (!deletedPaths(body)?.every((path) => isWithin(path, root))) break;
     [first, txns] = [zxid, txns + 1];
   }
-  return { first, last, txns, changed: { root } };
+  return { first, last, txns, changed: { paths: new Set([root]), areSubtrees: true } };
 }
 
 /** Yields the txns of a record's session before or after it, nearest first, until the session pauses. */

@@ -4,7 +4,7 @@ import { epochOf, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts"
 import type { FindActor } from "../actor-journal.ts";
 import { InvalidQueryError } from "../history-errors.ts";
 import type { HistoryReader } from "../history-reader.ts";
-import { isInScope, type Scope } from "../history-types.ts";
+import type { Scope } from "../history-types.ts";
 import { parsePointInTime } from "../point-in-time.ts";
 import type { Archive } from "../replay/archive.ts";
 import { resolveClockJumps } from "../replay/clock-crossings.ts";
@@ -46,17 +46,17 @@ export async function* runQuery(given: HistoryQuery, options: QueryOptions): Asy
   const archive = await machine.open(Math.floor(bytesMax / COPIES[queryType]));
   const notes: string[] = [];
   let { from, to } = await rangeOf(query, archive, nowMs, notes);
-  let scope: Scope = { path, depth: depth < 0 ? Infinity : depth };
+  const scope: Scope = { path, depth: depth < 0 ? Infinity : depth };
   let focus: TxnFocus | undefined;
+  const planNotes: string[] = [];
   if (query.zxid !== undefined) {
     const { first, last, txns, changed } = await operationOf(archive, to, query.extent === "txn");
     if (txns > 1)
-      notes.push(
+      planNotes.push(
         `${zxidText(to)} is one of ${txns} txns of one operation, from ${zxidText(first)} to ${zxidText(last)}. The plan reverts them together`,
       );
     [from, to] = [(first - 1) as Zxid, last];
-    if (changed !== undefined && "paths" in changed) focus = focusOn(scope, changed.paths);
-    else if (changed !== undefined) [scope, focus] = withinRoot(scope, changed.root);
+    focus = changed && focusOn(scope, changed);
   }
   const access = await HistoricalAccess.of(viewer, archive, scope, Math.min(from, to) as Zxid);
   const queryContext: QueryContext = { archive, scope, access, dataBytesMax, nextTurn };
@@ -64,7 +64,7 @@ export async function* runQuery(given: HistoryQuery, options: QueryOptions): Asy
   else {
     if (queryType === "state") yield* stateLines(queryContext, to);
     else if (queryType === "diff") yield* differenceLines(queryContext, from, to);
-    else yield* undoLines({ ...queryContext, focus }, from, to);
+    else yield* withNotes(undoLines({ ...queryContext, focus }, from, to), planNotes);
     yield { type: "range", from: zxidText(from), to: zxidText(to) };
   }
   for (const text of notes) yield { type: "note", text };
@@ -73,12 +73,17 @@ export async function* runQuery(given: HistoryQuery, options: QueryOptions): Asy
   if (viewer === undefined && Math.max(from, to) === archive.present) yield* notesAboutEnd(archive);
 }
 
-/** Narrows a scope to a subtree, so that the undo leaves alone what other clients changed elsewhere in that time. */
-function withinRoot(scope: Scope, root: string): [Scope, TxnFocus | undefined] {
-  if (isInScope({ path: root, depth: Infinity }, scope.path)) return [scope, undefined];
-  if (!isInScope(scope, root)) return [scope, focusOn(scope, [])];
-  const levels = (path: string): number => path.split("/").filter(Boolean).length;
-  return [{ path: root, depth: scope.depth - levels(root) + levels(scope.path) }, undefined];
+/** The notes describe an operation, so they are only for a viewer who may read a part of it. */
+async function* withNotes(
+  plan: AsyncIterable<HistoryLine>,
+  notes: readonly string[],
+): AsyncGenerator<HistoryLine> {
+  let hasStep = false;
+  for await (const line of plan) {
+    hasStep ||= line.type === "step";
+    yield line;
+  }
+  if (hasStep) for (const text of notes) yield { type: "note", text };
 }
 
 const CONFIG_NOTE = "A server also rewrites this znode from its configuration file. No log records that";

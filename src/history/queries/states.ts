@@ -42,7 +42,7 @@ export async function* walkZxids(
     if (isHidden && path === scope.path) throw isDenied ? notAllowed() : redactedError(path);
     yield { path, znodes, isHidden };
     const names = isHidden || depth === 0 ? [] : [...new Set(trees.flatMap((tree) => tree.childNames(path)))];
-    const wanted = focus ? names.filter((name) => focus.paths.has(childOf(path, name))) : names;
+    const wanted = focus ? names.filter((name) => focus.visits(childOf(path, name))) : names;
     for (const name of wanted.sort().reverse()) pending.push({ path: childOf(path, name), depth: depth - 1 });
     if (count % ZNODES_PER_TURN === 0) await nextTurn();
   }

@@ -2,24 +2,28 @@ import { parentOf, QUOTA_PATH } from "../../protocol/path.ts";
 import { isInScope, type Scope } from "../history-types.ts";
 import type { Held } from "../replay/partial-tree.ts";
 import { heldFor } from "../replay/replay.ts";
+import { type Changed, isChangedBy } from "./changed-paths.ts";
 
-/** The few znodes that the undo of one operation has to look at, however large the tree is. */
+/** The znodes that the undo of one operation has to look at, however large the tree is. */
 export interface TxnFocus {
-  readonly changed: ReadonlySet<string | undefined>;
-  /** The changed paths and their ancestors. */
-  readonly paths: ReadonlySet<string>;
+  readonly isEmpty: boolean;
+  isChanged(path: string): boolean;
+  /** Accepts the changed paths and their ancestors, whose ACLs decide whether the viewer may learn of them. */
+  visits(path: string): boolean;
   readonly held: Held;
 }
 
-/** The focus for the paths that an operation has changed. */
-export function focusOn(scope: Scope, listed: readonly string[]): TxnFocus {
-  const changed = new Set<string | undefined>(listed.filter((path) => isInScope(scope, path)));
-  const paths = new Set<string>();
-  for (const path of changed) {
-    for (let at = path; at !== undefined && !paths.has(at); at = parentOf(at)) paths.add(at);
+/** The focus for the part of a scope that an operation has changed. */
+export function focusOn(scope: Scope, changed: Changed): TxnFocus {
+  const isChanged = (path: string): boolean => isInScope(scope, path) && isChangedBy(changed, path);
+  const ancestors = new Set<string | undefined>();
+  for (const path of [scope.path, ...changed.paths].filter(isChanged)) {
+    for (let at: string | undefined = path; at !== undefined && !ancestors.has(at); at = parentOf(at))
+      ancestors.add(at);
   }
-  if (paths.has(QUOTA_PATH)) return { changed, paths, held: heldFor(scope, true) };
+  const visits = (path: string): boolean => ancestors.has(path) || isChanged(path);
   // A znode with children cannot be deleted, so they must be counted.
-  const keeps = (path: string) => paths.has(path) || changed.has(parentOf(path));
-  return { changed, paths, held: { ...scope, keeps, keepsData: (path) => changed.has(path) } };
+  const keeps = (path: string): boolean => visits(path) || isChanged(parentOf(path) ?? path);
+  const held = ancestors.has(QUOTA_PATH) ? heldFor(scope, true) : { ...scope, keeps, keepsData: isChanged };
+  return { isEmpty: ancestors.size === 0, isChanged, visits, held };
 }

@@ -45,7 +45,7 @@ export async function* undoLines(
   from: Zxid,
   to: Zxid,
 ): AsyncGenerator<HistoryLine> {
-  if (queryContext.focus?.paths.size === 0) {
+  if (queryContext.focus?.isEmpty) {
     yield { type: "note", text: `The txn ${zxidText(to)} has changed no znode in this subtree` };
     return;
   }
@@ -62,7 +62,7 @@ export async function* undoLines(
     ancestors.push(each);
     const { was, became, now } = each;
     // Between the txns of an operation, other clients may have changed the ancestors of its znodes.
-    const isOwn = queryContext.focus?.changed.has(path) ?? true;
+    const isOwn = queryContext.focus?.isChanged(path) ?? true;
     const needsUndo = isOwn && isTouched(was, became) && !isAlike(was, became) && !isAlike(was, now);
     each.isPostponed ||= needsUndo && wouldOpen(each) && now!.stat.numChildren > 0;
     if (isHidden)

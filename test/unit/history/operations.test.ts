@@ -1,0 +1,64 @@
+// Which txns an undo takes for one operation.
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { asOneOperation } from "../../../src/actions/operation.ts";
+import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
+import { type Client, CREATOR_ACL, connect, op } from "../../../src/client/index.ts";
+import { runQuery } from "../../../src/history/queries/run-query.ts";
+import type { HistoryLine } from "../../../src/protocol/history.ts";
+import { HistoryFixture } from "../../support/history/history-fixture.ts";
+import { txnsIn } from "../../support/history/history-model.ts";
+import {
+  type InProcessServer,
+  startInProcessServer,
+  stopInProcessServers,
+} from "../../support/servers/test-server.ts";
+
+let server: InProcessServer;
+/** Has an identity that `other` lacks. */
+let zk: Client;
+let other: Client;
+let roots = 0;
+
+beforeAll(async () => {
+  server = await startInProcessServer({ preAllocSize: "64", forceSync: "no" });
+  await server.server.ready();
+  zk = await connect(`127.0.0.1:${server.port}`, { auth: [{ scheme: "digest", auth: "ann:s3cr3t" }] });
+  other = await connect(`127.0.0.1:${server.port}`);
+}, 60_000);
+afterAll(async () => {
+  await Promise.all([zk.close(), other.close()]);
+  await stopInProcessServers();
+});
+
+async function newTree(...paths: string[]): Promise<string> {
+  const root = `/case${roots++}`;
+  await zk.multi(["", ...paths].map((path) => op.create(root + path, { data: "old" })));
+  return root;
+}
+
+async function collect(lines: AsyncIterable<HistoryLine>): Promise<HistoryLine[]> {
+  const all: HistoryLine[] = [];
+  for await (const line of lines) all.push(line);
+  return all;
+}
+
+const planOf = (zxid: number, client = zk) =>
+  collect(sendHistoryQuery(client, { queryType: "undo", path: "/", zxid: `${zxid}` }));
+
+/** The steps and conflicts of a plan, with paths relative to `root`. */
+const summaryOf = (lines: HistoryLine[], root: string) =>
+  lines.flatMap((line) => {
+    if (line.type !== "step" && line.type !== "conflict") return [];
+    return `${line.type === "step" ? line.op : line.type} ${line.path.slice(root.length)}`.trim();
+  });
+
+describe("a recursive delete", () => {
+  test("below a parent that the viewer may not list reveals neither names nor data", async () => {
+    const root = await newTree("/hidden", "/hidden/x");
+    await zk.setAcl(root, CREATOR_ACL);
+    await zk.deleteAll(`${root}/hidden`, { batchSize: 1 });
+    expect((await planOf(zk.lastZxid, other)).filter(({ type }) => type !== "range")).toEqual([
+      { type: "conflict", path: root, reason: "you may not read it" },
+    ]);
+  });
+});
