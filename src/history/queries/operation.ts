@@ -168,7 +168,9 @@ function txnOf({ bytes }: Pick<LogRecord, "bytes">): Txn {
 
 /** The paths that a txn changes at its client's request. */
 function pathsOf(body: TxnBody): string[] {
-  if (body.type === OpCode.multi) return body.txns.flatMap(pathsOf);
+  // A failed multi is logged with the operations before the one that failed.
+  if (body.type === OpCode.multi)
+    return body.txns.some(({ type }) => type === OpCode.error) ? [] : body.txns.flatMap(pathsOf);
   return "path" in body && body.type !== OpCode.check && body.path !== null ? [body.path] : [];
 }
 

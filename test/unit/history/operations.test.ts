@@ -53,6 +53,16 @@ const summaryOf = (lines: HistoryLine[], root: string) =>
   });
 
 describe("a recursive delete", () => {
+  test("continues across a multi that has failed", async () => {
+    const root = await newTree("/a", "/b");
+    await zk.delete(`${root}/a`);
+    const first = zk.lastZxid;
+    await expect(zk.multi([op.delete(`${root}/b`), op.delete(`${root}/gone`)])).rejects.toThrow();
+    await zk.multi([op.delete(`${root}/b`), op.delete(root)]);
+    for (const zxid of [first, zk.lastZxid])
+      expect(summaryOf(await planOf(zxid), root)).toEqual(["create", "create /a", "create /b"]);
+  });
+
   test("below a parent that the viewer may not list reveals neither names nor data", async () => {
     const root = await newTree("/hidden", "/hidden/x");
     await zk.setAcl(root, CREATOR_ACL);
