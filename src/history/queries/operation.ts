@@ -114,13 +114,14 @@ async function recursiveDelete(archive: Archive, record: LogRecord): Promise<Ope
     if (deleted !== undefined) scope = commonAncestor([scope, ...deleted]);
     if (deleted === undefined || scope === "/") break;
     count++;
-    if (deleted.includes(scope)) [root, last, txns] = [scope, zxid, count];
+    // A second deletion of the root belongs to a later znode.
+    if (scope !== root && deleted.includes(scope)) [root, last, txns] = [scope, zxid, count];
   }
   if (root === undefined) return undefined;
   let first = own.zxid;
   for await (const { zxid, body } of sessionTxns(archive, record, -1, () => PAUSE_MS)) {
     if (pathsOf(body).length === 0) continue;
-    if (!deletedPaths(body)?.every((path) => isWithin(path, root))) break;
+    if (!deletedPaths(body)?.every((path) => path !== root && isWithin(path, root))) break;
     [first, txns] = [zxid, txns + 1];
   }
   return { first, last, txns, changed: { paths: new Set([root]), areSubtrees: true } };

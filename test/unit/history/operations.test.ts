@@ -63,6 +63,20 @@ describe("a recursive delete", () => {
       expect(summaryOf(await planOf(zxid), root)).toEqual(["create", "create /a", "create /b"]);
   });
 
+  test("does not include the deletion of an earlier or later znode with the same path", async () => {
+    const root = await newTree();
+    const zxids: number[] = [];
+    for (const data of ["first", "second", "third"]) {
+      await other.create(`${root}/task`, { data });
+      await zk.delete(`${root}/task`);
+      zxids.push(zk.lastZxid);
+    }
+    for (const [at, data] of ["first", "second", "third"].entries()) {
+      const [step] = await planOf(zxids[at]!);
+      expect(step).toMatchObject({ op: "create", after: { data } });
+    }
+  });
+
   test("below a parent that the viewer may not list reveals neither names nor data", async () => {
     const root = await newTree("/hidden", "/hidden/x");
     await zk.setAcl(root, CREATOR_ACL);
