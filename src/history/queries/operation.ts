@@ -8,7 +8,7 @@ import type { Segment } from "../index/log-index.ts";
 import { RECORD_BYTES_MAX, timeOf } from "../index/read-records.ts";
 import type { Archive } from "../replay/archive.ts";
 import { recordOf } from "../replay/reach.ts";
-import type { Changed } from "./changed-paths.ts";
+import { type Changed, isChangedBy } from "./changed-paths.ts";
 
 /** Txns of one session do not belong together across a longer pause, unless a marker says so. */
 const PAUSE_MS = 3 * MARKER_INTERVAL_MS;
@@ -16,6 +16,8 @@ const PAUSE_MS = 3 * MARKER_INTERVAL_MS;
 const MARKED_PAUSE_MS = 120_000;
 /** The most paths of a marked operation that a query holds. */
 const PATHS_MAX = 250_000;
+/** Bounds the search behind a session that does nothing but delete, such as the consumer of a queue. */
+const UNRELATED_TXNS_MAX = 10_000;
 
 /** The txns that one call of a client has made. */
 export interface Operation {
@@ -100,7 +102,7 @@ async function markedOperation(archive: Archive, record: LogRecord): Promise<Ope
   );
 }
 
-/** Clients delete a subtree leaves first, so this is an unbroken run of deletes below a znode that ends with that znode. */
+/** Clients delete a subtree leaves first, so this is the deletion of a znode with the run of deletes below it before. */
 async function recursiveDelete(archive: Archive, record: LogRecord): Promise<Operation | undefined> {
   const own = txnOf(record);
   const paths = deletedPaths(own.body);
@@ -117,14 +119,20 @@ async function recursiveDelete(archive: Archive, record: LogRecord): Promise<Ope
     // A second deletion of the root belongs to a later znode.
     if (scope !== root && deleted.includes(scope)) [root, last, txns] = [scope, zxid, count];
   }
-  if (root === undefined) return undefined;
-  let first = own.zxid;
+  const changed = { paths: new Set(root === undefined ? paths : [root]), areSubtrees: true };
+  let [first, unrelated] = [own.zxid, 0];
+  scope = commonAncestor([...changed.paths]);
   for await (const { zxid, body } of sessionTxns(archive, record, -1, () => PAUSE_MS)) {
     if (pathsOf(body).length === 0) continue;
-    if (!deletedPaths(body)?.every((path) => path !== root && isWithin(path, root))) break;
-    [first, txns] = [zxid, txns + 1];
+    const deleted = deletedPaths(body);
+    if (deleted === undefined || deleted.some((path) => changed.paths.has(path))) break;
+    scope = commonAncestor([scope, ...deleted]);
+    if (scope === "/") break;
+    // A deletion that goes level by level and stops midway has deleted in other branches in between.
+    if (deleted.some((path) => isChangedBy(changed, path))) [first, txns, unrelated] = [zxid, txns + 1, 0];
+    else if (++unrelated > UNRELATED_TXNS_MAX) break;
   }
-  return { first, last, txns, changed: { paths: new Set([root]), areSubtrees: true } };
+  return { first, last, txns, changed };
 }
 
 /** Yields the txns of a record's session before or after it, nearest first, until the session pauses. */

@@ -77,6 +77,15 @@ describe("a recursive delete", () => {
     }
   });
 
+  test.each([1, 2])("that stopped midway returns with all below the znodes of a txn of %i", async (size) => {
+    const root = await newTree("/a", "/a/x", "/b", "/b/x", "/c", "/c/x");
+    for (const path of ["/a/x", "/b/x", "/c/x"]) await zk.delete(root + path);
+    await zk.multi(["/a", "/b"].slice(0, size).map((path) => op.delete(root + path)));
+    expect(summaryOf(await planOf(zk.lastZxid), root)).toEqual(
+      ["create /a", "create /a/x", "create /b", "create /b/x"].slice(0, 2 * size),
+    );
+  });
+
   test("below a parent that the viewer may not list reveals neither names nor data", async () => {
     const root = await newTree("/hidden", "/hidden/x");
     await zk.setAcl(root, CREATOR_ACL);
