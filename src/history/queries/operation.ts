@@ -135,6 +135,30 @@ async function recursiveDelete(archive: Archive, record: LogRecord): Promise<Ope
   return { first, last, txns, changed };
 }
 
+/** The znodes of an operation that other sessions changed between its first and its last txn. */
+export async function changedByOthers(
+  archive: Archive,
+  { first, last, changed }: Operation,
+): Promise<Set<string>> {
+  const paths = new Set<string>();
+  if (first === last || changed === undefined) return paths;
+  let session: bigint | undefined;
+  for await (const segment of archive.segmentsFrom(first)) {
+    if (segment.first > last) break;
+    for await (const records of archive.index.read(segment)) {
+      for (const { zxid, bytes } of records) {
+        if (zxid < first || zxid > last) continue;
+        session ??= bytes.readBigInt64BE(0);
+        if (bytes.readBigInt64BE(0) === session) continue;
+        const { body } = txnOf({ bytes });
+        if (body.type === OpCode.deleteContainer || paths.size > PATHS_MAX) continue;
+        for (const path of pathsOf(body)) if (isChangedBy(changed, path)) paths.add(path);
+      }
+    }
+  }
+  return paths;
+}
+
 /** Yields the txns of a record's session before or after it, nearest first, until the session pauses. */
 async function* sessionTxns(
   archive: Archive,

@@ -4,7 +4,7 @@ import { epochOf, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts"
 import type { FindActor } from "../actor-journal.ts";
 import { InvalidQueryError } from "../history-errors.ts";
 import type { HistoryReader } from "../history-reader.ts";
-import type { Scope } from "../history-types.ts";
+import { isInScope, type Scope } from "../history-types.ts";
 import { parsePointInTime } from "../point-in-time.ts";
 import type { Archive } from "../replay/archive.ts";
 import { resolveClockJumps } from "../replay/clock-crossings.ts";
@@ -12,7 +12,7 @@ import { rejectFuture, rejectUnused, zxidAtTime } from "../replay/reach.ts";
 import { ChangeList } from "./changes.ts";
 import { checkQuery } from "./check-query.ts";
 import { HistoricalAccess, type Viewer } from "./historical-access.ts";
-import { operationOf } from "./operation.ts";
+import { changedByOthers, operationOf } from "./operation.ts";
 import type { QueryContext } from "./query-context.ts";
 import { differenceLines, stateLines } from "./states.ts";
 import { focusOn, type TxnFocus } from "./txn-focus.ts";
@@ -50,13 +50,17 @@ export async function* runQuery(given: HistoryQuery, options: QueryOptions): Asy
   let focus: TxnFocus | undefined;
   const planNotes: string[] = [];
   if (query.zxid !== undefined) {
-    const { first, last, txns, changed } = await operationOf(archive, to, query.extent === "txn");
+    const operation = await operationOf(archive, to, query.extent === "txn");
+    const { first, last, txns, changed } = operation;
     if (txns > 1)
       planNotes.push(
         `${zxidText(to)} is one of ${txns} txns of one operation, from ${zxidText(first)} to ${zxidText(last)}. The plan reverts them together`,
       );
     [from, to] = [(first - 1) as Zxid, last];
-    focus = changed && focusOn(scope, changed);
+    const shared = await changedByOthers(archive, operation);
+    if (changed?.areSubtrees && [...shared].some((each) => isInScope(scope, each)))
+      planNotes.push(SHARED_NOTE);
+    focus = changed && focusOn(scope, changed, changed.areSubtrees ? new Set() : shared);
   }
   const access = await HistoricalAccess.of(viewer, archive, scope, Math.min(from, to) as Zxid);
   const queryContext: QueryContext = { archive, scope, access, dataBytesMax, nextTurn };
@@ -86,6 +90,8 @@ async function* withNotes(
   if (hasStep) for (const text of notes) yield { type: "note", text };
 }
 
+const SHARED_NOTE =
+  "Other clients changed these znodes during the operation. The plan restores the state before it, without those changes";
 const CONFIG_NOTE = "A server also rewrites this znode from its configuration file. No log records that";
 
 async function rangeOf(

@@ -10,11 +10,13 @@ export interface TxnFocus {
   isChanged(path: string): boolean;
   /** Accepts the changed paths and their ancestors, whose ACLs decide whether the viewer may learn of them. */
   visits(path: string): boolean;
+  /** The changed paths whose undo would also revert the write of another client. */
+  readonly shared: ReadonlySet<string>;
   readonly held: Held;
 }
 
 /** The focus for the part of a scope that an operation has changed. */
-export function focusOn(scope: Scope, changed: Changed): TxnFocus {
+export function focusOn(scope: Scope, changed: Changed, shared: ReadonlySet<string>): TxnFocus {
   const isChanged = (path: string): boolean => isInScope(scope, path) && isChangedBy(changed, path);
   const ancestors = new Set<string | undefined>();
   for (const path of [scope.path, ...changed.paths].filter(isChanged)) {
@@ -25,5 +27,5 @@ export function focusOn(scope: Scope, changed: Changed): TxnFocus {
   // A znode with children cannot be deleted, so they must be counted.
   const keeps = (path: string): boolean => visits(path) || isChanged(parentOf(path) ?? path);
   const held = ancestors.has(QUOTA_PATH) ? heldFor(scope, true) : { ...scope, keeps, keepsData: isChanged };
-  return { isEmpty: ancestors.size === 0, isChanged, visits, held };
+  return { isEmpty: ancestors.size === 0, isChanged, visits, shared, held };
 }

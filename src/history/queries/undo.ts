@@ -71,6 +71,7 @@ export async function* undoLines(
         : { type: "hidden", path };
     else if (!needsUndo) yield* await plan.counters(each);
     else if (isRedactionPath(path)) yield skipped(path, "a redaction cannot be undone");
+    else if (queryContext.focus?.shared.has(path)) yield conflict(path, SHARED);
     else if (was === undefined) deletions.push(each);
     else if (each.isPostponed) postponed.push(each);
     else yield* await plan.restore(each, was);
@@ -259,6 +260,7 @@ function counterNote(each: Case, counter: number): HistoryLine[] {
 }
 
 const EPHEMERAL = "an ephemeral znode belongs to its session";
+const SHARED = "another client changed it during the operation";
 const MASKED = "its old ACL has password hashes, which only an administrator of the znode may read";
 const OLD_DATA_EXPOSED =
   "its ACL is more open now than it was for the old data. Restrict the ACL first, or undo its change too";

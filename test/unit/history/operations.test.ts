@@ -94,4 +94,27 @@ describe("a recursive delete", () => {
       { type: "conflict", path: root, reason: "you may not read it" },
     ]);
   });
+
+  test("says that it returns to the state before another client's write", async () => {
+    const root = await newTree("/a");
+    await zk.delete(`${root}/a`);
+    await other.set(root, "theirs");
+    await zk.delete(root);
+    const lines = await planOf(zk.lastZxid);
+    expect(summaryOf(lines, root)).toEqual(["create", "create /a"]);
+    expect(JSON.stringify(lines)).toContain("Other clients changed these znodes during the operation");
+  });
+});
+
+describe("a marked operation", () => {
+  test("does not revert what another client wrote to its znodes meanwhile", async () => {
+    const root = await newTree("/a", "/b");
+    let zxid = 0;
+    await asOneOperation(zk, root, async () => {
+      await zk.set(`${root}/a`, "ours");
+      await other.set(`${root}/a`, "theirs");
+      zxid = (await zk.set(`${root}/b`, "ours")).mzxid;
+    });
+    expect(summaryOf(await planOf(zxid), root)).toEqual(["conflict /a", "setData /b"]);
+  });
 });
