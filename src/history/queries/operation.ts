@@ -64,14 +64,15 @@ async function markedOperation(archive: Archive, record: LogRecord): Promise<Ope
     txns: 0,
     changed: { paths: new Set<string>(), areSubtrees: false },
   };
-  const add = ({ zxid, body }: Txn): void => {
-    const paths = pathsOf(body);
+  const add = (zxid: Zxid, paths: readonly string[]): void => {
     if (paths.length === 0) return;
     [found.first, found.last] = [Math.min(found.first, zxid) as Zxid, Math.max(found.last, zxid) as Zxid];
     found.txns++;
     if (found.changed.paths.size <= PATHS_MAX) for (const path of paths) found.changed.paths.add(path);
   };
-  let state: "unmarked" | "progress" | "begin" = "unmarked";
+  let state: "unmarked" | "progress" | "begin" = (await isContinued(archive, record))
+    ? "progress"
+    : "unmarked";
   let markedMs: number | undefined;
   const pauseMs = (): number => (state === "unmarked" ? PAUSE_MS : MARKED_PAUSE_MS);
   for await (const txn of sessionTxns(archive, record, -1, pauseMs)) {
@@ -80,16 +81,19 @@ async function markedOperation(archive: Archive, record: LogRecord): Promise<Ope
     state = marker ?? state;
     if (marker !== undefined) markedMs ??= txn.timeMs;
     if (state === "begin") break;
-    add(txn);
+    add(txn.zxid, pathsOf(txn.body));
   }
   if (state === "unmarked") return undefined;
-  add(txnOf(record));
+  add(zxid, pathsOf(txnOf(record).body));
+  // The end marker may have been lost, so txns long after a marker belong to the operation only if another follows.
+  const late: [Zxid, string[]][] = [];
   for await (const txn of sessionTxns(archive, record, 1, pauseMs)) {
-    const marker = markerOf(txn.body);
+    const [marker, sinceMs] = [markerOf(txn.body), txn.timeMs - (markedMs ?? timeMs)];
+    if (marker === "begin" || (marker === undefined && sinceMs > MARKED_PAUSE_MS + PAUSE_MS)) break;
+    late.push([txn.zxid, pathsOf(txn.body)]);
+    if (marker !== undefined || sinceMs <= PAUSE_MS) for (const each of late.splice(0)) add(...each);
+    if (marker === "end") break;
     if (marker === "progress") markedMs = txn.timeMs;
-    // The end marker may have been lost, and the session's later writes are not part of the operation.
-    else if (marker !== undefined || txn.timeMs - markedMs! > PAUSE_MS) break;
-    add(txn);
   }
   const part = `${zxidText(zxid)} is one of ${found.txns} txns of an operation`;
   if (state !== "begin")
@@ -100,6 +104,16 @@ async function markedOperation(archive: Archive, record: LogRecord): Promise<Ope
   throw new HistoryUnavailableError(
     `${part} on more than ${PATHS_MAX} znodes. Undo its subtree from ${zxidText((found.first - 1) as Zxid)} to ${zxidText(found.last)}`,
   );
+}
+
+/** Whether the session's next marker shows that an operation was under way. A pause may have delayed the one before. */
+async function isContinued(archive: Archive, record: LogRecord): Promise<boolean> {
+  for await (const { body, timeMs } of sessionTxns(archive, record, 1, () => PAUSE_MS)) {
+    const marker = markerOf(body);
+    if (marker !== undefined || timeMs - timeOf(record) > PAUSE_MS)
+      return marker === "progress" || marker === "end";
+  }
+  return false;
 }
 
 /** Clients delete a subtree leaves first, so this is the deletion of a znode with the run of deletes below it before. */

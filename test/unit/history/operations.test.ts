@@ -117,4 +117,24 @@ describe("a marked operation", () => {
     });
     expect(summaryOf(await planOf(zxid), root)).toEqual(["conflict /a", "setData /b"]);
   });
+
+  test("continues across a pause that has delayed its markers", async () => {
+    const root = await newTree();
+    const zxids: number[] = [];
+    await asOneOperation(zk, root, async () => {
+      for (const name of ["a", "b"]) zxids.push((await zk.create(`${root}/${name}`)).stat.czxid);
+    });
+    await zk.create(`${root}/later`);
+    const txns = txnsIn(`${server.dataDir}/version-2`).map((txn) => ({
+      ...txn,
+      header: { ...txn.header, time: txn.header.zxid < zxids[1]! ? 0 : 30_000 },
+    }));
+    const machine = new HistoryFixture().log(txns).snapshot([]).machine();
+    const nothing = async () => undefined;
+    const options = { machine, findActor: nothing, nextTurn: nothing, nowMs: 0 };
+    for (const zxid of zxids) {
+      const lines = await collect(runQuery({ queryType: "undo", path: "/", zxid: `${zxid}` }, options));
+      expect(summaryOf(lines, root)).toEqual(["delete /b", "delete /a"]);
+    }
+  });
 });
