@@ -24,8 +24,18 @@ export interface Drop {
 
 export const UNKNOWN_DROP: Drop = { state: "unknown", after: ZXID_ZERO, last: ZXID_ZERO };
 
-/** The errors of file systems that have no hard links, such as FAT and most SMB and FUSE mounts. */
-const NO_LINKS = new Set(["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "EMLINK", "EISDIR", "EINVAL"]);
+/** The errors of file systems that have no hard links, such as FAT and most SMB and FUSE mounts, or forbid them. */
+const NO_LINKS = new Set([
+  "EPERM",
+  "EACCES",
+  "EXDEV",
+  "ENOTSUP",
+  "EOPNOTSUPP",
+  "ENOSYS",
+  "EMLINK",
+  "EISDIR",
+  "EINVAL",
+]);
 
 /**
  * One set of files that a truncation, a snapshot install, a repair or `menagerie recover` keeps instead of destroying

@@ -54,7 +54,14 @@ describe("a truncation", () => {
     if (state === "doubtful") expect(await zxidsInSet(files.disk, set!)).toEqual(ALL);
   });
 
-  it("on a full disk drops uncommitted txns as Apache does, and never doubtful ones", async () => {
+  it.each(["EACCES", "EXDEV"])("continues where a hard link fails with %s", async (code) => {
+    const files = await writeHistory([20, 40]);
+    files.disk.inject({ operation: "link", code });
+    await truncateLog({ ...files, zxid: zx(55), drop: drop("doubtful") });
+    expect(await zxidsInSet(files.disk, setsOn(files.disk)[0]!)).toEqual(ALL);
+  });
+
+  it("on a full disk drops uncommitted txns as Apache does, and never others", async () => {
     const files = await writeHistory([20, 40]);
     const { disk } = files;
     const [paths, log] = [disk.paths(), disk.get(`${DIR}/log.2e`)];
