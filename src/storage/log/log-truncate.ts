@@ -28,7 +28,7 @@ export interface TruncateOptions extends ServerFiles {
   readonly drop?: Drop;
   /** The set that keeps them. */
   readonly set?: SetAside;
-  /** Called if the disk has no space to keep txns that are not doubtful. The truncation continues. */
+  /** Called if the disk has no space to keep txns that no quorum can have had. The truncation continues. */
   readonly onDiskFull?: () => void;
 }
 
@@ -79,7 +79,7 @@ export async function truncateLog(options: TruncateOptions): Promise<void> {
       if (!isDiskFull(error)) throw error;
       const begun = (await listSets(options)).find(({ name }) => name === set.name);
       await set.remove(begun?.files ?? []);
-      if (drop.state === "doubtful") throw error;
+      if (drop.state !== "uncommitted") throw error;
       options.onDiskFull?.();
     });
   }

@@ -69,7 +69,8 @@ describe("a truncation", () => {
     disk.capacityBytes = disk.usedBytes;
     const truncate = (state: SetState) =>
       truncateLog({ ...files, zxid: zx(55), drop: drop(state), onDiskFull });
-    await expect(truncate("doubtful")).rejects.toMatchObject({ code: "ENOSPC" });
+    for (const state of ["doubtful", "unknown"] as const)
+      await expect(truncate(state)).rejects.toMatchObject({ code: "ENOSPC" });
     expect([disk.paths(), disk.get(`${DIR}/log.2e`)]).toEqual([paths, log]);
     await truncate("uncommitted");
     expect(onDiskFull).toHaveBeenCalledOnce();
