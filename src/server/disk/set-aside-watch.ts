@@ -71,7 +71,7 @@ export class SetAsideWatch {
       await this.#refresh();
       if (this.#sets.some((set) => set.name === name && isExpendable(set)))
         log.info({ files: `${name}.*` }, "the previous history of this server is set aside in version-2");
-      for (const set of surplusSets(this.#sets)) await this.#remove(set);
+      for (const set of await surplusSets(this.#files, this.#sets)) await this.#remove(set);
       this.#schedule(0);
     });
   }

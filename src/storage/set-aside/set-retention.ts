@@ -12,12 +12,18 @@ export function isExpendable({ kind, state }: SetFiles): boolean {
 }
 
 /** Selects the expendable sets that exceed {@link SETS_PER_STATE_MAX}. */
-export function surplusSets(sets: readonly SetFiles[]): SetFiles[] {
-  const expendable = sets.filter(isExpendable);
-  return expendable.filter(
-    (set, at) =>
-      expendable.slice(at + 1).filter(({ state }) => state === set.state).length >= SETS_PER_STATE_MAX,
-  );
+export async function surplusSets(files: ServerFiles, sets: readonly SetFiles[]): Promise<SetFiles[]> {
+  const counts = new Map<string | undefined, number>();
+  const surplus: SetFiles[] = [];
+  for (const set of sets.filter(isExpendable).reverse()) {
+    // Under a leader without a lineage, truncations have this state too. Their markers say where they cut.
+    const isCut =
+      set.state === "unknown" && (await new SetAside(files, set.name).readDrop("unknown")).after > 0;
+    const group = isCut ? "cut" : set.state;
+    counts.set(group, (counts.get(group) ?? 0) + 1);
+    if (counts.get(group)! > SETS_PER_STATE_MAX) surplus.unshift(set);
+  }
+  return surplus;
 }
 
 /** Deletes the expendable sets that are older than {@link SET_AGE_MIN_MS}, and returns the paths of their files. */

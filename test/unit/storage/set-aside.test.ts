@@ -140,6 +140,16 @@ describe("a running server", () => {
     expect(log.error).toHaveBeenCalledOnce();
   });
 
+  it("keeps what a snapshot replaced, however often a leader without a lineage truncates", async () => {
+    const disk = newDisk();
+    const replaced = putSet(disk, setName("dropped", 1));
+    disk.put(`${DIR}/${replaced}.unknown`, Buffer.from('{"after":0,"last":9}\n'));
+    const { watch } = await watching(disk);
+    for (const _ of range(1, 20)) await watch.change(async (set) => void putSet(disk, set.name, "unknown"));
+    const names = setsOn(disk).map(({ name }) => name);
+    expect([names[0], names.length]).toEqual([replaced, 1 + SETS_PER_STATE_MAX]);
+  });
+
   it("frees a filling disk, the least valuable set first, and never deletes a doubtful one", async () => {
     const disk = newDisk();
     const states = ["doubtful", "unknown", "uncommitted"] as const;
