@@ -20,14 +20,19 @@ export async function deleteSubtree(client: Client, path: string, options: Delet
   const { signal, dryRun = false, batchSize, onProgress } = options;
   // Each concurrent request listens to the signal, and Node would warn of a leak at the eleventh.
   setMaxListeners(0, signal);
-  const { done, total } = await trackWrites(client, { path, verb: "deleted", onProgress }, (report) =>
+  const remove = (report: (done: number, total: number) => void): Promise<void> =>
     client.deleteAll(path, {
       signal,
       dryRun,
       batchSize,
       requireReadable: !options.includesUnreadable,
       onProgress: report,
-    }),
-  );
-  return dryRun ? total : done;
+    });
+  if (!dryRun) return (await trackWrites(client, { path, verb: "deleted", onProgress }, remove)).done;
+  let size = 0;
+  await remove((done, total) => {
+    size = total;
+    onProgress?.(done, total);
+  });
+  return size;
 }

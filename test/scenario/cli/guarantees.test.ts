@@ -247,6 +247,13 @@ test("a delete that stops midway says how far it came, and from which zxid to un
   expect(await size(root)).toBe(34);
 });
 
+test("a dry run that loses its connection does not claim to have deleted", async () => {
+  const lost = Object.assign(new Error("lost"), { outcome: "unknown" });
+  const client = { sync: async () => {}, lastZxid: 1, deleteAll: () => Promise.reject(lost) };
+  const options = { signal: new AbortController().signal, dryRun: true };
+  await expect(deleteSubtree(client as unknown as Client, "/any", options)).rejects.toBe(lost);
+});
+
 test("undo --txn reverts one txn of an operation", async () => {
   const root = await newTree(1);
   await anyone.deleteAll(root, { batchSize: 1 });
