@@ -25,10 +25,17 @@ export class IncompleteError extends Error {
   readonly path: string;
   /** The last zxid before the first write. An undo of `path` from there reverts the action. */
   readonly since: string;
+  /** How to finish the action, as a sentence. Undefined if it can simply be repeated. */
+  readonly finish: string | undefined;
 
   constructor(
     cause: unknown,
-    fields: Progress & { readonly path: string; readonly since: string; readonly verb: string },
+    fields: Progress & {
+      readonly path: string;
+      readonly since: string;
+      readonly verb: string;
+      readonly finish?: string | undefined;
+    },
   ) {
     const { done, total, path, since, verb } = fields;
     // Only a rejection proves that the writes in flight had no effect.
@@ -36,5 +43,6 @@ export class IncompleteError extends Error {
     super(`${isExact ? "" : "At least "}${done} of ${total} znodes of ${path} were ${verb}.`, { cause });
     this.path = path;
     this.since = since;
+    this.finish = fields.finish;
   }
 }

@@ -13,6 +13,10 @@ import { absence, type WidthLimit } from "./walk/paced-walk.ts";
 
 const BATCH_SIZE = 200;
 
+// A move rejects an existing destination, so repeating it does not finish it.
+const FINISH_COPY = "Revert it, and then repeat it.";
+const FINISH_DELETE = "Delete the rest of the source to finish, unless it has changed since.";
+
 const CHANGED = "it was changed during the move";
 const REASONS: Readonly<Record<string, string>> = {
   BADVERSION: CHANGED,
@@ -94,22 +98,31 @@ export async function moveSubtree(
   if (!keepsSource) await deleteSubtree(client, source, { signal, dryRun: true });
   if (!dryRun)
     await asOneOperation(client, destination, async () => {
-      await writeImport(client, destination, plan, { signal, onProgress: (copied) => update({ copied }) });
+      await writeImport(client, destination, plan, {
+        signal,
+        finish: FINISH_COPY,
+        onProgress: (copied) => update({ copied }),
+      });
       if (keepsSource) return;
       const verb = `deleted after all had been copied to ${destination}`;
-      await trackWrites(client, { path: source, verb }, async (report) => {
-        for (const batch of deepestFirst(read)) {
-          signal.throwIfAborted();
-          await client.sync(source);
-          await inParallel(batch, async ({ znode, stat }) => {
-            const path = absolutePath(source, znode.path);
-            const reason = await deleteOne(client, path, absolutePath(destination, znode.path), stat);
-            if (reason === undefined) report(++progress.deleted, read.length);
-            else progress.kept.push({ path, reason });
-          });
-          update({});
-        }
-      });
+      await trackWrites(
+        client,
+        { path: source, verb, finish: FINISH_DELETE, isBegun: true },
+        async (report) => {
+          report(0, read.length);
+          for (const batch of deepestFirst(read)) {
+            signal.throwIfAborted();
+            await client.sync(source);
+            await inParallel(batch, async ({ znode, stat }) => {
+              const path = absolutePath(source, znode.path);
+              const reason = await deleteOne(client, path, absolutePath(destination, znode.path), stat);
+              if (reason === undefined) report(++progress.deleted, read.length);
+              else progress.kept.push({ path, reason });
+            });
+            update({});
+          }
+        },
+      );
     });
   progress.warnings.push(...plan.warnings);
   return progress;

@@ -10,18 +10,23 @@ export interface ActionOptions {
   readonly onProgress?: ((done: number, total: number) => void) | undefined;
 }
 
+/** What an {@link IncompleteError} says about some writes. */
+export interface TrackedWrites extends Pick<ActionOptions, "onProgress"> {
+  readonly path: string;
+  /** What happens to each znode, such as "deleted". */
+  readonly verb: string;
+  readonly finish?: string | undefined;
+  /** Whether the action has made other writes before these. */
+  readonly isBegun?: boolean;
+}
+
 /**
  * Runs the writes of an action, and passes their progress on.
- * @param verb what happens to each znode, such as "deleted"
  * @throws {@link IncompleteError} if `write` fails after a change, or without knowing whether it made one
  */
 export async function trackWrites(
   client: Client,
-  {
-    path,
-    verb,
-    onProgress,
-  }: Pick<ActionOptions, "onProgress"> & { readonly path: string; readonly verb: string },
+  { path, verb, finish, isBegun = false, onProgress }: TrackedWrites,
   write: (report: (done: number, total: number) => void) => Promise<void>,
 ): Promise<Progress> {
   // Without it, the zxid could be older than other clients' writes, which an undo from there would revert too.
@@ -35,8 +40,8 @@ export async function trackWrites(
     });
     return progress;
   } catch (error) {
-    if (progress.done === 0 && (error as { outcome?: string }).outcome !== "unknown") throw error;
-    throw new IncompleteError(error, { ...progress, path, since, verb });
+    if (!isBegun && progress.done === 0 && (error as { outcome?: string }).outcome !== "unknown") throw error;
+    throw new IncompleteError(error, { ...progress, path, since, verb, finish });
   }
 }
 

@@ -37,7 +37,11 @@ export function failureOf(error: unknown): Failure | undefined {
     return { code: error.code, message: error.message };
   if (error instanceof IncompleteError) {
     const failure = failureOf(error.cause);
-    const next = `Repeat the change to finish it, or restore ${error.path} to ${error.since} in its history.`;
+    const revert = `restore ${error.path} to ${error.since} in its history`;
+    const next =
+      error.finish === undefined
+        ? `Repeat the change to finish it, or ${revert}.`
+        : `${error.finish} To revert these writes, ${revert}.`;
     return failure && { ...failure, message: `${failure.message} ${error.message} ${next}` };
   }
   if (error instanceof ActionError) return { code: error.code ?? "BADARGUMENTS", message: error.message };

@@ -41,9 +41,9 @@ export async function writeImport(
   client: Client,
   root: string,
   plan: ImportPlan,
-  { signal, onProgress }: ActionOptions,
+  { signal, onProgress, finish }: ActionOptions & { readonly finish?: string },
 ): Promise<void> {
-  await trackWrites(client, { path: root, verb: "written", onProgress }, async (report) => {
+  await trackWrites(client, { path: root, verb: "written", finish, onProgress }, async (report) => {
     let written = 0;
     const target = clientTarget(client, () => report(++written, plan.writes.length));
     report(0, plan.writes.length);

@@ -82,7 +82,10 @@ export function cliErrorOf(error: unknown, wording: Wording, path?: string): Cli
   if (error instanceof IncompleteError) {
     const cause = cliErrorOf(error.cause, wording);
     const undo = `${wording.program}undo --from ${error.since} ${quoted(error.path)}`;
-    const next = `Run the command again to finish, or revert it with: ${undo}`;
+    const next =
+      error.finish === undefined
+        ? `Run the command again to finish, or revert it with: ${undo}`
+        : `${error.finish} To revert these writes, run: ${undo}`;
     return cause && new CliError(`${cause.message}\n${error.message} ${next}`, cause.exitCode, cause.code);
   }
   const failure = callFailure(error);

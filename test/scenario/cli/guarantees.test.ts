@@ -5,6 +5,9 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { IncompleteError } from "../../../src/actions/action-error.ts";
 import { deleteSubtree } from "../../../src/actions/delete.ts";
+import { type MoveProgress, moveSubtree } from "../../../src/actions/move.ts";
+import { cliErrorOf } from "../../../src/cli/session/failure.ts";
+import { MENAGERIE_WORDING } from "../../../src/cli/znodes/wording.ts";
 import { type Client, formatAcl, op, parseAcl } from "../../../src/client/index.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
@@ -245,6 +248,19 @@ test("a delete that stops midway says how far it came, and from which zxid to un
   ]);
   await menagerie("undo", "--from", error.since, root, "--yes", "--auth", "ann:s3cr3t");
   expect(await size(root)).toBe(34);
+});
+
+test.each([
+  [1, "Revert it, and then repeat it"],
+  [23, "Delete the rest of the source to finish"],
+])("a move that stops after %i of 23 copies gives advice that works", async (count, advice) => {
+  const [root, controller] = [await newTree(2), new AbortController()];
+  const onProgress = ({ copied }: MoveProgress) => void (copied === count && controller.abort());
+  const options = { signal: controller.signal, dryRun: false, onProgress };
+  const error = await moveSubtree(anyone, root, `${root}-new`, options).catch((error) => error);
+  const { message } = cliErrorOf(error, MENAGERIE_WORDING)!;
+  expect([message, await size(`${root}-new`)]).toEqual([expect.stringContaining(advice), count]);
+  expect(message).not.toContain("again");
 });
 
 test("a dry run that loses its connection does not claim to have deleted", async () => {
