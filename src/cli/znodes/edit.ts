@@ -31,15 +31,21 @@ export function edit(invocation: Invocation<SessionFlags>): Promise<number> {
     );
     const removeFile = () => rm(directory, { recursive: true, force: true });
     let after: Buffer;
+    let failure: unknown;
     try {
       await writeFile(file, before);
-      await runEditor(file, invocation.variables);
+      failure = await runEditor(file, invocation.variables).catch((error: Error) => error);
       after = withoutAddedLineFeed(await readFile(file), before);
     } catch (error) {
       await removeFile();
       throw new CliError(`${path} was not changed: ${(error as Error).message}`);
     }
     const isChanged = !after.equals(before);
+    if (failure instanceof Error) {
+      if (!isChanged) await removeFile();
+      const kept = isChanged ? `\nYour version is in ${file}` : "";
+      throw new CliError(`${path} was not changed: ${failure.message}${kept}`);
+    }
     let result = stat;
     try {
       // A znode that was deleted and created again may have the same version.

@@ -276,10 +276,21 @@ describe("edit", () => {
 
   test.each([
     ["true", 0],
-    ['echo new > "$1"; exit 1', 1],
+    ["exit 1", 1],
   ])("writes nothing after: %s", async (script, code) => {
     const before = await zk.exists("/edited");
     expect([(await editWith(script)).code, await zk.exists("/edited")]).toEqual([code, before]);
+  });
+
+  test("writes nothing, and keeps the saved file, if the editor fails", async () => {
+    const { code, err } = await editWith('echo mine > "$1"; exit 1');
+    const file = /Your version is in (.*)/.exec(err)![1]!;
+    onTestFinished(() => rmSync(dirname(file), { recursive: true }));
+    expect([code, (await zk.getText("/edited")).value, readFileSync(file, "utf8")]).toEqual([
+      1,
+      "old",
+      "mine\n",
+    ]);
   });
 
   test("keeps the file, and the other client's value, after a concurrent change", async () => {
