@@ -2,11 +2,11 @@ import type { Rng } from "../../src/base/ports.ts";
 import { dataOf, type Files } from "../recovery/timeline.ts";
 import { CONFIG_FILE } from "../virtual/virtual-config.ts";
 import type { VirtualMember } from "../virtual/virtual-member.ts";
-import { Deviation, type Site } from "./site.ts";
+import { Deviation, type OperatedEnsemble } from "./operated-ensemble.ts";
 
 /** What an action works with. */
 export interface Scene {
-  readonly site: Site;
+  readonly site: OperatedEnsemble;
   readonly rng: Rng;
   /** Copies of members' directories from earlier in the run. */
   readonly backups: Files[];
@@ -70,7 +70,7 @@ export const ACTIONS = {
 export type ActionName = keyof typeof ACTIONS;
 
 async function restart(
-  site: Site,
+  site: OperatedEnsemble,
   members: readonly VirtualMember[],
   serving?: VirtualMember[],
 ): Promise<void> {
@@ -202,7 +202,7 @@ async function unacknowledgedWrite({ site, rng }: Scene): Promise<void> {
     throw new Deviation(`server ${leader.sid} is wrong about whether ${path} may have been acknowledged`);
 }
 
-function insiders(site: Site): VirtualMember[] {
+function insiders(site: OperatedEnsemble): VirtualMember[] {
   return site.members.filter((each) => !site.outsiders.has(each));
 }
 

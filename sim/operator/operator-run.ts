@@ -3,7 +3,7 @@ import { NoHalt } from "../checkers/no-halt.ts";
 import { ScriptedCluster } from "../damage/scripted-cluster.ts";
 import type { TraceWriter } from "../observe/trace.ts";
 import { ACTIONS, type ActionName, pick, type Scene } from "./actions.ts";
-import { Deviation, foreignDirectories, Site } from "./site.ts";
+import { Deviation, foreignDirectories, OperatedEnsemble } from "./operated-ensemble.ts";
 
 const ACTIONS_PER_RUN = 6;
 
@@ -29,7 +29,7 @@ export async function runOperator(plan: OperatorPlan, write?: TraceWriter): Prom
   const foreign = await foreignDirectories();
   const options = { ...plan, write, checkers: [new NoHalt()], restartsMembers: false };
   return await ScriptedCluster.run(options, async (cluster) => {
-    const site = new Site(cluster, plan.voters);
+    const site = new OperatedEnsemble(cluster, plan.voters);
     const scene: Scene = { site, rng: createPrng(plan.seed), backups: [], foreign, hasOrigin: true };
     for (const member of site.members) member.start();
     await site.settle();

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { ScriptedCluster } from "../../sim/damage/scripted-cluster.ts";
 import type { ActionName } from "../../sim/operator/actions.ts";
+import { OperatedEnsemble } from "../../sim/operator/operated-ensemble.ts";
 import { planOf, runOperator } from "../../sim/operator/operator-run.ts";
-import { Site } from "../../sim/operator/site.ts";
 
 // `npm run sim -- --operator` runs further seeds.
 describe("an operator's mistakes", { timeout: 120_000 }, () => {
@@ -24,7 +24,7 @@ describe("an operator's mistakes", { timeout: 120_000 }, () => {
 
 it("a voter's proof halts every member, until that voter stops", { timeout: 120_000 }, async () => {
   await ScriptedCluster.run({ seed: 1, checkers: [] }, async (cluster) => {
-    const site = new Site(cluster, 3);
+    const site = new OperatedEnsemble(cluster, 3);
     const [complete, behind, replaced] = [site.members[0]!, site.members[1]!, site.members[2]!];
     for (const member of [behind, replaced, complete]) member.start();
     await site.settle();

@@ -1,6 +1,12 @@
 import { makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { type History, type Lineage, type LineageOffer, unknownLineage } from "../lineage/lineage.ts";
-import { isStandalone, judge, type Rejection, standaloneData, type Verdict } from "../lineage/verdict.ts";
+import {
+  type HistoryRejection,
+  type HistoryVerdict,
+  isStandalone,
+  judge,
+  standaloneData,
+} from "../lineage/verdict.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { LeaderLink } from "./leader-link.ts";
 
@@ -10,7 +16,7 @@ export function checkLeader(
   sid: number,
   epoch: number,
   offer: LineageOffer | undefined,
-): Verdict {
+): HistoryVerdict {
   const leader = historyOf(sid, epoch, offer ?? unknownLineage(epoch), offer?.lastProposed);
   return remember(context, judge(context.history, leader));
 }
@@ -19,7 +25,12 @@ export function checkLeader(
  * Judges again when the sync begins. A leader without a lineage reveals its history only through the `zxid` of DIFF,
  * TRUNC or SNAP. Going back within the leader's own epoch is harmless, because it sends those txns again.
  */
-export function checkSync(context: PeerContext, link: LeaderLink, zxid: Zxid, keepsLog: boolean): Verdict {
+export function checkSync(
+  context: PeerContext,
+  link: LeaderLink,
+  zxid: Zxid,
+  keepsLog: boolean,
+): HistoryVerdict {
   const { history: own, acceptedEpoch: epoch } = context;
   const leader = historyOf(
     link.leaderSid,
@@ -33,7 +44,7 @@ export function checkSync(context: PeerContext, link: LeaderLink, zxid: Zxid, ke
 }
 
 /** The reason for the log with which a role ends after a rejection. */
-export function reasonToEnd({ detail }: Rejection): string {
+export function reasonToEnd({ detail }: HistoryRejection): string {
   return `${detail}. Nothing is discarded. Run \`menagerie recover\` to compare the members and choose a history`;
 }
 
@@ -41,7 +52,7 @@ function historyOf(sid: number, epoch: number, lineage: Lineage, lastZxid = make
   return { sid, lineage, currentEpoch: epoch, lastZxid, committed: ZXID_ZERO, provenance: "unknown" };
 }
 
-function remember({ lineage, learnerType }: PeerContext, verdict: Verdict): Verdict {
+function remember({ lineage, learnerType }: PeerContext, verdict: HistoryVerdict): HistoryVerdict {
   if (verdict.kind === "reject" && lineage !== undefined)
     lineage.rejection = { ...verdict, objects: verdict.objects && learnerType === "participant" };
   return verdict;

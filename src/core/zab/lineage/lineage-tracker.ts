@@ -11,7 +11,7 @@ import {
   withEpoch,
 } from "./lineage.ts";
 import type { SafetyStatus } from "./safety-status.ts";
-import type { Rejection } from "./verdict.ts";
+import type { HistoryRejection } from "./verdict.ts";
 
 /** What a member has stored about its history. */
 export interface StoredLineage {
@@ -32,7 +32,7 @@ export class LineageTracker {
   provenance: Provenance;
   standaloneAfter: Zxid | undefined;
   /** Set from the rejection of a history until this member serves again. */
-  rejection: Rejection | undefined;
+  rejection: HistoryRejection | undefined;
   /** Set while the ensemble is halted. */
   halt: SafetyStatus | undefined;
   /** The lower epoch with which this member votes to let more data win, until its next role ends. */

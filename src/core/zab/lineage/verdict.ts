@@ -25,7 +25,7 @@ export interface Join {
 }
 
 /** The member keeps its files and stays out. */
-export interface Rejection {
+export interface HistoryRejection {
   readonly kind: "reject";
   readonly reason: Exclude<SafetyReason, "committed-txns-missing" | "other-identity">;
   readonly detail: string;
@@ -35,10 +35,10 @@ export interface Rejection {
   readonly epochs: readonly EpochStart[];
 }
 
-export type Verdict = Join | Rejection;
+export type HistoryVerdict = Join | HistoryRejection;
 
 /** Decides whether the member with the history `own` follows a leader, and what becomes of its txns. */
-export function judge(own: History, leader: History): Verdict {
+export function judge(own: History, leader: History): HistoryVerdict {
   const last = txnAtOrBelow(own.lineage, own.lastZxid);
   const shared = lastShared(own, leader);
   const isRelated = areRelated(own.lineage, leader.lineage);
@@ -93,7 +93,7 @@ export function isStandalone({ currentEpoch, lastZxid }: History): boolean {
   return currentEpoch === 0 && lastZxid > ZXID_ZERO && epochOf(lastZxid) === 0;
 }
 
-export function standaloneData(own: History, other: History): Rejection {
+export function standaloneData(own: History, other: History): HistoryRejection {
   const detail =
     `the data of this server (up to ${zxidText(own.lastZxid)}) was written by a standalone server, and is not in ` +
     `the history of server ${other.sid}`;
@@ -104,7 +104,7 @@ export function standaloneData(own: History, other: History): Rejection {
  * Data of another origin is usually a mixed-up directory. It is proof of a loss only if it has been served under this
  * configuration, and the others have started from nothing without this member.
  */
-export function otherEnsemble(own: History, other: History): Rejection {
+export function otherEnsemble(own: History, other: History): HistoryRejection {
   const { epochs, joined } = other.lineage;
   const isSurvivor = own.provenance === "member" && originOf(other.lineage) && !joined.includes(own.sid);
   if (isSurvivor && lastCommitted(own) > ZXID_ZERO)
@@ -115,7 +115,12 @@ export function otherEnsemble(own: History, other: History): Rejection {
   return { kind: "reject", reason: "other-ensemble", detail, objects: false, epochs };
 }
 
-export function aheadOfEnsemble(own: History, other: History, missing: Zxid, objects: boolean): Rejection {
+export function aheadOfEnsemble(
+  own: History,
+  other: History,
+  missing: Zxid,
+  objects: boolean,
+): HistoryRejection {
   const detail =
     `the history of server ${other.sid} (epoch ${other.currentEpoch}) lacks txn ${zxidText(missing)}, which server ` +
     `${own.sid} holds and which may have been acknowledged to a client`;
@@ -153,7 +158,12 @@ export function relationOf(own: History, other: History): Relation {
  * Whether a member that has rejected a history must keep out of the elections of `other`, because that server has it.
  * The member may still lead a server that has written nothing in that history.
  */
-export function isRejected({ epochs }: Rejection, own: History, other: History, isServing: boolean): boolean {
+export function isRejected(
+  { epochs }: HistoryRejection,
+  own: History,
+  other: History,
+  isServing: boolean,
+): boolean {
   const [first] = epochs;
   // The epochs of Apache servers have no ids, so only their numbers can tell.
   const matches = ({ epoch, id }: EpochStart, rejected: EpochStart): boolean =>

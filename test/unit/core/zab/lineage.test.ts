@@ -13,7 +13,12 @@ import {
   writeLineage,
 } from "../../../../src/core/zab/lineage/lineage-codec.ts";
 import { LineageTracker } from "../../../../src/core/zab/lineage/lineage-tracker.ts";
-import { isRejected, judge, type Rejection, relationOf } from "../../../../src/core/zab/lineage/verdict.ts";
+import {
+  type HistoryRejection,
+  isRejected,
+  judge,
+  relationOf,
+} from "../../../../src/core/zab/lineage/verdict.ts";
 import { JuteError, JuteReader } from "../../../../src/protocol/jute-reader.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { ZXID_ZERO, type Zxid, makeZxid as z } from "../../../../src/protocol/zxid.ts";
@@ -210,7 +215,7 @@ describe("in an election", () => {
 
   it("a member avoids the servers with a rejected history, unless they have written nothing and it would win", () => {
     const own = migrated(z(3, 9), 3);
-    const rejection = judge(own, history([OTHER_ORIGIN])) as Rejection;
+    const rejection = judge(own, history([OTHER_ORIGIN])) as HistoryRejection;
     const others = [history([OTHER_ORIGIN]), empty, migrated(z(3, 9), 3)];
     expect(others.map((other) => isRejected(rejection, own, other, false))).toEqual([true, false, false]);
   });

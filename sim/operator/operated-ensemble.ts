@@ -13,7 +13,7 @@ const STABLE_MS = 500;
 export class Deviation extends Error {}
 
 /** An ensemble as its operator sees it: processes, directories, and the writes that clients were promised. */
-export class Site {
+export class OperatedEnsemble {
   readonly cluster: ScriptedCluster;
   readonly voters: readonly VirtualMember[];
   /** The acknowledged writes that the ensemble must serve. */
