@@ -13,7 +13,7 @@ export class ActionError extends Error {
 }
 
 /** How far an action has come. */
-export interface Progress {
+export interface ActionProgress {
   readonly done: number;
   readonly total: number;
 }
@@ -30,7 +30,7 @@ export class IncompleteError extends Error {
 
   constructor(
     cause: unknown,
-    fields: Progress & {
+    fields: ActionProgress & {
       readonly path: string;
       readonly since: string;
       readonly verb: string;

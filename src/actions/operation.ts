@@ -2,7 +2,7 @@ import { type Client, KeeperError, op } from "../client/index.ts";
 import { MARKER_CHECKS, MARKER_INTERVAL_MS, type OperationMarker } from "../protocol/operation-marker.ts";
 import { parentOf } from "../protocol/path.ts";
 import { zxidText } from "../protocol/zxid.ts";
-import { IncompleteError, type Progress } from "./action-error.ts";
+import { type ActionProgress, IncompleteError } from "./action-error.ts";
 
 /** What every action accepts. */
 export interface ActionOptions {
@@ -28,11 +28,11 @@ export async function trackWrites(
   client: Client,
   { path, verb, finish, isBegun = false, onProgress }: TrackedWrites,
   write: (report: (done: number, total: number) => void) => Promise<void>,
-): Promise<Progress> {
+): Promise<ActionProgress> {
   // Without it, the zxid could be older than other clients' writes, which an undo from there would revert too.
   await client.sync("/");
   const since = zxidText(client.lastZxid);
-  let progress: Progress = { done: 0, total: 0 };
+  let progress: ActionProgress = { done: 0, total: 0 };
   try {
     await write((done, total) => {
       progress = { done, total };

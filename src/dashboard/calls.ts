@@ -7,7 +7,7 @@ import { CallRejectedError } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
 import type { Services } from "./services.ts";
 import { endSession, readableBy, readNamedTraffic } from "./session-calls.ts";
-import type { Answers, Operator, Pieces } from "./shared/api.ts";
+import type { Answers, DashboardUser, Pieces } from "./shared/api.ts";
 import type { Caller } from "./site.ts";
 import { readChildRange, readChildRows } from "./tree/children.ts";
 import { copyOrMove } from "./tree/copy.ts";
@@ -23,7 +23,7 @@ import { aclOf, bytesOf, checkUnchanged, deleteZnodes, setAclOfSubtree } from ".
 export interface PageCall extends Services {
   readonly caller: Caller;
   readonly token: string;
-  readonly operator: Operator | null;
+  readonly operator: DashboardUser | null;
   readonly isLocal: boolean;
   /** The body, checked against one of {@link ARGUMENTS}. */
   given<T>(table: { read(value: never, call: string): T }): T;

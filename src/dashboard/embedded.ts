@@ -11,12 +11,12 @@ import type { Member } from "../monitor/member.ts";
 import { sendFourLetterWord } from "../transport/four-letter-client.ts";
 import { CallRejectedError } from "./failure.ts";
 import { dashboard } from "./plugin.ts";
-import type { Site } from "./site.ts";
+import type { DashboardSite } from "./site.ts";
 
 /** The dashboard at `/` of a server's AdminServer. */
 export const dashboardPlugin: DashboardPlugin = (app, { host }) => dashboard(app, { site: siteOf(host) });
 
-function siteOf(host: DashboardHost): Site {
+function siteOf(host: DashboardHost): DashboardSite {
   const locations = shared(
     1000,
     async (): Promise<MemberLocation[]> => JSON.parse(await host.command("members")).members,

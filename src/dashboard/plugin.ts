@@ -10,10 +10,13 @@ import { connected } from "./login/visitors.ts";
 import { addPageRoutes } from "./page-routes.ts";
 import { createServices, type Services } from "./services.ts";
 import { type Failure, TOKEN_HEADER } from "./shared/api.ts";
-import type { Site } from "./site.ts";
+import type { DashboardSite } from "./site.ts";
 
 /** The dashboard as a fastify plugin: its static files, and one `POST /api/NAME` for each call. */
-export async function dashboard(app: FastifyInstance, { site }: { readonly site: Site }): Promise<void> {
+export async function dashboard(
+  app: FastifyInstance,
+  { site }: { readonly site: DashboardSite },
+): Promise<void> {
   const services = createServices(site);
   app.addHook("onRequest", async (_request, reply) => void reply.headers(SECURITY_HEADERS));
   app.addHook("onClose", async () => {
@@ -111,7 +114,7 @@ function isHangUp(error: unknown): boolean {
   return ["ERR_STREAM_PREMATURE_CLOSE", "ABORT_ERR"].includes(String((error as NodeJS.ErrnoException).code));
 }
 
-function explain(error: unknown, site: Site): Failure {
+function explain(error: unknown, site: DashboardSite): Failure {
   const failure = failureOf(error);
   if (failure === undefined) site.log.error({ err: error }, "a call of the dashboard failed");
   return (

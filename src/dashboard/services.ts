@@ -8,11 +8,11 @@ import { CallRejectedError } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
 import { SignIn } from "./login/sign-in.ts";
 import { Visitors } from "./login/visitors.ts";
-import type { Site } from "./site.ts";
+import type { DashboardSite } from "./site.ts";
 
 /** What all calls of one dashboard share. */
 export interface Services {
-  readonly site: Site;
+  readonly site: DashboardSite;
   readonly visitors: Visitors;
   readonly signIn: SignIn;
   readonly ensemble: EnsembleMonitor;
@@ -23,7 +23,7 @@ export interface Services {
 }
 
 /** Creates the services. None of them starts a timer or opens a connection before it is used. */
-export function createServices(site: Site): Services {
+export function createServices(site: DashboardSite): Services {
   const visitors = new Visitors();
   const ensemble = new EnsembleMonitor({
     members: () => site.members(),

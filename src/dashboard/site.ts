@@ -27,7 +27,7 @@ export interface Caller {
  * Where the dashboard runs: inside a server (`embedded.ts`) or on its own (`standalone.ts`). Every address that the
  * dashboard contacts comes from here. No call takes an address from the browser.
  */
-export interface Site {
+export interface DashboardSite {
   readonly isEmbedded: boolean;
   readonly isReadOnly: boolean;
   readonly log: Pick<Log, "error">;

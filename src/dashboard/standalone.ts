@@ -4,7 +4,7 @@ import { type ConnectOptions, connectLazily } from "../client/index.ts";
 import { type MemberEndpoints, memberAt } from "../monitor/remote-member.ts";
 import { withCurrentValues } from "./current-values.ts";
 import { dashboard } from "./plugin.ts";
-import type { Site } from "./site.ts";
+import type { DashboardSite } from "./site.ts";
 import { WatchedChanges } from "./tree/watched-changes.ts";
 
 const TIMEOUT_MS = 60_000;
@@ -19,7 +19,7 @@ const HTTP_LIMITS = {
 };
 
 /** The options of `menagerie dashboard`. */
-export interface StandaloneOptions extends Pick<Site, "isReadOnly" | "log"> {
+export interface StandaloneOptions extends Pick<DashboardSite, "isReadOnly" | "log"> {
   readonly servers: readonly MemberEndpoints[];
   readonly address: string;
   /** 0 lets the system choose. */
@@ -44,7 +44,7 @@ export async function startDashboard(options: StandaloneOptions): Promise<Runnin
   return { port: (app.server.address() as { port: number }).port, close: () => app.close() };
 }
 
-function siteOf(options: StandaloneOptions): Site {
+function siteOf(options: StandaloneOptions): DashboardSite {
   const members = options.servers.map((server) => memberAt(server, options.client));
   const connectString = members.map(({ address }) => address).join(",");
   const changes = new WatchedChanges();

@@ -17,7 +17,7 @@ const SMALL_JVM = [
   `-Dorg.slf4j.simpleLogger.defaultLogLevel=${process.env.DRILL_APACHE_LOG ?? "error"}`,
 ].join(" ");
 
-export interface ServerPorts {
+export interface DrillPorts {
   readonly client: number;
   readonly quorum: number;
   readonly election: number;
@@ -31,7 +31,7 @@ interface ServerPlace {
   readonly disk: string;
   readonly host: string;
   readonly name: string;
-  readonly ports: ServerPorts;
+  readonly ports: DrillPorts;
   readonly machine: BadMachine;
   readonly launcher: readonly string[];
   readonly product: DrilledProduct;
@@ -43,7 +43,7 @@ export class DrillServer {
   /** The id in its `server.N` line. It differs from {@link id} only in another ensemble. */
   readonly myid: number;
   readonly host: string;
-  readonly ports: ServerPorts;
+  readonly ports: DrillPorts;
   /** Holds zoo.cfg and server.log. */
   readonly directory: string;
   /** Holds every data directory of this machine. An acknowledged write is searched for in all files below it. */

@@ -5,7 +5,7 @@ import { BadMachine, compileBadMachine } from "../../faults/bad-machine.ts";
 import { isIsolated, Namespaces } from "../../faults/namespaces.ts";
 import { BASELINE, type DrilledProduct, productOf } from "../products.ts";
 import type { ConfigEntries, DrillSetup } from "../setup.ts";
-import { DrillServer, type ServerPorts } from "./drill-server.ts";
+import { type DrillPorts, DrillServer } from "./drill-server.ts";
 
 /** Short ticks and small files keep a drill cheap. The limits in ticks leave room for a busy machine. */
 const CONFIG: ConfigEntries = {
@@ -19,7 +19,7 @@ const CONFIG: ConfigEntries = {
   "4lw.commands.whitelist": "*",
 };
 
-const USUAL_PORTS: ServerPorts = { client: 2181, quorum: 2888, election: 3888, admin: 8080 };
+const USUAL_PORTS: DrillPorts = { client: 2181, quorum: 2888, election: 3888, admin: 8080 };
 
 /** What one run of a drill on one product is given. */
 export interface RunSettings {
@@ -108,7 +108,7 @@ export class Site {
   }
 }
 
-async function freePorts(): Promise<ServerPorts> {
+async function freePorts(): Promise<DrillPorts> {
   return {
     client: await freePort(),
     quorum: await freePort(),

@@ -1,9 +1,9 @@
 import { CliError } from "../frame/cli-error.ts";
-import type { ReadOptions } from "../views/reads.ts";
+import type { ReadViewOptions } from "../views/reads.ts";
 import { HISTORY_COMMANDS, type HistoryCommandName } from "./usage.ts";
 
 /** The options of a command that can query history. */
-export type HistoricalOptions = ReadOptions & {
+export type HistoricalOptions = ReadViewOptions & {
   readonly at?: string | undefined;
   readonly from?: string | undefined;
   readonly to?: string | undefined;

@@ -11,7 +11,7 @@ export type OpenClient = (connectString: string, log: Log) => Client;
 const DEAD: ReadonlySet<ClientState> = new Set<ClientState>(["expired", "authFailed", "closed"]);
 
 /** A command's session with the servers of one connect string. */
-export class Connection {
+export class CommandConnection {
   readonly connectString: string;
   readonly #client: Client;
   readonly #waiting = new Set<() => void>();

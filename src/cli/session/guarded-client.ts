@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { KeeperError } from "../../client/errors.ts";
-import type { Connection } from "./connection.ts";
+import type { CommandConnection } from "./connection.ts";
 import { callFailure } from "./failure.ts";
 
 /** The methods that need a connection. `addAuth` is not listed, because credentials can wait for the next one. */
@@ -30,7 +30,7 @@ const CALLS: ReadonlySet<string | symbol> = new Set<keyof Client>([
  * Wraps the client so that each call first waits for a connection, and fails if no server can be reached. The plain
  * client would queue the call instead. A user needs a prompt error, and a failed command must not run later.
  */
-export function guardedClient(connection: Connection, timeoutMs: number, signal: AbortSignal): Client {
+export function guardedClient(connection: CommandConnection, timeoutMs: number, signal: AbortSignal): Client {
   return new Proxy(connection.client, {
     get(client, name) {
       const member: unknown = Reflect.get(client, name);

@@ -7,7 +7,7 @@ import type { HistoricalContext } from "../history/historical-context.ts";
 import { HISTORY_COMMANDS, type HistoryCommandName, isHistorical } from "../history/usage.ts";
 import type { Console } from "../print/console.ts";
 import type { Painter } from "../print/painter.ts";
-import { Connection, type OpenClient } from "../session/connection.ts";
+import { CommandConnection, type OpenClient } from "../session/connection.ts";
 import { guardedClient } from "../session/guarded-client.ts";
 import type { CommandContext, ShellCommand } from "./command.ts";
 import { COMMANDS, type CommandRow, commandNamed, historicalRow } from "./command-table.ts";
@@ -312,7 +312,7 @@ export class Shell implements ShellControl {
   }
 
   async openOther(connectString: string): Promise<OtherSession> {
-    const other = new Connection(connectString, this.#options.open);
+    const other = new CommandConnection(connectString, this.#options.open);
     try {
       await other.ready(this.#options.timeoutMs, undefined, this.#signal);
     } catch (error) {

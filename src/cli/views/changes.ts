@@ -4,7 +4,7 @@ import { CliError } from "../frame/cli-error.ts";
 import { dataJson, terminalSafeText } from "../print/data-text.ts";
 import type { ViewContext } from "./view-context.ts";
 
-export interface ChangesOptions {
+export interface WatchViewOptions {
   readonly recursive?: boolean | undefined;
   readonly data?: boolean | undefined;
   readonly count?: number | undefined;
@@ -13,7 +13,7 @@ export interface ChangesOptions {
 /** Prints every change of a znode or a subtree as it happens, until Ctrl-C or `count` changes. */
 export async function showChanges(
   path: string,
-  { recursive, data = false, count = Number.POSITIVE_INFINITY }: ChangesOptions,
+  { recursive, data = false, count = Number.POSITIVE_INFINITY }: WatchViewOptions,
   context: ViewContext,
 ): Promise<void> {
   const mode = recursive ? "persistent-recursive" : "persistent";

@@ -6,15 +6,15 @@ import { showTree } from "./tree.ts";
 import type { ViewContext } from "./view-context.ts";
 
 /** The options of the commands in {@link READS}. */
-export type ReadOptions = DataOptions & ChildrenOptions & { readonly levels?: string | undefined };
+export type ReadViewOptions = DataOptions & ChildrenOptions & { readonly levels?: string | undefined };
 
 interface Read {
   readonly argsMin: number;
   readonly argsMax: number;
   /** How many levels below the path it reads, or -1 for all. */
-  depth(options: ReadOptions): number;
+  depth(options: ReadViewOptions): number;
   readonly needsData: boolean;
-  show(path: string, options: ReadOptions, context: ViewContext, file?: string): Promise<object>;
+  show(path: string, options: ReadViewOptions, context: ViewContext, file?: string): Promise<object>;
 }
 
 /** The commands that read the current tree, or an earlier one with `--at`. */

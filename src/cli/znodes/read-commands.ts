@@ -3,7 +3,7 @@ import { printableData } from "../../tools/printable.ts";
 import type { Invocation } from "../frame/definition.ts";
 import { checkPath } from "../frame/path-check.ts";
 import { statJson } from "../print/stat-text.ts";
-import { type ChangesOptions, showChanges } from "../views/changes.ts";
+import { showChanges, type WatchViewOptions } from "../views/changes.ts";
 import { showStat } from "../views/data.ts";
 import { type SessionFlags, withSession } from "./session.ts";
 
@@ -13,7 +13,7 @@ export function stat(invocation: Invocation<SessionFlags>): Promise<number> {
 }
 
 /** `menagerie watch`. */
-export function watch(invocation: Invocation<SessionFlags & ChangesOptions>): Promise<number> {
+export function watch(invocation: Invocation<SessionFlags & WatchViewOptions>): Promise<number> {
   return withSession(invocation, (context) =>
     showChanges(checkPath(invocation.args[0]!), invocation.flags, context),
   );

@@ -5,7 +5,7 @@ import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { ConnectionFlags } from "../frame/flags.ts";
 import { painter } from "../print/painter.ts";
-import { Connection } from "../session/connection.ts";
+import { CommandConnection } from "../session/connection.ts";
 import { cliErrorOf } from "../session/failure.ts";
 import { guardedClient } from "../session/guarded-client.ts";
 import type { ViewContext } from "../views/view-context.ts";
@@ -21,18 +21,18 @@ export interface SessionFlags extends ConnectionFlags {
 
 /** The session of one command of `menagerie`. */
 export interface SessionContext extends ViewContext {
-  readonly connection: Connection;
+  readonly connection: CommandConnection;
 }
 
 /** Starts to connect. A call fails once every server has been tried. */
-export function openConnection(server: string, options: ConnectOptions): Connection {
+export function openConnection(server: string, options: ConnectOptions): CommandConnection {
   const all: ConnectOptions = {
     sessionTimeoutMs: TIMEOUT_MS,
     afterExpiry: "end",
     backoff: { initialMs: 50, maxMs: 2000 },
     ...options,
   };
-  return new Connection(server, (servers, log) => connectLazily(servers, { ...all, log }));
+  return new CommandConnection(server, (servers, log) => connectLazily(servers, { ...all, log }));
 }
 
 /** Runs `work` in a session of its own, and prints its result with `--json`. @throws CliError */

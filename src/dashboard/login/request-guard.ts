@@ -2,14 +2,14 @@ import type { IncomingMessage } from "node:http";
 import { hasKnownHost, hostNameOf } from "../../admin/http/request-origin.ts";
 import { CallRejectedError } from "../failure.ts";
 import { TOKEN_HEADER } from "../shared/api.ts";
-import type { Site } from "../site.ts";
+import type { DashboardSite } from "../site.ts";
 
 /**
  * Rejects calls that a page of another site makes through an operator's browser. Such a page cannot add our header,
  * because we answer no CORS preflight. It could point its own host name at our address (DNS rebinding), so the name
  * must be one of ours. With HTTPS the browser has already checked the name against our certificate.
  */
-export async function guardCall(request: IncomingMessage, site: Site): Promise<void> {
+export async function guardCall(request: IncomingMessage, site: DashboardSite): Promise<void> {
   const from = request.headers["sec-fetch-site"] ?? "same-origin";
   if (request.headers[TOKEN_HEADER] === undefined || from !== "same-origin")
     throw new CallRejectedError("FOREIGN", "Only the dashboard's own pages may make this call.", 403);

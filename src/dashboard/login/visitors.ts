@@ -3,7 +3,7 @@ import { clearTimeout, performance, setTimeout } from "../../base/real-time.ts";
 import { type Client, type ConnectOptions, DeadlineError } from "../../client/index.ts";
 import { CallRejectedError } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
-import type { Operator } from "../shared/api.ts";
+import type { DashboardUser } from "../shared/api.ts";
 import type { Caller } from "../site.ts";
 
 /** How all clients of the dashboard connect. Somebody is waiting, so they retry quickly. */
@@ -20,7 +20,7 @@ const CONNECT_TIMEOUT_MS = 5_000;
 export interface Visit {
   readonly client: Client;
   readonly callerKey: string;
-  readonly operator: Operator | null;
+  readonly operator: DashboardUser | null;
   readonly startedMs: number;
   /** Ends the session. Every use refreshes it. */
   readonly idleTimer: NodeJS.Timeout;
@@ -54,7 +54,7 @@ export class Visitors {
   }
 
   /** Keeps an operator's client, and returns the token that identifies it. */
-  admit(caller: Caller, operator: Operator, client: Client): string {
+  admit(caller: Caller, operator: DashboardUser, client: Client): string {
     const token = randomBytes(32).toString("base64url");
     add(this.#byToken, token, caller, operator, () => client);
     return token;
@@ -102,7 +102,7 @@ function add(
   table: Map<string, Visit>,
   key: string,
   caller: Caller,
-  operator: Operator | null,
+  operator: DashboardUser | null,
   open: () => Client,
 ): Visit {
   if (table.size >= LIMITS.sessionsMax)

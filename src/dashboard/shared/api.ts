@@ -39,7 +39,7 @@ export interface Failure {
 }
 
 /** Somebody who has signed in. */
-export interface Operator {
+export interface DashboardUser {
   readonly user: string;
   /** False if nothing on the servers could confirm the password. */
   readonly isVerified: boolean;
@@ -57,7 +57,7 @@ export interface About {
   readonly hasCertificate: boolean;
   /** Whether the browser is on the dashboard's own machine, and may therefore edit without a password. */
   readonly isLocal: boolean;
-  readonly operator: Operator | null;
+  readonly operator: DashboardUser | null;
 }
 
 /** ZooKeeper's Stat. */

@@ -20,7 +20,7 @@ const PATHS_MAX = 250_000;
 const UNRELATED_TXNS_MAX = 10_000;
 
 /** The txns that one call of a client has made. */
-export interface Operation {
+export interface LoggedOperation {
   readonly first: Zxid;
   readonly last: Zxid;
   /** How many of its txns change znodes. */
@@ -39,7 +39,7 @@ interface Txn {
  * The operation that a txn belongs to: one that its client has marked, a recursive delete by any client, or only the txn.
  * @throws HistoryUnavailableError if the txn is not in the log, or its operation cannot be undone as a whole
  */
-export async function operationOf(archive: Archive, zxid: Zxid, isSingle: boolean): Promise<Operation> {
+export async function operationOf(archive: Archive, zxid: Zxid, isSingle: boolean): Promise<LoggedOperation> {
   const record = await recordOf(archive, zxid);
   if (record === undefined) throw new HistoryUnavailableError(`The log has no txn ${zxidText(zxid)}`);
   const { body } = txnOf(record);
@@ -56,7 +56,7 @@ export async function operationOf(archive: Archive, zxid: Zxid, isSingle: boolea
   return operation !== undefined && operation.txns > 1 ? operation : single;
 }
 
-async function markedOperation(archive: Archive, record: LogRecord): Promise<Operation | undefined> {
+async function markedOperation(archive: Archive, record: LogRecord): Promise<LoggedOperation | undefined> {
   const { zxid, timeMs } = txnOf(record);
   const found = {
     first: zxid,
@@ -117,7 +117,7 @@ async function isContinued(archive: Archive, record: LogRecord): Promise<boolean
 }
 
 /** Clients delete a subtree leaves first, so this is the deletion of a znode with the run of deletes below it before. */
-async function recursiveDelete(archive: Archive, record: LogRecord): Promise<Operation | undefined> {
+async function recursiveDelete(archive: Archive, record: LogRecord): Promise<LoggedOperation | undefined> {
   const own = txnOf(record);
   const paths = deletedPaths(own.body);
   if (paths === undefined) return undefined;
@@ -152,7 +152,7 @@ async function recursiveDelete(archive: Archive, record: LogRecord): Promise<Ope
 /** The znodes of an operation that other sessions changed between its first and its last txn. */
 export async function changedByOthers(
   archive: Archive,
-  { first, last, changed }: Operation,
+  { first, last, changed }: LoggedOperation,
 ): Promise<Set<string>> {
   const paths = new Set<string>();
   if (first === last || changed === undefined) return paths;

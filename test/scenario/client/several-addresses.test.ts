@@ -2,7 +2,7 @@ import dns from "node:dns";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
-import { Connection } from "../../../src/cli/session/connection.ts";
+import { CommandConnection } from "../../../src/cli/session/connection.ts";
 import { connect, connectLazily } from "../../../src/client/index.ts";
 import { freePort } from "../../support/free-port.ts";
 import { startInProcessServer, stopInProcessServers } from "../../support/servers/test-server.ts";
@@ -61,7 +61,7 @@ test("one round gets past the addresses that accept and do not serve, even if th
 
   // The commands and the shell give up after one round.
   lookups = 0;
-  const command = new Connection(`zk.test:${port}`, (servers, log) =>
+  const command = new CommandConnection(`zk.test:${port}`, (servers, log) =>
     connectLazily(servers, { serverOrder: "asListed", log }),
   );
   onTestFinished(() => command.close());

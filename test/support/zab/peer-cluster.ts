@@ -194,12 +194,8 @@ export class PeerCluster {
   /** A connection to the server that has not sent anything. */
   open(sid: number): HarnessClient {
     const id = this.#clients.size + 1;
-    const frame = (connection: number, payload: Uint8Array): void => {
-      const bytes = Uint8Array.from(payload);
-      this.step(sid, { kind: "frame", connection, bytes });
-      // A host reuses its read buffer, so whatever the machine keeps must be a copy.
-      bytes.fill(0xdd);
-    };
+    const frame = (connection: number, payload: Uint8Array): void =>
+      this.step(sid, { kind: "frame", connection, bytes: Uint8Array.from(payload) });
     const client = new HarnessClient({ frame } as unknown as CoreHarness, id);
     this.#clients.set(id, { client, sid });
     const peer = { peerAddress: "127.0.0.1", peerPort: id, isSecure: false };
@@ -366,6 +362,8 @@ export class PeerCluster {
       return;
     }
     peer.step(input, this.now);
+    // A host reuses its read buffer, so whatever the machine keeps must be a copy.
+    if (input.kind === "frame") input.bytes.fill(0xdd);
     const ready = peer.takeReady();
     this.#perform(node, ready);
     this.stepped(node, ready);

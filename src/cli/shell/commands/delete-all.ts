@@ -7,8 +7,8 @@ import { CliError } from "../../frame/cli-error.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { withProgressBar } from "../../print/progress-bar.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
-import { lineOf } from "../output/advice.ts";
 import type { ParsedArgs } from "../parsing/option-parser.ts";
+import { lineOf } from "../parsing/tokenize.ts";
 
 const BATCH_DEFAULT = 1000;
 

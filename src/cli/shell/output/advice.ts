@@ -4,6 +4,7 @@ import { parentOf } from "../../../protocol/path.ts";
 import { type CliError, UsageError } from "../../frame/cli-error.ts";
 import { COMMANDS, commandNamed, WRITE_COMMANDS } from "../command-table.ts";
 import { parseOptions } from "../parsing/option-parser.ts";
+import { lineOf } from "../parsing/tokenize.ts";
 
 /** The context needed to suggest a correction. */
 export interface AdviceContext {
@@ -63,19 +64,6 @@ export function withQuotedData(line: readonly string[], data: readonly string[])
       return rest.length + 1 === data.length ? data.join(" ") : [];
     }),
   );
-}
-
-/**
- * Joins arguments into a command line, quoting them where needed. The shell has no escapes, so an argument that
- * contains both kinds of quote cannot be quoted correctly.
- */
-export function lineOf(args: readonly string[]): string {
-  return args
-    .map((arg) => {
-      if (!/^["']|\s|^$/.test(arg)) return arg;
-      return arg.includes('"') ? `'${arg}'` : `"${arg}"`;
-    })
-    .join(" ");
 }
 
 /** Maps names from client libraries and system shells to the equivalent command. */

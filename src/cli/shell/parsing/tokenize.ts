@@ -11,3 +11,16 @@ export function tokenize(line: string): string[] {
     QUOTED.test(token) ? token.slice(1, -1) : token,
   );
 }
+
+/**
+ * Joins arguments into a command line, quoting them where needed. The shell has no escapes, so an argument that
+ * contains both kinds of quote cannot be quoted correctly.
+ */
+export function lineOf(args: readonly string[]): string {
+  return args
+    .map((arg) => {
+      if (!/^["']|\s|^$/.test(arg)) return arg;
+      return arg.includes('"') ? `'${arg}'` : `"${arg}"`;
+    })
+    .join(" ");
+}

@@ -1,13 +1,13 @@
 import type { WatchMode } from "../../../client/call-options.ts";
 import type { WatchCallback, WatchKind } from "../../../client/types.ts";
 import type { Watch } from "../../../client/watch.ts";
-import { Connection, type OpenClient } from "../../session/connection.ts";
+import { CommandConnection, type OpenClient } from "../../session/connection.ts";
 import { CallFailure } from "../../session/failure.ts";
 import { type ShellEvent, stateEvent, watchEvent } from "../output/event-text.ts";
 import { WatchLedger } from "./watch-ledger.ts";
 
 /** The shell's session. It prints the events of its connection and of its watches. */
-export class ShellConnection extends Connection {
+export class ShellConnection extends CommandConnection {
   readonly #print: (event: ShellEvent) => void;
   readonly #ledger = new WatchLedger();
   readonly #watches = new Map<string, Watch[]>();

@@ -78,9 +78,10 @@ describe("NodeRows", () => {
     const rows = new NodeRows();
     const row = rows.allocate();
     expect(rows.isInUse(row)).toBe(true);
+    rows.retire(row);
     rows.free(row);
     expect(rows.isInUse(row)).toBe(false);
-    expect(() => rows.free(row)).toThrow(InvariantError);
+    expect(() => rows.retire(row)).toThrow(InvariantError);
     expect(rows.count).toBe(0);
   });
 });
