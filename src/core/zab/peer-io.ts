@@ -240,6 +240,8 @@ export interface DroppedTxns {
    * - `unknown`: the leader may or may not have them, because it has sent a snapshot and no lineage that shows it.
    */
   readonly evidence: "uncommitted" | "doubtful" | "unknown";
+  /** The last local txn that is known to be committed. A snapshot that lacks it makes `unknown` txns doubtful. */
+  readonly committed?: Zxid;
 }
 
 /**

@@ -18,6 +18,7 @@ import type { SnapshotPolicy } from "../../storage/snapshot/snapshot-policy.ts";
 import type { DataRepair } from "../ensemble/repair/data-repair.ts";
 import type { LogWorker } from "./log-worker.ts";
 import { lacksEarlyCreate } from "./lost-create.ts";
+import { lacksCommittedWrite } from "./lost-tail.ts";
 import type { OpenStorage } from "./open-storage.ts";
 import type { SnapshotWorker } from "./snapshot-worker.ts";
 
@@ -152,8 +153,13 @@ export class StorageManager {
     const files = { disk, directory: storage.directory };
     let drop = this.#dropOf(dropped, ZXID_ZERO);
     const isUnknown = dropped?.evidence === "unknown" && this.#repair === undefined;
-    if (isUnknown && (await lacksEarlyCreate(files, drop.last, database.tree)))
-      drop = { ...drop, state: "doubtful" };
+    // The leader sends the txns above its snapshot afterwards.
+    const committed = Math.min(dropped?.committed ?? ZXID_ZERO, zxid) as Zxid;
+    const isLost =
+      isUnknown &&
+      ((await lacksEarlyCreate(files, drop.last, database.tree)) ||
+        (await lacksCommittedWrite(files, committed, database.tree)));
+    if (isLost) drop = { ...drop, state: "doubtful" };
     await storage.setAside.change(async (set) => {
       await prepareInstall(files, this.#repair?.damagedFiles.set ?? set, drop);
       await storage.snapshots.writeForInstall(database.snapshotSource());

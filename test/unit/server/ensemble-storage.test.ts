@@ -311,6 +311,29 @@ describe.each(["log", "snapshot"])("a snapshot without a lineage, against the me
   }
 });
 
+describe.each(["create", "setData", "failed multi"])(
+  "a snapshot without a lineage that lacks a last %s",
+  (kind) => {
+    const update = { type: OpCode.setData, path: "/leader1", data: Buffer.from("new"), version: 1 } as const;
+    const failed = { type: OpCode.multi, txns: [update, { type: OpCode.error, err: -101 }] } as const;
+
+    it.each([10, 11])("is doubtful only if that is a committed write (committed: %i)", async (committed) => {
+      const bytes = kind === "create" ? txn(11) : encodeTxn(logged(11, kind === "setData" ? update : failed));
+      storageManager.append([{ zxid: zx(11), bytes }]);
+      await clock.runUntil(storageManager.drained());
+      const dropped = { after: zx(0), evidence: "unknown", committed: zx(committed) } as const;
+      await perform({
+        kind: "installSnapshot",
+        zxid: zx(EPOCH_2),
+        database: fromLeader(range(1, 10)),
+        dropped,
+      });
+      const isLost = committed === 11 && kind !== "failed multi";
+      expect(setsOn(disk)).toMatchObject([{ state: isLost ? "doubtful" : "unknown" }]);
+    });
+  },
+);
+
 it("a new member's first snapshot sets nothing aside", async () => {
   await open(newDisk());
   await perform({ kind: "installSnapshot", zxid: zx(7), database: fromLeader(range(1, 7)) });

@@ -4,6 +4,7 @@ import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { counterOf, epochOf, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { type Membership, memberOf } from "../../quorum/membership.ts";
 import type { Database } from "../../tree/database.ts";
+import { lastCommitted } from "../lineage/lineage.ts";
 import { encodeAck, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { DroppedTxns, JobDone } from "../peer-io.ts";
@@ -90,7 +91,7 @@ export class CatchUp {
     }
     this.#requestsSnapshot ||= verdict.needsSnapshot;
     // After a failed truncation the tree is gone, so only the first verdict describes the log.
-    this.#dropped ??= verdict.dropped;
+    this.#dropped ??= { ...verdict.dropped, committed: lastCommitted(this.#context.history) };
     switch (type) {
       case PacketType.DIFF:
         this.#chosen("DIFF", zxid);
