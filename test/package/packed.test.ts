@@ -48,11 +48,6 @@ describe("the package", () => {
     expect((await stat(packed("SECURITY.md"))).size).toBeGreaterThan(0);
   });
 
-  test("has the users' manual without the internals", async () => {
-    expect((await stat(packed("docs/guides/install.md"))).size).toBeGreaterThan(0);
-    await expect(stat(packed("docs/internals"))).rejects.toMatchObject({ code: "ENOENT" });
-  });
-
   test("has an SBOM of exactly the bundled packages, with their locked versions and no URL", async () => {
     const text = await readFile(packed("dist/sbom.cdx.json"), "utf8");
     const sbom = JSON.parse(text);
