@@ -225,7 +225,7 @@ export const move = defineCommand<ImportFlags>({
   suggestedFor: ["mv", "rename"],
   summary: "move a subtree with its ACLs to a new path",
   details:
-    "The subtree is copied and then deleted, so clients can see both for a moment. A znode that changes meanwhile stays where it is. Ephemeral znodes cannot be moved.",
+    "The subtree is copied and then deleted, so clients can see both for a moment. A znode that changes meanwhile stays where it is. Ephemeral znodes cannot be moved, and container and TTL znodes become persistent.",
   args: [
     { syntax: "<source>", description: "the root of the subtree", complete: "znode" },
     { syntax: "<destination>", description: "the new path, whose parent must exist", complete: "znode" },

@@ -34,7 +34,7 @@ function serverText(state: ServerReport): string {
 function stepLines({ address, commands }: PlannedServer, { role }: ServerReport): string[] {
   const by = (command: string): string => (command === "" ? "." : `: ${command}`);
   return [
-    `Check its configuration: ${commands.check || "run menagerie check there yourself, or give --check."}`,
+    `Check its configuration: ${commands.check || "run menagerie check --strict there yourself, or give --check."}`,
     `Stop Apache${by(commands.stopApache)}`,
     `Wait until ${address} is closed and the others ${role === "leader" ? "have elected a leader" : "serve without it"}.`,
     `Start Menagerie with the same zoo.cfg${by(commands.startMenagerie)}`,

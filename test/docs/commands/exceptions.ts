@@ -77,7 +77,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     page: "docs/guides/migration.md",
     command: [
       "menagerie migrate plan zk1:2181,zk2:2181,zk3:2181 --admin 8080 --config zoo.cfg --out migration \\",
-      "  --check           'ssh {host} menagerie check /etc/zookeeper/zoo.cfg' \\",
+      "  --check           'ssh {host} menagerie check --strict /etc/zookeeper/zoo.cfg' \\",
       "  --stop-apache     'ssh {host} sudo systemctl disable --now zookeeper' \\",
       "  --start-menagerie 'ssh {host} sudo systemctl enable --now menagerie' \\",
       "  --stop-menagerie  'ssh {host} sudo systemctl disable --now menagerie' \\",

@@ -74,7 +74,7 @@ async function verdicts(files: Files, accept: string[] = []) {
   });
   return {
     codes: [
-      await check({ configDir: undefined, configName: file, accept }, {}, checked),
+      await check({ configDir: undefined, configName: file, accept, strict: true }, {}, checked),
       await doctor(file, { seconds: 0, data: false, ignore }, {}, examined),
       Math.min(plan.blockers.length, 1),
     ],
@@ -193,6 +193,16 @@ describe("check, doctor and migrate plan", () => {
   ])("do not block the migration for %s", async (_, files) => {
     const { codes } = await verdicts(files);
     expect([codes[0], codes[2]]).toEqual([0, 0]);
+  });
+
+  it("check only warns of a difference without --strict", async () => {
+    const output = keptOutput();
+    const code = await check(
+      { configDir: undefined, configName: write({ "java.env": "JMXPORT=9999" }) },
+      {},
+      output,
+    );
+    expect([code, output.text]).toEqual([0, expect.stringMatching(/^warn: .*\[jmx-port\]/m)]);
   });
 
   it("let the operator accept a loss, but not a startup failure", async () => {
