@@ -1,5 +1,6 @@
 import { getHeapStatistics } from "node:v8";
 import type { AdminView } from "../admin/admin-view.ts";
+import { residentBytes } from "../base/resident-bytes.ts";
 import { zxidText } from "../protocol/zxid.ts";
 import { fileDescriptors } from "../storage/node-disk.ts";
 
@@ -23,7 +24,7 @@ export function diagnosticReport(view: AdminView | undefined): Fields {
     cpuMs: Math.round((userCPUTime + systemCPUTime) / 1000),
     eventLoopUtilization: Number(performance.eventLoopUtilization().utilization.toFixed(3)),
     majorPageFaults: majorPageFault,
-    residentBytes: process.memoryUsage.rss(),
+    residentBytes: residentBytes(),
     heapBytes: heap.used_heap_size,
     heapBytesMax: heap.heap_size_limit,
     descriptors: descriptors?.open,

@@ -1,6 +1,8 @@
+import { getHeapStatistics } from "node:v8";
 import { LOAD_SAMPLE_INTERVAL_MS, type LoadSample } from "../../admin/insights.ts";
 import type { Histogram } from "../../base/histogram.ts";
 import type { Clock, Timer } from "../../base/ports.ts";
+import { residentBytes } from "../../base/resident-bytes.ts";
 import type { Summary } from "../../base/summary.ts";
 import type { ServerStats } from "../../core/pipeline/accounting/server-stats.ts";
 import type { Timeline } from "../observability/timeline.ts";
@@ -89,7 +91,6 @@ export class LoadSamples {
     const lag = this.#addedTo(stats.summaries.propagation_latency);
     const at = (values: Histogram, share: number) =>
       values.total === 0 ? null : rounded(values.quantiles([share])[0]!);
-    const { rss, heapUsed } = process.memoryUsage();
     return {
       time,
       reads_per_s: rounded(reads.total / seconds),
@@ -104,8 +105,8 @@ export class LoadSamples {
       fsync_max_ms: syncs.count === 0 ? null : syncs.max,
       lag_p99_ms: at(lag, 0.99),
       pause_max_ms: this.#pauseMaxMs,
-      rss_bytes: rss,
-      heap_bytes: heapUsed,
+      rss_bytes: residentBytes() ?? 0,
+      heap_bytes: getHeapStatistics().used_heap_size,
       ...gauges(),
     };
   }

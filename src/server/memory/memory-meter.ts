@@ -1,5 +1,6 @@
-import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { residentBytes } from "../../base/resident-bytes.ts";
 
 const MIB = 1024 * 1024;
 /** What Node.js allocates outside V8's accounts: stacks, the compiler, TLS and zlib. */
@@ -32,8 +33,8 @@ export function processMeter(limitBytes: number): MemoryMeter {
   let collect: Collect | undefined;
   return {
     measure() {
-      const { rss, heapTotal, external } = process.memoryUsage();
-      const resident = rss - EXECUTABLE_BYTES - limitBytes * REUSABLE_SHARE;
+      const { total_heap_size: heapTotal, external_memory: external } = getHeapStatistics();
+      const resident = (residentBytes() ?? 0) - EXECUTABLE_BYTES - limitBytes * REUSABLE_SHARE;
       const oldSpaces = getHeapSpaceStatistics().filter(({ space_name }) => !space_name.startsWith("new_"));
       return {
         bytes: Math.max(heapTotal + external + NATIVE_BYTES, resident),
