@@ -152,6 +152,18 @@ test("the number of replicas is not in the pod template, so scaling restarts no 
   expect(templateOf({ config: { tickTime: 1000 } })).not.toEqual(templateOf({}));
 });
 
+test("the controller leaves a single server's claim to that server", () => {
+  const claim = { name: "backups", persistentVolumeClaim: { claimName: "backups" } };
+  const files = { name: "files", configMap: { name: "files" } };
+  const volumesOf = (kind: string, replicas: number) =>
+    render({ replicas, extraVolumes: [claim, files] })
+      .find((object) => object.kind === kind)
+      .spec.template.spec.volumes.slice(-2);
+  expect(volumesOf("StatefulSet", 1)).toEqual([claim, files]);
+  expect(volumesOf("Deployment", 1)).toEqual([{ name: "backups", emptyDir: {} }, files]);
+  expect(volumesOf("Deployment", 3)).toEqual([claim, files]);
+});
+
 test("a rendering is the same every time, and has no hook but the test", () => {
   const objects = render(VALUE_SETS.everything);
   expect(render(VALUE_SETS.everything, "--is-upgrade")).toEqual(objects);

@@ -107,7 +107,7 @@ Arguments: the name of the volume, the name of the Secret, and the keys that the
 {{- end }}
 {{- end -}}
 
-{{/* The volumes for menagerie.serverMounts, except `data`. Arguments: the root, the keys that the pod waits for. */}}
+{{/* The volumes for menagerie.serverMounts, except `data` and the user's. Arguments as for menagerie.volumes. */}}
 {{- define "menagerie.serverVolumes" -}}
 {{- $root := first . -}}
 {{- $users := include "menagerie.usersSecret" $root -}}
@@ -119,9 +119,6 @@ Arguments: the name of the volume, the name of the Secret, and the keys that the
 {{- end }}
 {{- if and $root.Values.backup.to $root.Values.backup.passwordSecret }}
 {{ include "menagerie.secretVolume" (list "backup" $root.Values.backup.passwordSecret dict) }}
-{{- end }}
-{{- with $root.Values.extraVolumes }}
-{{ toYaml . }}
 {{- end }}
 {{- end -}}
 

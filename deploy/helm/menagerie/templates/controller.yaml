@@ -113,4 +113,9 @@ spec:
       volumes:
         - { name: data, emptyDir: {} }
         {{- include "menagerie.serverVolumes" (list . dict) | nindent 8 }}
+        {{- range .Values.extraVolumes }}
+        {{- /* A single server's claim may allow only one node or pod, and the controller must not take it. */}}
+        {{- $isExclusive := and .persistentVolumeClaim (eq (int $.Values.replicas) 1) }}
+        - {{ empty $isExclusive | ternary . (dict "name" .name "emptyDir" dict) | toJson }}
+        {{- end }}
 {{- end }}

@@ -94,6 +94,7 @@ spec:
       volumes:
         {{- $awaited := include "menagerie.defersPasswords" . | empty | ternary dict (include "menagerie.generatedPasswords" . | fromYaml) }}
         {{- include "menagerie.serverVolumes" (list . $awaited) | nindent 8 }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
         {{- if and .Values.restore.from .Values.restore.passwordSecret }}
         {{- include "menagerie.secretVolume" (list "restore" .Values.restore.passwordSecret dict) | nindent 8 }}
         {{- end }}
