@@ -1,6 +1,6 @@
 import { invariant } from "../../base/invariant.ts";
 import type { Instant } from "../../base/ports.ts";
-import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
+import type { LoggedTxn } from "../../protocol/txn.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { MachineEvent } from "../machine-event.ts";
 import { ServerStats } from "../pipeline/accounting/server-stats.ts";
@@ -16,8 +16,9 @@ import type { Database } from "../tree/database.ts";
 import { CONFIG_PATH } from "../tree/path.ts";
 import { NO_CHANGE_SINK } from "../tree/tree-types.ts";
 import { ClientHold } from "./client-hold.ts";
-import { type History, type Lineage, NO_LINEAGE } from "./lineage/lineage.ts";
+import { type History, NO_LINEAGE } from "./lineage/lineage.ts";
 import { LineageTracker } from "./lineage/lineage-tracker.ts";
+import { newestTxnOf } from "./lineage/newest-txn.ts";
 import { Oracle } from "./oracle.ts";
 import type { DamagedExtent, StorageJob } from "./peer-io.ts";
 import type { EnsembleOptions, PeerOptions } from "./peer-options.ts";
@@ -89,7 +90,7 @@ export class PeerContext {
     this.isDamaged = options.isDamaged ?? false;
     this.extent = options.extent;
     this.lineage =
-      options.lineage && new LineageTracker(options.lineage, options.lastZxid, lastTxnOf(database));
+      options.lineage && new LineageTracker(options.lineage, options.lastZxid, () => newestTxnOf(database));
     this.acceptedEpoch = options.acceptedEpoch;
     this.currentEpoch = options.currentEpoch;
     // A crash can leave the file of a proposal behind after a newer configuration has been committed.
@@ -383,9 +384,4 @@ export class PeerContext {
     }
     tree.setConfiguration(new TextEncoder().encode(text), committed.version, this.turn.wallMs);
   }
-}
-
-function lastTxnOf({ committed }: Database): Lineage["inherited"] {
-  const last = [...committed].at(-1);
-  return last && { zxid: last.zxid, wallMs: decodeTxn(last.bytes).header.time };
 }

@@ -38,11 +38,12 @@ export class LineageTracker {
   /** The lower epoch with which this member votes to let more data win, until its next role ends. */
   yieldedEpoch: number | undefined;
 
-  /** @param lastTxn the last txn in the log, if recovery has read any */
-  constructor(stored: StoredLineage, lastZxid: Zxid, lastTxn?: Lineage["inherited"]) {
+  /** @param newestTxn dates the data, and is called only if that has no lineage */
+  constructor(stored: StoredLineage, lastZxid: Zxid, newestTxn?: () => Lineage["inherited"]) {
     // After a crash during a sync, the log can be ahead of the stored lineage.
     const epochs = stored.lineage.epochs.filter((start) => !skips(start, lastZxid));
-    this.#lineage = epochs.length > 0 ? { ...stored.lineage, epochs } : { ...NO_LINEAGE, inherited: lastTxn };
+    this.#lineage =
+      epochs.length > 0 ? { ...stored.lineage, epochs } : { ...NO_LINEAGE, inherited: newestTxn?.() };
     this.#committed = stored.committed;
     this.provenance = stored.provenance ?? "unknown";
     this.standaloneAfter = stored.standaloneAfter;

@@ -17,7 +17,7 @@ export interface Lineage {
   readonly epochs: readonly EpochStart[];
   /** The servers that have had this history on their disks. */
   readonly joined: readonly number[];
-  /** The last txn of data that had no lineage, such as Apache's. Its time shows how old the history is at least. */
+  /** The newest txn of data that had no lineage, such as Apache's. Its time shows how old the history is at least. */
   readonly inherited?: { readonly zxid: Zxid; readonly wallMs: number } | undefined;
 }
 

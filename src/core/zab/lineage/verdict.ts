@@ -56,7 +56,8 @@ export function judge(own: History, leader: History): HistoryVerdict {
 
   const hasOwnZxids = own.standaloneAfter !== undefined;
   const successor = hasOwnZxids ? undefined : successorOf(last, own, leader);
-  if (successor === undefined && !isRelated && !hasOwnZxids) return otherEnsemble(own, leader);
+  const isExplained = successor !== undefined && own.currentEpoch <= leader.currentEpoch;
+  if (!isExplained && !isRelated && !hasOwnZxids) return otherEnsemble(own, leader);
   const committed = txnAtOrBelow(own.lineage, lastCommitted(own));
   if (committed > shared) {
     const isProof = own.provenance === "member" || (own.provenance === "unknown" && isRelated);

@@ -168,6 +168,12 @@ describe("a member rejects a leader", () => {
       history([OTHER_ORIGIN, start(4, z(1, 2))]),
       staysOut("other-ensemble"),
     ],
+    [
+      "if Apache's files have further txns and a higher epoch",
+      migrated(z(1, 300), 3),
+      history([OTHER_ORIGIN, start(2, z(1, 2))]),
+      staysOut("other-ensemble"),
+    ],
     ["with a standalone server's data", migrated(z(0, 5), 0), restarted, staysOut("standalone-data")],
     [
       "that would have to raise its epoch above txns that it lacks",
