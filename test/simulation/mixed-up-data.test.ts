@@ -1,6 +1,7 @@
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { ScriptedCluster } from "../../sim/damage/scripted-cluster.ts";
 import { OperatedEnsemble } from "../../sim/operator/operated-ensemble.ts";
+import { CONFIG_FILE } from "../../sim/virtual/virtual-config.ts";
 import type { VirtualMember } from "../../sim/virtual/virtual-member.ts";
 
 /** The members' clocks differ by up to 20 s. */
@@ -20,6 +21,47 @@ async function restart(ensemble: OperatedEnsemble, members: readonly VirtualMemb
   for (const member of members) member.start();
   await ensemble.settle();
 }
+
+/** Starts a member that must stay out, and checks that the others keep serving. */
+async function startOutsider(ensemble: OperatedEnsemble, member: VirtualMember): Promise<void> {
+  ensemble.outsiders.set(member, ensemble.files(member));
+  member.start();
+  await ensemble.cluster.clock.advance(2_000);
+  expect(member.peer?.safety?.state).toBe("staying-out");
+  await ensemble.write();
+}
+
+describe("a new voter does not halt the ensemble", { timeout: 120_000 }, () => {
+  it("with the files of another server of a test ensemble at the same addresses", () =>
+    withEnsemble(5, [], async (ensemble) => {
+      const founders = ensemble.members.slice(0, 3);
+      await restart(ensemble, founders);
+      await ensemble.write();
+      const files = ensemble.files(founders[0]!);
+      for (const member of founders) await ensemble.replace(member, new Map());
+      ensemble.writes = [];
+      await restart(ensemble, founders);
+      await ensemble.write();
+      await ensemble.replace(ensemble.members[3]!, files);
+      await startOutsider(ensemble, ensemble.members[3]!);
+    }));
+
+  it("after it was started as an ensemble of its own", () =>
+    withEnsemble(3, [], async (ensemble) => {
+      const added = ensemble.members[2]!;
+      await restart(ensemble, ensemble.members.slice(0, 2));
+      await ensemble.write();
+      await ensemble.cluster.clock.advance(BEYOND_SKEW_MS);
+      const config = Buffer.from(added.disk.get(CONFIG_FILE)!).toString();
+      added.configure(config.replace(/^server\.[12].*$/gm, "").concat("\nstandaloneEnabled=false"));
+      added.start();
+      await ensemble.create([added]);
+      await ensemble.cluster.clock.advance(500);
+      added.kill();
+      added.configure(config);
+      await startOutsider(ensemble, added);
+    }));
+});
 
 it.each([2, 3])(
   "a wrong dataDir is corrected, although the real one ends with a snapshot, after %i elections of the empty members",

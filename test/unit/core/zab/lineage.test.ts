@@ -132,6 +132,12 @@ describe("a member rejects a leader", () => {
     ["the same with the files of an earlier release", { ...MEMBER, provenance: "unknown" }, lacking, HALTS],
     ["that has started from nothing without it", MEMBER, history([OTHER_ORIGIN], {}, [2, 3]), HALTS],
     [
+      "that has started from nothing after it ran alone",
+      history([ORIGIN], { sid: 1 }, []),
+      history([OTHER_ORIGIN], {}, [2, 3]),
+      HALTS,
+    ],
+    [
       "of an ensemble that it has been part of with other data",
       MEMBER,
       restarted,
