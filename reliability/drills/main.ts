@@ -10,7 +10,7 @@ import { namedDrills } from "./named-drills.ts";
 import { RELEASED_COMMITS } from "./products.ts";
 import { TOLERANCE_MS } from "./results/compare.ts";
 import { totalOf } from "./results/outcome.ts";
-import { comparisonText, verdictText } from "./results/table.ts";
+import { comparisonText, type DrillComparison, updateManual, verdictText } from "./results/table.ts";
 
 const PATIENCE_SECONDS = 12;
 /** For `--quick`. A fault still fails a drill, because its outage never ends, but no busy machine takes this long. */
@@ -36,6 +36,7 @@ async function main(): Promise<number> {
       `by how much a time may be worse (default: ${TOLERANCE_MS / 1000}s)`,
       seconds,
     )
+    .option("--update-manual", "put the comparison into the manual's page about drills")
     .option("--no-namespaces", "run all servers on loopback, even where namespaces are allowed")
     .parse();
   const options = command.opts();
@@ -82,19 +83,22 @@ async function main(): Promise<number> {
     );
     return Number(outcomes.some(({ error, unmet }) => error !== undefined || unmet.length > 0));
   }
-  const comparisons = await inParallel(
-    drills,
-    async ({ name }) => {
-      const comparison = await runner.compare(name, name);
-      const { ours, findings } = comparison;
-      const details = findings.map(({ text }) => `\n  ${text}`).join("");
-      console.error(`${name}: ${verdictText(comparison)} (${totalOf(ours.acknowledged)} writes)${details}`);
-      return comparison;
-    },
-    options.jobs,
-  );
-  saveJson(options.out, "comparisons", comparisons);
-  saveText(options.out, "report.md", comparisonText(comparisons));
+  const finished = new Map<string, DrillComparison>();
+  const inOrder = (): DrillComparison[] => drills.flatMap(({ name }) => finished.get(name) ?? []);
+  const compare = async ({ name }: Drill): Promise<void> => {
+    const comparison = await runner.compare(name, name);
+    const details = comparison.findings.map(({ text }) => `\n  ${text}`).join("");
+    console.error(
+      `${name}: ${verdictText(comparison)} (${totalOf(comparison.ours.acknowledged)} writes)${details}`,
+    );
+    finished.set(name, comparison);
+    // Saved after each drill, so that an interrupted command leaves its results.
+    saveJson(options.out, "comparisons", inOrder());
+    saveText(options.out, "report.md", comparisonText(inOrder()));
+  };
+  await inParallel(drills, compare, options.jobs);
+  const comparisons = inOrder();
+  if (options.updateManual) updateManual(comparisonText(comparisons));
   console.log(
     `\n${comparisonText(comparisons)}\nThis report, the timelines and the servers' logs are in ${options.out}`,
   );

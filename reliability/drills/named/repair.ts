@@ -79,6 +79,8 @@ export const DRILLS: readonly Drill[] = [
     async run(op) {
       op.use(BASELINE, 2, 3);
       await serveWithoutAcknowledgedWrites(op);
+      // With its commit record, the member would stay out instead.
+      op.server(1).deleteFiles(/^safety\./);
       await op.start(1);
       op.stepIn("the service");
       await op.stop();

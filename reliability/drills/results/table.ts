@@ -1,3 +1,6 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { REPOSITORY } from "../../../test/support/repository/root.ts";
 import { table } from "../../reports/report.ts";
 import type { DrillVerdict } from "./compare.ts";
 import { type DrillOutcome, totalOf } from "./outcome.ts";
@@ -45,4 +48,13 @@ export function comparisonText(comparisons: readonly DrillComparison[]): string 
     findings.join("\n"),
   ];
   return `${parts.filter((part) => part !== "").join("\n\n")}\n`;
+}
+
+export function updateManual(comparison: string): void {
+  const page = join(REPOSITORY, "docs/internals/reliability/drills.md");
+  const section = /(?<=<!-- begin results -->\n)[\s\S]*(?=<!-- end results -->)/;
+  writeFileSync(
+    page,
+    readFileSync(page, "utf8").replace(section, () => `\n${comparison}\n`),
+  );
 }
