@@ -135,15 +135,17 @@ export const DRILLS: readonly Drill[] = [
       const get = async (path: string): Promise<string> =>
         (await fetch(`http://${server.host}:${server.ports.admin}/${path}`)).text();
       const addresses = op.members.map(({ address }) => address).join();
-      const admin = op.members.map(({ host, ports }) => `${host}:${ports.admin}`).join();
+      const admin = op.members.map(({ host, ports }) => `http://${host}:${ports.admin}/commands`).join();
       const interfaces = {
         "/health/ready": await get("health/ready"),
         srvr: await server.ask("srvr", 10_000),
         mntr: await server.ask("mntr", 10_000),
         doctor: (await op.programs.menagerie(["doctor", addresses, "--admin", admin])).text,
       };
-      for (const [name, text] of Object.entries(interfaces))
+      for (const [name, text] of Object.entries(interfaces)) {
+        op.note(`${name}: ${text}`);
         op.expect(/halt/i.test(text), `${name} names the halt`);
+      }
     },
   },
   {

@@ -63,6 +63,8 @@ export class DrillServer {
   /** Whether the operator has started it and not stopped it. It may have exited since. */
   isWanted = false;
   isFrozen = false;
+  /** Whether its process has started and not yet responded to a poll. */
+  isStarting = false;
   dataDir = "";
   readonly #place: ServerPlace;
   #faults: MachineFaults = {};
@@ -176,6 +178,7 @@ export class DrillServer {
   launch(): void {
     this.isWanted = true;
     if (this.isRunning) return;
+    this.isStarting = true;
     const { kind, checkout } = this.product;
     const variables = Object.entries(this.environment).map(([name, value]) => `${name}=${value}`);
     const options = {
@@ -227,6 +230,7 @@ export class DrillServer {
   /** Its role according to `srvr`: "none" if it responds but does not serve, and undefined if it does not respond. */
   async mode(): Promise<string | undefined> {
     const response = await this.ask("srvr");
+    if (response !== "") this.isStarting = false;
     return response === ""
       ? undefined
       : (/^Mode: (leader|follower|observer|standalone)/m.exec(response)?.[1] ?? "none");

@@ -33,9 +33,12 @@ export function hasActiveMajority(
   return 2 * voters.filter(isActive).filter(counts).length > voters.length;
 }
 
-/** Whether the active voters are a majority only with those that have foreign data. */
+/** Whether the voters that are up are a majority only with those that have foreign data. */
 export function needsForeignVote(members: readonly DrillServer[]): boolean {
-  return hasActiveMajority(members) && !hasActiveMajority(members, ({ isForeign }) => !isForeign);
+  const isUp = ({ isStarting }: DrillServer): boolean => !isStarting;
+  return (
+    hasActiveMajority(members, isUp) && !hasActiveMajority(members, (each) => isUp(each) && !each.isForeign)
+  );
 }
 
 /** Waits until the active servers among `awaited` serve. It waits only for their startup if too few voters are active. */
