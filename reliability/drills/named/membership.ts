@@ -146,6 +146,8 @@ export const DRILLS: readonly Drill[] = [
     name: "read-only-mode",
     summary: "A server without a quorum serves reads, until the others return.",
     properties: { "readonlymode.enabled": "true" },
+    // Apache opens only local sessions while it is read-only.
+    config: { localSessionsEnabled: true, localSessionsUpgradingEnabled: true },
     async run(op) {
       await op.stop(2, 3);
       const isReadOnly = async (): Promise<boolean> => (await op.server(1).ask("isro")) === "ro";
