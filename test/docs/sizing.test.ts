@@ -7,7 +7,9 @@ import { WATCH_BYTES } from "../../src/core/watch/watch-table.ts";
 import { Int64 } from "../../src/protocol/int64.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
-import { ProcessBudget, processMemory } from "../../src/server/memory/process-budget.ts";
+import { CONNECTION_BYTES } from "../../src/server/memory/client-memory.ts";
+import { WORK_LEVEL } from "../../src/server/memory/memory-arbiter.ts";
+import { ProcessBudget, processMemory, RUNTIME_BYTES } from "../../src/server/memory/process-budget.ts";
 
 const UNITS: Record<string, number> = { B: 1, KiB: 2 ** 10, MiB: 2 ** 20 };
 const SAMPLE = 1000;
@@ -73,11 +75,9 @@ it.each([
           heapBytes: bytes / 2,
           servers: new Set(),
         });
-        budget.servesClients({
-          machine: () => ({ watches: { bytes: watches * (WATCH_BYTES + 128) } }),
-          gateway: { size: connections },
-        } as never);
         budget.release();
+        const clientBytes = connections * CONNECTION_BYTES + watches * (WATCH_BYTES + 128);
+        expect(RUNTIME_BYTES + usedBytes * times + clientBytes).toBeLessThan(WORK_LEVEL.share * bytes);
         expect(usedBytes * times).toBeLessThan(WARNING_FULLNESS * budget.treeBytesMax());
         expect(heapBytes * times).toBeLessThan(WARNING_FULLNESS * budget.heapBytesMax);
       }

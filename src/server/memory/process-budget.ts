@@ -14,8 +14,6 @@ const CODE_HEAP_BYTES = 16 * MIB;
 export const RUNTIME_BYTES: number = 160 * MIB;
 /** The share of the memory for the runtime and the tree. The rest is for clients, replication and background work. */
 export const TREE_SHARE = 0.75;
-/** What sessions and watches take beyond this share of the memory is deducted from the tree's default limit. */
-const CLIENT_SHARE = 1 / 8;
 const CHECK_MS = 50;
 
 /** The memory of a process, and the servers that run in it. */
@@ -55,7 +53,6 @@ export class ProcessBudget implements MemoryBudget {
   readonly #checks: NodeJS.Timeout;
   /** It is held weakly, because a tree that is being replaced must be freed before its successor is complete. */
   #tree: WeakRef<{ memory(): TreeMemory }> | undefined;
-  #clientBytes = (): number => 0;
 
   /** @param limitBytes `treeMemoryLimit`: null for the default, 0 for none */
   constructor(limitBytes: number | null, memory: ProcessMemory) {
@@ -90,18 +87,15 @@ export class ProcessBudget implements MemoryBudget {
     );
   }
 
-  /** Includes the sessions and watches of the server, once it has been assembled. */
+  /** Includes the watches of the server, once it has been assembled. */
   servesClients(context: ClientsContext): void {
-    const watches = watchMemory(context);
-    this.#addClients(watches);
-    this.#clientBytes = () => watches.bytes() + context.gateway.size * CONNECTION_BYTES;
+    this.#addClients(watchMemory(context));
   }
 
   treeBytesMax(): number {
     if (this.#limitBytes !== null) return this.#limitBytes || Number.POSITIVE_INFINITY;
-    const { bytes } = this.#memory;
-    const clientBytes = Math.max(0, this.#clientBytes() - Math.floor(bytes * CLIENT_SHARE));
-    return Math.max(1, defaultTreeBytes(bytes) - clientBytes - this.#sumOfOthers(footprintOf));
+    // Clients are not deducted: the lowest limit binds the ensemble, so one server's clients could stop all writes.
+    return Math.max(1, defaultTreeBytes(this.#memory.bytes) - this.#sumOfOthers(footprintOf));
   }
 
   get heapBytesMax(): number {

@@ -52,6 +52,17 @@ it("the default leaves room for the rest of the process", () => {
   expect(limits).toEqual([16, 224, 608, 5984]);
 });
 
+it("connections and watches do not lower the limit, which applies to the whole ensemble", () => {
+  const budget = new ProcessBudget(null, { ...processMemory(), bytes: 256 * MIB, servers: new Set() });
+  budget.servesClients({
+    machine: () => ({ watches: { bytes: 40 * MIB } }),
+    gateway: { size: 10_000 },
+  } as never);
+  const limitBytes = budget.treeBytesMax();
+  budget.release();
+  expect(limitBytes).toBe(32 * MIB);
+});
+
 it("servers in one process share the default until they stop", () => {
   const memory = { ...processMemory(), bytes: 1024 * MIB, servers: new Set<ProcessBudget>() };
   const [first, second, own] = [null, null, 5].map((limit) => new ProcessBudget(limit, memory));
