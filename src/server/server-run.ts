@@ -89,8 +89,11 @@ export class ServerRun implements RunningServer {
       // A standalone machine removes orphaned ephemerals without a txn. A snapshot must record that, or the next
       // recovery would replay the log on a different tree than it was written for.
       const hasChanged = storage.database.tree.ephemeralCount !== ephemeralCount;
+      const { snapshots } = server.#server;
+      if (hasChanged) snapshots.start();
       // Every start adds a log file. A member cannot write its tree before a leader has confirmed it.
-      if (hasChanged || (!isMember && server.#server.snapshots.isOverdue)) await server.#snapshot();
+      else if (!isMember) snapshots.startIfOverdue();
+      if (hasChanged || !isMember) await server.#awaitSnapshot();
       storage.releaseDatabase();
       return server;
     } catch (error) {
@@ -280,8 +283,7 @@ export class ServerRun implements RunningServer {
     );
   }
 
-  async #snapshot(): Promise<void> {
-    this.#server.snapshots.start();
+  async #awaitSnapshot(): Promise<void> {
     await this.#server.snapshots.idle();
     if (this.#state === "ended") throw (await this.ended)!;
   }

@@ -1,10 +1,15 @@
 import type { Clock, Log, Timer } from "../../base/ports.ts";
 import { ZXID_ZERO, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
+import { isOutOfSpace } from "../../storage/disk-advice.ts";
 import type { SnapshotSource } from "../../storage/snapshot/snapshot-port.ts";
 import type { SnapshotFile } from "../../storage/snapshot/snapshot-store.ts";
 import { NeededLogs } from "./needed-logs.ts";
 import { SnapshotAbandonedError } from "./served-snapshot.ts";
 import { SnapshotInterval } from "./snapshot-interval.ts";
+
+const NO_ROOM_WARNING =
+  "the disk has no room for a snapshot: make room before the next one is due. " +
+  "Until then, a restart may need more than the newest three logs, so delete old files only with menagerie purge";
 
 /** Where snapshots go (`storage/snapshot/snapshot-store.ts`). */
 export interface SnapshotTarget {
@@ -40,7 +45,8 @@ export interface NewestSnapshot {
  * such a snapshot consistent (storage-formats 3.4).
  *
  * It also decides when the log rolls, so that a restart needs only the newest three logs. The log rolls only when a
- * snapshot begins. If restarts or abandoned snapshots have added files, a snapshot is written without a roll.
+ * snapshot begins. If restarts or abandoned snapshots have added files, a snapshot is written without a roll. The
+ * data is complete without that extra snapshot, so a lack of space for it is only a warning.
  */
 export class SnapshotWorker {
   readonly #options: SnapshotWorkerOptions;
@@ -49,6 +55,10 @@ export class SnapshotWorker {
   #log: { roll(): void } | undefined;
   #running: Promise<void> | undefined;
   #hasReportedSkip = false;
+  /** Whether the next snapshot was asked for, and is not just an extra one. */
+  #isRequired = false;
+  /** Set when an extra snapshot did not fit. Each further attempt would fill the disk while the log needs it. */
+  #lacksRoom = false;
   #last: NewestSnapshot | undefined;
 
   constructor(options: SnapshotWorkerOptions) {
@@ -69,6 +79,10 @@ export class SnapshotWorker {
     return this.#neededLogs.isAtLimit;
   }
 
+  get #wantsExtra(): boolean {
+    return this.isOverdue && !this.#lacksRoom;
+  }
+
   /** Sets the log that rolls when a snapshot begins. */
   useLog(log: { roll(): void }): void {
     this.#log = log;
@@ -77,14 +91,20 @@ export class SnapshotWorker {
   /** The txn with this zxid is the first of a log file. */
   logStarted(zxid: Zxid): void {
     this.#neededLogs.fileStarted(zxid);
-    if (this.isOverdue && this.#running === undefined) this.start();
+    this.startIfOverdue();
+  }
+
+  /** Starts an extra snapshot if a restart would need too many logs. */
+  startIfOverdue(): void {
+    if (this.#wantsExtra && this.#running === undefined && !this.#tryStart()) this.#interval.retry();
   }
 
   /**
    * Starts a snapshot now or after the minimum interval. `logBytes` is the size of the txns since the last one was due.
    */
   due(logBytes: number): void {
-    if (!this.#interval.defers(logBytes)) this.start();
+    if (this.#interval.defers(logBytes)) this.#isRequired = true;
+    else this.start();
   }
 
   /** From now on, no deferred snapshot begins. */
@@ -95,6 +115,7 @@ export class SnapshotWorker {
   /** Starts a snapshot. It is skipped if the previous one is still being written. */
   start(): void {
     if (this.#running === undefined) {
+      this.#isRequired = true;
       if (!this.#tryStart()) this.#interval.retry();
     } else if (!this.#hasReportedSkip) {
       this.#hasReportedSkip = true;
@@ -124,7 +145,7 @@ export class SnapshotWorker {
       )
       .finally(() => {
         this.#running = undefined;
-        if (this.isOverdue) this.#interval.retry();
+        if (this.#wantsExtra) this.#interval.retry();
       });
     return await running;
   }
@@ -132,6 +153,7 @@ export class SnapshotWorker {
   /** Records the newest snapshot. */
   written(zxid: Zxid): void {
     this.#neededLogs.snapshotWritten(zxid);
+    this.#lacksRoom = false;
     this.#last = { zxid, timestampS: Math.floor(this.#options.clock.now().wallMs / 1000) };
   }
 
@@ -146,19 +168,26 @@ export class SnapshotWorker {
       const file = await this.#measured(write);
       // A request that is rejected or fails must not replace the snapshot that is waiting.
       this.#interval.began();
+      this.#isRequired = false;
       return file;
     });
   }
 
   async #write(source: SnapshotSource): Promise<void> {
     const { store, log, failed } = this.#options;
+    const isExtra = !this.#isRequired;
+    this.#isRequired = false;
     this.#interval.began();
     try {
       await this.#measured(() => store.write(source));
     } catch (error) {
+      if (isExtra && isOutOfSpace(error)) {
+        this.#lacksRoom = true;
+        return log.warn({}, NO_ROOM_WARNING);
+      }
       if (!(error instanceof SnapshotAbandonedError)) return failed(error);
       log.info({}, `no snapshot was written: ${error.message}`);
-      if (this.isOverdue) this.#interval.retry();
+      if (this.#wantsExtra) this.#interval.retry();
     }
   }
 

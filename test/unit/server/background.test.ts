@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
+import { DiskError } from "../../../src/base/ports.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { startPurgeSchedule } from "../../../src/server/disk/purge-schedule.ts";
 import { SnapshotAbandonedError } from "../../../src/server/disk/served-snapshot.ts";
@@ -159,6 +160,22 @@ describe("SnapshotWorker", () => {
     tree.isServed = true;
     await clock.advance(1000);
     expect(writes).toHaveLength(1);
+  });
+
+  it("only warns if an extra snapshot does not fit, but fails if one that is due does not", async () => {
+    const { clock, log, failures, writes, worker } = create();
+    const error = new DiskError("ENOSPC", "write", "snapshot.14");
+    for (const zxid of [1, 10, 20]) worker.logStarted(zxid as Zxid);
+    writes[0]!.reject(error);
+    await worker.idle();
+    worker.logStarted(30 as Zxid);
+    await clock.advance(5000);
+    expect([writes.length, failures]).toEqual([1, []]);
+    expect(log.messages("warn").join()).toMatch(/no room for a snapshot/);
+    worker.due(1);
+    writes[1]!.reject(error);
+    await worker.idle();
+    expect(failures).toEqual([error]);
   });
 
   it("keeps a deferred snapshot when an operator's request fails", async () => {

@@ -109,3 +109,31 @@ describe("a start on a full disk", () => {
     expect(await disk.list(FILES)).toEqual(before);
   });
 });
+
+describe("a disk with room for the log but not for a snapshot", () => {
+  class TightDisk extends MemoryDisk {
+    isTight = false;
+    attempts = 0;
+
+    override async create(path: string) {
+      if (!this.isTight || !path.includes("/snapshot.")) return super.create(path);
+      this.attempts++;
+      throw new DiskError("ENOSPC", "create", path);
+    }
+  }
+
+  test("serves however often the server restarts, and writes the snapshot when there is room", async () => {
+    const disk = new TightDisk();
+    await run(disk, 1);
+    disk.isTight = true;
+    for (let starts = 1; starts < 6; starts++) {
+      disk.attempts = 0;
+      expect(await run(disk, 1)).toBe(starts);
+      expect(disk.attempts).toBe(starts < 2 ? 0 : 1);
+    }
+    const before = await filesOf(disk, "snapshot.");
+    disk.isTight = false;
+    expect(await run(disk, 0)).toBe(6);
+    expect(await filesOf(disk, "snapshot.")).toHaveLength(before.length + 1);
+  });
+});
