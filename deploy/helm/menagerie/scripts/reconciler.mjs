@@ -14,13 +14,13 @@ const IDLE_STEPS_PER_CHECK = 15;
  * Runs commands with the functions of common.sh.
  *
  * @param {string} script
- * @returns {Promise<{ isOk: boolean, output: string }>}
+ * @returns {Promise<{ isOk: boolean, stdout: string, output: string }>}
  */
 function run(script, input = "") {
   return new Promise((resolve) => {
     const args = ["-c", `. /chart/common.sh; ${script}`];
     const child = execFile("bash", args, { timeout: COMMAND_TIMEOUT_MS }, (error, stdout, stderr) =>
-      resolve({ isOk: error === null, output: `${stdout}${stderr}`.trim() }),
+      resolve({ isOk: error === null, stdout, output: `${stdout}${stderr}`.trim() }),
     );
     child.stdin.on("error", () => {}).end(input);
   });
@@ -123,19 +123,30 @@ export class Reconciler {
     };
   }
 
-  /** Removes the members above the number of replicas. It does so again as their pods go, because one may rejoin. */
+  /** Removes the members whose pods are scaled away. It does so again as their pods go, because one may rejoin. */
   async #trim(/** @type {any} */ { metadata: { generation }, spec }, /** @type {number} */ surplus) {
     if (this.#trimmed.generation === generation && this.#trimmed.surplus === surplus) return true;
-    // Without --force, the members would stay although their pods stop, which is worse for the quorum.
-    const { isOk, output } = await run(
-      `write_client_login; exec menagerie member remove --above ${spec.replicas} --force`,
-    );
-    if (!output.startsWith("Nothing to do"))
-      console.log(`Removing the members above ${spec.replicas}: ${output}`);
+    const { isOk, output } = await this.#removeSurplusMembers(spec.replicas);
+    if (output !== "") console.log(`Removing the members above ${spec.replicas}: ${output}`);
     // The servers learn a new admin-password only from the rollout, so a failed login must not hold it up.
     if (!isOk && (surplus > 0 || !/auth|login/i.test(output))) return false;
     this.#trimmed = { generation, surplus };
     return true;
+  }
+
+  /** A member is recognized by its address, because a high id may belong to a server outside the release. */
+  async #removeSurplusMembers(/** @type {number} */ replicas) {
+    const { name, memberDomain } = this.#settings;
+    const list = await run("write_client_login; exec menagerie member list --json");
+    if (!list.isOk) return list;
+    const surplus = JSON.parse(list.stdout).members.filter(({ address }) => {
+      const ordinal = Number.parseInt(address.slice(`${name}-`.length), 10);
+      return ordinal >= replicas && address.startsWith(`${name}-${ordinal}.${memberDomain}:`);
+    });
+    if (surplus.length === 0) return { isOk: true, output: "" };
+    const ids = surplus.map(({ id }) => id).join(" ");
+    // Without --force, the members would stay although their pods stop, which is worse for the quorum.
+    return await run(`write_client_login; exec menagerie member remove ${ids} --force`);
   }
 
   /** Why a server would not start with the new configuration, or "" if it would. */
