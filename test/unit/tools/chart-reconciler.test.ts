@@ -1,4 +1,4 @@
-import { beforeEach, expect, it, vi } from "vitest";
+import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
 
 const DOMAIN = "zk-members.prod.svc.cluster.local";
 
@@ -100,4 +100,17 @@ it.each([
   cluster.listError = error;
   expect(await firstStep()).toEqual(progress);
   expect(cluster.changes).toEqual([]);
+});
+
+it.each([
+  ["waits for the pod that tried the template before the controller restarted", 10, []],
+  ["waits for a pod that was created in the same second as an outdated one", 30, []],
+  ["ignores a pod that has kept the template from before a rollback", 60, ["DELETE pods/zk-2"]],
+])("without a quorum, it %s", async (_, ageMinutes, changes) => {
+  vi.useFakeTimers({ toFake: ["Date"] });
+  onTestFinished(() => void vi.useRealTimers());
+  cluster.srvr = "";
+  cluster.pods = [pod(0, "new", ageMinutes, false), pod(1, "old", 90, false), pod(2, "old", 30, false)];
+  await firstStep();
+  expect(cluster.changes).toEqual(changes);
 });

@@ -27,6 +27,20 @@ function run(script, input = "") {
 }
 
 const ordinalOf = (/** @type {any} */ pod) => Number(/\d+$/.exec(pod.metadata.name));
+const revisionOf = (/** @type {any} */ pod) => pod.metadata.labels["controller-revision-hash"];
+const createdMs = (/** @type {any} */ pod) => Date.parse(pod.metadata.creationTimestamp);
+
+/**
+ * A new pod always gets the newest template, so the rollout began after the last outdated pod was created. Unlike the
+ * time at which a controller first saw the revision, this survives its restart.
+ *
+ * @param {string} revision
+ * @param {any[]} pods
+ */
+function rolloutOf(revision, pods) {
+  const outdated = pods.filter((pod) => revisionOf(pod) !== revision);
+  return { revision, earliestStartMs: Math.max(0, ...outdated.map(createdMs)) };
+}
 
 export class Reconciler {
   #settings;
@@ -35,7 +49,6 @@ export class Reconciler {
   #idleSteps = 0;
   /** The generation and the number of surplus pods with which the members were last trimmed. */
   #trimmed = { generation: 0, surplus: 0 };
-  #rollout = { revision: "", startedMs: 0 };
   #verdict = { subject: "", rejection: "", untilMs: 0 };
 
   /** @param {import("./controller.mjs").Settings} settings */
@@ -59,16 +72,16 @@ export class Reconciler {
       return undefined;
     }
     if (set.status.observedGeneration !== generation) return "Waiting for the StatefulSet controller.";
-    if (set.status.updateRevision !== this.#rollout.revision)
-      this.#rollout = { revision: set.status.updateRevision, startedMs: Date.now() };
 
     const { items } = await callApi("GET", `pods?labelSelector=${encodeURIComponent(selector)}`);
     const objects = items.filter(({ metadata }) => metadata.ownerReferences?.[0]?.uid === set.metadata.uid);
+    const rollout = rolloutOf(set.status.updateRevision, objects);
     const pods = await Promise.all(
       Array.from({ length: set.spec.replicas }, (_, ordinal) =>
         this.#examine(
           `${name}-${ordinal}`,
           objects.find((pod) => ordinalOf(pod) === ordinal),
+          rollout,
         ),
       ),
     );
@@ -99,7 +112,7 @@ export class Reconciler {
   }
 
   /** @returns {Promise<import("./rollout-plan.mjs").Pod & { uid?: string }>} */
-  async #examine(/** @type {string} */ name, /** @type {any} */ pod) {
+  async #examine(/** @type {string} */ name, /** @type {any} */ pod, { revision, earliestStartMs }) {
     const absent = { isUpdated: false, isRecent: false, isReady: false, stableMs: 0 };
     if (pod === undefined) return { name, placement: "terminating", state: "unreachable", ...absent };
     const { metadata, spec, status } = pod;
@@ -115,9 +128,9 @@ export class Reconciler {
       uid: metadata.uid,
       placement: leaving || (spec.nodeName ? "scheduled" : "unscheduled"),
       state: answer ? (/^Mode: (leader|follower)$/m.exec(answer)?.[1] ?? "not serving") : "unreachable",
-      isUpdated: metadata.labels["controller-revision-hash"] === this.#rollout.revision,
-      // The API rounds times down to seconds, and has its own clock.
-      isRecent: Date.parse(metadata.creationTimestamp) > this.#rollout.startedMs - DOWN_MS,
+      isUpdated: revisionOf(pod) === revision,
+      // The API rounds times down to seconds.
+      isRecent: createdMs(pod) >= earliestStartMs,
       isReady: ready?.status === "True",
       stableMs: ageMs(ready?.lastTransitionTime ?? metadata.creationTimestamp),
     };

@@ -9,7 +9,7 @@ export const DOWN_MS = 15_000;
  * @property {"unscheduled" | "scheduled" | "terminating" | "stuck"} placement `stuck`: its deletion is overdue
  * @property {"leader" | "follower" | "not serving" | "unreachable"} state according to `srvr`
  * @property {boolean} isUpdated it has the newest pod template
- * @property {boolean} isRecent it was created during this rollout
+ * @property {boolean} isRecent no outdated pod is newer, so it may have been created during this rollout
  * @property {boolean} isReady
  * @property {number} stableMs how long `isReady` has had its value
  *
