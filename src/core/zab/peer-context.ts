@@ -90,7 +90,8 @@ export class PeerContext {
     this.isDamaged = options.isDamaged ?? false;
     this.extent = options.extent;
     this.lineage =
-      options.lineage && new LineageTracker(options.lineage, options.lastZxid, () => newestTxnOf(database));
+      options.lineage &&
+      new LineageTracker(options.lineage, options.lastZxid, () => newestTxnOf(this.database));
     this.acceptedEpoch = options.acceptedEpoch;
     this.currentEpoch = options.currentEpoch;
     // A crash can leave the file of a proposal behind after a newer configuration has been committed.

@@ -6,7 +6,7 @@ import { aclFromEntries } from "../../actions/znode-values.ts";
 import type { ACL, Client } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { zxidText } from "../../protocol/zxid.ts";
-import { CallRejectedError } from "../failure.ts";
+import { CallRejectedError, failureOf } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import { type AclProgress, EXAMPLES_MAX } from "../shared/tree-api.ts";
 import { LISTABLE } from "./reads.ts";
@@ -76,7 +76,12 @@ export async function* deleteZnodes(
     yield 1;
     return;
   }
-  yield* withProgress(0, (onProgress, signal) => deleteSubtree(client, root, { signal, onProgress }));
+  yield* withProgress(0, (onProgress, signal) =>
+    deleteSubtree(client, root, { signal, onProgress }).catch((error: unknown) => {
+      if (!isCode(error, "NOAUTH")) throw error;
+      throw new CallRejectedError("NOAUTH", `${failureOf(error)!.message} Nothing was deleted.`);
+    }),
+  );
 }
 
 /** Replaces the ACL of a znode and of everything below it. A znode whose ACL has changed meanwhile keeps that one. */
