@@ -77,6 +77,33 @@ it.each([1000, 1100, 1150, 1200, 1300])(
     }),
 );
 
+it.each([2, 6])(
+  "a leader that is cut off while it is frozen confirms no session with old packets (%i)",
+  (seed) =>
+    scene(seed, async ({ cluster: { network }, leader, followers, idlers, disconnected, wait }) => {
+      const clients = [...(await idlers(leader)), ...(await idlers(leader))];
+      await wait(seed * 300);
+      leader.pause();
+      await wait(400);
+      for (const { host } of followers) {
+        network.cut(host, leader.host);
+        network.cut(leader.host, host);
+      }
+      await wait(1400 + seed * 100);
+      leader.resume();
+      await wait(8000);
+      expect(disconnected.size).toBe(clients.length);
+    }),
+);
+
+it("a leader whose followers' packets are suddenly 3 s late confirms no session with them", () =>
+  scene(1, async ({ cluster: { network }, leader, followers, idlers, disconnected, wait }) => {
+    const clients = [...(await idlers(leader)), ...(await idlers(leader))];
+    for (const { host } of followers) network.path(host, leader.host).slowerByMs = 3000;
+    await wait(8000);
+    expect(disconnected.size).toBe(clients.length);
+  }));
+
 it("slow disks, and packets that take seconds to arrive, cause no election", () =>
   scene(1, async ({ cluster, leader, followers, idlers, wait }) => {
     const { client } = (await idlers(leader))[0]!;

@@ -81,7 +81,7 @@ export class Leader implements Role {
       epochAgreed: (learner) => this.#admission.start(learner),
       stepDown: (reason) => end.ended(reason),
     });
-    this.#contact = new QuorumContact(context, learners, () => learners.ping(this.lastProposed));
+    this.#contact = new QuorumContact(context, leadership, learners);
     this.#syncs = new SyncRounds(context, leadership, learners);
     this.#requests = new LearnerRequests(context, {
       leadership,
@@ -212,6 +212,7 @@ export class Leader implements Role {
     if (learner === undefined) return;
     learner.packetsReceived++;
     learner.lastContactMs = this.#context.nowMs;
+    this.#contact.heard(learner, packet);
     try {
       this.#packet(learner, packet);
     } catch (error) {

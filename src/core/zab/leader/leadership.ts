@@ -1,4 +1,4 @@
-import type { Zxid } from "../../../protocol/zxid.ts";
+import { COUNTER_MAX, makeZxid, type Zxid } from "../../../protocol/zxid.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { LinkId } from "../peer-io.ts";
 import type { ZabPhase } from "../role.ts";
@@ -18,6 +18,7 @@ export class Leadership {
   /** The deadlines of the followers that are receiving a large tree, until the broadcast begins. */
   readonly #transfers = new Map<LinkId, number>();
   #proposals: Proposals | undefined;
+  #pingTokens = 0;
   /** The candidate epoch during discovery, and the leader's epoch afterwards. */
   epoch: number;
 
@@ -47,6 +48,11 @@ export class Leadership {
   /** The last proposed zxid, or the end of this server's history before the broadcast. */
   get lastProposed(): Zxid {
     return this.#proposals?.proposed ?? this.#history;
+  }
+
+  /** A zxid by which the replies to one PING are recognized. A serving leader's other PINGs never have epoch 0. */
+  nextPingToken(): Zxid {
+    return makeZxid(0, (this.#pingTokens++ % COUNTER_MAX) + 1);
   }
 
   /** Gives the next step towards the broadcast a full `initLimit`. */

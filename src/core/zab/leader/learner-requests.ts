@@ -5,20 +5,20 @@ import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
 import { ZXID_NONE } from "../../../protocol/zxid.ts";
 import { RESUME_CONTACT } from "../../pipeline/connections/session-leases.ts";
-import type { QuorumAccess } from "../../pipeline/machine-options.ts";
 import { encodeWithData, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
 import { encodeProbeReply, tokenOfProbe } from "../session-probe.ts";
 import type { Leadership } from "./leadership.ts";
+import type { QuorumContact } from "./quorum-contact.ts";
 import type { SyncRounds } from "./sync-rounds.ts";
 
 /** The parts of the leader that forwarded requests need. */
 interface RequestDeps {
   readonly leadership: Leadership;
   readonly learners: ServedLearners;
-  readonly quorum: QuorumAccess;
+  readonly quorum: QuorumContact;
   readonly syncs: SyncRounds;
   /** Whether the leader is about to hand over, and proposes nothing. */
   readonly holdsWrites: () => boolean;
@@ -29,7 +29,7 @@ export class LearnerRequests {
   readonly #context: PeerContext;
   readonly #leadership: Leadership;
   readonly #learners: ServedLearners;
-  readonly #quorum: QuorumAccess;
+  readonly #quorum: QuorumContact;
   readonly #syncs: SyncRounds;
   readonly #holdsWrites: () => boolean;
   /** Syncs and revalidations wait with the writes, because a learner expects its replies in order. */
@@ -98,11 +98,12 @@ export class LearnerRequests {
     const { nowMs } = this.#context;
     const sinceMs = session.isZero() ? nowMs : nowMs - Math.max(0, timeoutOrSid) * RESUME_CONTACT;
     const token = tokenOfProbe(data);
-    this.#quorum.whenContactSince(sinceMs, () => {
+    const answer = (): void => {
       if (this.#learners.get(learner.link) !== learner) return;
       if (session.isZero()) this.#answerProbe(learner, timeoutOrSid, token);
       else this.#answerRevalidation(learner, session, timeoutOrSid);
-    });
+    };
+    this.#quorum.whenContactSince(sinceMs, answer, learner);
   }
 
   /**

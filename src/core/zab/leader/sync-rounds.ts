@@ -1,5 +1,5 @@
 import { Fifo } from "../../../base/fifo.ts";
-import { COUNTER_MAX, makeZxid, type Zxid } from "../../../protocol/zxid.ts";
+import type { Zxid } from "../../../protocol/zxid.ts";
 import { containsAllQuorums } from "../../quorum/quorum-view.ts";
 import { encodeBare, PacketType, SYNC_PACKET } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
@@ -18,7 +18,7 @@ interface WaitingSync {
 
 /** One request to all followers to confirm that they still follow. */
 interface Round {
-  /** The zxid of its PINGs. A serving leader's other PINGs never have epoch 0. */
+  /** The zxid of its PINGs. */
   readonly token: Zxid;
   /** How often the oracle had been queried before the round. */
   readonly oracleQueries: number;
@@ -100,7 +100,8 @@ export class SyncRounds {
 
   #begin(): Round {
     const { oracle, sid } = this.#context;
-    const token = makeZxid(0, (this.#begun++ % COUNTER_MAX) + 1);
+    const token = this.#leadership.nextPingToken();
+    this.#begun++;
     return { token, oracleQueries: oracle?.queries ?? 0, pinged: new Set(), confirmed: new Set([sid]) };
   }
 

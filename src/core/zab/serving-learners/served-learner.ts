@@ -62,6 +62,10 @@ export class ServedLearner {
   deadlineMs: number;
   /** When the learner last sent something or, before that, when it connected. */
   lastContactMs = 0;
+  /** The latest time at which the learner is known to have followed. */
+  followedAtMs = 0;
+  /** The PING whose reply is awaited, because the learner's other packets may be old. */
+  challenge: { readonly token: Zxid; readonly sentMs: number } | undefined;
   /** The token of the learner's last probe that has been confirmed. The reply may still be queued on the link. */
   confirmedProbe: number | undefined;
   /** Whether the learner holds clients, which it must disconnect if it gets a snapshot. */
