@@ -104,6 +104,15 @@ it("a leader whose followers' packets are suddenly 3 s late confirms no session 
     expect(disconnected.size).toBe(clients.length);
   }));
 
+it("a network whose round trip exceeds the detection time causes at most one election", () =>
+  scene(1, async ({ cluster, wait }) => {
+    const { members, network } = cluster;
+    await wait(3000);
+    for (const from of members) for (const to of members) network.path(from.host, to.host).slowerByMs = 700;
+    await wait(45_000);
+    expect(members.map(({ peer }) => peer!.isServing && peer!.currentEpoch <= 2)).toEqual([true, true, true]);
+  }));
+
 it("slow disks, and packets that take seconds to arrive, cause no election", () =>
   scene(1, async ({ cluster, leader, followers, idlers, wait }) => {
     const { client } = (await idlers(leader))[0]!;

@@ -16,6 +16,7 @@ import type { Database } from "../tree/database.ts";
 import { CONFIG_PATH } from "../tree/path.ts";
 import { NO_CHANGE_SINK } from "../tree/tree-types.ts";
 import { ClientHold } from "./client-hold.ts";
+import { RoundTrips } from "./failure-detection/round-trips.ts";
 import { type History, NO_LINEAGE } from "./lineage/lineage.ts";
 import { LineageTracker } from "./lineage/lineage-tracker.ts";
 import { newestTxnOf } from "./lineage/newest-txn.ts";
@@ -47,6 +48,7 @@ export class PeerContext {
   readonly outbox = new Outbox();
   readonly stats: ServerStats;
   readonly peerStats = new PeerStats();
+  readonly roundTrips = new RoundTrips();
   /** Undefined without `oraclePath`. */
   readonly oracle: Oracle | undefined;
   /** Keeps the clients between two roles. */

@@ -13,6 +13,8 @@ const EAGER_REPORTS = 4;
 /** For this long after a leader has shown that it is starved, it gets this many detection times. */
 const STARVED_MS = 10_000;
 const STARVED_PATIENCE = 4;
+/** On a slow network, a leader gets at least this many round trips. */
+const ROUND_TRIPS = 3;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
@@ -108,7 +110,9 @@ export class LeaderMonitor {
     if (!learner.probes.isWaiting) learner.probes.send(() => {});
     // Whatever has delayed this process may have delayed the leader too.
     if (isLate) return;
-    const overdue = ++this.#missed - CHECKS * this.#patienceWith(learner);
+    const networkMs = ROUND_TRIPS * this.#context.roundTrips.typicalMs;
+    const patience = Math.max(this.#patienceWith(learner), Math.ceil(networkMs / this.detectionTimeMs));
+    const overdue = ++this.#missed - CHECKS * patience;
     if (overdue < 0 || this.#leaveMaster(learner)) return;
     if (overdue >= EAGER_REPORTS && overdue % (CHECKS / 2) !== 0) return;
     if (!this.#isReporting) {

@@ -21,6 +21,8 @@ export class LeaderProbes {
   #repliesDue = 0;
   /** The token of the oldest unconfirmed probe. It starts at random, so that a result for another link never matches. */
   #token: number;
+  /** When the probe that is being timed was sent. Only one without predecessors is, so a pause is measured once. */
+  #timedAtMs: number | undefined;
   #queryMs = QUERY_MS;
   #queryAtMs = NEVER;
 
@@ -44,7 +46,9 @@ export class LeaderProbes {
     this.#link.send(encodeProbe(this.#context.sid, token));
     this.#repliesDue++;
     this.#unconfirmed.push(confirmed);
-    if (this.#unconfirmed.length === 1) this.#scheduleQuery(QUERY_MS);
+    if (this.#unconfirmed.length > 1) return;
+    this.#timedAtMs = this.#context.nowMs;
+    this.#scheduleQuery(QUERY_MS);
   }
 
   /** Handles the reply to the oldest probe that has had none. */
@@ -66,7 +70,10 @@ export class LeaderProbes {
   }
 
   #confirm(count: number): void {
-    this.#link.heardAtMs = this.#context.nowMs;
+    const { nowMs, roundTrips } = this.#context;
+    this.#link.heardAtMs = nowMs;
+    if (this.#timedAtMs !== undefined) roundTrips.add(nowMs - this.#timedAtMs);
+    this.#timedAtMs = undefined;
     for (let left = count; left > 0; left--) {
       this.#token = (this.#token + 1) | 0;
       this.#unconfirmed.shift()!();
