@@ -25,7 +25,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "trunc-keeps-snapshots",
     source: "ZOOKEEPER-4837, -1549",
     detectedBy: UNCUT,
-    seed: 4,
+    seed: 5,
     mutate: snapshotOfUncommitted,
     wrapDisk: (disk) => lyingDisk(disk, { remove: (path) => /\/snapshot\.[0-9a-f]+$/.test(path) }),
   },
@@ -61,7 +61,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "configuration-not-synced",
     source: "S23, quorum-protocol 5.2",
     detectedBy: ["membership"],
-    seed: 9,
+    seed: 3,
     wrapDisk: (disk) => lyingDisk(disk, { sync: (path) => path.endsWith("zoo.cfg.tmp") }),
   },
   {
@@ -97,7 +97,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "replay-skips-what-is-there",
     source: "ZOOKEEPER-3125, -3249",
     detectedBy: ["digest", "same-trees"],
-    seed: 62,
+    seed: 20,
     patch: replaySkipsWhatIsThere,
   },
 ];

@@ -40,7 +40,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "serves-before-uptodate",
     source: "S24",
     detectedBy: ["service"],
-    seed: 1,
+    seed: 2,
     mutate: () => several(servesBeforeUpToDate, revalidatesByItself),
   },
   {
@@ -68,7 +68,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "newleader-before-snapshot-ends",
     source: "ZOOKEEPER-3104",
     detectedBy: ["link-order"],
-    seed: 9,
+    seed: 8,
     mutate: newLeaderBeforeSnapshotEnds,
   },
   {
@@ -89,7 +89,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "trunc-keeps-later-epoch",
     source: "F65",
     detectedBy: UNCUT,
-    seed: 81,
+    seed: 103,
     mutate: truncKeepsLaterEpoch,
   },
   {

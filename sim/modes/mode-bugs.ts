@@ -41,7 +41,7 @@ export const MODE_BUGS: readonly KnownBug[] = [
     name: "read-only-accepts-epoch",
     source: "S24",
     detectedBy: ["read-only"],
-    seed: 5,
+    seed: 7,
     mode: "read-only",
     mutate: readOnlyAcceptsEpoch,
   },
