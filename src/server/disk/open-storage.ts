@@ -69,7 +69,7 @@ export async function openStorage(
       directory,
       recovered: facts,
       repair,
-      logStarts: logs.map(({ zxid }) => zxid).filter((zxid) => zxid <= recovered.lastZxid),
+      logStarts: logs.map(({ zxid }) => zxid).filter((zxid) => zxid <= facts.lastZxid),
       setAside,
       get database() {
         invariant(database !== undefined, "the recovered database is read after the start");
