@@ -141,8 +141,11 @@ describe.each(DIRECTIONS)(
       await write(leader, 10);
       await ensemble.kill(3);
       await write(leader, 200);
-      const logs = readdirSync(join(leader.dataDir, "version-2")).filter((name) => name.startsWith("log."));
-      expect(logs.length).toBeGreaterThan(2);
+      const logs = () =>
+        readdirSync(join(leader.dataDir, "version-2")).filter((name) => name.startsWith("log."));
+      // Our log rolls only when a snapshot begins, and one burst may begin just one.
+      for (let burst = 0; burst < 50 && logs().length <= 2; burst++) await write(leader, 60);
+      expect(logs().length).toBeGreaterThan(2);
       expect(await syncModeOf(learner, () => ensemble.startMembers(3))).toBe("DIFF");
       expect(await treeErrors(ensemble)).toEqual([]);
       await write(learner, 5);
