@@ -5,30 +5,35 @@ import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import { APACHE_KINDS } from "../support/suite.ts";
 import { untilLogsAreEqual } from "./equal-logs.ts";
 
-/** Uses the bulk calls through `member`, and returns how many txns the recursive delete took. */
-async function exercise({ address }: ProcessMember, base: string): Promise<number> {
-  await using zk = await connect(address);
+/** Uses the bulk calls through `member`, and returns how many txns and requests the recursive delete took. */
+async function exercise(member: ProcessMember, base: string): Promise<{ txns: number; requests: number }> {
+  await using zk = await connect(member.address);
+  const received = async () => Number(await member.monitored("zk_packets_received"));
   // After this the client knows the operations, so that every createIfAbsent can use one.
   await zk.childrenPage("/");
   for (const path of [base, base, `${base}/gone`, `${base}/kept`]) await zk.createIfAbsent(path);
   await zk.multi(["a", "a/b", "c"].map((name) => op.create(`${base}/gone/${name}`)));
-  const before = zk.lastZxid;
+  const [zxidBefore, receivedBefore] = [zk.lastZxid, await received()];
   await zk.deleteAll(`${base}/gone`);
+  const requests = (await received()) - receivedBefore;
   expect((await zk.childrenWithData(base)).children.map(({ name }) => name)).toEqual(["kept"]);
-  return zk.lastZxid - before;
+  return { txns: zk.lastZxid - zxidBefore, requests };
 }
 
 describe.each(APACHE_KINDS)("bulk operations in an ensemble with %s", (apache) => {
   it("are logged as txns that it can follow and recover, and are not sent to it when it leads", async () => {
     await using ensemble = await EnsembleProcesses.start({ members: ["menagerie", apache, "menagerie"] }, 3);
-    expect(await exercise(ensemble.member(1), "/under-ours")).toBe(1);
+    const underOurs = await exercise(ensemble.member(1), "/under-ours");
+    expect(underOurs.txns).toBe(1);
     expect(await treeErrors(ensemble)).toEqual([]);
     await untilLogsAreEqual(ensemble);
     await ensemble.kill(1, 2, 3);
     // With equal logs the higher id wins, so Apache leads with what it has recovered.
     await ensemble.startMembers(1, 2);
     expect((await ensemble.leader()).sid).toBe(2);
-    expect(await exercise(ensemble.member(1), "/under-apache")).toBeGreaterThan(1);
+    // Without the bulk operation, each of the four znodes is listed.
+    const underApache = await exercise(ensemble.member(1), "/under-apache");
+    expect(underApache.requests).toBeGreaterThanOrEqual(underOurs.requests + 4);
     await ensemble.startMembers(3);
     expect(await treeErrors(ensemble)).toEqual([]);
     expect(ensemble.member(2).log()).not.toMatch(/digests are not matching|First digest mismatch/i);
