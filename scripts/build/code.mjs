@@ -3,6 +3,7 @@ import { isBuiltin } from "node:module";
 import { dirname, join, relative, sep } from "node:path";
 import { transform } from "esbuild";
 import { rolldown } from "rolldown";
+import { minifySync } from "rolldown/utils";
 import { NODE_BUNDLE, SMALL } from "../bundle-options.mjs";
 import { inlineKerberosHelper } from "./kerberos-helper.mjs";
 import { PAGES_MODULE } from "./pages.mjs";
@@ -105,7 +106,7 @@ async function writeChunk(out, { fileName, name, code, isEntry, exports, moduleI
   await write(join(out, `${name}.js`), `export {\n${exports.join(",\n")}\n} from "./${fileName}";\n`);
 }
 
-/** Links a chunk, and minifies it unless it is readable. No name is shortened, because stack traces show them. */
+/** Links a chunk, and minifies it unless it is readable. */
 async function finish(code, isReadable) {
   // A `require` of one of Node's modules would fail if a user bundles the package into an ES module.
   const linked = code.replace(/\brequire\("([\w:/-]+)"\)/g, (call, id) => {
@@ -118,7 +119,22 @@ async function finish(code, isReadable) {
     // The minifier would rename the second `A` of `const A = class A`, and users see that name.
     .replace(/^var ([\w$]+) = class \1 /gm, "class $1 ")
     .replace(/^var(?= [\w$]+ = class\b)/gm, "const");
-  return (await transform(withConstants, { ...(isReadable ? {} : SMALL), target: NODE_BUNDLE.target })).code;
+  const { target } = NODE_BUNDLE;
+  if (isReadable) return (await transform(withConstants, { target })).code;
+  return (await transform(shortenLocalNames(withConstants), { ...SMALL, target })).code;
+}
+
+/** Stands for `#` while names are shortened, because the minifier has no option to keep the names of private methods. */
+const PRIVATE_MARK = "PRIVATE_MARK_";
+
+/** Shortens parameters and local variables. Functions, classes and methods keep their names for stack traces. */
+function shortenLocalNames(code) {
+  const result = minifySync("chunk.cjs", code.replace(/#(?=[A-Za-z_])/g, PRIVATE_MARK), {
+    compress: false,
+    mangle: { toplevel: false, keepNames: true },
+  });
+  if (result.errors.length > 0) throw new Error(result.errors.map(({ message }) => message).join("\n"));
+  return result.code.replaceAll(PRIVATE_MARK, "#");
 }
 
 async function write(path, text, mode = 0o644) {
