@@ -149,7 +149,7 @@ const recover = defineCommand<WithDataDir<RecoverCommandOptions>>({
     },
     {
       syntax: "--from <name>",
-      description: "with --keep, return to a history that the member has set aside, such as dropped.<time>",
+      description: "with --keep, return to a history that the member has set aside, such as dropped.TIME",
     },
     {
       syntax: "--acknowledge",
