@@ -1,6 +1,6 @@
 import { decodeNotification } from "../../../src/core/election/notification.ts";
 import type { PeerReady } from "../../../src/core/zab/peer-io.ts";
-import { ZXID_ZERO, type Zxid } from "../../../src/protocol/zxid.ts";
+import { ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../src/protocol/zxid.ts";
 import { follows, lastZxidOf, type PeerNode } from "./peer-node.ts";
 
 /** The invariants that must hold after every step. Throws on a violation. */
@@ -10,6 +10,8 @@ export class Invariants {
   readonly #leaders = new Map<number, number>();
   readonly #digests = new Map<Zxid, string>();
   readonly #epochs = new Map<number, { readonly accepted: number; readonly current: number }>();
+  /** The processes that have led. Only these may abstain, which they do after the others stop hearing from them. */
+  readonly #formerLeaders = new WeakSet<object>();
 
   check(node: PeerNode, ready: PeerReady): void {
     for (const { zxid, bytes } of ready.append) this.#appended(node.sid, zxid, bytes);
@@ -46,14 +48,25 @@ export class Invariants {
 
   /** S17, S18: a looking server's memory matches its disk, and it votes for that state or for another server's. */
   #notified({ sid, store, peer }: PeerNode, payload: Uint8Array): void {
-    const { state, leader, zxid } = decodeNotification(payload);
+    const { state, leader, zxid, peerEpoch } = decodeNotification(payload);
     const isObserver = peer!.view.committed.servers.some(
       ({ id, peerType }) => id === sid && peerType === "observer",
     );
     if (state !== "looking" || isObserver) return;
     const { lastZxid, currentEpoch } = peer!;
     const durable = lastZxidOf(store);
-    const isBelow = leader === sid && zxid < durable;
+    const abstains = leader === sid && zxid === ZXID_NONE && this.#formerLeaders.has(peer!);
+    const isBelow = leader === sid && zxid < durable && !abstains;
+    // An abstention must not help to elect a server that lacks what the former leader has.
+    if (
+      leader !== sid &&
+      leader >= 0 &&
+      this.#formerLeaders.has(peer!) &&
+      (peerEpoch - currentEpoch || zxid - durable) < 0
+    )
+      throw new Error(
+        `server ${sid} backs ${leader} with ${peerEpoch}/${zxid.toString(16)}, which is behind its disk`,
+      );
     if (lastZxid !== durable || currentEpoch !== store.current || isBelow)
       throw new Error(
         `server ${sid} looks for a leader with ${currentEpoch}/${lastZxid.toString(16)} and offers ${zxid.toString(16)}, its disk has ${store.current}/${durable.toString(16)}`,
@@ -64,6 +77,7 @@ export class Invariants {
   #stepped({ sid, peer }: PeerNode): void {
     if (peer === undefined) return;
     const { role, database } = peer;
+    if (role?.state === "leading") this.#formerLeaders.add(peer);
     if (role?.state === "leading" && role.isServing && "epoch" in role) {
       const epoch = role.epoch as number;
       const known = this.#leaders.get(epoch) ?? sid;
