@@ -93,7 +93,7 @@ describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("the files of 
     const paths = (await zk.children("/jobs")).children.sort().map((name) => `/jobs/${name}`);
     await zk.multi(paths.slice(0, -2).map((path) => op.delete(path)));
     await zk.multi([...paths.slice(-2), "/jobs"].map((path) => op.delete(path)));
-    const { out } = await run(`undo ${zk.lastZxid} --yes --server ${server.address}`);
+    const { out } = await run(`undo ${zk.lastZxid} --txn --yes --server ${server.address}`);
     expect(out).toContain("Undone with 3 changes");
     expect((await zk.create("/jobs/n-", { mode: "persistent-sequential" })).path > paths.at(-1)!).toBe(true);
     expect((await zk.children("/jobs")).children).toHaveLength(3);
