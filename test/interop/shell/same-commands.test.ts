@@ -54,6 +54,9 @@ async function runOn(
     for (const step of steps) {
       const replaced = typeof step === "string" ? (REPLACED[step] ?? step) : step;
       answers.push(comparable(await cli.type(replaced)));
+      // Our shell marks the start and the end for `undo`. Two rejected writes take the same zxids in Apache's.
+      if (command === undefined && answers.at(-1)!.line.startsWith("setAcl -R"))
+        for (const _ of ["start", "end"]) await cli.type("delete /nope");
     }
     expect(await cli.quit()).toBe(0);
     return answers;
