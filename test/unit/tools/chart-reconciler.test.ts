@@ -9,6 +9,8 @@ const cluster = vi.hoisted(() => ({
   /** The host of each member, by its id. */
   members: {} as Record<number, string>,
   listError: "",
+  generation: 1,
+  isScaledDuringList: false,
   /** The removals of members and of pods. */
   changes: [] as string[],
 }));
@@ -21,7 +23,7 @@ vi.mock("../../../deploy/helm/menagerie/scripts/kube-api.mjs", () => ({
     if (resource.startsWith("pods")) return { items: cluster.pods };
     if (resource.startsWith("configmaps")) return { data: { "zoo.cfg": "" } };
     return {
-      metadata: { uid: "set", generation: 1, annotations: { "checksum/release": "sum" } },
+      metadata: { uid: "set", generation: cluster.generation, annotations: { "checksum/release": "sum" } },
       spec: { replicas: 3 },
       status: { observedGeneration: 1, updateRevision: "new" },
     };
@@ -35,6 +37,7 @@ vi.mock("node:child_process", () => ({
       id: Number(id),
       address: `${host}:2888:3888;0.0.0.0:2181`,
     }));
+    if (cluster.isScaledDuringList && script!.includes("member list")) cluster.generation++;
     if (!script!.includes("member list --json")) done(null, "", "");
     else if (cluster.listError !== "") done(new Error("exit code 1"), "", cluster.listError);
     else done(null, JSON.stringify({ members }), "a warning");
@@ -72,6 +75,8 @@ beforeEach(() => {
   cluster.srvr = "Mode: follower\n";
   cluster.members = { 1: `zk-0.${DOMAIN}`, 2: `zk-1.${DOMAIN}`, 3: `zk-2.${DOMAIN}` };
   cluster.listError = "";
+  cluster.generation = 1;
+  cluster.isScaledDuringList = false;
   cluster.changes = [];
 });
 
@@ -79,6 +84,13 @@ it("removes the members whose pods are scaled away", async () => {
   Object.assign(cluster.members, { 4: `zk-3.${DOMAIN}`, 5: `zk-4.${DOMAIN}`, 6: "zk-5.example.com" });
   expect(await firstStep()).toBeUndefined();
   expect(cluster.changes).toEqual(["remove 4 5 --force"]);
+});
+
+it("removes nobody if the StatefulSet is scaled while the members are listed", async () => {
+  cluster.members[4] = `zk-3.${DOMAIN}`;
+  cluster.isScaledDuringList = true;
+  expect(await firstStep()).toContain("Waiting for the removal");
+  expect(cluster.changes).toEqual([]);
 });
 
 it.each([

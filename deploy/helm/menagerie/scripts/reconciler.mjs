@@ -139,7 +139,7 @@ export class Reconciler {
   /** Removes the members whose pods are scaled away. It does so again as their pods go, because one may rejoin. */
   async #trim(/** @type {any} */ { metadata: { generation }, spec }, /** @type {number} */ surplus) {
     if (this.#trimmed.generation === generation && this.#trimmed.surplus === surplus) return true;
-    const { isOk, output } = await this.#removeSurplusMembers(spec.replicas);
+    const { isOk, output } = await this.#removeSurplusMembers(spec.replicas, generation);
     if (output !== "") console.log(`Removing the members above ${spec.replicas}: ${output}`);
     // The servers learn a new admin-password only from the rollout, so a failed login must not hold it up.
     if (!isOk && (surplus > 0 || !/auth|login/i.test(output))) return false;
@@ -148,7 +148,7 @@ export class Reconciler {
   }
 
   /** A member is recognized by its address, because a high id may belong to a server outside the release. */
-  async #removeSurplusMembers(/** @type {number} */ replicas) {
+  async #removeSurplusMembers(/** @type {number} */ replicas, /** @type {number} */ generation) {
     const { name, memberDomain } = this.#settings;
     const list = await run("write_client_login; exec menagerie member list --json");
     if (!list.isOk) return list;
@@ -157,6 +157,9 @@ export class Reconciler {
       return ordinal >= replicas && address.startsWith(`${name}-${ordinal}.${memberDomain}:`);
     });
     if (surplus.length === 0) return { isOk: true, output: "" };
+    // The list may take seconds, and then include servers that a later scale-up has added.
+    const { metadata } = await callApi("GET", `statefulsets/${name}`);
+    if (metadata.generation !== generation) return { isOk: false, output: "The StatefulSet has changed." };
     const ids = surplus.map(({ id }) => id).join(" ");
     // Without --force, the members would stay although their pods stop, which is worse for the quorum.
     return await run(`write_client_login; exec menagerie member remove ${ids} --force`);
