@@ -74,6 +74,12 @@ export const SHELL_ROWS: readonly Difference[] = [
     check: "shell",
   },
   {
+    case: "`setAcl -R`",
+    apache: "one txn per znode",
+    menagerie: "two more txns, which change nothing and let `undo` revert the whole change",
+    check: "shell",
+  },
+  {
     case: "event lines",
     apache: "3.10: `zxid: -1` where the server sent none",
     menagerie: "the zxid only where there is one",
