@@ -18,7 +18,7 @@ export class KerberosLogin implements ExternalLogin {
   }
 
   step(step: LoginStep): LoginResult | Promise<LoginResult> {
-    if (step.kind === "start") return this.#start(step.host).then(resultOf, resultOf);
+    if (step.kind === "start") return this.start(step.host).then(resultOf, resultOf);
     const exchange = this.#exchange!;
     if (step.kind === "refused") return { kind: "failed", message: exchange.explainRejection(step.token) };
     if (exchange.isComplete) return { kind: "done" };
@@ -26,7 +26,8 @@ export class KerberosLogin implements ExternalLogin {
     return exchange.respond(step.token).then(resultOf);
   }
 
-  async #start(host: string): Promise<Uint8Array | Error> {
+  /** Begins an exchange with `host`. Returns the first token, or why there is none. */
+  async start(host: string): Promise<Uint8Array | Error> {
     const attempt = ++this.#attempt;
     this.#exchange?.close();
     const { KerberosUser } = await import("../transport/kerberos/kerberos-user.ts");

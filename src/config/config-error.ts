@@ -1,11 +1,15 @@
+import type { MembershipErrorCode } from "../core/quorum/membership.ts";
+
 /** Where a value was written. */
 export type Origin =
   | { readonly kind: "file"; readonly file: string; readonly line?: number }
   | { readonly kind: "entry" }
   | { readonly kind: "flag" };
 
-/** The kinds of problems that tools tell apart. They are the ids of the doctor's findings. */
+/** The kinds of problems that tools tell apart. Where the doctor has a finding of its own for one, this is its id. */
 export type ProblemCode =
+  | MembershipErrorCode
+  | "quorum-key-missing"
   | "myid-missing"
   | "myid-invalid"
   | "myid-not-listed"

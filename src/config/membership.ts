@@ -1,5 +1,5 @@
 import { buildMembership, type MembershipRules } from "../core/quorum/build-membership.ts";
-import { type Membership, parseVersion } from "../core/quorum/membership.ts";
+import { type Membership, type MembershipErrorCode, parseVersion } from "../core/quorum/membership.ts";
 import { ZXID_ZERO, type Zxid } from "../protocol/zxid.ts";
 import type { OptionReader } from "./option-reader.ts";
 import type { Setting } from "./settings.ts";
@@ -15,18 +15,18 @@ export function readMembership(
   reader: OptionReader,
 ): Membership | null {
   if (lines.length === 0) return null;
-  return buildMembership(lines, version, rules, (line, reason) => {
-    if (line === null) reader.problems.push({ reason });
-    else reader.reject(line, reason, { advice: adviceFor(line.key, reason) });
+  return buildMembership(lines, version, rules, (line, { message: reason, code }) => {
+    if (line === null) reader.problems.push({ reason, ...(code && { code }) });
+    else reader.reject(line, reason, { code, advice: adviceFor(line.key, code) });
   });
 }
 
 /** Returns advice for fixing an invalid membership line, unless the reason already gives some. */
-function adviceFor(key: string, reason: string): string | undefined {
-  if (reason.startsWith("Multiple address feature"))
+function adviceFor(key: string, code: MembershipErrorCode | undefined): string | undefined {
+  if (code === "several-addresses")
     return "Set multiAddress.enabled=true on every server, or write one address";
-  if (reason.startsWith("Unrecognised peertype")) return "Write participant, observer or nothing";
-  if (reason.includes("remove one of the lines")) return undefined;
+  if (code === "peer-type-unknown") return "Write participant, observer or nothing";
+  if (code === "line-repeated") return undefined;
   if (key.startsWith("server.")) return "Such a line looks like server.1=zk1.example.org:2888:3888";
   if (key.startsWith("group")) return "Such a line looks like group.1=1:2:3, with the ids of servers";
   return "Such a line looks like weight.1=1, with the id of a server";

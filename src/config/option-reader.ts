@@ -1,6 +1,6 @@
 import type { ConfigNotice } from "./config.ts";
 import type { NoticeCode } from "./config-error.ts";
-import { type ConfigProblem, showHidden } from "./config-error.ts";
+import { type ConfigProblem, type ProblemCode, showHidden } from "./config-error.ts";
 import { nearestKey } from "./known-keys.ts";
 import type { Option, OptionSection, ValuesOf } from "./option.ts";
 import type { FileSettings, Setting } from "./settings.ts";
@@ -77,11 +77,12 @@ export class OptionReader {
   reject(
     setting: Setting,
     reason: string,
-    { allowed, advice, isSecret = false }: RejectionDetails = {},
+    { code, allowed, advice, isSecret = false }: RejectionDetails = {},
   ): void {
     const now = hasComment(setting.value) ? COMMENT_ADVICE : advice;
     this.problems.push({
       reason,
+      ...(code && { code }),
       key: setting.key,
       origin: setting.origin,
       ...(isSecret ? {} : { value: setting.value }),
@@ -133,6 +134,7 @@ const COMMENT_ADVICE = "A comment cannot follow a value: write the comment on a 
 
 /** Optional details of an error about a setting. */
 export interface RejectionDetails {
+  readonly code?: ProblemCode | undefined;
   readonly allowed?: string | undefined;
   readonly advice?: string | undefined;
   /** The value must not be shown. */

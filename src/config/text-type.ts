@@ -13,22 +13,6 @@ export function secret(): ValueType<Secret> {
   return { ...text(), isSecret: true, parse: (value) => accept(new Secret(value)) };
 }
 
-/** A regular expression. The common syntax means the same in Java and in JavaScript. */
-export function regularExpression(): ValueType<RegExp> {
-  return {
-    ...text("regex"),
-    parse(value) {
-      // Java puts flags at the start of the pattern, as in `(?i)`.
-      const [, flags = "", pattern = value] = /^\(\?([ims]+)\)([\s\S]*)$/.exec(value) ?? [];
-      try {
-        return accept(new RegExp(pattern, `u${flags}`));
-      } catch (error) {
-        return { ok: false, reason: (error as Error).message, advice: "Write a regular expression" };
-      }
-    },
-  };
-}
-
 /** Wraps a type so that an empty value parses as null. */
 export function orNull<T>(type: ValueType<T>): ValueType<T | null> {
   return {

@@ -65,10 +65,11 @@ export function znodeCountOf(numbers: Readonly<Record<string, number>> | undefin
 export async function readByFourLetterWords(member: Member): Promise<Reading> {
   const text = await queryFourLetterWord(member, "srvr").catch((error: Error) => error);
   if (typeof text !== "string") {
-    const problem = text.message || String((text as NodeJS.ErrnoException).code);
+    const { message, code } = text as NodeJS.ErrnoException;
     return {
       role: text instanceof FourLetterWordRejectedError ? "unknown" : "unreachable",
-      problem,
+      problem: message || String(code),
+      ...(code === "ETIMEDOUT" && { hasTimedOut: true }),
       numbers: {},
     };
   }

@@ -23,6 +23,8 @@ export interface MemberStatus {
   readonly safety?: ReportedSafety | undefined;
   /** Why the server could not be queried. */
   readonly problem?: string | undefined;
+  /** The query had no response in time, so the process may still exist. */
+  readonly hasTimedOut?: boolean | undefined;
   /** For an unreachable server: its role according to the other members, if they report it as serving. */
   readonly reportedRole?: "leader" | "follower" | undefined;
   /** Its role in the previous reading. */

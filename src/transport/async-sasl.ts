@@ -24,3 +24,8 @@ export interface AsyncSaslInitiator {
 export class TemporaryLoginError extends Error {
   override readonly name = "TemporaryLoginError";
 }
+
+/** A Kerberos login failed because the user has no valid ticket. */
+export class MissingTicketError extends Error {
+  override readonly name = "MissingTicketError";
+}

@@ -15,7 +15,7 @@ import type { Trust } from "./tls/chain-validation.ts";
 import { closeWith } from "./tls/handshake.ts";
 import { negotiationOf } from "./tls/negotiation.ts";
 import { peerVerdict } from "./tls/peer-verdict.ts";
-import { CLOSED, handshakeRejection, type Rejection } from "./tls/rejection.ts";
+import { CLOSED, handshakeRejection, type Rejection, suggestsPlainPort } from "./tls/rejection.ts";
 import { readRejectionNote, rejectionNote } from "./tls/rejection-note.ts";
 import { readRevocationLists } from "./tls/revocation.ts";
 import { RevocationList } from "./tls/revocation-status.ts";
@@ -81,8 +81,7 @@ export function connectTls({ host, port, lookup }: DialOptions, tls: ClientTls, 
     checkServerIdentity: () => undefined,
   });
   const fail = ({ reason }: Pick<Rejection, "reason">, cause?: unknown): void => {
-    const hint =
-      reason === CLOSED.reason || reason.includes("not speak TLS") ? ". Is it the secure port?" : "";
+    const hint = suggestsPlainPort({ reason }) ? ". Is it the secure port?" : "";
     // Apache's alerts do not say what is wrong with our certificate, but its dates are known here.
     const reasons = [reason, ...expiryWarnings(tls, wallMs())].join("; ");
     link.failed({ kind: "tls", message: `does not complete the TLS handshake: ${reasons}${hint}`, cause });

@@ -18,10 +18,7 @@ export function sendFourLetterWord(
   return new Promise((resolve, reject) => {
     const pieces: Buffer[] = [];
     const socket = connect({ host, port });
-    socket.setTimeout(timeoutMs, () => {
-      const text = `no answer from ${host}:${port} within ${timeoutMs} ms`;
-      socket.destroy(Object.assign(new Error(text), { code: "ETIMEDOUT" }));
-    });
+    socket.setTimeout(timeoutMs, () => socket.destroy(timeoutError({ host, port }, timeoutMs)));
     socket.once("connect", () => socket.end(word));
     socket.on("data", (piece) => pieces.push(piece));
     socket.once("error", reject);
@@ -38,7 +35,7 @@ export function queryOverTls(to: DialOptions, word: string, timeoutMs: number): 
     const pieces: Buffer[] = [];
     const timeout = setTimeout(() => {
       link.close();
-      reject(new Error(`no answer from ${to.host}:${to.port} within ${timeoutMs} ms`));
+      reject(timeoutError(to, timeoutMs));
     }, timeoutMs);
     const link = dial(to, {
       opened: () => link.write(Buffer.from(word)),
@@ -46,8 +43,15 @@ export function queryOverTls(to: DialOptions, word: string, timeoutMs: number): 
       closed({ kind, message }) {
         clearTimeout(timeout);
         if (kind === "lost") resolve(Buffer.concat(pieces).toString("utf8"));
+        else if (kind === "timeout") reject(timeoutError(to, timeoutMs));
         else reject(new Error(`${to.host}:${to.port} ${message}`));
       },
     });
+  });
+}
+
+function timeoutError({ host, port }: Pick<DialOptions, "host" | "port">, timeoutMs: number): Error {
+  return Object.assign(new Error(`no answer from ${host}:${port} within ${timeoutMs} ms`), {
+    code: "ETIMEDOUT",
   });
 }

@@ -69,6 +69,7 @@ function checkTlsStores({ ensemble, tls }: Config, reader: OptionReader): void {
       key: "sslQuorum",
       value: "true",
       reason: "TLS between servers needs a key",
+      code: "quorum-key-missing",
       advice,
     });
   } else if (ensemble.isPortUnified) {

@@ -1,6 +1,12 @@
 import { parseDecimal } from "../../base/decimal.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { type Hierarchy, type Membership, MembershipError, type ServerSpec } from "./membership.ts";
+import {
+  type Hierarchy,
+  type Membership,
+  MembershipError,
+  type MembershipErrorCode,
+  type ServerSpec,
+} from "./membership.ts";
 import { isQuorumPossible } from "./quorum-system.ts";
 import { parseServerLine } from "./server-line.ts";
 
@@ -29,7 +35,7 @@ export function buildMembership<Line extends MemberLine>(
   lines: readonly Line[],
   version: Zxid,
   rules: MembershipRules,
-  reject: (line: Line | null, reason: string) => void,
+  reject: (line: Line | null, error: MembershipError) => void,
 ): Membership {
   const servers: ServerSpec[] = [];
   const groups: Group[] = [];
@@ -45,13 +51,13 @@ export function buildMembership<Line extends MemberLine>(
       else weights.push({ id, weight: parseWeight(line.value) });
     } catch (error) {
       if (!(error instanceof MembershipError)) throw error;
-      reject(line, error.message);
+      reject(line, error);
     }
   }
   servers.sort(byId);
   if (groups.length + weights.length === 0 || rules.hasOracle) return { version, servers, hierarchy: null };
   const hierarchy = { groups: groups.sort(byId), weights: weights.sort(byId) };
-  checkHierarchy(servers, hierarchy, (reason) => reject(null, reason));
+  checkHierarchy(servers, hierarchy, (error) => reject(null, error));
   return { version, servers, hierarchy };
 }
 
@@ -60,7 +66,7 @@ function rejectDuplicate(keys: Map<string, string>, key: string, id: number): vo
   const name = `${/^(server|group|weight)/.exec(key)?.[0]}.${id}`;
   const duplicate = keys.get(name);
   if (duplicate !== undefined)
-    throw new MembershipError(`${key} is the same as ${duplicate}: remove one of the lines`);
+    throw new MembershipError(`${key} is the same as ${duplicate}: remove one of the lines`, "line-repeated");
   keys.set(name, key);
 }
 
@@ -70,12 +76,12 @@ function rejectDuplicate(keys: Map<string, string>, key: string, id: number): vo
 function checkHierarchy(
   servers: readonly ServerSpec[],
   hierarchy: Hierarchy,
-  report: (reason: string) => void,
+  report: (error: MembershipError) => void,
 ): void {
   let isValid = true;
-  const reject = (reason: string) => {
+  const reject = (reason: string, code?: MembershipErrorCode) => {
     isValid = false;
-    report(reason);
+    report(new MembershipError(reason, code));
   };
   const grouped = new Set<number>();
   for (const member of hierarchy.groups.flatMap(({ members }) => members)) {
@@ -97,6 +103,7 @@ function checkHierarchy(
     reject(
       "The groups and weights make no quorum: not even all participants together are one. " +
         "Give servers of more than half of the groups a weight above 0",
+      "no-quorum",
     );
   }
 }

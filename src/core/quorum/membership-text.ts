@@ -19,8 +19,10 @@ export function parseMembershipText(text: string, rules: MembershipRules): Membe
     else if (!MEMBER_KEY.test(key)) throw new MembershipError(`Unrecognised parameter: ${key}`);
     else lines.set(key, { key, value });
   }
-  const membership = buildMembership([...lines.values()], version, rules, (line, reason) => {
-    throw new MembershipError(line === null ? reason : `${line.key}=${line.value}: ${reason}`);
+  const membership = buildMembership([...lines.values()], version, rules, (line, error) => {
+    throw line === null
+      ? error
+      : new MembershipError(`${line.key}=${line.value}: ${error.message}`, error.code);
   });
   quorumSystemOf(membership);
   return membership;

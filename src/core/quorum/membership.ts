@@ -46,9 +46,18 @@ export interface HostPort {
   readonly port: number;
 }
 
+/** The mistakes that callers tell apart. */
+export type MembershipErrorCode = "several-addresses" | "peer-type-unknown" | "line-repeated" | "no-quorum";
+
 /** Ensemble lines or text that cannot be used; the message is Apache's where Apache has one. */
 export class MembershipError extends Error {
   override readonly name = "MembershipError";
+  readonly code: MembershipErrorCode | undefined;
+
+  constructor(message: string, code?: MembershipErrorCode) {
+    super(message);
+    this.code = code;
+  }
 }
 
 /** Parses a configuration version, which is a reconfig's zxid in hex. Returns undefined for invalid text. */

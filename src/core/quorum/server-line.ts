@@ -28,6 +28,7 @@ export function parseServerLine(id: number, text: string, allowsSeveralAddresses
   if (members.length > 1 && !allowsSeveralAddresses) {
     throw new MembershipError(
       `Multiple address feature is disabled, but multiple addresses were specified for sid ${id}`,
+      "several-addresses",
     );
   }
   let peerType: PeerType | undefined;
@@ -67,7 +68,7 @@ function parseQuorumAddress(
 function parseRole(text: string): PeerType {
   const role = text.trim().toLowerCase();
   if (role !== "observer" && role !== "participant")
-    throw new MembershipError(`Unrecognised peertype: ${text}`);
+    throw new MembershipError(`Unrecognised peertype: ${text}`, "peer-type-unknown");
   return role;
 }
 

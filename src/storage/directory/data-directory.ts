@@ -128,7 +128,7 @@ async function lockDirectory(disk: Disk, directory: string, key: string): Promis
       "directory-in-use",
       `${error.message}. Two servers on one directory would destroy its data: stop the other one, or give this server ` +
         `a ${key} of its own. In a copy of that server's directory: remove that file.`,
-      { file: directory },
+      { file: directory, cause: error },
     );
   }
 }

@@ -1,4 +1,5 @@
-import type { Setup } from "./setup.ts";
+import type { ProblemCode } from "../../config/config-error.ts";
+import { problemText, type Setup } from "./setup.ts";
 
 /**
  * What a difference does to one set-up. `refused`: the server does not start. `breaks`: it starts, but something that
@@ -67,9 +68,11 @@ export function whenSet(id: string, pattern: RegExp): Detector {
   return detector(id, "note", (setup) => matching(setup, pattern)[0]);
 }
 
-/** Creates a detector for the errors of the configuration loader that match. */
-export function whenRejected(id: string, pattern: RegExp): Detector {
+/** Creates a detector for the errors of the configuration loader that have this code. */
+export function whenRejected(id: string, code: ProblemCode): Detector {
   return detector(id, "refused", ({ loadErrors }) =>
-    loadErrors.filter((text) => pattern.test(text)).map((text) => `Menagerie would refuse ${text}`),
+    loadErrors
+      .filter((error) => error.code === code)
+      .map((error) => `Menagerie would refuse ${problemText(error)}`),
   );
 }

@@ -30,7 +30,7 @@ export interface Setup {
   /** The values that no option accepts. */
   readonly invalidValues: readonly ConfigProblem[];
   /** All errors of the configuration loader. Some only mean that a file is on another machine. */
-  readonly loadErrors: readonly string[];
+  readonly loadErrors: readonly ConfigProblem[];
   /** The hosts of the server lines, without wildcard addresses. */
   readonly memberHosts: readonly string[];
   readonly variables: Variables;
@@ -91,11 +91,11 @@ function load(
   settings: FileSettings,
   flags: JvmFlags,
   readFile: ReadFile,
-): { config?: Config; loadErrors: string[] } {
+): { config?: Config; loadErrors: readonly ConfigProblem[] } {
   try {
     return { config: resolveConfig({ configFile: null, settings, flags, readFile }), loadErrors: [] };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    return { loadErrors: error.problems.map(problemText) };
+    return { loadErrors: error.problems };
   }
 }

@@ -239,6 +239,6 @@ export class Migration {
 }
 
 /** A timeout does not count, because a process that hangs may still write to its files later. */
-function isDown({ role, problem = "" }: ServerReport): boolean {
-  return role === "unreachable" && !/no answer|ETIMEDOUT/.test(problem);
+function isDown({ role, hasTimedOut }: ServerReport): boolean {
+  return role === "unreachable" && !hasTimedOut;
 }

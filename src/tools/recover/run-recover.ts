@@ -142,7 +142,7 @@ async function lock(disk: Disk, { id, directory }: InspectedMember): Promise<Dat
     );
   return await openDataDirectory({ disk, ...directory }).catch((error: unknown) => {
     if (!(error instanceof StartRejectedError) || error.reason !== "directory-in-use") throw error;
-    throw new ToolkitError(`${error.message.split(". Two servers")[0]}. Stop server ${id} first.`);
+    throw new ToolkitError(`${(error.cause as Error).message}. Stop server ${id} first.`);
   });
 }
 

@@ -8,6 +8,8 @@ interface Cause {
   /** The error code that reports it to a client (RFC 4120, 7.5.9). Causes without one occur only in clients. */
   readonly code?: number;
   readonly isTemporary?: true;
+  /** `kinit` corrects it. */
+  readonly lacksTicket?: true;
 }
 
 const CAUSES: readonly Cause[] = [
@@ -19,6 +21,7 @@ const CAUSES: readonly Cause[] = [
   {
     pattern: /ticket expired|credential has expired/i,
     code: 32,
+    lacksTicket: true,
     text: "the ticket has expired. Run kinit again, and check the clocks",
   },
   { pattern: /replay$/i, code: 34, text: "the token has been used before" },
@@ -53,6 +56,7 @@ const CAUSES: readonly Cause[] = [
   { pattern: /helper process was restarted/, isTemporary: true, text: "the exchange was interrupted" },
   {
     pattern: /no Kerberos credentials|in cache collection|no credentials cache/i,
+    lacksTicket: true,
     text: "there is no ticket. Run kinit, or use a keytab",
   },
 ];
@@ -67,6 +71,7 @@ export function describeFailure(
   text: string;
   code: number | undefined;
   isTemporary: boolean;
+  lacksTicket: boolean;
 } {
   // The message may quote names from an untrusted ticket, which must not start a new line in the log.
   const detail = (error as Error).message.replace(BOILERPLATE, "").replace(/\p{C}/gu, "?");
@@ -77,6 +82,7 @@ export function describeFailure(
     text: cause === undefined ? detail : `${cause.text} (${detail})`,
     code: cause?.code,
     isTemporary: cause?.isTemporary ?? error instanceof TemporaryLoginError,
+    lacksTicket: cause?.lacksTicket ?? false,
   };
 }
 

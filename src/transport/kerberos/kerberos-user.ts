@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { type AsyncSaslInitiator, TemporaryLoginError } from "../async-sasl.ts";
+import { type AsyncSaslInitiator, MissingTicketError, TemporaryLoginError } from "../async-sasl.ts";
 import { describeErrorCode, describeFailure } from "./failures.ts";
 import { GssHelper } from "./gss-helper.ts";
 import { readKeys } from "./keytab.ts";
@@ -135,8 +135,9 @@ class Exchange implements AsyncSaslInitiator {
 
   #fail(error: unknown): Error {
     this.close();
-    const { text, isTemporary } = describeFailure(error, "client");
+    const { text, isTemporary, lacksTicket } = describeFailure(error, "client");
     const message = `the Kerberos login to ${this.#service} failed: ${text}`;
+    if (lacksTicket) return new MissingTicketError(message);
     return isTemporary ? new TemporaryLoginError(message) : new Error(message);
   }
 }

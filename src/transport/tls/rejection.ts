@@ -34,6 +34,8 @@ const CERTIFICATE_PROBLEMS: ReadonlyMap<string, string> = new Map(
   }),
 );
 
+const NOT_TLS = "it does not speak TLS on this port";
+
 /** Failures of the handshake itself, by OpenSSL's message. An alert is a rejection by the other side. */
 const HANDSHAKE_PROBLEMS: readonly (readonly [RegExp, string])[] = [
   [/did not return a certificate/, "it presented no certificate, and one is required (clientAuth=need)"],
@@ -51,7 +53,7 @@ const HANDSHAKE_PROBLEMS: readonly (readonly [RegExp, string])[] = [
   ],
   [/(key|md) too (small|weak)/, "it uses a key or a signature that is too weak"],
   [/no suitable signature algorithm/, "it accepts no signature algorithm that fits our key"],
-  [/wrong version number|packet length too long/, "it does not speak TLS on this port"],
+  [/wrong version number|packet length too long/, NOT_TLS],
 ];
 
 /** The connection ended without a TLS alert. */
@@ -60,6 +62,11 @@ export const CLOSED: Rejection = {
   reason:
     "it closed the connection during the handshake: it may not speak TLS here, or may not accept our certificate",
 };
+
+/** Whether the other side may be a port without TLS. */
+export function suggestsPlainPort({ reason }: Pick<Rejection, "reason">): boolean {
+  return reason === CLOSED.reason || reason === NOT_TLS;
+}
 
 /** The line for a certificate of ours that the other side rejected with `code`. */
 export function rejectedByPeer(code: string): string {

@@ -147,7 +147,7 @@ describe("migrate run", () => {
   it("starts no second process next to a server that is only hung", async () => {
     const model = new ModelEnsemble();
     model.distort = ({ role }) =>
-      role === "unreachable" && { problem: "no answer from zk4:2181 within 4000 ms" };
+      role === "unreachable" && { problem: "no answer from zk4:2181 within 4000 ms", hasTimedOut: true };
     await expect(model.run()).rejects.toThrow("does not refuse connections");
     expect(model.commands).toEqual(["stop Apache 4"]);
   });

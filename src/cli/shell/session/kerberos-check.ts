@@ -1,5 +1,6 @@
 import { KerberosLogin } from "../../../client/kerberos-login.ts";
 import type { KerberosOptions } from "../../../client/kerberos-options.ts";
+import { MissingTicketError } from "../../../transport/async-sasl.ts";
 import { KerberosUser } from "../../../transport/kerberos/kerberos-user.ts";
 
 /**
@@ -16,10 +17,8 @@ export async function missingForKerberos(
   try {
     await user.checkSetup();
     if (options.keyTab !== undefined) return undefined;
-    const result = await login.step({ kind: "start", host });
-    const isMissing =
-      result.kind === "failed" && /there is no ticket|the ticket has expired/.test(result.message);
-    return isMissing ? result.message : undefined;
+    const result = await login.start(host).catch(() => undefined);
+    return result instanceof MissingTicketError ? result.message : undefined;
   } catch (error) {
     return (error as Error).message;
   } finally {

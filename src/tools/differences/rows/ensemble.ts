@@ -123,7 +123,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     apache: "starts, and every handshake fails",
     menagerie: "refuses to start",
     why: "the server could never join",
-    check: whenRejected("quorum-key-missing", /TLS between servers needs a key/),
+    check: whenRejected("quorum-key-missing", "quorum-key-missing"),
   },
   {
     case: "the oracle permits a server to lead alone, but the server is empty or known to be behind",
@@ -358,7 +358,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     case: "weights that can never form a quorum",
     apache: "never elects a leader",
     menagerie: "refuses to start",
-    check: whenRejected("no-quorum-possible", /no quorum/),
+    check: whenRejected("no-quorum-possible", "no-quorum"),
   },
   {
     case: "create2 inside a multi, in the log and in proposals",

@@ -22,7 +22,7 @@ export const OPERATOR_ROWS: readonly Difference[] = [
     apache: "uses an arbitrary one of the two",
     menagerie: "rejected",
     why: "both lines define the same server",
-    check: whenRejected("server-line-repeated", /is the same as server\./),
+    check: whenRejected("server-line-repeated", "line-repeated"),
   },
   {
     case: "unknown key",

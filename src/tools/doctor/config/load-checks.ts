@@ -178,9 +178,13 @@ const NOTICES: readonly Explanation[] = [
 export const LOAD_CHECKS = [...checksOf(REJECTIONS, "rejections"), ...checksOf(NOTICES, "notices")];
 
 function checksOf(rows: readonly Explanation[], source: keyof LoadFacts): Check<LoadFacts>[] {
+  const fallback = rows.at(-1)!;
+  // A notice whose code has no row is left out on purpose, but every rejection must be reported.
+  const rowFor = ({ code }: Message): Explanation | undefined =>
+    rows.find(({ id }) => id === code) ??
+    (code === undefined || source === "rejections" ? fallback : undefined);
   return rows.map((row) => ({
     ...row,
-    find: (facts) =>
-      facts[source].filter(({ code = rows.at(-1)!.id }) => code === row.id).map(({ message }) => message),
+    find: (facts) => facts[source].filter((each) => rowFor(each) === row).map(({ message }) => message),
   }));
 }
