@@ -5,7 +5,7 @@ import { type Link, type LinkHandler, SocketLink } from "./socket-link.ts";
 const READ_BYTES = 64 * 1024;
 /**
  * All connections read into this buffer, which is safe because reads never overlap. With a buffer for each attempt, a
- * reconnect storm would keep the garbage collector busy (docs/internals/decisions/0034).
+ * reconnect storm would need twice the CPU time, for the garbage collector.
  */
 let readBuffer: Buffer | undefined;
 

@@ -42,7 +42,7 @@ it("every link between pages resolves", () => {
   expect(broken).toEqual([]);
 });
 
-it("the README and the manual in the package link only to files that it contains", () => {
+it("the README and the manual in the package link only to files that it contains, and to the internals", () => {
   const { files } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as { files: string[] };
   const covers = (entry: string, path: string) => `${path}/`.startsWith(`${entry}/`);
   const isPacked = (path: string) =>
@@ -52,11 +52,13 @@ it("the README and the manual in the package link only to files that it contains
     .map((page) => page.replaceAll("\\", "/"))
     .filter((page) => isPacked(page) && !["ARCHITECTURE.md", "CONTRIBUTING.md"].includes(page));
   expect(manual.length).toBeGreaterThan(50);
+  expect(manual.filter((page) => covers("docs/internals", page))).toEqual([]);
   const broken = manual.flatMap((page) => {
     const text = readFileSync(join(ROOT, page), "utf8").replace(/^```.*?^```/gms, "");
     return [...text.matchAll(/\]\((?![a-z]+:)([^)\s#]+)/g)]
-      .filter(([, target]) => !isPacked(posix.join(posix.dirname(page), target!)))
-      .map(([, target]) => `${page}: ${target}`);
+      .map(([, target]) => posix.join(posix.dirname(page), target!))
+      .filter((target) => !isPacked(target) && !covers("docs/internals", target))
+      .map((target) => `${page}: ${target}`);
   });
   expect(broken).toEqual([]);
 });

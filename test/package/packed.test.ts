@@ -1,4 +1,4 @@
-import { readFile, stat } from "node:fs/promises";
+import { readdir, readFile, stat } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { build } from "esbuild";
@@ -32,6 +32,11 @@ describe("the package", () => {
 
   test("is small", async () => {
     expect((await stat(tarball)).size).toBeLessThan(1_900_000);
+  });
+
+  test("has the manual without its internals", async () => {
+    expect(await readdir(packed("docs"))).toEqual(expect.arrayContaining(["guides", "reference"]));
+    expect(await readdir(packed("docs"))).not.toContain("internals");
   });
 
   test("includes the full licence text of everything that it bundles", async () => {
