@@ -54,9 +54,14 @@ jobs:
       - run: npm run test:processes
 
   full:
-    name: Every check, with the simulator, the package and real peers
+    name: ${{ matrix.steps }}
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 60
+    # The steps of .ci/run that the jobs above leave out.
+    strategy:
+      fail-fast: false
+      matrix:
+        steps: [peers interop drills, simulation releases newest, package site]
     # The interop tests install their peers from Debian, as root.
     container:
       image: node:20-bookworm
@@ -73,4 +78,4 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - run: .ci/run
+      - run: .ci/run install ${{ matrix.steps }}

@@ -5,7 +5,7 @@ import { type Step, stepsOf, withoutComment } from "./page-steps.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
-/** Pages with slow commands. test/package runs them, with the others, on the oldest and the newest Node. */
+/** Pages with slow commands. test/package runs them, with the others, on other versions of Node. */
 const SLOW = new Set([
   "docs/guides/backup.md",
   "docs/internals/benchmarks.md",
