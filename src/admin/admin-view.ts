@@ -42,6 +42,8 @@ export interface ConnectionInfo {
   /** Address in Java's text form: IPv4 dotted, IPv6 uncompressed and without brackets (`0:0:0:0:0:0:0:1`). */
   readonly remoteHost: string;
   readonly remotePort: number;
+  /** The name that the client has given itself. Anybody can claim any name. */
+  readonly clientName?: string;
   /** True for a connection of the TLS client port. */
   readonly isSecure: boolean;
   /**

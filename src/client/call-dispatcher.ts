@@ -1,30 +1,62 @@
 import { misuse } from "../base/arguments/index.ts";
 import { znodePath } from "../protocol/argument-schemas.ts";
+import type { MultiOp } from "../protocol/multi.ts";
 import { OpCode } from "../protocol/opcode.ts";
-import { validatePath } from "../protocol/path.ts";
+import { validatePath, withoutChroot } from "../protocol/path.ts";
 import type { ACL } from "../protocol/records/data.ts";
 import type { CallOptions, ReadOptions, WatchableOptions } from "./call-options.ts";
 import type { CallTracing } from "./call-tracing.ts";
-import { withChroot } from "./client-paths.ts";
+import { ownBytes, withChroot } from "./client-paths.ts";
 import { AbortedError } from "./errors.ts";
 import type { Host } from "./host.ts";
 import { Call } from "./machine/call.ts";
 import type { ClientInput } from "./machine/ready.ts";
 import type { Watcher } from "./machine/watch-registry.ts";
 import type { PathRequest } from "./path-request.ts";
+import type { RetryPolicy } from "./retry-policy.ts";
+import type { WatchCallback, WatchEvent } from "./types.ts";
+
+/** What the dispatchers of a client and of its views share. */
+export interface DispatchContext {
+  readonly host: Host;
+  /** The chroot of the connect string. */
+  readonly chroot: string;
+  readonly deadlineMs: number;
+  readonly tracing: CallTracing;
+  readonly retries: RetryPolicy;
+}
 
 /** Submits the application's calls to the client state machine and returns a promise for each reply. */
 export class CallDispatcher {
+  /** The prefix of all paths: the chroot of the connect string, followed by the path of a view. */
   readonly chroot: string;
+  readonly retries: RetryPolicy;
   readonly #host: Host;
   readonly #deadlineMs: number;
   readonly #tracing: CallTracing;
+  /** The part of {@link chroot} that the state machine does not remove from the paths of events. */
+  readonly #viewPath: string;
+  readonly #viewWatchers = new WeakMap<Watcher, Watcher>();
 
-  constructor(host: Host, chroot: string, deadlineMs: number, tracing: CallTracing) {
+  constructor({ host, chroot: shared, deadlineMs, tracing, retries }: DispatchContext, chroot: string) {
     this.#tracing = tracing;
     this.#host = host;
     this.chroot = chroot;
+    this.retries = retries;
     this.#deadlineMs = deadlineMs;
+    this.#viewPath = chroot.slice(shared.length);
+  }
+
+  /** Returns the watcher to register for an application's callback. It is the same one each time. */
+  watcherFor(callback: Watcher): Watcher {
+    if (this.#viewPath === "") return callback;
+    let watcher = this.#viewWatchers.get(callback);
+    if (watcher === undefined) {
+      watcher = (event: WatchEvent) =>
+        (callback as WatchCallback)({ ...event, path: withoutChroot(event.path, this.#viewPath) });
+      this.#viewWatchers.set(callback, watcher);
+    }
+    return watcher;
   }
 
   /**
@@ -58,12 +90,15 @@ export class CallDispatcher {
     call.acl = acl;
     call.method = what.call;
     call.convert = convert;
-    if (what.table !== null && given?.watch !== undefined) call.watch(given.watch as Watcher, what.table);
+    if (what.table !== null && given?.watch !== undefined)
+      call.watch(this.watcherFor(given.watch as Watcher), what.table);
     return this.submit<T>(call, given);
   }
 
   /** Submits a prepared call. Its path, if any, must include the chroot, and `options` must already be validated. */
   submit<T>(call: Call, options: ReadOptions | undefined, input: ClientInput = call): Promise<T> {
+    if (input === call && this.retries.applies(options)) return this.#submitWithRetries(call, options ?? {});
+    call.chroot = this.chroot;
     const signal = options?.signal;
     if (signal?.aborted === true) return Promise.reject(abortedBefore(signal));
     call.deadlineMs = this.#host.nowMs + (options?.deadlineMs ?? this.#deadlineMs);
@@ -78,6 +113,20 @@ export class CallDispatcher {
     return promise;
   }
 
+  /** Each attempt is a call of its own. The data is copied, because the caller may reuse its buffers meanwhile. */
+  #submitWithRetries<T>(original: Call, options: ReadOptions): Promise<T> {
+    const { op, path, acl, number, ttlMs, method, convert, watcher, watchTable } = original;
+    const data = ownBytes(original.data);
+    const extra = op === OpCode.multi ? (original.extra as MultiOp[]).map(withOwnData) : original.extra;
+    return this.retries.run(original.isWrite ? "write" : "read", options, async (limits) => {
+      const call = new Call(op, path, { data, acl, number, ttlMs, extra });
+      Object.assign(call, { method, convert, watcher, watchTable });
+      const result = await this.submit<T>(call, limits);
+      original.zxid = call.zxid;
+      return result;
+    });
+  }
+
   /** Both requests leave together, so the read keeps its place among the calls and needs no second round trip. */
   #syncBefore(read: Call): void {
     read.sync = new Call(OpCode.sync, withChroot(this.chroot, "/"));
@@ -90,6 +139,10 @@ export class CallDispatcher {
     signal.addEventListener("abort", abort, { once: true });
     call.release = () => signal.removeEventListener("abort", abort);
   }
+}
+
+function withOwnData(operation: MultiOp): MultiOp {
+  return "data" in operation ? { ...operation, data: ownBytes(operation.data) } : operation;
 }
 
 function abortedBefore(signal: AbortSignal): AbortedError {

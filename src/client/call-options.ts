@@ -5,6 +5,7 @@ import {
   duration,
   integer,
   isIntegerText,
+  lenient,
   listOf,
   type OptionsOf,
   oneOf,
@@ -14,6 +15,7 @@ import {
 } from "../base/arguments/index.ts";
 import { aclEntries, version, znodeData } from "../protocol/argument-schemas.ts";
 import { TTL_MS_MAX } from "../protocol/ephemeral-owner.ts";
+import { retryOption } from "./retry-options.ts";
 import type { WatchCallback } from "./types.ts";
 
 export const CALL = options({
@@ -24,9 +26,16 @@ export const CALL = options({
   signal: abortSignal,
   /** The time limit in milliseconds, including any wait for a connection. Default: the client's `requestDeadlineMs`. */
   deadlineMs: duration.defaultText("the client's `requestDeadlineMs`"),
+  /** Replaces the client's `retry` policy for this call. */
+  retry: retryOption,
 });
 /** Options that every call accepts. */
 export interface CallOptions extends OptionsOf<typeof CALL> {}
+
+/** Returns the options that a call of several requests passes on to each of them. */
+export function callOptionsOf({ signal, deadlineMs, retry }: CallOptions): CallOptions {
+  return { signal, deadlineMs, retry };
+}
 
 export const READ = options({
   /**
@@ -73,6 +82,8 @@ export const CREATE = options({
    * whether the znode was created, and retries only if it was not.
    */
   protection: oneOf("guid"),
+  /** Also creates missing ancestors, as empty persistent znodes with the same ACL. */
+  parents: lenient(boolean),
   ...CALL.fields,
 });
 /**
@@ -83,6 +94,23 @@ export const CREATE = options({
 export type CreateMode = NonNullable<CreateOptions["mode"]>;
 /** Options for `create` and `createAll`. */
 export interface CreateOptions extends OptionsOf<typeof CREATE> {}
+
+export const PUT = options({
+  /**
+   * The lifetime that the znode must have. A znode with another lifetime or owner is deleted and created again, in one
+   * txn. Default: an existing znode keeps its lifetime, and a new one is persistent.
+   */
+  mode: oneOf("persistent", "ephemeral").defaultText(
+    "an existing znode keeps its lifetime, and a new one is persistent",
+  ),
+  /** The ACL for any znodes that are created. Default: `OPEN_ACL`. */
+  acl: aclEntries.defaultText("`OPEN_ACL`"),
+  /** Whether missing ancestors are created. Default: true. */
+  parents: boolean.default(true),
+  ...CALL.fields,
+});
+/** Options for `put` and `putJson`. `deadlineMs` applies to each request. */
+export interface PutOptions extends OptionsOf<typeof PUT> {}
 
 export const ENSURE = options({
   /** The ACL for any znodes that are created. Default: `OPEN_ACL`. */
@@ -102,6 +130,14 @@ export const VERSION = options({
 });
 /** Options for writes that can be made conditional on the znode's version. */
 export interface VersionOptions extends OptionsOf<typeof VERSION> {}
+
+export const DELETE = options({
+  /** Also deletes all descendants, as `deleteAll` does. */
+  recursive: lenient(boolean),
+  ...VERSION.fields,
+});
+/** Options for `delete`. */
+export interface DeleteOptions extends OptionsOf<typeof DELETE> {}
 
 export const ACL_VERSION = options({
   /** The ACL version (`stat.aversion`) that the znode must have. Default: any. */

@@ -54,7 +54,7 @@ export class Deliverer {
   }
 
   #reject(call: Call, error: Error): void {
-    const path = call.path === null ? undefined : withoutChroot(call.path, this.#chroot);
+    const path = call.path === null ? undefined : withoutChroot(call.path, call.chroot ?? this.#chroot);
     const rejected = this.#defer(() => {
       attributeError(error, call.method ?? methodOf(call.op), path);
       call.reject(error);

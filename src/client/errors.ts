@@ -27,7 +27,7 @@ export function leavesOutcomeOpen(code: string): boolean {
   return FAILURE_CODES.has(code) || code.startsWith("CODE");
 }
 
-const PARENT_MISSING = "the parent does not exist: use createAll";
+const PARENT_MISSING = "the parent does not exist: use createAll, or the option parents";
 
 const HINTS: Partial<Record<string, string>> = {
   NONODE: "the znode does not exist",

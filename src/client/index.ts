@@ -1,5 +1,7 @@
 /** `menagerie`: a client for Menagerie and Apache ZooKeeper servers. See docs/guides/client.md. */
 
+export { InvalidDataError } from "../base/values/invalid-data-error.ts";
+export type { SchemaIssue, SchemaResult, StandardSchema } from "../base/values/standard-schema.ts";
 export type { Data } from "../protocol/argument-schemas.ts";
 export { ErrorCode, type ErrorName } from "../protocol/error-code.ts";
 export type { ChangeEvent } from "../protocol/feed.ts";
@@ -33,7 +35,9 @@ export type {
   CloseOptions,
   CreateMode,
   CreateOptions,
+  DeleteOptions,
   EnsureOptions,
+  PutOptions,
   ReadOptions,
   ReconfigOptions,
   VersionOptions,
@@ -88,6 +92,7 @@ export {
   type WriteOp,
 } from "./operations.ts";
 export type { AuthInfo, ClientLog, ConnectOptions, SaslOptions, TlsOptions } from "./options.ts";
+export type { RetryOptions } from "./retry-options.ts";
 export type {
   AclResult,
   ChildrenResult,
@@ -102,8 +107,6 @@ export type {
   WatchEventType,
   WatchKind,
 } from "./types.ts";
-export { InvalidDataError } from "./values/invalid-data-error.ts";
-export type { SchemaIssue, SchemaResult, StandardSchema } from "./values/standard-schema.ts";
 export type { Updater, ValueResult } from "./values/value-calls.ts";
 export type { GetJsonOptions, UpdateJsonOptions, UpdateOptions } from "./values/value-options.ts";
 export { Watch } from "./watch.ts";

@@ -18,6 +18,7 @@ export function machineOptionsOf(
     servers: where.servers,
     isShuffled: options.serverOrder !== "asListed",
     chroot: where.chroot,
+    clientName: options.name,
     sessionTimeoutMs,
     session:
       session === undefined

@@ -125,8 +125,10 @@ export const op = {
   children: (path: string): ChildrenOp => ({ type: "children", path }),
 } as const;
 
+const WRITE_KINDS = { create: CREATE, set: SET, delete: DELETE, check: CHECK } as const;
+
 export const WRITES: Schema<readonly WriteOp[]> = operations(
-  { create: CREATE, set: SET, delete: DELETE, check: CHECK },
+  WRITE_KINDS,
   "made with op.create, op.set, op.delete or op.check",
   { types: ["get", "children"], home: "multiRead" },
 );
@@ -135,6 +137,11 @@ export const READS: Schema<readonly ReadOp[]> = operations(
   "made with op.get or op.children",
   { types: ["create", "set", "delete", "check"], home: "multi" },
 );
+
+/** Returns a valid operation as `op` builds it. One that was written by hand may have other libraries' option names. */
+export function normalized(operation: WriteOp): WriteOp {
+  return WRITE_KINDS[operation.type].given(operation, "multi") as WriteOp;
+}
 
 function operations<T>(
   descriptions: Readonly<Record<string, Options<Fields>>>,

@@ -5,6 +5,7 @@ import {
   duration,
   integer,
   isBytes,
+  lenient,
   listOf,
   mustBe,
   nonEmptyString,
@@ -17,7 +18,8 @@ import {
 } from "../base/arguments/index.ts";
 import type { Log } from "../base/ports.ts";
 import type { Int64 } from "../protocol/int64.ts";
-import { orKerberos } from "./kerberos-options.ts";
+import { KERBEROS, orKerberos } from "./kerberos-options.ts";
+import { retryOption } from "./retry-options.ts";
 
 const INT_MAX = 0x7fff_ffff;
 const pem = string.or(bytes).secret();
@@ -118,6 +120,8 @@ const logger = new Schema<ClientLog>(LOG, (value) => {
 });
 
 export const CONNECT = options({
+  /** A name for this client, which Menagerie shows in `top`, session lists and history. Up to 128 characters are sent. */
+  name: lenient(string),
   /** The requested session timeout. The server clamps it; see `client.session.timeoutMs`. Default: 30000. */
   sessionTimeoutMs: integer({ from: 1, to: INT_MAX, unit: "ms" }).default(30_000),
   /** Resumes this session, which may come from another process: `{ id, password }`. */
@@ -138,6 +142,8 @@ export const CONNECT = options({
   signal: abortSignal,
   /** The default deadline of a call. Default: 60000. */
   requestDeadlineMs: duration.default(60_000),
+  /** Repeats failed calls where that is safe: true, a number of retries, or `{ attemptsMax, initialMs, maxMs }`. */
+  retry: retryOption,
   /** The maximum number of calls that wait for a reply. Default: 100000. */
   pendingCallsMax: integer({ from: 1, to: 10_000_000 }).default(100_000),
   /** The largest request. Servers close the connection beyond their `jute.maxbuffer`. Default: 1048575. */
@@ -168,5 +174,9 @@ export interface ResolvedOptions extends Omit<Complete<typeof CONNECT.fields>, "
 /** @throws MisuseError that names the invalid option and its allowed values */
 export function resolveOptions(given: ConnectOptions | undefined, call = "connect"): ResolvedOptions {
   const options = CONNECT.read(given, call);
+  // Nested options are checked once more for the warnings about their unknown names.
+  const { tls, sasl } = options;
+  if (tls !== undefined) TLS.given(tls, `${call} (tls)`);
+  if (sasl !== undefined) (sasl.mechanism === "GSSAPI" ? KERBEROS : SASL).given(sasl, `${call} (sasl)`);
   return { ...options, backoff: BACKOFF.read(options.backoff, call) };
 }

@@ -157,4 +157,6 @@ export interface AuditEvent {
   readonly acl: string | undefined;
   /** Present if the request came over TLS. */
   readonly isEncrypted?: true;
+  /** The name that the client has given itself. History records it, but the audit log does not. */
+  readonly clientName?: string;
 }

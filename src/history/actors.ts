@@ -2,9 +2,12 @@
 export interface Actor {
   readonly users: string[];
   readonly addresses: string[];
+  /** The latest name that the client has given itself. */
+  clientName?: string;
 }
 
 const AUDITED = /\bsession=(0x[0-9a-f]+)(?:\tuser=([^\t]*))?(?:\tip=([^\t]*))?\toperation=(\w+)/;
+const NAMED = /\tresult=\w+\tclient=([^\t]+)$/;
 
 /** Collects the users and addresses of sessions from the lines of audit logs, ours or Apache's. */
 export class Actors {
@@ -20,7 +23,7 @@ export class Actors {
     const [, session, names = "", address, operation] = AUDITED.exec(messageOf(line)) ?? [];
     // When ephemerals are deleted, the line names the account that runs the server.
     if (session === undefined || operation?.startsWith("ephemeral")) return;
-    const actor = this.#bySession.get(session) ?? { users: [], addresses: [] };
+    const actor: Actor = this.#bySession.get(session) ?? { users: [], addresses: [] };
     this.#bySession.set(session, actor);
     // A client's address is one of its identities, so it also appears among the names.
     const user = names
@@ -29,6 +32,8 @@ export class Actors {
       .join(",");
     if (user !== "" && !actor.users.includes(user)) actor.users.push(user);
     if (address && !actor.addresses.includes(address)) actor.addresses.push(address);
+    const clientName = NAMED.exec(line)?.[1];
+    if (clientName !== undefined) actor.clientName = clientName;
   }
 
   /** @param session hexadecimal, with `0x` */

@@ -1,4 +1,5 @@
 import type { Buffer } from "node:buffer";
+import { readClientName } from "./client-name.ts";
 import { Int64 } from "./int64.ts";
 import { JuteError, JuteReader } from "./jute-reader.ts";
 import { JuteWriter } from "./jute-writer.ts";
@@ -12,6 +13,8 @@ export interface Handshake<T> {
   readonly record: T;
   /** Whether the readOnly byte was there (request: 45 instead of 44 bytes; response: 37 instead of 36). */
   readonly hasReadOnly: boolean;
+  /** The name that a Menagerie client has appended to its request. */
+  readonly clientName?: string;
 }
 
 /** Length of a session's password in bytes. */
@@ -30,7 +33,9 @@ export function decodeConnectRequest(bytes: Uint8Array, fieldBytesMax?: number):
   const passwd = reader.readBuffer();
   const hasReadOnly = reader.remaining > 0;
   const readOnly = hasReadOnly && reader.readBoolean();
-  return { record: { protocolVersion, lastZxidSeen, timeOut, sessionId, passwd, readOnly }, hasReadOnly };
+  const record = { protocolVersion, lastZxidSeen, timeOut, sessionId, passwd, readOnly };
+  const clientName = readClientName(reader);
+  return { record, hasReadOnly, ...(clientName !== undefined && { clientName }) };
 }
 
 export function encodeConnectRequest(request: ConnectRequest, hasReadOnly = true): Buffer {

@@ -77,6 +77,8 @@ export interface ChangeLine extends BeforeAndAfter {
   /** The names and addresses under which the audit trail has seen the session. Absent if it has not seen it. */
   readonly users?: readonly string[];
   readonly addresses?: readonly string[];
+  /** The name that the client has given itself. Anybody can claim any name. */
+  readonly clientName?: string;
 }
 
 /** One operation of an undo. `before` is the znode as it is now. */

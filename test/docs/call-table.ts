@@ -35,7 +35,7 @@ export function callTable(file: string, name: string, extent: Extent): string {
 function membersOf(file: string, type: string): Member[] {
   const source = readSource(file);
   const declaration = new RegExp(
-    `^${COMMENT}export (?:abstract )?(?:class|interface) ${type}\\b(?: extends (\\w+))?`,
+    `^${COMMENT}export (?:abstract )?(?:class|interface) ${type}\\b(?:<[^>]*>)?(?: extends (\\w+))?`,
     "m",
   ).exec(source);
   if (declaration === null) throw new Error(`${file} has no documented class or interface ${type}`);

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
-import { CREATE } from "../../src/client/call-options.ts";
+import { CREATE, PUT } from "../../src/client/call-options.ts";
 import { CONNECT, TLS } from "../../src/client/options.ts";
+import { RETRY } from "../../src/client/retry-options.ts";
 import { callTable } from "./call-table.ts";
 import { docsPath, readDocs, withSection } from "./generated-section.ts";
 import { optionTable } from "./option-table.ts";
@@ -9,6 +10,8 @@ const SECTIONS: Record<string, string> = {
   "connect options": optionTable("client/options.ts", "CONNECT", CONNECT),
   "tls options": optionTable("client/options.ts", "TLS", TLS),
   "create options": optionTable("client/call-options.ts", "CREATE", CREATE),
+  "put options": optionTable("client/call-options.ts", "PUT", PUT),
+  "retry options": optionTable("client/retry-options.ts", "RETRY", RETRY),
   calls: callTable("client/client.ts", "Client", "paragraph"),
 };
 

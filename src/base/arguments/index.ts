@@ -3,6 +3,7 @@
 export {
   type Complete,
   type Fields,
+  lenient,
   type OptionDocRow,
   Options,
   type OptionsOf,

@@ -8,6 +8,8 @@ const API_NAMES: ReadonlySet<string> = new Set([
   "aversion",
   "cversion",
   "deadlineMs",
+  "initial",
+  "initialMs",
   "maxVersion",
   "onClose",
   "onLoss",

@@ -1,6 +1,8 @@
+import { isOwnResult, warnOfIgnored } from "./ignored-options.ts";
 import { intendedOption } from "./misspelling.ts";
 import { type Issue, misuse, mustBe, type Presence, Schema } from "./schema.ts";
 import { isBytes } from "./schemas.ts";
+import { SYNONYMS, UNCHANGED } from "./synonyms.ts";
 import { literal, suggestedName } from "./wording.ts";
 
 /** Maps option names to their schemas. Each option's doc comment is shown in the manual and in editors. */
@@ -39,12 +41,14 @@ export class Options<F extends Fields> extends Schema<Given<F>> {
   readonly #names: readonly string[];
   readonly #isRequired: boolean;
   readonly #rejected: Rejected;
+  readonly #schemas: ReadonlyMap<string, Schema<unknown, Presence>>;
 
   constructor(fields: F, rejected: Rejected) {
     const names = Object.keys(fields);
     const shown = `${names.slice(0, 4).join(", ")}${names.length > 4 ? ", …" : ""}`;
     const expected = names.length === 0 ? "left out" : `an object with ${shown}`;
     super(expected, faultFinder(fields, names, expected, rejected));
+    this.#schemas = new Map(Object.entries(fields));
     this.#rejected = rejected;
     this.fields = fields;
     this.#names = names;
@@ -59,36 +63,82 @@ export class Options<F extends Fields> extends Schema<Given<F>> {
   given(options: unknown, call: string): Given<F> {
     if (options === undefined && !this.#isRequired) return NOTHING as Given<F>;
     const value = options ?? NOTHING;
-    const isLenient = this.#rejected === "misspellings";
+    if (this.#rejected === "misspellings") return this.isExact(value) ? value : this.pick(value, call);
     const issue = this.issueOf(value);
-    if (issue === undefined && (!isLenient || Object.getPrototypeOf(value) === Object.prototype))
-      return value as Given<F>;
-    if (isLenient || issue === undefined) return this.pick(value, call);
+    if (issue === undefined) return value as Given<F>;
     throw misuse(call, canHoldOptions(value) ? "" : "options", issue);
+  }
+
+  /** Whether the value is a plain object of valid options and nothing else. This runs on every API call. */
+  isExact(value: unknown): value is Given<F> {
+    if (typeof value !== "object" || value === null || Object.getPrototypeOf(value) !== Object.prototype)
+      return false;
+    for (const name in value) {
+      const part = (value as Record<string, unknown>)[name];
+      if (part === undefined) continue;
+      const schema = this.#schemas.get(name);
+      if (schema === undefined || schema.issueOf(part) !== undefined) return false;
+    }
+    return !this.#isRequired || this.issueOf(value) === undefined;
   }
 
   /**
    * Validates the options and copies the known ones into a plain object. It reads getters, such as the `signal` of an
-   * AbortController. A null option counts as omitted, and so does the `false` of `condition && { … }`.
+   * AbortController. A null option counts as omitted, and so does the `false` of `condition && { … }`. Other libraries'
+   * names are translated, and any other unknown name causes a process warning.
    */
   pick(options: unknown, call: string): Given<F> {
     const value = options === false ? NOTHING : (options ?? NOTHING);
     const hasOption = typeof value === "object" && this.#names.some((name) => name in value);
     if (!canHoldOptions(value) && !hasOption) throw misuse(call, "options", mustBe(this.expected, value));
-    for (const name of Object.keys(value)) {
-      const issue = name in this.fields ? undefined : unknownNameIssue(name, this.#names, this.#rejected);
-      if (issue !== undefined && Reflect.get(value, name) !== undefined) throw misuse(call, "", issue);
-    }
+    const ignored = this.#unknownNames(value, call);
     const picked: Record<string, unknown> = {};
-    for (const name of this.#names) {
+    for (const [name, schema] of this.#schemas) {
       const part: unknown = Reflect.get(value, name);
-      const schema = this.fields[name]!;
-      const isOmitted = part === null && schema.presence !== "required" && schema.issueOf(null) !== undefined;
-      if (part !== undefined && !isOmitted) picked[name] = part;
+      if (part === undefined) continue;
+      const issue = schema.issueOf(part);
+      if (issue !== undefined && part === null && schema.presence !== "required") continue;
+      if (issue !== undefined && LENIENT.has(schema))
+        ignored.set(name, `${name}${issue.at} ${issue.problem}`);
+      else picked[name] = part;
     }
+    if (ignored.size > 0) this.#translate(value, picked, ignored);
     const issue = this.issueOf(picked);
     if (issue !== undefined) throw misuse(call, "", issue);
+    if (this.#rejected === "misspellings")
+      for (const [name, reason] of ignored) warnOfIgnored(call, name, reason);
     return picked as Given<F>;
+  }
+
+  /** Returns the names that are not options, each with the text of its warning. @throws MisuseError for a misspelling */
+  #unknownNames(value: object, call: string): Map<string, string> {
+    const unknown = new Map<string, string>();
+    if (isOwnResult(value)) return unknown;
+    for (const name of Object.keys(value)) {
+      if (this.#schemas.has(name) || Reflect.get(value, name) === undefined) continue;
+      const issue = unknownNameIssue(name, this.fields, this.#rejected);
+      if (issue !== undefined) throw misuse(call, "", issue);
+      if (Reflect.get(value, name) !== null)
+        unknown.set(name, `its options are ${this.#names.join(", ") || "none"}`);
+    }
+    return unknown;
+  }
+
+  /** Moves the unknown names whose meaning is clear from `ignored` to `picked`. */
+  #translate(value: object, picked: Record<string, unknown>, ignored: Map<string, string>): void {
+    for (const [name, { option, translate }] of SYNONYMS) {
+      const schema = this.#schemas.get(option);
+      if (schema === undefined || !ignored.has(name) || this.#schemas.has(name)) continue;
+      const translated = translate(Reflect.get(value, name), picked[option]);
+      if (translated === UNCHANGED) {
+        ignored.delete(name);
+      } else if (translated === undefined || schema.issueOf(translated) !== undefined) {
+        ignored.set(name, `use ${option} alone`);
+      } else {
+        picked[option] = translated;
+        ignored.delete(name);
+      }
+    }
   }
 
   /**
@@ -120,11 +170,23 @@ export class Options<F extends Fields> extends Schema<Given<F>> {
 const NOTHING = Object.freeze({});
 
 /**
- * Describes an options object. Fields are optional unless marked `required()`. An unknown name is ignored unless it
- * looks like a misspelling, because programs pass a Stat, a Hold or one object for several calls.
+ * Describes an options object. Fields are optional unless marked `required()`. An unknown name only causes a
+ * warning unless it looks like a misspelling, because programs pass one object to several calls.
  */
 export function options<const F extends Fields>(fields: F): Options<F> {
   return new Options(fields, "misspellings");
+}
+
+const LENIENT = new WeakSet<Schema<unknown, Presence>>();
+
+/**
+ * Marks an option that a released call used to ignore. Programs may pass anything under its name or a similar one, so
+ * an invalid value or a misspelling causes a warning instead of an error.
+ */
+export function lenient<T>(schema: Schema<T>): Schema<T> {
+  const marked = new Schema<T>(schema.expected, schema.issueOf, "optional", undefined, schema.fallbackText);
+  LENIENT.add(marked);
+  return marked;
 }
 
 /** Describes the fields of an HTTP request. Every unknown name is rejected. */
@@ -154,7 +216,6 @@ function faultFinder(
 ): (value: unknown) => Issue | undefined {
   const kinds = new Map(Object.entries(fields));
   const required = names.filter((name) => fields[name]!.presence === "required");
-  // This runs on every API call, so it visits only the properties that are present, once each.
   return (value) => {
     if (!canHoldOptions(value)) return mustBe(expected, value);
     let missing = required.length;
@@ -163,7 +224,7 @@ function faultFinder(
       if (part === undefined) continue;
       const schema = kinds.get(name);
       if (schema === undefined) {
-        const issue = unknownNameIssue(name, names, rejected);
+        const issue = unknownNameIssue(name, fields, rejected);
         if (issue === undefined) continue;
         return issue;
       }
@@ -179,8 +240,9 @@ function faultFinder(
   };
 }
 
-function unknownNameIssue(name: string, names: readonly string[], rejected: Rejected): Issue | undefined {
+function unknownNameIssue(name: string, fields: Fields, rejected: Rejected): Issue | undefined {
   if (rejected === "none" || name in Object.prototype) return undefined;
+  const names = Object.keys(fields).filter((known) => !LENIENT.has(fields[known]!));
   const near = rejected === "all" ? suggestedName(name, names) : intendedOption(name, names);
   if (near === undefined && rejected !== "all") return undefined;
   const hint = near === undefined ? `it has ${names.join(", ") || "none"}` : `did you mean "${near}"?`;

@@ -80,11 +80,15 @@ function causeText({ cause, sessionEnd, before }: ChangeLine): string | undefine
   return cause === "expiry" && before?.mode === "container" ? "the container was empty" : undefined;
 }
 
-function author({ session, users = [], addresses = [] }: ChangeLine, name: string | undefined): string {
+function author(
+  { session, users = [], addresses = [], clientName }: ChangeLine,
+  name: string | undefined,
+): string {
   if (session === "0x0") return "the server";
+  const client = clientName === undefined ? "" : `, client ${JSON.stringify(clientName)}`;
   const user = users.length > 0 ? `, user ${users.join(" or ")}` : "";
   return printableData(
-    `${name === undefined ? "" : `${name}, `}session ${session}${user}${addresses.length > 0 ? `, from ${addresses.join(" or ")}` : ""}`,
+    `${name === undefined ? "" : `${name}, `}session ${session}${client}${user}${addresses.length > 0 ? `, from ${addresses.join(" or ")}` : ""}`,
   );
 }
 

@@ -10,7 +10,7 @@ import { addressesOf } from "../frame/admin-discovery.ts";
 import { withLocalMembers } from "../frame/local-members.ts";
 import type { QueryHistory } from "./historical-context.ts";
 
-type Origin = Pick<ChangeLine, "users" | "addresses">;
+type Origin = Pick<ChangeLine, "users" | "addresses" | "clientName">;
 
 const QUERY_MS = 10_000;
 /** The most sessions that one command looks up, and the most in a row that may be unknown everywhere. */
@@ -103,7 +103,11 @@ class Members {
         signal,
       ))
         if (line.type === "change" && line.addresses?.length)
-          origin = { users: line.users ?? [], addresses: line.addresses };
+          origin = {
+            users: line.users ?? [],
+            addresses: line.addresses,
+            ...(line.clientName && { clientName: line.clientName }),
+          };
     } catch {
       // The change itself is known, and the command says that its origin is not.
       this.#failed.add(client);

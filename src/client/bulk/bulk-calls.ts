@@ -1,9 +1,8 @@
-import { listOf, type Schema } from "../../base/arguments/index.ts";
+import { listOf, options, type Schema } from "../../base/arguments/index.ts";
 import { znodePath } from "../../protocol/argument-schemas.ts";
 import type { CallDispatcher } from "../call-dispatcher.ts";
-import { CALL, type CallOptions } from "../call-options.ts";
+import { CALL, type CallOptions, callOptionsOf, expectedVersion } from "../call-options.ts";
 import { asCall } from "../call-site.ts";
-import { withChroot } from "../client-paths.ts";
 import type { ReadResult } from "../multi-op.ts";
 import type { GetOp } from "../operations.ts";
 import type { ResolvedOptions } from "../options.ts";
@@ -14,7 +13,6 @@ import {
   type CreateIfAbsentOptions,
   DELETE_ALL,
   type DeleteAllOptions,
-  IF_ABSENT,
   PAGE,
   type PageOptions,
 } from "./bulk-options.ts";
@@ -25,6 +23,8 @@ import { ServerOffer } from "./server-offer.ts";
 import { SubtreeDeletion } from "./subtree-deletion.ts";
 
 const PATHS: Schema<readonly string[]> = listOf(znodePath, "paths");
+/** In 0.1.0 a `version` limited every delete, and ignoring it would delete more. */
+const VERSIONED_DELETE_ALL = options({ ...DELETE_ALL.fields, version: expectedVersion });
 
 /** Validates the arguments of the client's bulk calls and runs them. `Client` documents each. */
 export class BulkCalls {
@@ -60,45 +60,39 @@ export class BulkCalls {
 
   #pages(method: string, path: string, options: PageOptions | undefined): AsyncGenerator<ChildrenPage, void> {
     znodePath.check(path, method, "path");
-    const { cursor, pageSize, signal, deadlineMs } = PAGE.read(options, method);
-    return childrenPages(this.#context, path, positionOf(cursor, method), pageSize, { signal, deadlineMs });
+    const { cursor, pageSize, ...limits } = PAGE.read(options, method);
+    return childrenPages(this.#context, path, positionOf(cursor, method), pageSize, limits);
   }
 
   async childrenWithData(path: string, options: CallOptions | undefined): Promise<ChildrenWithDataResult> {
     znodePath.check(path, "childrenWithData", "path");
-    const { signal, deadlineMs } = CALL.given(options, "childrenWithData");
-    return asCall("childrenWithData", path, childrenWithData(this.#context, path, { signal, deadlineMs }));
+    const limits = callOptionsOf(CALL.given(options, "childrenWithData"));
+    return asCall("childrenWithData", path, childrenWithData(this.#context, path, limits));
   }
 
   async getMany(paths: readonly string[], options: CallOptions | undefined): Promise<ReadResult<GetOp>[]> {
     PATHS.check(paths, "getMany", "paths");
-    const { signal, deadlineMs } = CALL.given(options, "getMany");
-    return getMany(this.#context, [...paths], { signal, deadlineMs });
+    const limits = callOptionsOf(CALL.given(options, "getMany"));
+    return getMany(this.#context, [...paths], limits);
   }
 
-  async createIfAbsent(path: string, options: CreateIfAbsentOptions | undefined): Promise<void> {
-    znodePath.check(path, "createIfAbsent", "path");
-    const { data, mode, acl, signal, deadlineMs } = IF_ABSENT.given(options, "createIfAbsent");
-    const created = this.ensure(withChroot(this.#dispatcher.chroot, path), {
-      data,
-      mode,
-      acl,
-      signal,
-      deadlineMs,
-    });
-    this.#context.offer.prefetch();
-    return asCall("createIfAbsent", path, created);
-  }
-
-  /** Like {@link createIfAbsent}, for validated options and a path that includes the chroot. */
+  /** Like `createIfAbsent`, for validated options and a path that includes the chroot. */
   ensure(serverPath: string, options: CreateIfAbsentOptions): Promise<void> {
     return createIfAbsent(this.#dispatcher, this.#context.offer, serverPath, options);
   }
 
+  /** Starts to query the server's operations, so that later calls can use them without waiting. */
+  prefetchOffer(): void {
+    this.#context.offer.prefetch();
+  }
+
   async deleteAll(path: string, options: DeleteAllOptions | undefined): Promise<void> {
     znodePath.check(path, "deleteAll", "path");
-    const settings = DELETE_ALL.read(options, "deleteAll");
-    // Passed on whole: a `version` in them limits every delete, and dropping it would delete more than 0.1.0 did.
-    return asCall("deleteAll", path, new SubtreeDeletion(this.#context, options ?? {}, settings).run(path));
+    const settings = VERSIONED_DELETE_ALL.read(options, "deleteAll");
+    return asCall(
+      "deleteAll",
+      path,
+      new SubtreeDeletion(this.#context, callOptionsOf(settings), settings).run(path),
+    );
   }
 }

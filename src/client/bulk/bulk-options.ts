@@ -8,7 +8,7 @@ import {
   string,
 } from "../../base/arguments/index.ts";
 import type { Stat } from "../../protocol/records/data.ts";
-import { CALL, ZNODE } from "../call-options.ts";
+import { CALL, CREATE, ZNODE } from "../call-options.ts";
 
 export const PAGE = options({
   /** The `cursor` of the previous page. Default: the first page. */
@@ -30,6 +30,8 @@ export const IF_ABSENT = options({
   mode: oneOf("persistent", "ephemeral", "container").default("persistent"),
   /** The znode's access control list. Default: `OPEN_ACL`. */
   acl: ZNODE.fields.acl,
+  /** Also creates missing ancestors, as empty persistent znodes with the same ACL. */
+  parents: CREATE.fields.parents,
   ...CALL.fields,
 });
 /** Options for `createIfAbsent`. They take effect only if the znode is created. */

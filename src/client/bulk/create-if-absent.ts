@@ -9,13 +9,24 @@ import { hasCode, NOT_OFFERED, type ServerOffer } from "./server-offer.ts";
  * Creates a znode unless it exists. It does not wait to learn what the server offers, so the call keeps its place among
  * the application's other calls. `serverPath` includes the chroot.
  */
-export async function createIfAbsent(
+export function createIfAbsent(
   dispatcher: CallDispatcher,
   offer: ServerOffer,
   serverPath: string,
   options: CreateOptions,
 ): Promise<void> {
-  const create = createCall(serverPath, withOwnData(options));
+  return dispatcher.retries.run("idempotent", withOwnData(options), (limits) =>
+    createOnce(dispatcher, offer, serverPath, limits),
+  );
+}
+
+async function createOnce(
+  dispatcher: CallDispatcher,
+  offer: ServerOffer,
+  serverPath: string,
+  options: CreateOptions,
+): Promise<void> {
+  const create = createCall(serverPath, options);
   if (offer.has(OpCode.createIfNotExists)) {
     const { data, acl, number } = create;
     const call = new Call(OpCode.createIfNotExists, serverPath, { data, acl, number });

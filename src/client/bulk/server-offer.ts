@@ -1,7 +1,7 @@
 import { decodeOffer, OFFER_PATH_PREFIX } from "../../protocol/bulk-discovery.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import type { CallDispatcher } from "../call-dispatcher.ts";
-import type { CallOptions } from "../call-options.ts";
+import { type CallOptions, callOptionsOf } from "../call-options.ts";
 import { KeeperError } from "../errors.ts";
 import { Call } from "../machine/call.ts";
 import type { GetResult } from "../types.ts";
@@ -52,7 +52,19 @@ export class ServerOffer {
   }
 
   /** Submits the call if the server offers `opcode`. */
-  async submit<T>(call: Call, options: CallOptions, opcode = call.op): Promise<T | typeof NOT_OFFERED> {
+  submit<T>(call: Call, options: CallOptions, opcode = call.op): Promise<T | typeof NOT_OFFERED> {
+    const { retries } = this.#dispatcher;
+    if (!retries.applies(options)) return this.#submitOnce(call, options, opcode);
+    // The next attempt may reach another kind of server, so it begins with the offer again.
+    return retries.run(call.isWrite ? "write" : "read", options, async (limits) => {
+      const copy = new Call(call.op, call.path, call);
+      const result = await this.#submitOnce<T>(copy, limits, opcode);
+      call.zxid = copy.zxid;
+      return result;
+    });
+  }
+
+  async #submitOnce<T>(call: Call, options: CallOptions, opcode: number): Promise<T | typeof NOT_OFFERED> {
     while (this.#current === undefined) await this.#query(options);
     if (!this.has(opcode)) return NOT_OFFERED;
     const known = this.#known!;
@@ -73,14 +85,12 @@ export class ServerOffer {
   }
 
   /** A query that had to wait for a connection is not recorded, because it is unknown which one answered it. */
-  async #query({ signal, deadlineMs }: CallOptions): Promise<void> {
+  async #query(options: CallOptions): Promise<void> {
     const link = this.#sendingLink();
     let data: Uint8Array | null = null;
     try {
-      ({ data } = await this.#dispatcher.submit<GetResult>(new Call(OpCode.getData, this.#path), {
-        signal,
-        deadlineMs,
-      }));
+      const call = new Call(OpCode.getData, this.#path);
+      ({ data } = await this.#dispatcher.submit<GetResult>(call, callOptionsOf(options)));
     } catch (error) {
       if (!(error instanceof KeeperError) || error.retryable) throw error;
     }

@@ -15,6 +15,7 @@ type Settings = Pick<DeleteAllOptions, "onProgress"> & {
   readonly dryRun: boolean;
   readonly requireReadable: boolean;
   readonly batchSize: number;
+  readonly version: number | undefined;
 };
 
 /**
@@ -25,7 +26,7 @@ export class SubtreeDeletion {
   readonly #context: BulkContext;
   readonly #options: CallOptions;
   readonly #settings: Settings;
-  /** In 0.1.0 a `version` in the options limited every delete. Only single deletes get the options to honour it. */
+  /** Whether every znode must have a given version. Only single deletes check that. */
   readonly #isVersioned: boolean;
   #deleted = 0;
   #total = 0;
@@ -34,7 +35,7 @@ export class SubtreeDeletion {
     this.#context = context;
     this.#options = options;
     this.#settings = settings;
-    this.#isVersioned = (options as { version?: unknown }).version !== undefined;
+    this.#isVersioned = settings.version !== undefined;
   }
 
   async run(root: string): Promise<void> {
@@ -95,7 +96,7 @@ export class SubtreeDeletion {
   /** A session's requests are executed in order, so children still go before their parents. */
   async #deleteSingly(paths: readonly string[]): Promise<KeeperError | undefined> {
     const errors = await forEachPath(this.#context, paths, (path) =>
-      this.#context.client.delete(path, this.#options).then(
+      this.#context.client.delete(path, { ...this.#options, version: this.#settings.version }).then(
         () => undefined,
         (error: unknown) => error,
       ),

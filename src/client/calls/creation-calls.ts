@@ -1,16 +1,17 @@
 import type { Rng } from "../../base/ports.ts";
+import { encodeJson } from "../../base/values/codecs.ts";
 import { znodePath } from "../../protocol/argument-schemas.ts";
 import type { BasicCalls } from "../basic-calls.ts";
 import type { BulkCalls } from "../bulk/bulk-calls.ts";
+import { type CreateIfAbsentOptions, IF_ABSENT } from "../bulk/bulk-options.ts";
 import type { CallDispatcher } from "../call-dispatcher.ts";
 import { type CreateOptions, ENSURE, type EnsureOptions } from "../call-options.ts";
 import { asCall } from "../call-site.ts";
 import { withChroot } from "../client-paths.ts";
 import { createCall, creationOptions, withOwnData } from "../create-call.ts";
 import type { CreateResult } from "../types.ts";
-import { encodeJson } from "../values/codecs.ts";
 import { createProtected, randomGuid } from "./protected-create.ts";
-import { createAll, ensureServerPath } from "./subtrees.ts";
+import { ensureServerPath, withParents } from "./subtrees.ts";
 
 /** The client's calls that create znodes. */
 export class CreationCalls {
@@ -30,6 +31,7 @@ export class CreationCalls {
   create(method: string, path: string, options: CreateOptions | undefined): Promise<CreateResult> {
     try {
       const given = creationOptions(path, options, method);
+      if (given.parents === true) return this.#createWithParents(method, path, given);
       if (given.protection !== undefined)
         return createProtected(this.#client, randomGuid(this.#rng), path, withOwnData(given));
       const call = createCall(withChroot(this.#dispatcher.chroot, path), given);
@@ -50,14 +52,31 @@ export class CreationCalls {
   }
 
   async createAll(path: string, options?: CreateOptions): Promise<CreateResult> {
-    const given = withOwnData(creationOptions(path, options, "createAll"));
-    return asCall("createAll", path, createAll(this.#client, path, given));
+    return this.#createWithParents("createAll", path, creationOptions(path, options, "createAll"));
+  }
+
+  #createWithParents(method: string, path: string, options: CreateOptions): Promise<CreateResult> {
+    const given = withOwnData({ ...options, parents: false });
+    return asCall(
+      method,
+      path,
+      withParents(this.#client, path, given, () => this.#client.create(path, given)),
+    );
+  }
+
+  async createIfAbsent(path: string, options: CreateIfAbsentOptions | undefined): Promise<void> {
+    znodePath.check(path, "createIfAbsent", "path");
+    const given = IF_ABSENT.read(options, "createIfAbsent");
+    const create = (): Promise<void> => this.#bulk.ensure(withChroot(this.#dispatcher.chroot, path), given);
+    const created = given.parents === true ? withParents(this.#client, path, given, create) : create();
+    this.#bulk.prefetchOffer();
+    return asCall("createIfAbsent", path, created);
   }
 
   async ensurePath(path: string, options?: EnsureOptions): Promise<void> {
     znodePath.check(path, "ensurePath", "path");
-    const { acl, signal, deadlineMs } = ENSURE.given(options, "ensurePath");
-    const create = (at: string): Promise<void> => this.#bulk.ensure(at, { acl, signal, deadlineMs });
+    const given = ENSURE.read(options, "ensurePath");
+    const create = (at: string): Promise<void> => this.#bulk.ensure(at, given);
     await asCall("ensurePath", path, ensureServerPath(withChroot(this.#dispatcher.chroot, path), create));
   }
 }

@@ -1,7 +1,7 @@
 import type { Rng } from "../../base/ports.ts";
 import { childOf, nameOf, parentOf } from "../../protocol/path.ts";
 import type { BasicCalls } from "../basic-calls.ts";
-import type { CreateOptions } from "../call-options.ts";
+import { type CreateOptions, callOptionsOf } from "../call-options.ts";
 import { ConnectionError, MisuseError, ZooKeeperError } from "../errors.ts";
 import type { CreateResult } from "../types.ts";
 
@@ -58,8 +58,7 @@ async function findCreated(
   prefix: string,
   options: CreateOptions,
 ): Promise<CreateResult | undefined> {
-  const { signal, deadlineMs } = options;
-  const call = { signal, deadlineMs };
+  const call = callOptionsOf(options);
   for (;;) {
     try {
       // Sync first, because the new server may not yet have applied a create that the previous server accepted.

@@ -1,38 +1,40 @@
 import { isCode } from "../../protocol/is-code.ts";
 import { parentOf } from "../../protocol/path.ts";
 import type { BasicCalls } from "../basic-calls.ts";
-import type { CreateOptions } from "../call-options.ts";
-import type { CreateResult } from "../types.ts";
+import { callOptionsOf, type EnsureOptions } from "../call-options.ts";
 
-/** Creates `path` and its missing ancestors. `ensure` creates one znode unless it exists. */
+/**
+ * Creates `path` and its missing ancestors, even while another client deletes them. `ensure` creates one znode unless
+ * it exists.
+ */
 export async function ensureServerPath(path: string, ensure: (path: string) => Promise<void>): Promise<void> {
-  const missing: string[] = [];
-  for (let at: string | undefined = path; at !== undefined && at !== "/"; at = parentOf(at)) {
+  const missing = path === "/" ? [] : [path];
+  for (let at = missing.at(-1); at !== undefined; at = missing.at(-1)) {
     try {
       await ensure(at);
-      break;
+      missing.pop();
     } catch (error) {
-      if (!isCode(error, "NONODE")) throw error;
-      missing.push(at);
+      const parent = parentOf(at);
+      if (!isCode(error, "NONODE") || parent === undefined || parent === "/") throw error;
+      missing.push(parent);
     }
   }
-  for (const at of missing.reverse()) await ensure(at);
 }
 
-/** Creates a znode, and its ancestors if they are missing. */
-export async function createAll(
+/** Calls `create`, and again after creating the ancestors of `path` if they are missing. */
+export async function withParents<T>(
   client: BasicCalls,
   path: string,
-  options: CreateOptions,
-): Promise<CreateResult> {
-  const { signal, deadlineMs, acl } = options;
+  options: EnsureOptions,
+  create: () => Promise<T>,
+): Promise<T> {
   for (;;) {
     try {
-      return await client.create(path, options);
+      return await create();
     } catch (error) {
       const parent = parentOf(path);
       if (!isCode(error, "NONODE") || parent === undefined) throw error;
-      await client.ensurePath(parent, { signal, deadlineMs, acl });
+      await client.ensurePath(parent, { ...callOptionsOf(options), acl: options.acl });
     }
   }
 }

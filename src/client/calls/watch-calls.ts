@@ -16,17 +16,24 @@ import { WATCH_KINDS, watchKind } from "../watch-kinds.ts";
 const ONE_SHOT_TABLES = ["data", "exist", "child"] as const;
 const aCallback: Schema<(...args: never[]) => unknown> = callable();
 
+/** The persistent watches of a connection that are still open, each with the calls of the client or view that added it. */
+export type OpenWatches = Map<
+  Watch,
+  { readonly table: WatchTableName; readonly serverPath: string; readonly owner: object }
+>;
+
 /** The client's calls that add, check and remove watches. It tracks persistent watches until they are closed. */
 export class WatchCalls {
   readonly #dispatcher: CallDispatcher;
   readonly #host: Host;
   readonly #hasEnded: () => boolean;
-  readonly #watches = new Map<Watch, WatchTableName>();
+  readonly #watches: OpenWatches;
 
   /** @param hasEnded returns true once the client has ended */
-  constructor(dispatcher: CallDispatcher, host: Host, hasEnded: () => boolean) {
+  constructor(dispatcher: CallDispatcher, host: Host, watches: OpenWatches, hasEnded: () => boolean) {
     this.#dispatcher = dispatcher;
     this.#host = host;
+    this.#watches = watches;
     this.#hasEnded = hasEnded;
   }
 
@@ -36,27 +43,27 @@ export class WatchCalls {
     const isRecursive = given.mode === "persistent-recursive";
     const table = isRecursive ? "recursive" : "persistent";
     const watch = new Watch(path);
-    const watcher = (event: Parameters<Watch["deliver"]>[0]): void => watch.deliver(event);
+    const watcher = this.#dispatcher.watcherFor((event) => watch.deliver(event));
     // addWatch affects only this connection's watches, so it is safe to retry after a connection loss.
     for (;;) {
       try {
         const call = new Call(OpCode.addWatch, withChroot(this.#dispatcher.chroot, path));
         call.number = isRecursive ? 1 : 0;
-        call.watch(watcher as Watcher, table);
+        call.watch(watcher, table);
         await this.#dispatcher.submit(call, given);
         break;
       } catch (error) {
         if (!(error instanceof ConnectionError && error.kind === "lost")) throw error;
       }
     }
-    this.#keep(watch, table, watcher as Watcher, given.signal);
+    this.#keep(watch, table, watcher, given.signal);
     return watch;
   }
 
   #keep(watch: Watch, table: WatchTableName, watcher: Watcher, signal: AbortSignal | undefined): void {
     const path = withChroot(this.#dispatcher.chroot, watch.path);
     const end = (): void => watch.end();
-    this.#watches.set(watch, table);
+    this.#watches.set(watch, { table, serverPath: path, owner: this });
     signal?.addEventListener("abort", end, { once: true });
     watch.begin(() => {
       this.#watches.delete(watch);
@@ -71,8 +78,8 @@ export class WatchCalls {
     znodePath.check(path, "unwatch", "path");
     aCallback.check(watch, "unwatch", "watch");
     const at = withChroot(this.#dispatcher.chroot, path);
-    for (const table of ONE_SHOT_TABLES)
-      this.#host.step({ kind: "unwatched", table, path: at, watcher: watch as Watcher });
+    const watcher = this.#dispatcher.watcherFor(watch as Watcher);
+    for (const table of ONE_SHOT_TABLES) this.#host.step({ kind: "unwatched", table, path: at, watcher });
   }
 
   async remove(path: string, kind: WatchKind, options?: CallOptions): Promise<void> {
@@ -81,13 +88,11 @@ export class WatchCalls {
     const given = CALL.given(options, "removeWatches");
     const { type, tables } = WATCH_KINDS[kind];
     const fields = { number: type, extra: tables };
-    await this.#dispatcher.submit(
-      new Call(OpCode.removeWatches, withChroot(this.#dispatcher.chroot, path), fields),
-      given,
-    );
+    const at = withChroot(this.#dispatcher.chroot, path);
+    await this.#dispatcher.submit(new Call(OpCode.removeWatches, at, fields), given);
     // Otherwise the iterators of the removed persistent watches would wait forever.
-    for (const [watch, table] of this.#watches)
-      if (watch.path === path && tables.includes(table)) watch.end();
+    for (const [watch, { table, serverPath }] of this.#watches)
+      if (serverPath === at && tables.includes(table)) watch.end();
   }
 
   async check(path: string, kind: WatchKind, options?: CallOptions): Promise<boolean> {
@@ -101,7 +106,8 @@ export class WatchCalls {
     }
   }
 
-  endAll(): void {
-    for (const watch of [...this.#watches.keys()]) watch.end();
+  /** Closes the persistent watches that were added through this object. */
+  endOwn(): void {
+    for (const [watch, { owner }] of this.#watches) if (owner === this) watch.end();
   }
 }

@@ -55,10 +55,11 @@ export class ClientFeeds {
   /** Begins a feed. "now" is fixed by this call, although the feed connects only when it is first read. */
   follow(
     scope: FeedScope,
+    chroot: string,
     from: string,
     signal: AbortSignal | undefined,
   ): AsyncIterableIterator<ChangeEvent> {
-    const [machine, { chroot }] = [this.#machine, this.#dispatcher];
+    const machine = this.#machine;
     return this.#open(signal, async function* (connection, feed, synced, stopped) {
       const request = {
         ...scope,

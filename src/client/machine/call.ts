@@ -27,6 +27,8 @@ export class Call implements CallArguments {
   readonly op: number;
   /** The path on the server, including the chroot. */
   readonly path: string | null;
+  /** The prefix to remove from the paths in its result or error, or null for the client's chroot. */
+  chroot: string | null = null;
   data: Uint8Array | null = null;
   acl: readonly ACL[] | null = null;
   /** Version, create flags, watch mode or watcher type. */

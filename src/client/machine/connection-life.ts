@@ -201,6 +201,7 @@ export class ConnectionLife {
       sessionTimeoutMs: this.#options.sessionTimeoutMs,
       session,
       allowsReadOnly: this.#options.allowsReadOnly,
+      clientName: this.#options.clientName,
     });
   }
 

@@ -9,6 +9,7 @@ export interface ClientMachineOptions {
   readonly isShuffled: boolean;
   /** The prefix that is removed from the paths that the server sends, or "" for none. */
   readonly chroot: string;
+  readonly clientName?: string | undefined;
   readonly sessionTimeoutMs: number;
   readonly session: Session | undefined;
   readonly allowsReadOnly: boolean;

@@ -237,7 +237,7 @@ export class RequestFlow {
     if (call.sync?.error) {
       this.calls.fail(call, call.sync.error);
     } else if (err === ErrorCode.OK) {
-      const value = decodeReply(call, this.#reader, this.#options.chroot);
+      const value = decodeReply(call, this.#reader, call.chroot ?? this.#options.chroot);
       const partial = partialHint(call, value);
       if (partial !== undefined) {
         this.calls.fail(call, this.errorOf(call, ErrorCode.RUNTIMEINCONSISTENCY, zxid, partial));
@@ -280,14 +280,15 @@ export class RequestFlow {
       return new AuthFailedError(message).withProblem(problem);
     }
     const code = errorName(err) ?? (`CODE${err}` as const);
+    const chroot = call.chroot ?? this.#options.chroot;
     return new KeeperError({
       code,
       codeNumber: err,
       outcome: leavesOutcomeOpen(code) ? outcomeOf(call) : "not-applied",
-      path: call.path === null ? undefined : withoutChroot(call.path, this.#options.chroot),
+      path: call.path === null ? undefined : withoutChroot(call.path, chroot),
       op: opName(call.op) ?? String(call.op),
       zxid,
-      hint: err === ErrorCode.NONODE && this.#options.chroot !== "" ? chrootHint(this.#options.chroot) : hint,
+      hint: err === ErrorCode.NONODE && chroot !== "" ? chrootHint(chroot) : hint,
     });
   }
 

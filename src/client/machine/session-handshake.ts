@@ -1,3 +1,4 @@
+import { writeClientName } from "../../protocol/client-name.ts";
 import { decodeConnectResponse, PASSWORD_BYTES } from "../../protocol/handshake.ts";
 import type { JuteWriter } from "../../protocol/jute-writer.ts";
 import { ConnectRequest } from "../../protocol/records/proto.ts";
@@ -10,6 +11,7 @@ export interface ConnectFields {
   readonly sessionTimeoutMs: number;
   readonly session: Session | undefined;
   readonly allowsReadOnly: boolean;
+  readonly clientName?: string | undefined;
 }
 
 /** Appends the first frame of a connection, which asks for a session (client-protocol 2.1). */
@@ -24,6 +26,7 @@ export function writeConnectRequest(writer: JuteWriter, fields: ConnectFields): 
     passwd: fields.session?.password ?? new Uint8Array(PASSWORD_BYTES),
     readOnly: fields.allowsReadOnly,
   });
+  if (fields.clientName) writeClientName(writer, fields.clientName);
   writer.setInt(start, writer.length - start - 4);
 }
 

@@ -1,10 +1,10 @@
+import { InvalidDataError } from "../../base/values/invalid-data-error.ts";
 import type { Stat } from "../../protocol/records/data.ts";
 import type { CallOptions, CreateOptions, VersionOptions } from "../call-options.ts";
 import { asCall, attributeError } from "../call-site.ts";
 import type { ClientPorts } from "../client-ports.ts";
 import { AbortedError, ConnectionError, DeadlineError, KeeperError } from "../errors.ts";
 import type { CreateResult, GetResult } from "../types.ts";
-import { InvalidDataError } from "./invalid-data-error.ts";
 
 /** The longest random delay after a conflict. Without delays, the client nearest to the leader would always win. */
 const PAUSE_MS_MAX = 100;
@@ -25,6 +25,7 @@ export interface CompareAndSet<T> {
   readonly attemptsMax: number;
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;
+  readonly retry: CallOptions["retry"];
 }
 
 /**
@@ -34,7 +35,7 @@ export interface CompareAndSet<T> {
 export async function compareAndSet<T>(
   client: CompareAndSetCalls,
   { clock, timer, rng }: Pick<ClientPorts, "clock" | "timer" | "rng">,
-  { method, path, next, mayCreate, attemptsMax, deadlineMs, signal }: CompareAndSet<T>,
+  { method, path, next, mayCreate, attemptsMax, deadlineMs, signal, retry }: CompareAndSet<T>,
 ): Promise<{ value: T; stat: Stat }> {
   const endMs = clock.now().elapsedMs + deadlineMs;
   const limits = (): CallOptions => {
@@ -42,7 +43,7 @@ export async function compareAndSet<T>(
       throw new AbortedError("the call was aborted", "not-applied", signal.reason);
     const leftMs = endMs - clock.now().elapsedMs;
     if (leftMs <= 0) throw new DeadlineError("the deadline passed before a write succeeded", "not-applied");
-    return { signal, deadlineMs: leftMs };
+    return { signal, deadlineMs: leftMs, retry };
   };
   for (let attempt = 1; ; attempt++) {
     const current = await asCall(method, path, read(client, path, mayCreate, limits));

@@ -1,4 +1,5 @@
 import { callable, type Schema, string } from "../../base/arguments/index.ts";
+import { decodeJson, decodeJsonExactly, decodeText, encodeJson, validate } from "../../base/values/codecs.ts";
 import { ANY_VERSION } from "../../protocol/any-version.ts";
 import { znodePath } from "../../protocol/argument-schemas.ts";
 import { OpCode } from "../../protocol/opcode.ts";
@@ -10,7 +11,6 @@ import { dataBytes } from "../client-paths.ts";
 import type { ClientPorts } from "../client-ports.ts";
 import type { PathRequest } from "../path-request.ts";
 import type { GetResult } from "../types.ts";
-import { decodeJson, decodeJsonExactly, decodeText, encodeJson, validate } from "./codecs.ts";
 import { type CompareAndSet, type CompareAndSetCalls, compareAndSet } from "./compare-and-set.ts";
 import {
   GET_JSON,
@@ -119,7 +119,12 @@ export class ValueCalls {
     method: string,
     path: string,
     update: unknown,
-    { attemptsMax, signal, deadlineMs = this.#deadlineMs }: UpdateOptions<unknown> & { attemptsMax: number },
+    {
+      attemptsMax,
+      signal,
+      retry,
+      deadlineMs = this.#deadlineMs,
+    }: UpdateOptions<unknown> & { attemptsMax: number },
     mayCreate: boolean,
     next: CompareAndSet<T>["next"],
   ): Promise<ValueResult<T>> {
@@ -133,6 +138,7 @@ export class ValueCalls {
       attemptsMax,
       deadlineMs,
       signal,
+      retry,
     });
   }
 }

@@ -1,13 +1,7 @@
-import { anything, integer, mustBe, options, Schema, string } from "../../base/arguments/index.ts";
+import { anything, integer, options, string } from "../../base/arguments/index.ts";
+import { type StandardSchema, aStandardSchema as schema } from "../../base/values/standard-schema.ts";
 import { CALL, type CallOptions, WATCHABLE, type WatchableOptions } from "../call-options.ts";
-import type { StandardSchema } from "./standard-schema.ts";
 
-const VALIDATOR = "a Standard Schema validator, such as one of Zod, Valibot or ArkType";
-const schema = new Schema<StandardSchema>(VALIDATOR, (value) =>
-  typeof (value as Partial<StandardSchema> | null)?.["~standard"]?.validate === "function"
-    ? undefined
-    : mustBe(VALIDATOR, value),
-);
 const attemptsMax = integer({ from: 1 }).default(100);
 
 export const GET_JSON = options({ schema, ...WATCHABLE.fields });

@@ -20,6 +20,7 @@ export function connectionInfo(
   return {
     remoteHost: connection.peerAddress,
     remotePort: connection.peerPort,
+    ...(connection.clientName && { clientName: connection.clientName }),
     isSecure: connection.isSecure,
     ...(transport?.encryption && { tls: tlsInfo(connection, transport.encryption) }),
     interestOps: (isReading ? READ : 0) | (isWriting ? WRITE : 0),

@@ -25,9 +25,11 @@ export class AuditLog {
     const session = String(event.session);
     this.#write({ ...event, session, user });
     if (isServers || event.result !== "success" || this.#writers.size >= WRITERS_MAX) return;
-    const { ip, operation, result } = event;
-    const key = `${session} ${ip} ${user}`;
-    if (!this.#writers.has(key)) this.#writers.set(key, auditLine({ session, user, ip, operation, result }));
+    const { ip, operation, result, clientName } = event;
+    const name = clientName === undefined ? "" : `\tclient=${clientName}`;
+    const key = `${session} ${ip} ${user}${name}`;
+    if (!this.#writers.has(key))
+      this.#writers.set(key, auditLine({ session, user, ip, operation, result }) + name);
   }
 
   /** Returns one line for each session, identity and address that has written since the last call. */

@@ -3,6 +3,7 @@ import { type Client, connect } from "../../../src/client/index.ts";
 import { type FaultProxy, startFaultProxy } from "../../../src/testing/index.ts";
 import { accessSuite } from "./suite/access.ts";
 import { bulkSuite } from "./suite/bulk.ts";
+import { conveniencesSuite } from "./suite/conveniences.ts";
 import { lostConnectionsSuite } from "./suite/lost-connections.ts";
 import { operationsSuite } from "./suite/operations.ts";
 import { sessionsSuite } from "./suite/sessions.ts";
@@ -57,6 +58,7 @@ export function clientSuite(name: string, options: SuiteOptions): void {
     };
     operationsSuite(world);
     bulkSuite(world);
+    conveniencesSuite(world);
     accessSuite(world);
     watchesSuite(world);
     sessionsSuite(world);

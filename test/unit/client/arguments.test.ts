@@ -16,6 +16,8 @@ import {
   zxidToHex,
 } from "../../../src/client/index.ts";
 import { resolveOptions } from "../../../src/client/options.ts";
+import { SessionMethods } from "../../../src/client/session-methods.ts";
+import { ZnodeMethods } from "../../../src/client/znode-methods.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
 
 /** A buffer that has been transferred to another thread. */
@@ -88,6 +90,7 @@ const JSON_VALUE = argument(
   1,
   ...(Object.keys(VALUES) as Sample[]).filter((name) => !NOT_JSON.includes(name)),
 );
+const PUT = optionsOf({ ...CALL, mode: ["undefined"], acl: ["undefined"], parents: ["undefined", "true"] });
 const PAGED = optionsOf({ ...CALL, pageSize: VERSION, cursor: ["undefined"] });
 const LIST = ["undefined", "text", "empty", "array"] as const;
 
@@ -97,6 +100,9 @@ const CALLS: Readonly<Record<string, readonly Argument[]>> = {
   create: [PATH, optionsOf({ ...CREATE, ttlMs: ["undefined"] })],
   createAll: [PATH, optionsOf({ ...CREATE, ttlMs: ["undefined"] })],
   ensurePath: [PATH, optionsOf({ ...CALL, acl: ["undefined"] })],
+  put: [PATH, argument("data", "", ...DATA), PUT],
+  putJson: [PATH, JSON_VALUE, PUT],
+  namespace: [PATH],
   delete: [PATH, VERSIONED],
   createIfAbsent: [PATH, optionsOf({ ...CALL, data: DATA, mode: ["undefined"], acl: ["undefined"] })],
   deleteAll: [PATH, optionsOf({ ...CALL, onProgress: ["undefined", "function"] })],
@@ -181,7 +187,8 @@ async function rejection(name: string, args: readonly unknown[]): Promise<string
 
 describe("an invalid argument is rejected by name, and nothing is sent", () => {
   it("in every method of the client", () => {
-    const methods = Object.entries(Object.getOwnPropertyDescriptors(Client.prototype))
+    const methods = [Client, ZnodeMethods, SessionMethods]
+      .flatMap(({ prototype }) => Object.entries(Object.getOwnPropertyDescriptors(prototype)))
       .filter(([name, { value }]) => typeof value === "function" && name !== "constructor")
       .map(([name]) => name);
     expect(methods.sort()).toEqual(Object.keys(CALLS).sort());

@@ -53,6 +53,7 @@ function fullConnection(connection: ConnectionInfo): JsonFields {
     min_latency: connection.minLatencyMs,
     avg_latency: Math.floor(connection.avgLatencyMs),
     max_latency: connection.maxLatencyMs,
+    ...(connection.clientName && { client_name: connection.clientName }),
   };
 }
 

@@ -73,6 +73,7 @@ export class AuditTrail {
       znodeType: operation === "create" ? requested.znodeType : undefined,
       acl: requested.acl,
       ...(request.connection?.isSecure && { isEncrypted: true }),
+      ...(request.connection?.clientName && { clientName: request.connection.clientName }),
     });
   }
 

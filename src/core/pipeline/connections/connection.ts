@@ -44,6 +44,7 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   /** Whether its ConnectRequest had the readOnly byte, so that the response has it too. */
   hasReadOnlyByte = true;
   dialect: Dialect = APACHE_DIALECT;
+  clientName: string | undefined;
   session: TrackedSession | null = null;
   /** Requests of its session that wait or are proposed, in order of arrival. */
   queue = new Fifo<Request>();

@@ -59,6 +59,7 @@ export class Handshakes {
       const handshake = decodeConnectRequest(bytes, this.#context.options.fieldBytesMax);
       request = handshake.record;
       connection.hasReadOnlyByte = handshake.hasReadOnly;
+      connection.clientName = handshake.clientName;
     } catch (error) {
       if (!(error instanceof JuteError)) throw error;
       this.#context.connections.closeMalformed(

@@ -1,4 +1,4 @@
-import { ZooKeeperError } from "../errors.ts";
+import { ZooKeeperError } from "../misuse-error.ts";
 import type { SchemaIssue } from "./standard-schema.ts";
 
 /** A znode's data is not UTF-8 or not JSON, or a value does not match its schema. Nothing was written. */

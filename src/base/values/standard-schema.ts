@@ -1,3 +1,5 @@
+import { mustBe, Schema } from "../arguments/index.ts";
+
 /**
  * A validator that implements version 1 of Standard Schema, as the schemas of Zod, Valibot and ArkType do. `Output` is
  * the type of a validated value.
@@ -22,3 +24,10 @@ export interface SchemaIssue {
   /** The keys that lead to the invalid part. */
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 }
+
+const VALIDATOR = "a Standard Schema validator, such as one of Zod, Valibot or ArkType";
+export const aStandardSchema: Schema<StandardSchema> = new Schema<StandardSchema>(VALIDATOR, (value) =>
+  typeof (value as Partial<StandardSchema> | null)?.["~standard"]?.validate === "function"
+    ? undefined
+    : mustBe(VALIDATOR, value),
+);

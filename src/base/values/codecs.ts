@@ -1,6 +1,6 @@
 import { Buffer, isUtf8 } from "node:buffer";
-import { describeValue } from "../../base/arguments/wording.ts";
-import { MisuseError } from "../errors.ts";
+import { describeValue } from "../arguments/wording.ts";
+import { MisuseError } from "../misuse-error.ts";
 import { InvalidDataError } from "./invalid-data-error.ts";
 import type { SchemaIssue, SchemaResult, StandardSchema } from "./standard-schema.ts";
 

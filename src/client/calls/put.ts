@@ -1,0 +1,77 @@
+import { type Data, znodeData, znodePath } from "../../protocol/argument-schemas.ts";
+import { isCode } from "../../protocol/is-code.ts";
+import type { Stat } from "../../protocol/records/data.ts";
+import type { BasicCalls } from "../basic-calls.ts";
+import {
+  type CallOptions,
+  callOptionsOf,
+  PUT,
+  type PutOptions,
+  type VersionOptions,
+} from "../call-options.ts";
+import { asCall } from "../call-site.ts";
+import { ownBytes } from "../client-paths.ts";
+import { op, type WriteOp } from "../operations.ts";
+import type { AclResult, Session } from "../types.ts";
+
+interface PutCalls extends BasicCalls {
+  readonly session: Session | undefined;
+  set(path: string, data: Data, options: VersionOptions): Promise<Stat>;
+  getAcl(path: string, options: CallOptions): Promise<AclResult>;
+  multi(operations: readonly WriteOp[], options: CallOptions): Promise<unknown>;
+}
+
+/** Creates a znode or replaces its data, and starts again if another client creates or deletes it in between. */
+export async function put(
+  client: PutCalls,
+  method: string,
+  path: string,
+  data: Data,
+  options: PutOptions | undefined,
+): Promise<Stat> {
+  znodePath.check(path, method, "path");
+  znodeData.check(data, method, "data");
+  return asCall(method, path, write(client, path, ownBytes(data), PUT.read(options, method)));
+}
+
+async function write(client: PutCalls, path: string, data: Data, options: PutOptions): Promise<Stat> {
+  for (;;) {
+    try {
+      const stat = await replace(client, path, data, options);
+      if (stat !== null) return stat;
+    } catch (error) {
+      if (isCode(error, "BADVERSION")) continue;
+      if (!isCode(error, "NONODE")) throw error;
+    }
+    try {
+      return (await client.create(path, { ...options, data })).stat;
+    } catch (error) {
+      if (!isCode(error, "NODEEXISTS")) throw error;
+    }
+  }
+}
+
+/** Resolves with null if the znode is missing. */
+async function replace(
+  client: PutCalls,
+  path: string,
+  data: Data,
+  options: PutOptions,
+): Promise<Stat | null> {
+  const { mode, acl } = options;
+  const limits = callOptionsOf(options);
+  if (mode === undefined) return client.set(path, data, limits);
+  const stat = await client.exists(path, limits);
+  if (stat === null) return null;
+  const { version, ephemeralOwner: owner } = stat;
+  const isKept = mode === "persistent" ? owner.isZero() : client.session?.id.equals(owner) === true;
+  if (isKept) return client.set(path, data, { ...limits, version });
+  // Without an `acl`, the new znode must not be more open than the one that it replaces.
+  const kept = acl ?? (await client.getAcl(path, limits)).acl;
+  // Not every server returns a Stat from a create in a multi, but all do from a set.
+  const results = await client.multi(
+    [op.delete(path, { version }), op.create(path, { mode, acl: kept }), op.set(path, data)],
+    limits,
+  );
+  return (results as { readonly stat: Stat }[])[2]!.stat;
+}

@@ -1,0 +1,173 @@
+import { bytes, callable, nonEmptyString, oneOf, type Schema, string } from "../base/arguments/index.ts";
+import { OpCode } from "../protocol/opcode.ts";
+import type { Zxid } from "../protocol/zxid.ts";
+import type { CallDispatcher } from "./call-dispatcher.ts";
+import {
+  CALL,
+  type CallOptions,
+  READ,
+  type ReadOptions,
+  type ReconfigOptions,
+  type WatchableOptions,
+} from "./call-options.ts";
+import { getConfig, reconfig } from "./calls/reconfig.ts";
+import { ownBytes } from "./client-paths.ts";
+import { formatAddress, type ServerAddress, serverAddresses } from "./connect-string.ts";
+import type { EnsembleConfig } from "./ensemble-config.ts";
+import { type ConnectionError, MisuseError } from "./errors.ts";
+import { Call } from "./machine/call.ts";
+import type { SharedConnection } from "./shared-connection.ts";
+import type { ClientState, Identity, Session } from "./types.ts";
+
+/** The members of a `Client` that concern its session, its connection and the ensemble. */
+export abstract class SessionMethods {
+  readonly #shared: SharedConnection;
+  readonly #dispatcher: CallDispatcher;
+
+  /** @internal */
+  constructor(shared: SharedConnection, dispatcher: CallDispatcher) {
+    this.#shared = shared;
+    this.#dispatcher = dispatcher;
+  }
+
+  /** The current state of the connection and the session. */
+  get state(): ClientState {
+    return this.#shared.states.current;
+  }
+
+  /** Id, password and timeout of the session; undefined before the first connection and after an expiry. */
+  get session(): Session | undefined {
+    return this.#shared.sessions.current;
+  }
+
+  /**
+   * Whether the session is guaranteed to be alive right now. This reads the clock, so after a process pause it is
+   * accurate even before {@link state} has been updated. @internal
+   */
+  get isSessionSure(): boolean {
+    return this.#shared.ports.clock.now().elapsedMs < this.#shared.machine.sessionEndsMs;
+  }
+
+  /** The highest zxid seen in any reply. */
+  get lastZxid(): Zxid {
+    return this.#shared.machine.lastZxid;
+  }
+
+  /** The `host:port` of the connected server, or undefined while disconnected. */
+  get server(): string | undefined {
+    const server = this.#shared.machine.server;
+    return server === undefined ? undefined : formatAddress(server);
+  }
+
+  /** The prefix that is added to every path of this client, or "" if there is none. */
+  get chroot(): string {
+    return this.#dispatcher.chroot;
+  }
+
+  /**
+   * The latest connection error for each server, which explains why the client is not connected. A server's entry is
+   * cleared when a connection to it succeeds.
+   */
+  get connectionFailures(): readonly ConnectionError[] {
+    return this.#shared.machine.failures;
+  }
+
+  /** How many servers a round of attempts covers, as far as names have been looked up. @internal */
+  get serverCount(): number {
+    return this.#shared.machine.serverCount;
+  }
+
+  /**
+   * Calls `listener` on every state change, or for every new session. Returns a function that removes the listener.
+   * @example
+   * ```ts
+   * const unsubscribe = zk.on("state", (state) => console.log(`the client is ${state}`));
+   * unsubscribe();
+   * ```
+   */
+  on(event: "state", listener: (state: ClientState) => void): () => void;
+  on(event: "session", listener: (session: Session) => void): () => void;
+  on(
+    event: "state" | "session",
+    listener: ((state: ClientState) => void) | ((session: Session) => void),
+  ): () => void {
+    anEvent.check(event, "on", "event");
+    aListener.check(listener, "on", "listener");
+    if (event === "state") return this.#shared.states.on(listener as (state: ClientState) => void);
+    return this.#shared.sessions.on(listener as (session: Session) => void);
+  }
+
+  /**
+   * Waits until the client is in the given state, or one of the given states, and resolves with that state. If the
+   * client ends first, the promise rejects with the error that ended it.
+   * @throws {@link AbortedError} if `signal` is aborted
+   * @throws {@link DeadlineError} after `deadlineMs`; by default there is no time limit
+   */
+  when(state: ClientState | readonly ClientState[], options?: CallOptions): Promise<ClientState> {
+    return this.#shared.states.when(state, options);
+  }
+
+  /**
+   * Adds credentials to the current connection and every later one. Resolves once a server has accepted them. If a
+   * server rejects them, the client ends with {@link AuthFailedError}.
+   *
+   * If the call times out or is aborted before that, the credentials are not sent again. A server that has already
+   * received them keeps them until the connection closes.
+   * @example
+   * ```ts
+   * await zk.addAuth("digest", `alice:${password}`);
+   * ```
+   */
+  async addAuth(scheme: string, auth: string | Uint8Array | null, options?: CallOptions): Promise<void> {
+    nonEmptyString.check(scheme, "addAuth", "scheme");
+    credential.check(auth, "addAuth", "auth");
+    const extra = { type: 0, scheme, auth: ownBytes(auth) };
+    const call = new Call(OpCode.auth, null, { extra });
+    await this.#dispatcher.submit(call, CALL.given(options, "addAuth"), { kind: "auth", call });
+    this.#shared.feeds.authenticated(scheme, extra.auth);
+  }
+
+  /** Resolves with the identities that this connection is authenticated as. Requires ZooKeeper 3.7 or later. */
+  async whoAmI(options?: CallOptions): Promise<Identity[]> {
+    return this.#dispatcher.submit(new Call(OpCode.whoAmI, null), CALL.given(options, "whoAmI"));
+  }
+
+  /**
+   * Resolves with the paths of this session's ephemeral znodes that start with `prefix`, which is compared as a plain
+   * string. Requires ZooKeeper 3.6 or later.
+   */
+  async ephemerals(prefix = "/", options?: ReadOptions): Promise<string[]> {
+    string.check(prefix, "ephemerals", "prefix");
+    const path = prefix === "/" && this.chroot !== "" ? `${this.chroot}/` : this.chroot + prefix;
+    return this.#dispatcher.submit(new Call(OpCode.getEphemerals, path), READ.given(options, "ephemerals"));
+  }
+
+  /** Resolves with the ensemble's current configuration. A `watch` fires when the configuration changes. */
+  config(options?: WatchableOptions): Promise<EnsembleConfig> {
+    return getConfig(this.#dispatcher, options);
+  }
+
+  /**
+   * Changes the ensemble's membership and resolves with the new configuration. Requires write permission on
+   * /zookeeper/config, and `reconfigEnabled` on the servers.
+   */
+  reconfig(options: ReconfigOptions): Promise<EnsembleConfig> {
+    return reconfig(this.#dispatcher, options);
+  }
+
+  /**
+   * Replaces the list of servers. The client may move to another server so that clients stay evenly distributed.
+   * @throws MisuseError if the list is empty or invalid
+   */
+  updateServerList(servers: readonly ServerAddress[]): void {
+    serverAddresses.check(servers, "updateServerList", "servers");
+    if (servers.length === 0) throw new MisuseError("the server list is empty");
+    this.#shared.host.step({ kind: "servers", servers });
+    this.#shared.feeds.client?.updateServerList(servers);
+  }
+}
+
+const anEvent: Schema<"state" | "session"> = oneOf("state", "session");
+const aListener: Schema<(...args: never[]) => unknown> = callable();
+/** null is allowed and sends no credential at all, which servers reject. */
+const credential: Schema<string | Uint8Array | null> = string.or(bytes).orNull().secret();

@@ -1,0 +1,99 @@
+import { expect, it } from "vitest";
+import type { CallOptions } from "../../../src/client/call-options.ts";
+import {
+  ClosedError,
+  ConnectionError,
+  DeadlineError,
+  Int64,
+  KeeperError,
+  SessionExpiredError,
+  type Zxid,
+} from "../../../src/client/index.ts";
+import { type Effect, RetryPolicy } from "../../../src/client/retry-policy.ts";
+import { ManualPorts } from "../../support/core/manual-ports.ts";
+
+const sessionOf = (id: number) => ({ id: new Int64(0, id), password: new Uint8Array(16), timeoutMs: 1 });
+const rejected = (code: KeeperError["code"]) =>
+  new KeeperError({ code, codeNumber: 0, path: "/", op: "x", zxid: 0 as Zxid });
+const THROTTLED = rejected("THROTTLEDOP");
+const UNKNOWN = new ConnectionError("lost", "lost", { outcome: "unknown" });
+
+/** Runs a call that always fails, on virtual time. Returns the times of its attempts, and its error. */
+async function attemptsOf(
+  effect: Effect,
+  failure: Error,
+  options: CallOptions = {},
+  duringDelay?: (machine: { session: unknown }) => void,
+) {
+  const ports = new ManualPorts();
+  const machine = { session: sessionOf(1), endError: undefined };
+  const policy = new RetryPolicy(ports, { retry: { attemptsMax: 3 }, requestDeadlineMs: 60_000 }, machine);
+  const times: number[] = [];
+  const attempt = async (): Promise<never> => {
+    times.push(ports.nowMs);
+    throw failure;
+  };
+  const ended = policy.run(effect, options, attempt).catch((error: Error) => error);
+  for (await new Promise(setImmediate); ports.timers.size > 0; await new Promise(setImmediate)) {
+    duringDelay?.(machine);
+    if (ports.timers.size > 0) ports.tick();
+  }
+  return { times, error: await ended };
+}
+
+it.each<[string, Error, number[]]>([
+  ["throttling", THROTTLED, [3, 3, 3]],
+  ["a lost reply", UNKNOWN, [3, 3, 1]],
+  ["an expired session", new SessionExpiredError(""), [3, 1, 1]],
+  ["a rejection", rejected("BADVERSION"), [1, 1, 1]],
+  ["a deadline", new DeadlineError("", "not-applied"), [1, 1, 1]],
+  ["a closed client", new ClosedError(""), [1, 1, 1]],
+])("attempts of a read, an idempotent write and a write after %s", async (_, failure, expected) => {
+  const results = await Promise.all(
+    (["read", "idempotent", "write"] as const).map((effect) => attemptsOf(effect, failure)),
+  );
+  expect(results.map(({ times }) => times.length)).toEqual(expected);
+  for (const { error } of results) expect(error).toBe(failure);
+});
+
+it.each<[unknown, number]>([
+  [false, 1],
+  [0, 1],
+  [true, 5],
+  [6, 7],
+  [{ retries: 1 }, 2],
+])("a call's policy %j makes %d attempts", async (retry, expected) => {
+  expect((await attemptsOf("read", THROTTLED, { retry: retry as never })).times).toHaveLength(expected);
+});
+
+it("doubles the delay up to its maximum, and ends before the deadline", async () => {
+  const { times } = await attemptsOf("read", THROTTLED, {
+    retry: { attemptsMax: 100, initialMs: 100, maxMs: 400 },
+    deadlineMs: 3000,
+  });
+  for (let i = 1; i < times.length; i++) {
+    const longest = Math.min(400, 100 * 2 ** (i - 1));
+    expect(times[i]! - times[i - 1]!).toBeGreaterThanOrEqual(longest / 2);
+    expect(times[i]! - times[i - 1]!).toBeLessThanOrEqual(longest);
+  }
+  expect(times.at(-1)).toBeGreaterThanOrEqual(2600);
+  expect(times.at(-1)).toBeLessThan(3000);
+});
+
+it("never repeats a write in another session", async () => {
+  const { times, error } = await attemptsOf(
+    "write",
+    THROTTLED,
+    {},
+    (machine) => (machine.session = sessionOf(2)),
+  );
+  expect([times.length, error.name]).toEqual([1, "SessionExpiredError"]);
+});
+
+it("an abort during a delay keeps the outcome of the last attempt", async () => {
+  const controller = new AbortController();
+  const { times, error } = await attemptsOf("idempotent", UNKNOWN, { signal: controller.signal }, () =>
+    controller.abort(),
+  );
+  expect([times.length, error]).toMatchObject([1, { name: "AbortError", outcome: "unknown" }]);
+});
