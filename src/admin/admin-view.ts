@@ -1,6 +1,6 @@
 import type { CertificateNames } from "../base/certificate-names.ts";
 import type { Instant } from "../base/ports.ts";
-import type { LimitRule } from "../core/pipeline/fairness/limit-rules.ts";
+import type { Rule } from "../core/access/rules/rule.ts";
 import type { TransferResult } from "../core/zab/transfer/transfer-result.ts";
 import type { Int64 } from "../protocol/int64.ts";
 import type { SessionId } from "../protocol/session-id.ts";
@@ -258,9 +258,9 @@ export interface AdminView {
 
   /** Authenticates the caller, then checks all of `permissions` (bits of `Perms`) on the ACL of `path`. */
   authorize(caller: AdminCredential, permissions: number, path: string): AuthorizationResult;
-  clientLimits(): readonly LimitRule[];
+  clientLimits(): readonly Rule[];
   /** Replaces the rules of `clientLimits` until the server restarts. */
-  setClientLimits(rules: readonly LimitRule[]): void;
+  setClientLimits(rules: readonly Rule[]): void;
   /** Closes about `percentage` (0 … 100) of the client connections, chosen at random; returns how many. */
   shedConnections(percentage: number): number;
   /** Moves the leadership to `successor`, or to any follower that is ready. It never rejects. */

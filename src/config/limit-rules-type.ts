@@ -1,4 +1,5 @@
-import { LimitRuleError, parseLimitRules } from "../core/pipeline/fairness/limit-rules.ts";
+import { RuleError } from "../core/access/rules/rule.ts";
+import { parseLimitRules } from "../core/pipeline/fairness/limit-rules.ts";
 import { text } from "./text-type.ts";
 import type { ValueType } from "./value-type.ts";
 
@@ -11,7 +12,7 @@ export function limitRules(): ValueType<string> {
         parseLimitRules(value);
         return { ok: true, value };
       } catch (error) {
-        if (!(error instanceof LimitRuleError)) throw error;
+        if (!(error instanceof RuleError)) throw error;
         return { ok: false, reason: error.message, advice: "Write rules like address * requests=1000" };
       }
     },

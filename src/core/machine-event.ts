@@ -1,4 +1,5 @@
 import type { AuditedOperation } from "../protocol/operations/index.ts";
+import type { RuleClient } from "../protocol/rules.ts";
 import type { SessionId } from "../protocol/session-id.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { ConnectionId } from "./connection-id.ts";
@@ -97,13 +98,29 @@ export type AuthEvent =
     };
 
 export type ThrottleEvent =
-  /** A request was rejected by a rule of `clientLimits`. There is at most one such event a second. */
+  /** A request was rejected by a limit. There is at most one such event a second. */
   | {
       readonly kind: "limitExceeded";
       readonly peerAddress: string;
       readonly session: SessionId;
       readonly rule: string;
       readonly resource: string;
+    }
+  /** A rule has rejected a request, or would have. There is at most one such event a second. */
+  | {
+      readonly kind: "ruleMatched";
+      readonly id: string;
+      readonly rule: string;
+      readonly isReportOnly: boolean;
+      readonly hit: RuleClient;
+    }
+  /** A stored rule has come into effect, has ended, or cannot be read. `detail` is its text or its problem. */
+  | {
+      readonly kind: "ruleChanged";
+      readonly change: "added" | "ended" | "damaged";
+      readonly id: string;
+      readonly detail: string;
+      readonly by: string | undefined;
     }
   | { readonly kind: "largeRequestRejected"; readonly connection: ConnectionId; readonly reason: string }
   | { readonly kind: "staleRequestDropped"; readonly connection: ConnectionId; readonly reason: string };

@@ -43,8 +43,16 @@ export const COUNTERS = {
     fedBy: "machine",
     help: "event loop iterations in which a connection waited for its fair share",
   },
-  client_limit_delays: { fedBy: "machine", help: "requests that waited because of a clientLimits rule" },
-  client_limit_rejections: { fedBy: "machine", help: "requests rejected by a clientLimits rule" },
+  client_limit_delays: { fedBy: "machine", help: "requests that waited because of a limit" },
+  client_limit_rejections: { fedBy: "machine", help: "requests rejected by a limit" },
+  rule_rejections: {
+    fedBy: "machine",
+    help: "requests and watch events that a block or a restriction denied",
+  },
+  rule_reports: {
+    fedBy: "machine",
+    help: "requests that a rule in report-only mode would have delayed or rejected",
+  },
   request_throttle_wait_count: { fedBy: "machine", help: "times a request waited in the throttler" },
   stale_requests: { fedBy: "machine", help: "requests found stale in the throttler" },
   stale_requests_dropped: { fedBy: "machine", help: "stale requests dropped" },

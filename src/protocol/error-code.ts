@@ -57,7 +57,7 @@ export const ErrorCode = {
   RECONFIGINPROGRESS: -14,
   /**
    * The write would grow a tree that has reached `treeMemoryLimit`. Other client libraries also get this code when a
-   * rule of `clientLimits` rejects a request.
+   * limit rejects a request.
    * @remarks Delete znodes, or give the servers more memory.
    */
   APIERROR: -100,
@@ -67,8 +67,9 @@ export const ErrorCode = {
    */
   NONODE: -101,
   /**
-   * The ACL does not grant the required permission to any identity of the session.
-   * @remarks Add an identity with `addauth`, or change the ACL from a session with the ADMIN permission.
+   * The ACL does not grant the required permission to any identity of the session, or a rule denies the request.
+   * @remarks Add an identity with `addauth`, or change the ACL from a session with the ADMIN permission. An
+   * administrator sees the rules with `menagerie rule list`.
    */
   NOAUTH: -102,
   /**
@@ -150,7 +151,7 @@ export const ErrorCode = {
    */
   QUOTAEXCEEDED: -125,
   /**
-   * The request waited longer than `throttled_op_wait_time`, or a rule of `clientLimits` rejected it.
+   * The request waited longer than `throttled_op_wait_time`, or a limit rejected it.
    * @remarks Retry later, with fewer concurrent requests.
    */
   THROTTLEDOP: -127,

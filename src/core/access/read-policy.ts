@@ -1,4 +1,5 @@
 import type { ACL } from "../../protocol/records/data.ts";
+import { NO_SESSION, type SessionId } from "../../protocol/session-id.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { AccessControl } from "../auth/acl.ts";
 import type { AuthId } from "../auth/auth-scheme.ts";
@@ -7,24 +8,58 @@ import type { DataTree } from "../tree/data-tree.ts";
 import { NO_NODE } from "../tree/tree-types.ts";
 import type { LastAcls } from "./historical-acls.ts";
 import { redactedBefore } from "./redactions.ts";
+import type { ClientAccess } from "./rules/client-access.ts";
+import type { AccessHolder, RulePolicy } from "./rules/rule-policy.ts";
 
 /** The parts of the running server that access decisions depend on. */
 export interface AccessSource {
   readonly accessControl: AccessControl;
+  readonly rules: RulePolicy;
   readonly database: { readonly tree: DataTree };
+}
+
+/** What a reader is told when {@link ReadPolicy.rulesAllow} is false. */
+export function deniedByRule(path: string): string {
+  return `A rule does not let you read ${path}. An administrator can find it with \`menagerie rule list\``;
 }
 
 /**
  * Decides what historical data one client may see. The feed, history, the HTTP API and the dashboard all use it, and
- * each ACL is evaluated by the same code as the requests on the client port.
+ * each ACL and rule is evaluated by the same code as the requests on the client port.
  */
 export class ReadPolicy {
   readonly #server: () => AccessSource;
   readonly #ids: readonly AuthId[];
+  readonly #session: SessionId;
+  readonly #holder: AccessHolder = {};
 
-  constructor(server: () => AccessSource, ids: readonly AuthId[]) {
+  /** @param session undefined for a caller without one */
+  constructor(server: () => AccessSource, ids: readonly AuthId[], session: SessionId = NO_SESSION) {
     this.#server = server;
     this.#ids = ids;
+    this.#session = session;
+  }
+
+  get #access(): ClientAccess {
+    return this.#server().rules.accessOf(this.#holder, this.#ids, this.#session);
+  }
+
+  /** Whether the present rules leave the permission. They govern all earlier values too. */
+  rulesAllow(path: string, perms: number = Perms.READ): boolean {
+    if (!this.#server().rules.current.deniesWrites) return true;
+    return this.#access.may(perms === Perms.READ ? "read" : "write", path);
+  }
+
+  /** Counts a request for the feed or the history of a path against the rules that deny it, or would. */
+  countRequest(kind: string, path: string): void {
+    const { rules } = this.#server();
+    if (!rules.current.deniesReads || this.#access.isBlocked(kind, path, rules.count)) return;
+    this.#access.may("read", path, rules.count);
+  }
+
+  /** The subtrees below `top` that the rules hide. */
+  hiddenBelow(top: string): readonly string[] {
+    return this.#server().rules.current.deniesReads ? this.#access.hiddenBelow(top) : [];
   }
 
   /** Whether this ACL grants the permission. */
@@ -32,8 +67,9 @@ export class ReadPolicy {
     return this.#server().accessControl.allows(acl, perms, this.#ids);
   }
 
-  /** Whether the znode's present ACL grants the permission. That includes a znode that does not exist. */
+  /** Whether the rules and the znode's present ACL grant the permission. A missing znode has no ACL to deny it. */
   allowsNow(path: string, perms: number = Perms.READ): boolean {
+    if (!this.rulesAllow(path, perms)) return false;
     const { tree } = this.#server().database;
     const node = tree.lookup(path);
     return node === NO_NODE || this.allows(tree.acl(node), perms);

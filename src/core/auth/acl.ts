@@ -39,12 +39,13 @@ export class AccessControl {
     }
     for (let i = 0; i < acl.length; i++) {
       const entry = acl[i]!;
-      if ((entry.perms & perms) !== 0 && this.#names(entry, ids)) return true;
+      if ((entry.perms & perms) !== 0 && this.names(entry, ids)) return true;
     }
     return false;
   }
 
-  #names(entry: ACL, ids: readonly AuthId[]): boolean {
+  /** Whether an entry applies to a client with these identities. */
+  names(entry: ACL, ids: readonly AuthId[]): boolean {
     const { scheme, id } = entry.id;
     if (scheme === "world" && id === "anyone") return true;
     if (scheme === null || id === null) return false;

@@ -1,4 +1,5 @@
 import { parentOf } from "../../protocol/path.ts";
+import type { SessionId } from "../../protocol/session-id.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { LastAcls } from "../access/historical-acls.ts";
 import { type AccessSource, ReadPolicy } from "../access/read-policy.ts";
@@ -16,8 +17,8 @@ export class ReadAccess {
   readonly #unlistable = new Map<string, number>();
 
   /** @param top the watched path */
-  constructor(machine: AccessSource, ids: readonly AuthId[], top: string) {
-    this.policy = new ReadPolicy(() => machine, ids);
+  constructor(machine: AccessSource, ids: readonly AuthId[], top: string, session?: SessionId) {
+    this.policy = new ReadPolicy(() => machine, ids, session);
     this.#machine = machine;
     this.#top = top;
   }
@@ -30,6 +31,7 @@ export class ReadAccess {
   /** Whether the reader learns of a change. It always learns that it has lost a znode that it could read. */
   allowsChange(change: RecordedChange, zxid: Zxid, later: LastAcls): boolean {
     const { path, formerAcl, ancestorAcls } = change;
+    if (!this.policy.rulesAllow(path)) return false;
     if (
       ancestorAcls.some(({ pathLength, acl }) => pathLength >= this.#top.length && !this.policy.allows(acl))
     )

@@ -7,6 +7,7 @@ export const addWatch = readOperation("addWatch", (context, reader) => {
   const path = reader.readString();
   const mode = reader.readInt();
   if (path === null) return ErrorCode.MARSHALLINGERROR;
+  if (!context.mayRead(path)) return ErrorCode.NOAUTH;
   if (mode === AddWatchMode.persistent) context.watches.addPersistent(context.connection, path);
   else if (mode === AddWatchMode.persistentRecursive) context.watches.addRecursive(context.connection, path);
   else return ErrorCode.MARSHALLINGERROR;

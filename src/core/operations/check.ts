@@ -15,6 +15,7 @@ export function prepareCheck(
   const sessionErr = context.checkSession();
   if (sessionErr !== ErrorCode.OK) return sessionErr;
   if (path === null || validatePath(path) !== undefined) return ErrorCode.BADARGUMENTS;
+  if (!context.mayRead(path)) return ErrorCode.NOAUTH;
   const node = context.changes.find(path);
   if (node === undefined) return ErrorCode.NONODE;
   if (!context.accessControl.allows(node.acl, Perms.READ, context.ids)) return ErrorCode.NOAUTH;

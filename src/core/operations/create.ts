@@ -5,8 +5,10 @@ import type { JuteReader } from "../../protocol/jute-reader.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import { vector } from "../../protocol/record.ts";
 import { ACL } from "../../protocol/records/data.ts";
+import { isRulePath } from "../../protocol/rules.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
 import { checkMarkerWrite, isRedactionPath } from "../access/redactions.ts";
+import { checkRuleCreate } from "../access/rules/rule-writes.ts";
 import { Perms } from "../auth/perms.ts";
 import { TREE_FULL, type ZnodeLifetime } from "../memory/txn-growth.ts";
 import type { ChangeRecord } from "../pipeline/txns/outstanding-changes.ts";
@@ -61,9 +63,12 @@ export function prepareCreate(context: PrepareContext, create: CreateArguments):
   if ("err" in fixed) return fixed.err;
   if (!context.budget.hasRoomForAcl(create.acl, fixed.acl)) return ErrorCode.INVALIDACL;
   const parent = context.changes.find(parentPath(create.path));
+  const path = isSequentialFlags(flags) ? create.path + sequenceSuffix(parent?.sequence ?? 0) : create.path;
+  if (!context.mayWrite(path)) return ErrorCode.NOAUTH;
   if (parent === undefined) return ErrorCode.NONODE;
-  if (!context.accessControl.allows(parent.acl, Perms.CREATE, context.ids)) return ErrorCode.NOAUTH;
-  const path = isSequentialFlags(flags) ? create.path + sequenceSuffix(parent.sequence) : create.path;
+  const isRule = isRulePath(path);
+  if (!isRule && !context.accessControl.allows(parent.acl, Perms.CREATE, context.ids))
+    return ErrorCode.NOAUTH;
   if (validatePath(path) !== undefined) return ErrorCode.BADARGUMENTS;
   if (context.changes.exists(path)) return ErrorCode.NODEEXISTS;
   if (parent.isEphemeral) return ErrorCode.NOCHILDRENFOREPHEMERALS;
@@ -72,8 +77,19 @@ export function prepareCreate(context: PrepareContext, create: CreateArguments):
     const markerErr = checkMarkerWrite(context, path, create.data, isPersistent);
     if (markerErr !== ErrorCode.OK) return markerErr;
   }
+  if (isRule) {
+    const ruleErr = checkRuleCreate(
+      context,
+      path,
+      create.data,
+      fixed.acl,
+      lifetimeOf(create) === "permanent",
+    );
+    if (ruleErr !== ErrorCode.OK) return ruleErr;
+  }
   const dataLength = create.data === null ? 0 : create.data.length;
-  if (context.exceedsQuota(path, 1, dataLength)) return ErrorCode.QUOTAEXCEEDED;
+  // Any client can set a quota, and must not keep an administrator from adding a rule with it.
+  if (!isRule && context.exceedsQuota(path, 1, dataLength)) return ErrorCode.QUOTAEXCEEDED;
   if (!context.growth.hasRoomForCreate(path, dataLength, fixed.acl, lifetimeOf(create))) return TREE_FULL;
   const body = createTxn(create, path, fixed.acl, nextSequence(context, parent, path));
   recordCreate(context, parent, create, path, fixed.acl);

@@ -1,5 +1,6 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { OpCode } from "../../protocol/opcode.ts";
+import { isRulePath } from "../../protocol/rules.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
 import { isRedactionPath } from "../access/redactions.ts";
 import { Perms } from "../auth/perms.ts";
@@ -19,9 +20,11 @@ export function prepareDelete(
   if (sessionErr !== ErrorCode.OK) return sessionErr;
   if (path === null) return ErrorCode.MARSHALLINGERROR;
   if (!isDeletablePath(path) || isRedactionPath(path)) return ErrorCode.BADARGUMENTS;
+  if (!context.mayDelete(path)) return ErrorCode.NOAUTH;
   const parent = context.changes.find(parentOf(path)!);
   if (parent === undefined) return ErrorCode.NONODE;
-  if (!context.accessControl.allows(parent.acl, Perms.DELETE, context.ids)) return ErrorCode.NOAUTH;
+  if (!isRulePath(path) && !context.accessControl.allows(parent.acl, Perms.DELETE, context.ids))
+    return ErrorCode.NOAUTH;
   const node = context.changes.find(path);
   if (node === undefined) return ErrorCode.NONODE;
   if (!isExpectedVersion(version, node.version)) return ErrorCode.BADVERSION;

@@ -11,6 +11,7 @@ export const exists = readOperation("exists", (context, reader) => {
   const watch = reader.readBoolean();
   if (path === null) return ErrorCode.MARSHALLINGERROR;
   if (path.includes("\0")) return ErrorCode.BADARGUMENTS;
+  if (!context.mayRead(path)) return ErrorCode.NOAUTH;
   const node = context.tree.lookup(path);
   if (node >= 0 && !context.allows(node, Perms.READ)) return ErrorCode.NOAUTH;
   if (watch) context.watches.addDataWatch(context.connection, path);

@@ -11,12 +11,14 @@ const aclVector = vector(ACL);
 export const getACL = readOperation("getACL", (context, reader) => {
   const path = reader.readString();
   if (path === null) return ErrorCode.MARSHALLINGERROR;
+  if (!context.mayRead(path)) return ErrorCode.NOAUTH;
   const { tree, body } = context;
   const node = tree.lookup(path);
   if (node < 0) return ErrorCode.NONODE;
   if (!context.allows(node, Perms.READ | Perms.ADMIN)) return ErrorCode.NOAUTH;
   const acl = tree.acl(node);
-  aclVector.write(body, context.allows(node, Perms.ADMIN) ? acl : maskAcl(acl));
+  const mayAdminister = context.allows(node, Perms.ADMIN) && context.access.may("write", path);
+  aclVector.write(body, mayAdminister ? acl : maskAcl(acl));
   tree.writeStat(node, body);
   return ErrorCode.OK;
 });

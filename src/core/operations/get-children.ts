@@ -8,6 +8,7 @@ function childrenOperation(name: "getChildren" | "getChildren2", hasStat: boolea
     const path = reader.readString();
     const watch = reader.readBoolean();
     if (path === null) return ErrorCode.MARSHALLINGERROR;
+    if (!context.mayRead(path)) return ErrorCode.NOAUTH;
     const { tree, body } = context;
     const node = tree.lookup(path);
     if (node < 0) return ErrorCode.NONODE;

@@ -1,6 +1,6 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { Perms } from "../auth/perms.ts";
-import { answerKeeperDiscovery, answerOffer } from "./bulk/discovery.ts";
+import { answerKeeperDiscovery, answerOffer, answerRuleReport } from "./bulk/discovery.ts";
 import { readOperation } from "./define.ts";
 
 /** Replies with a znode's data and Stat. The watch is set only if the znode exists and the client may read it. */
@@ -9,9 +9,10 @@ export const getData = readOperation("getData", (context, reader) => {
   const watch = reader.readBoolean();
   if (path === null) return ErrorCode.MARSHALLINGERROR;
   if (context.options.hasKeeperDiscovery && answerKeeperDiscovery(context, path)) return ErrorCode.OK;
+  if (!context.mayRead(path)) return ErrorCode.NOAUTH;
   const { tree, body } = context;
   const node = tree.lookup(path);
-  if (node < 0) return answerOffer(context, path) ? ErrorCode.OK : ErrorCode.NONODE;
+  if (node < 0) return answerOffer(context, path) ? ErrorCode.OK : answerRuleReport(context, path);
   if (!context.allows(node, Perms.READ)) return ErrorCode.NOAUTH;
   tree.writeData(node, body);
   tree.writeStat(node, body);

@@ -5,6 +5,7 @@ import type { ReconfigRequest } from "../../protocol/records/proto.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
+import type { ClientAccess } from "../access/rules/client-access.ts";
 import type { AccessControl } from "../auth/acl.ts";
 import type { AuthId, AuthPeer } from "../auth/auth-scheme.ts";
 import type { ConnectionId } from "../connection-id.ts";
@@ -85,6 +86,12 @@ export interface ReadContext {
   readonly body: JuteWriter;
   /** Whether the client has one of `perms` on the znode. */
   allows(node: NodeRef, perms: number): boolean;
+  /** Whether the rules let the client read at this path. Ask before the lookup, so that they hide what exists too. */
+  mayRead(path: string): boolean;
+  /** What the rules mean for the client, for the questions that {@link mayRead} does not answer. */
+  readonly access: ClientAccess;
+  /** Encodes this server's report on its rules, or on the writers that it has seen. */
+  report(subject: "rules" | "writers"): Uint8Array;
   /** For the metric `read_per_namespace`. */
   countRead(path: string, bytes: number): void;
   /**
@@ -129,6 +136,14 @@ export interface PrepareContext {
   checkSession(): ErrorCode;
   /** The same check for operations that need a global session. */
   checkGlobalSession(): ErrorCode;
+  /** Whether the rules let the client read at this path. Ask before the lookup, so that they hide what exists too. */
+  mayRead(path: string): boolean;
+  /** The same for writing. Where the rules are stored, it holds only for an administrator, and replaces the ACL. */
+  mayWrite(path: string): boolean;
+  /** Like {@link mayWrite}, but a client may always delete its own ephemerals, which may be locks. */
+  mayDelete(path: string): boolean;
+  /** Like {@link mayWrite}, for a whole subtree. */
+  mayWriteAll(top: string): boolean;
   /** Marks the session as closing, so that its later requests fail. */
   startClosingSession(): void;
   /** Whether a hard quota forbids `countDelta` more znodes and `bytesDelta` more bytes at `path`. */

@@ -19,6 +19,7 @@ export const reconfig = writeOperation("reconfig", {
     if (sessionErr !== ErrorCode.OK) return sessionErr;
     const { reconfigHandler: handler, changes } = context;
     if (handler === undefined) return ErrorCode.UNIMPLEMENTED;
+    if (!context.mayWrite(CONFIG_PATH)) return ErrorCode.NOAUTH;
     const text = handler.decide(request, context.zxid);
     if (typeof text !== "string") return text;
     const node = changes.find(CONFIG_PATH);

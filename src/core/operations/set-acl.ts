@@ -1,6 +1,8 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import { SetACLRequest } from "../../protocol/records/proto.ts";
+import { isRulePath } from "../../protocol/rules.ts";
+import { isRuleAcl } from "../access/rules/rule-writes.ts";
 import { Perms } from "../auth/perms.ts";
 import { TREE_FULL } from "../memory/txn-growth.ts";
 import { validatePath } from "../tree/path.ts";
@@ -17,9 +19,12 @@ export const setACL = writeOperation("setACL", {
     const fixed = context.accessControl.fixUp(acl, context.ids);
     if ("err" in fixed) return fixed.err;
     if (!context.budget.hasRoomForAcl(acl, fixed.acl)) return ErrorCode.INVALIDACL;
+    if (!context.mayWrite(path)) return ErrorCode.NOAUTH;
     const node = context.changes.find(path);
     if (node === undefined) return ErrorCode.NONODE;
-    if (!context.accessControl.allows(node.acl, Perms.ADMIN, context.ids)) return ErrorCode.NOAUTH;
+    const isRule = isRulePath(path);
+    if (isRule && !isRuleAcl(fixed.acl)) return ErrorCode.INVALIDACL;
+    if (!isRule && !context.accessControl.allows(node.acl, Perms.ADMIN, context.ids)) return ErrorCode.NOAUTH;
     if (!isExpectedVersion(version, node.aversion)) return ErrorCode.BADVERSION;
     if (!context.growth.hasRoomForAcl(node, fixed.acl)) return TREE_FULL;
     const { changes } = context;

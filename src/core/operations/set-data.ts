@@ -1,5 +1,6 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { OpCode } from "../../protocol/opcode.ts";
+import { isRulePath } from "../../protocol/rules.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
 import { checkMarkerWrite, isRedactionPath } from "../access/redactions.ts";
 import { Perms } from "../auth/perms.ts";
@@ -20,6 +21,9 @@ export function prepareSetData(
   const sessionErr = context.checkSession();
   if (sessionErr !== ErrorCode.OK) return sessionErr;
   if (path === null || validatePath(path) !== undefined) return ErrorCode.BADARGUMENTS;
+  if (!context.mayWrite(path)) return ErrorCode.NOAUTH;
+  // A rule is replaced and never edited, so that its author and time stay true.
+  if (isRulePath(path)) return ErrorCode.BADARGUMENTS;
   const node = context.changes.find(path);
   if (node === undefined) return ErrorCode.NONODE;
   if (!context.accessControl.allows(node.acl, Perms.WRITE, context.ids)) return ErrorCode.NOAUTH;

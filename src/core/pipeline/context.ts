@@ -1,3 +1,4 @@
+import { RulePolicy } from "../access/rules/rule-policy.ts";
 import { AccessControl } from "../auth/acl.ts";
 import { authSchemes } from "../auth/auth-schemes.ts";
 import type { ConnectionId } from "../connection-id.ts";
@@ -45,6 +46,8 @@ export class Context {
   readonly memory: MemoryGuard = new MemoryGuard(this);
   /** Checks identities against ACLs. */
   readonly accessControl: AccessControl;
+  /** Takes access away, beyond what the ACLs do. */
+  readonly rules: RulePolicy;
   readonly sessions: SessionTracker;
   readonly queues = new SessionQueues();
   readonly connections: Connections;
@@ -84,6 +87,7 @@ export class Context {
       authSchemes(server.auth, stats.counters, database.tree),
       server.auth.skipsAcl,
     );
+    this.rules = new RulePolicy({ database, accessControl: this.accessControl, stats, turn, outbox });
     this.sessions = new SessionTracker({
       tickTimeMs: server.tickTimeMs,
       serverId: server.serverId,
@@ -95,6 +99,7 @@ export class Context {
     this.watchEvents = new WatchEvents(
       database.tree,
       this.accessControl,
+      this.rules,
       byId,
       this.replies,
       stats,
@@ -108,6 +113,7 @@ export class Context {
       tree,
       watches: watchEvents.watches,
       connections: byId,
+      rules: this.rules,
       stats,
       turn,
     });

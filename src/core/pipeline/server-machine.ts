@@ -3,6 +3,7 @@ import type { Instant } from "../../base/ports.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { LoggedTxn } from "../../protocol/txn.ts";
 import { counterOf, type Zxid } from "../../protocol/zxid.ts";
+import type { RulePolicy } from "../access/rules/rule-policy.ts";
 import type { AccessControl } from "../auth/acl.ts";
 import type { ConnectionId } from "../connection-id.ts";
 import type { MemoryGuard } from "../memory/memory-guard.ts";
@@ -282,6 +283,10 @@ export class ServerMachine {
 
   get accessControl(): AccessControl {
     return this.#context.accessControl;
+  }
+
+  get rules(): RulePolicy {
+    return this.#context.rules;
   }
 
   get watches(): WatchManager {

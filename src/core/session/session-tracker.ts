@@ -1,5 +1,6 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
+import type { ClientAccess } from "../access/rules/client-access.ts";
 import type { ConnectionId } from "../connection-id.ts";
 import { type Expiring, ExpiryBuckets } from "./expiry-buckets.ts";
 import { SessionIds } from "./session-ids.ts";
@@ -42,6 +43,8 @@ export class TrackedSession implements Expiring {
   hasWrittenElsewhere = false;
   /** Whether another server has recorded a move of the session since it connected here. */
   hasMovedElsewhere = false;
+  /** On a leader: what the rules mean for the writes that a learner forwards for it. */
+  access: ClientAccess | undefined = undefined;
 
   constructor(id: SessionId, timeoutMs: number, isLocal: boolean) {
     this.id = id;

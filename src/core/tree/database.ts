@@ -4,6 +4,7 @@ import type { ACL, StatPersisted } from "../../protocol/records/data.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
+import { concernsRules } from "../access/rules/stored-rules.ts";
 import { fixedBudget, type MemoryBudget } from "../memory/memory-budget.ts";
 import { CommittedLog } from "./committed-log.ts";
 import { DataTree } from "./data-tree.ts";
@@ -62,6 +63,8 @@ export class Database {
   readonly budget: MemoryBudget;
   /** Empty unless an operator is watching changes or taking a backup. */
   readonly observers = new Set<TxnObserver>();
+  /** Increases with every txn that may change the rules or the administrators. */
+  rulesVersion = 0;
   readonly #fieldBytesMax: number | undefined;
   readonly #isStandalone: boolean;
   readonly #sessions = new Map<string, SessionRow>();
@@ -107,6 +110,7 @@ export class Database {
     let observed = sink;
     if (this.observers.size > 0) for (const observe of this.observers) observed = observe(txn, observed);
     const result = this.tree.apply(header, body, observed);
+    if (concernsRules(body)) this.rulesVersion++;
     this.tree.checkDigest(header.zxid, txn.digest);
     return result;
   }

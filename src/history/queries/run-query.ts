@@ -1,4 +1,5 @@
-import type { HistoryLine, HistoryQuery } from "../../protocol/history.ts";
+import { deniedByRule } from "../../core/access/read-policy.ts";
+import { HistoryError, type HistoryLine, type HistoryQuery } from "../../protocol/history.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
 import { epochOf, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { FindActor } from "../actor-journal.ts";
@@ -43,6 +44,8 @@ export async function* runQuery(given: HistoryQuery, options: QueryOptions): Asy
     depth = queryType === "diff" || queryType === "undo" ? -1 : 0,
   } = query;
   const { machine, viewer, findActor, nowMs, nextTurn, bytesMax = Infinity } = options;
+  viewer?.countRequest("history", path);
+  if (viewer?.rulesAllow(path) === false) throw new HistoryError("NOAUTH", deniedByRule(path));
   const archive = await machine.open(Math.floor(bytesMax / COPIES[queryType]));
   const notes: string[] = [];
   let { from, to } = await rangeOf(query, archive, nowMs, notes);

@@ -5,6 +5,7 @@ import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, StepLine } from "../../protocol/history.ts";
 import { CONFIG_PATH, childOf, parentOf } from "../../protocol/path.ts";
 import type { ACL } from "../../protocol/records/data.ts";
+import { isRulePath } from "../../protocol/rules.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { InvalidQueryError } from "../history-errors.ts";
 import type { HistoricalZnode } from "../history-types.ts";
@@ -71,6 +72,7 @@ export async function* undoLines(
         : { type: "hidden", path };
     else if (!needsUndo) yield* await plan.counters(each);
     else if (isRedactionPath(path)) yield skipped(path, "a redaction cannot be undone");
+    else if (isRulePath(path)) yield skipped(path, "rules are changed with `menagerie rule`");
     else if (queryContext.focus?.shared.has(path)) yield conflict(path, SHARED);
     else if (was === undefined) deletions.push(each);
     else if (each.isPostponed) postponed.push(each);

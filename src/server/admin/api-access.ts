@@ -2,6 +2,7 @@ import type { ApiAccess } from "../../admin/api-host.ts";
 import { UNLIMITED_MEMORY } from "../../base/working-memory.ts";
 import { isSessionPassword } from "../../core/session/session-password.ts";
 import { FeedEndedError } from "../../protocol/feed.ts";
+import { Int64 } from "../../protocol/int64.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { localSessions } from "./local-sessions.ts";
 
@@ -30,7 +31,7 @@ export function apiAccess(context: AdminContext, memberHosts: () => readonly str
       const ids = idsOf(session);
       if (ids === undefined)
         throw new FeedEndedError("UNAVAILABLE", "The caller's session was interrupted. Try again.");
-      return hub.open({ scope, start, ids: () => ids });
+      return hub.open({ scope, start, ids: () => ids, session: Int64.fromHex(session) });
     },
   };
 }

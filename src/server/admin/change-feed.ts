@@ -3,6 +3,7 @@ import { valuePreviewOf } from "../../admin/value-preview.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import type { ChangeRecorder } from "../../core/feed/change-recorder.ts";
 import { ReadAccess } from "../../core/feed/read-access.ts";
+import type { SessionId } from "../../protocol/session-id.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import type { FeedHub } from "../feed/feed-hub.ts";
 
@@ -22,14 +23,14 @@ export class RecentChanges {
   }
 
   /** The changes from the cursor `after` on, as far as a feed of the whole tree would give them to `ids`. */
-  read(ids: readonly AuthId[], after?: number, withValues = false): ChangePage {
+  read(ids: readonly AuthId[], after?: number, withValues = false, reader?: SessionId): ChangePage {
     const sources = this.#hub.committed();
     if (sources === undefined) return { changes: [], cursor: after ?? 0, hasGap: false };
     const { machine, recorder } = sources;
     // Skipping a number makes every cursor of an earlier recording report a gap.
     if (!this.#firstCursors.has(recorder)) this.#firstCursors.set(recorder, this.#cursor + 1);
     this.#cursor = this.#firstCursors.get(recorder)! + recorder.count;
-    const access = new ReadAccess(machine, ids, "/");
+    const access = new ReadAccess(machine, ids, "/", reader);
     const changes: CommittedChange[] = [];
     let [at, pathChars] = [this.#cursor, 0];
     for (const [{ zxid, time, session }, change] of newestFirst(recorder)) {

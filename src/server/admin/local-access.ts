@@ -22,7 +22,7 @@ export function localAccess(context: AdminContext, feed: RecentChanges): LocalAc
     allowedHosts: config.admin.dashboardHosts,
     changes(session, after, withValues) {
       const ids = idsOf(session);
-      return ids && feed.read(ids, after, withValues);
+      return ids && feed.read(ids, after, withValues, Int64.fromHex(session));
     },
     async transferLeadership(caller, session, successor, isLocal) {
       const ids = idsOf(session);

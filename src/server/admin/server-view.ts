@@ -25,8 +25,8 @@ import type { Clock, Instant, Log } from "../../base/ports.ts";
 import { VERSION_TEXT } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
 import { hideSecrets } from "../../config/hide-secrets.ts";
+import type { Rule } from "../../core/access/rules/rule.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
-import type { LimitRule } from "../../core/pipeline/fairness/limit-rules.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { TransferResult } from "../../core/zab/transfer/transfer-result.ts";
 import type { MetricsRegistry } from "../../metrics/metrics-registry.ts";
@@ -264,11 +264,11 @@ export class ServerView implements AdminView {
     return authorizeCaller(caller, permissions, path, this.#machine);
   }
 
-  clientLimits(): readonly LimitRule[] {
+  clientLimits(): readonly Rule[] {
     return this.#machine.stats.limitRules;
   }
 
-  setClientLimits(rules: readonly LimitRule[]): void {
+  setClientLimits(rules: readonly Rule[]): void {
     this.#machine.stats.limitRules = rules;
     this.#deps.log.info(
       { rules: rules.map(({ text }) => text).join("; ") },

@@ -3,14 +3,29 @@ import type { Config } from "../../config/config.ts";
 import type { GivenSetting } from "../../config/config-operator.ts";
 import type { Option, OptionSection } from "../../config/option.ts";
 import { schema } from "../../config/schema.ts";
+import type { Rule } from "../../core/access/rules/rule.ts";
+import { parseLimitRules } from "../../core/pipeline/fairness/limit-rules.ts";
 
 /**
  * Lists every option with its value, its source and its default. Secrets are hidden.
  *
  * @param membership the lines of the committed configuration, which a reconfig may have changed since the start
+ * @param limits the rules of `clientLimits`, which `set_client_limits` may have replaced since the start
  */
-export function settingsInEffect(config: Config, membership: readonly string[] = []): SettingInfo[] {
-  return [...optionSettings(config), ...membership.flatMap(membershipSetting)];
+export function settingsInEffect(
+  config: Config,
+  membership: readonly string[] = [],
+  limits: readonly Rule[] = parseLimitRules(config.requests.clientLimits),
+): SettingInfo[] {
+  const textOf = (rules: readonly Rule[]): string => rules.map(({ text }) => text).join("; ");
+  const isReplaced = textOf(limits) !== textOf(parseLimitRules(config.requests.clientLimits));
+  const options = optionSettings(config).map(
+    (setting): SettingInfo =>
+      setting.key === "clientLimits" && isReplaced
+        ? { ...setting, value: textOf(limits), source: "entry", origin: "set_client_limits" }
+        : setting,
+  );
+  return [...options, ...membership.flatMap(membershipSetting)];
 }
 
 function membershipSetting(line: string): SettingInfo[] {

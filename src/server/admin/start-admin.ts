@@ -80,7 +80,7 @@ function startInsights(
     disks: async () => diskWatch?.disks() ?? [],
     loadSamples: () => load.samples,
     topTraffic: (limit) => traffic.top(limit),
-    settings: () => settingsInEffect(config, view.quorum()?.membership),
+    settings: () => settingsInEffect(config, view.quorum()?.membership, view.clientLimits()),
     // The list of ignored JVM flags is left out, because the arguments of a Java agent can hold a secret.
     notices: () =>
       config.notices

@@ -4,6 +4,7 @@ import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import { ChangeRecorder } from "../../core/feed/change-recorder.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import { FeedEndedError, type FeedScope, type FeedStart } from "../../protocol/feed.ts";
+import type { SessionId } from "../../protocol/session-id.ts";
 import type { HoldGate } from "../clients/hold-gate.ts";
 import { FeedReader, type ReaderSources } from "./feed-reader.ts";
 import { HistoricalSpans, type ReadHistory } from "./historical-spans.ts";
@@ -33,6 +34,8 @@ export interface FeedHubOptions {
 export interface Subscriber {
   readonly scope: FeedScope;
   readonly start: FeedStart;
+  /** A rule may select it. */
+  readonly session?: SessionId | undefined;
   /** The present identities, or undefined once the subscriber has gone. */
   readonly ids: () => readonly AuthId[] | undefined;
 }

@@ -1,5 +1,6 @@
 import type { Clock, Log } from "../../base/ports.ts";
 import { MemoryShortageError } from "../../base/working-memory.ts";
+import { deniedByRule } from "../../core/access/read-policy.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import type { ChangeRecorder } from "../../core/feed/change-recorder.ts";
 import type { ChangeSpan } from "../../core/feed/change-span.ts";
@@ -15,6 +16,7 @@ import {
   type FeedScope,
   feedStartText,
 } from "../../protocol/feed.ts";
+import type { SessionId } from "../../protocol/session-id.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { HoldGate } from "../clients/hold-gate.ts";
 import type { HistoricalSpans } from "./historical-spans.ts";
@@ -33,6 +35,7 @@ interface ReaderOptions {
   readonly scope: FeedScope;
   readonly start: FeedPosition | "state";
   readonly ids: () => readonly AuthId[] | undefined;
+  readonly session?: SessionId | undefined;
   /** @throws FeedEndedError */
   readonly sources: () => ReaderSources;
   readonly closed: () => void;
@@ -54,6 +57,8 @@ export class FeedReader {
   #position: FeedPosition | "state";
   #resetReason = "The reader has requested the state.";
   #walk: StateWalk | undefined;
+  /** The subtrees that the rules hid at the previous step. */
+  #hidden: string | undefined;
   #hasBegun = false;
   #hasCaughtUp = false;
   #isLoading = false;
@@ -103,16 +108,20 @@ export class FeedReader {
   }
 
   #step(): Step {
-    const { scope, ids } = this.#options;
+    const { scope, ids, session } = this.#options;
     const sources = this.#end === undefined ? this.#options.sources() : undefined;
     // Getting the sources ends the reader if the server has a new database.
     if (sources === undefined || this.#end !== undefined) throw this.#end;
-    const access = new ReadAccess(sources.machine, ids() ?? [], scope.path);
+    const access = new ReadAccess(sources.machine, ids() ?? [], scope.path, session);
+    if (this.#hidden === undefined) access.policy.countRequest("feed", scope.path);
     if (!access.policy.allowsNow(scope.path))
       throw new FeedEndedError(
         "NOAUTH",
-        `The ACL of ${scope.path} does not permit reading it. Use an identity that has the permission.`,
+        access.policy.rulesAllow(scope.path)
+          ? `The ACL of ${scope.path} does not permit reading it. Use an identity that has the permission.`
+          : `${deniedByRule(scope.path)}.`,
       );
+    this.#resetIfRulesChanged(access);
     const position = this.#position;
     if (position === "state") return this.#readState(sources, access);
     const recent = sources.recorder.span;
@@ -127,6 +136,17 @@ export class FeedReader {
     const read = readChanges(span, position, scope, access, this.#options.limits.pageBytesMax);
     this.#position = read.position;
     return read.events;
+  }
+
+  /** No txn tells a reader that it has gained or lost a subtree, so its copy would silently be wrong. */
+  #resetIfRulesChanged({ policy }: ReadAccess): void {
+    const { path, isRecursive } = this.#options.scope;
+    const hidden = isRecursive ? policy.hiddenBelow(path).join("\n") : "";
+    if (this.#hidden !== undefined && hidden !== this.#hidden) {
+      this.#endWalk();
+      this.#reset("A rule has changed which znodes the reader may read.");
+    }
+    this.#hidden = hidden;
   }
 
   /** The reader has seen more than this server. In an ensemble that is normal after a change of server. */

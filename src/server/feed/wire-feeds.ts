@@ -59,7 +59,7 @@ export class WireFeeds {
     if (start === undefined || validatePath(path) !== undefined)
       throw new Error("its path or its start is invalid");
     const ids = () => (connection.phase === "open" ? connection.ids : undefined);
-    return this.#hub.open({ scope: { path, isRecursive }, start, ids });
+    return this.#hub.open({ scope: { path, isRecursive }, start, ids, session: connection.sessionId });
   }
 
   #next(reader: FeedReader): Promise<FeedPage> {

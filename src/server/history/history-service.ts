@@ -1,7 +1,6 @@
 import { DiskError } from "../../base/ports.ts";
 import { MemoryShortageError, UNLIMITED_MEMORY } from "../../base/working-memory.ts";
 import { ReadPolicy } from "../../core/access/read-policy.ts";
-import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import type { Connection } from "../../core/pipeline/connections/connection.ts";
 import { HistoryUnavailableError } from "../../history/history-errors.ts";
 import { HistoryReader } from "../../history/history-reader.ts";
@@ -46,21 +45,22 @@ export class HistoryService {
    * @throws SyntaxError if the query is not JSON
    */
   open(connection: Connection, json: string): QueryPages {
-    const lines = this.#run(decodeQuery(json), connection.ids, (error) => pages.abort(error));
+    const viewer = new ReadPolicy(this.#context.machine, connection.ids, connection.sessionId);
+    const lines = this.#run(decodeQuery(json), viewer, (error) => pages.abort(error));
     const pages: QueryPages = new QueryPages(this.#context, connection, lines);
     return pages;
   }
 
-  /** Runs the query of a client with the identities `ids`. The last line says whether the result is complete. */
+  /** Runs the query of a client. The last line says whether the result is complete. */
   async *#run(
     query: HistoryQuery,
-    ids: readonly AuthId[],
+    viewer: ReadPolicy,
     evicted: (error: Error) => void,
   ): AsyncGenerator<HistoryLine | ClosingLine, void> {
     let closing: ClosingLine = { type: "end" };
     const claim = (this.#context.ports.workingMemory ?? UNLIMITED_MEMORY).claim("history query", evicted);
     try {
-      yield* this.#withinLimits(this.#authorizedLines(query, ids, this.reader.within(claim)));
+      yield* this.#withinLimits(this.#authorizedLines(query, viewer, this.reader.within(claim)));
     } catch (thrown) {
       const error =
         thrown instanceof MemoryShortageError
@@ -98,18 +98,18 @@ export class HistoryService {
     }
   }
 
-  /** Authorises the query: {@link ReadPolicy} decides for each znode whether `ids` may see it. */
+  /** Authorises the query: {@link ReadPolicy} decides for each znode whether the client may see it. */
   async *#authorizedLines(
     query: HistoryQuery,
-    ids: readonly AuthId[],
+    viewer: ReadPolicy,
     reader: HistoryReader,
   ): AsyncGenerator<HistoryLine> {
-    const { ports, machine } = this.#context;
+    const { ports } = this.#context;
     // If the journal cannot be written, the result only lacks some names.
     await this.maintenance.saveWriters().catch(() => undefined);
     yield* runQuery(query, {
       machine: reader,
-      viewer: new ReadPolicy(machine, ids),
+      viewer,
       findActor: await this.maintenance.journal.finder(),
       bytesMax: QUERY_BYTES_MAX,
       nowMs: ports.clock.now().wallMs,

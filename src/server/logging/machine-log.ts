@@ -89,6 +89,21 @@ export function reportEvent(event: MachineEvent, log: Log, audit: AuditLog): voi
         `request rejected: the client is above its limit of ${event.resource}`,
       );
       return;
+    case "ruleMatched": {
+      const { id, rule, hit } = event;
+      const fields = { id, rule, peer: hit.address, identity: hit.identity, request: hit.request };
+      if (event.isReportOnly) log.info(fields, "a rule in report-only mode matched a request");
+      else log.warn(fields, "request rejected by a rule");
+      return;
+    }
+    case "ruleChanged": {
+      const { change, id, detail, by } = event;
+      if (change === "damaged")
+        log.warn({ id }, `a rule has no effect, so replace it with menagerie rule remove and add: ${detail}`);
+      else
+        log.info({ id, rule: detail, by }, change === "added" ? "a rule is in effect" : "a rule has ended");
+      return;
+    }
     case "staleRequestDropped":
       log.warn({ connection: event.connection }, `stale request dropped: ${event.reason}`);
       return;

@@ -51,6 +51,8 @@ export function serverGauges(
     auth_failed_count: () => stats.authFailedCount,
     non_mtls_remote_conn_count: () => sources.locality().remote,
     non_mtls_local_conn_count: () => sources.locality().local,
+    rule_count: () => current().rules.current.rules.filter(({ znode }) => znode !== undefined).length,
+    rule_damaged_count: () => current().rules.current.damaged.length,
     tree_memory_bytes: () => current().memory.read().bytes,
     tree_memory_limit_bytes() {
       const { limitBytes } = current().memory.read();

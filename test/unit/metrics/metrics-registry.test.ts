@@ -38,6 +38,10 @@ describe("names", () => {
       "tree_memory_bytes",
       "tree_memory_limit_bytes",
       "tree_memory_rejected_writes",
+      "rule_count",
+      "rule_damaged_count",
+      "rule_rejections",
+      "rule_reports",
     ];
     expect(names).toEqual([...REFERENCE_NAMES.trim().split(/\s+/), ...own].sort());
   });

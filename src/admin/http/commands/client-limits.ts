@@ -1,4 +1,5 @@
-import { LimitRuleError, parseLimitRules } from "../../../core/pipeline/fairness/limit-rules.ts";
+import { RuleError } from "../../../core/access/rules/rule.ts";
+import { parseLimitRules } from "../../../core/pipeline/fairness/limit-rules.ts";
 import type { AdminView } from "../../admin-view.ts";
 import { ADMINISTRATOR, type AdminCommand, type CommandReply, reply } from "../command.ts";
 
@@ -24,7 +25,7 @@ export const setClientLimits: AdminCommand = {
     try {
       view.setClientLimits(parseLimitRules(texts.join(";")));
     } catch (error) {
-      if (!(error instanceof LimitRuleError)) throw error;
+      if (!(error instanceof RuleError)) throw error;
       return reply({ error: `Nothing was changed: ${error.message}` }, 400);
     }
     return rulesOf(view);

@@ -51,6 +51,7 @@ function matches(pattern: StatPattern, stat: Stat): boolean {
 
 function readCheck(context: ReadContext, check: Check): ErrorCode {
   if (check.path === null || validatePath(check.path) !== undefined) return ErrorCode.BADARGUMENTS;
+  if (!context.mayRead(check.path)) return ErrorCode.NOAUTH;
   const node = context.tree.lookup(check.path);
   if (node === NO_NODE) return verdict(check, undefined);
   return context.allows(node, Perms.READ) ? verdict(check, context.tree.stat(node)) : ErrorCode.NOAUTH;
@@ -61,6 +62,7 @@ export function prepareBulkCheck(context: PrepareContext, check: Check): TxnBody
   const sessionErr = context.checkSession();
   if (sessionErr !== ErrorCode.OK) return sessionErr;
   if (check.path === null || validatePath(check.path) !== undefined) return ErrorCode.BADARGUMENTS;
+  if (!context.mayRead(check.path)) return ErrorCode.NOAUTH;
   const node = context.changes.find(check.path);
   if (node !== undefined && !context.accessControl.allows(node.acl, Perms.READ, context.ids))
     return ErrorCode.NOAUTH;

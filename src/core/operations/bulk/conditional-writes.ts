@@ -22,6 +22,7 @@ export function prepareCreateIfNotExists(
   const sessionErr = context.checkSession();
   if (sessionErr !== ErrorCode.OK) return sessionErr;
   if (path === null || validatePath(path) !== undefined) return ErrorCode.BADARGUMENTS;
+  if (!context.mayWrite(path)) return ErrorCode.NOAUTH;
   const parent = context.changes.find(parentOf(path) ?? ROOT_PATH);
   if (parent === undefined) return ErrorCode.NONODE;
   if (!context.accessControl.allows(parent.acl, Perms.CREATE, context.ids)) return ErrorCode.NOAUTH;

@@ -1,7 +1,10 @@
 // The paths at which clients read which operations this server offers. They are answered without being in the tree. As
 // znodes they would be replicated, and an Apache member would announce operations that it does not have.
+
 import { BULK_READS, BULK_WRITES, encodeOffer, OFFER_PATH_PREFIX } from "../../../protocol/bulk-discovery.ts";
+import { ErrorCode } from "../../../protocol/error-code.ts";
 import { Stat } from "../../../protocol/records/data.ts";
+import { RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "../../../protocol/rules.ts";
 import type { ReadContext } from "../operation.ts";
 import { BULK_REPLY_BYTES_MAX, KEEPER_DIALECT } from "./dialect.ts";
 
@@ -69,6 +72,14 @@ export function answerOffer(context: ReadContext, path: string): boolean {
     context,
     encodeOffer(context.offersBulkWrites ? [...BULK_READS, ...BULK_WRITES] : BULK_READS),
   );
+}
+
+/** Answers the getData with which an administrator reads a report on the rules. Any other path gives NONODE. */
+export function answerRuleReport(context: ReadContext, path: string): ErrorCode {
+  if (path !== RULES_REPORT_PATH && path !== WRITERS_REPORT_PATH) return ErrorCode.NONODE;
+  if (!context.access.isAdministrator) return ErrorCode.NOAUTH;
+  answer(context, context.report(path === RULES_REPORT_PATH ? "rules" : "writers"));
+  return ErrorCode.OK;
 }
 
 function featureFlags({ offersBulkWrites, options }: ReadContext): Uint8Array {

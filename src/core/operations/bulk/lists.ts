@@ -19,6 +19,7 @@ const LENGTH_BYTES = 4;
 /** Returns the znode if the client may read it, or else a negative error code. */
 export function readable(context: ReadContext, path: string | null): NodeRef | ErrorCode {
   if (path === null) return ErrorCode.MARSHALLINGERROR;
+  if (!context.mayRead(path)) return ErrorCode.NOAUTH;
   const node = context.tree.lookup(path);
   if (node === NO_NODE) return ErrorCode.NONODE;
   return context.allows(node, Perms.READ) ? node : ErrorCode.NOAUTH;
@@ -40,10 +41,12 @@ export function writeList(context: ReadContext, request: ListRequest, limit: Rep
   const fixedBytes = LENGTH_BYTES + (withStat ? Stat.bytesMin : 0) + (withData ? LENGTH_BYTES : 0);
   // A list that cannot fit fails before it is walked.
   if (filter === ListFilter.all) limit.require(tree.numChildren(parent) * (fixedBytes + 1));
+  const isRuled = revealsChildren && context.access.set.deniesReads;
   const children: NodeRef[] = [];
   let bytes = 0;
   for (let child = tree.firstChild(parent); child !== NO_NODE; child = tree.nextSibling(child)) {
     if (revealsChildren && !context.allows(child, Perms.READ)) return ErrorCode.NOAUTH;
+    if (isRuled && !context.mayRead(childOf(path!, tree.nameOf(child)))) return ErrorCode.NOAUTH;
     if (
       filter !== ListFilter.all &&
       (tree.ownerKind(child) === "session") !== (filter === ListFilter.ephemeral)
@@ -88,6 +91,7 @@ export function writeDescendants(
     for (; child !== NO_NODE && count < countMax; child = tree.nextSibling(child)) {
       if (!context.allows(child, Perms.READ)) continue;
       const path = childOf(parent.path, tree.nameOf(child));
+      if (!context.mayRead(path)) continue;
       body.writeString(path);
       limit.require();
       count++;

@@ -28,6 +28,7 @@ export function prepareRemoveRecursive(
   // The znodes that cannot be deleted have only ancestors of the same kind, so the top is all that needs this check.
   if (path === null || validatePath(path) !== undefined || !isDeletablePath(path) || isRedactionPath(path))
     return ErrorCode.BADARGUMENTS;
+  if (!context.mayWriteAll(path)) return ErrorCode.NOAUTH;
   const { changes } = context;
   const parent = changes.find(parentOf(path)!);
   if (parent === undefined) return noEffect(path);

@@ -18,6 +18,8 @@ export function newCounters() {
     fair_share_waits: 0,
     client_limit_delays: 0,
     client_limit_rejections: 0,
+    rule_rejections: 0,
+    rule_reports: 0,
     request_throttle_wait_count: 0,
     stale_requests: 0,
     stale_requests_dropped: 0,

@@ -1,5 +1,8 @@
 import { Summary } from "../../../base/summary.ts";
-import type { LimitRule } from "../fairness/limit-rules.ts";
+import { ObservedWriters } from "../../access/rules/observed-writers.ts";
+import type { Rule } from "../../access/rules/rule.ts";
+import { RuleHits } from "../../access/rules/rule-hits.ts";
+import type { RuleSet } from "../../access/rules/rule-set.ts";
 import type { RequestObserver } from "./request-observer.ts";
 import { newCounters, type ServerCounterName } from "./server-counters.ts";
 import type { UsageObserver } from "./usage-observer.ts";
@@ -16,7 +19,11 @@ export class ServerStats {
   /** Set by the host, like {@link observer}. */
   usage: UsageObserver | undefined;
   /** The rules of `clientLimits`. The host may replace them between steps. */
-  limitRules: readonly LimitRule[] = [];
+  limitRules: readonly Rule[] = [];
+  /** The rules that the log has last been told about. */
+  loggedRules: RuleSet | undefined;
+  readonly ruleHits = new RuleHits();
+  readonly observedWriters = new ObservedWriters();
   /** Watch events since the start. It is never reset. */
   watchEventsSent = 0;
   /** Packets since the start or the last reset; the host adds what it answers itself (four-letter words). */

@@ -4,6 +4,8 @@ import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { OpCode, Xid } from "../../../protocol/opcode.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
+import type { ClientAccess } from "../../access/rules/client-access.ts";
+import { rulesReport, writersReport } from "../../access/rules/reports.ts";
 import type { AccessControl } from "../../auth/acl.ts";
 import type { AuthId } from "../../auth/auth-scheme.ts";
 import type { ConnectionId } from "../../connection-id.ts";
@@ -75,6 +77,20 @@ export class Reads implements ReadContext {
   allows(node: NodeRef, perms: number): boolean {
     if (this.tree.aclId(node) === OPEN_ACL_ID) return true;
     return this.accessControl.allows(this.tree.acl(node), perms, this.#request.ids);
+  }
+
+  mayRead(path: string): boolean {
+    return this.#context.rules.mayRead(this.#connection, path, this.#request.ids);
+  }
+
+  get access(): ClientAccess {
+    return this.#context.rules.accessOf(this.#connection, this.#request.ids, this.session);
+  }
+
+  report(subject: "rules" | "writers"): Uint8Array {
+    const { rules, stats } = this.#context;
+    const sources = { set: rules.current, tree: this.tree, stats, options: this.options };
+    return subject === "rules" ? rulesReport(sources) : writersReport(sources);
   }
 
   countRead(path: string, bytes: number): void {

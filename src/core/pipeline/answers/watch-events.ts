@@ -1,6 +1,7 @@
 import type { Summary } from "../../../base/summary.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
+import type { RulePolicy } from "../../access/rules/rule-policy.ts";
 import type { AccessControl } from "../../auth/acl.ts";
 import { Perms } from "../../auth/perms.ts";
 import type { ConnectionId } from "../../connection-id.ts";
@@ -13,14 +14,19 @@ import type { ServerStats } from "../accounting/server-stats.ts";
 import type { Connection } from "../connections/connection.ts";
 import { type Replies, writeNotification } from "./replies.ts";
 
+/** The most events that are kept for a connection while a rule hides their znodes from it. */
+const WITHHELD_MAX = 1000;
+const WITHHELD_PATH_CHARS_MAX = 1024;
+
 /**
- * Turns tree changes into watch notifications. The watch manager finds the watchers, and the znode's ACL decides which
- * of them may be notified. Each frame is encoded once, however many connections receive it.
+ * Turns tree changes into watch notifications. The watch manager finds the watchers, and the znode's ACL and the rules
+ * decide which of them may be notified. Each frame is encoded once, however many connections receive it.
  */
 export class WatchEvents implements ChangeSink {
   readonly watches: WatchManager;
   readonly #tree: DataTree;
   readonly #ca: AccessControl;
+  readonly #rules: RulePolicy;
   readonly #connections: ReadonlyMap<ConnectionId, Connection>;
   readonly #replies: Replies;
   readonly #stats: ServerStats;
@@ -34,6 +40,7 @@ export class WatchEvents implements ChangeSink {
   constructor(
     tree: DataTree,
     ca: AccessControl,
+    rules: RulePolicy,
     connections: ReadonlyMap<ConnectionId, Connection>,
     replies: Replies,
     stats: ServerStats,
@@ -41,6 +48,7 @@ export class WatchEvents implements ChangeSink {
   ) {
     this.#tree = tree;
     this.#ca = ca;
+    this.#rules = rules;
     this.#connections = connections;
     this.#replies = replies;
     this.#stats = stats;
@@ -83,9 +91,39 @@ export class WatchEvents implements ChangeSink {
 
   /** Sends an event that a connection missed while disconnected. It has no zxid, and setWatches has checked READ. */
   sendMissed(connection: Connection, type: WatchEventCode, path: string): void {
+    if (!this.passesRules(connection, type, path)) return;
     this.#encode(type, path, ZXID_NONE);
     this.#encodedType = 0;
     this.#replies.notify(connection, this.#encoded);
+  }
+
+  /**
+   * Whether the rules let the connection have an event now. If not, the event is kept until they do, because a client
+   * whose watch has been used up without an event would wait forever.
+   */
+  passesRules(connection: Connection, type: WatchEventCode, path: string): boolean {
+    if (this.#rules.mayRead(connection, path)) return true;
+    connection.withheldEvents ??= new Map();
+    const [withheld, key] = [connection.withheldEvents, `${type}${path}`];
+    // A repeated event moves to the end, so that the last one for a path tells its state.
+    withheld.delete(key);
+    if (withheld.size < WITHHELD_MAX && path.length <= WITHHELD_PATH_CHARS_MAX)
+      withheld.set(key, { type, path });
+    return false;
+  }
+
+  /** Sends the withheld events that the rules now permit. Call it when they have changed. */
+  releaseWithheld(): void {
+    for (const connection of this.#connections.values()) {
+      const withheld = connection.withheldEvents;
+      if (withheld === undefined) continue;
+      const access = this.#rules.accessOf(connection, connection.ids, connection.sessionId);
+      for (const [key, { type, path }] of withheld) {
+        if (!access.may("read", path)) continue;
+        withheld.delete(key);
+        this.sendMissed(connection, type, path);
+      }
+    }
   }
 
   #countFired(summary: Summary): void {
@@ -101,6 +139,7 @@ export class WatchEvents implements ChangeSink {
       const acl = this.#tree.aclById(aclId);
       if (!this.#ca.allows(acl, Perms.READ, connection.ids)) return;
     }
+    if (!this.passesRules(connection, type, path)) return;
     if (type !== this.#encodedType || path !== this.#encodedPath) {
       this.#encode(type, path, this.#zxid);
       this.#encodedType = type;

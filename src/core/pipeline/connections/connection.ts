@@ -8,6 +8,8 @@ import { NO_SESSION, type SessionId } from "../../../protocol/session-id.ts";
 import { shortLivedCopy } from "../../../protocol/short-lived.ts";
 import type { LoggedTxn } from "../../../protocol/txn.ts";
 import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
+import type { ClientAccess } from "../../access/rules/client-access.ts";
+import type { RecordedWrites } from "../../access/rules/observed-writers.ts";
 import { type AuthId, type AuthPeer, NO_IDS } from "../../auth/auth-scheme.ts";
 import type { ConnectionId } from "../../connection-id.ts";
 import { APACHE_DIALECT, type Dialect } from "../../operations/bulk/dialect.ts";
@@ -75,6 +77,12 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   isLimited = false;
   /** Whether so many are waiting there that the socket is not read. */
   isBacklogFull = false;
+  /** What the rules mean for it. This and the next two fields are caches of their modules. */
+  access: ClientAccess | undefined = undefined;
+  membership: object | undefined = undefined;
+  recordedWrites: RecordedWrites | undefined = undefined;
+  /** The watch events that a rule has kept from it, by type and path. */
+  withheldEvents: Map<string, PendingWatchEvent> | undefined = undefined;
   /** The highest zxid in any reply so far. */
   repliedZxid: Zxid = ZXID_ZERO;
   /** The time of its expiry bucket: the connection is closed if it stays idle until then. */
@@ -141,7 +149,7 @@ export class Request {
   changeCount = 0;
   /** The result of applying the txn to the tree. */
   result: TxnResult | null = null;
-  /** Set when the last slice of a sliced read has run. */
+  /** Set when the last slice of a sliced read has run, or when a learner has rejected a multi. */
   collected: CollectedReply | null = null;
   /** Whether it is safe to retain: the instance is not reused, and it owns its frame's memory. */
   readonly isKept: boolean;

@@ -1,6 +1,6 @@
+import type { ActiveRule } from "../../access/rules/rule-set.ts";
 import type { TrackedSession } from "../../session/session-tracker.ts";
 import type { Connection } from "../connections/connection.ts";
-import type { LimitRule } from "./limit-rules.ts";
 
 /**
  * The longest that a limit leaves a connection without a reply, as a fraction of the session's timeout. A client may
@@ -11,12 +11,12 @@ export const WAIT_MAX: number = 1 / 6;
 const DEBT_MS = 1000;
 
 /**
- * What one identity, address or subtree may still use under one rule. Each rate is a token bucket that holds one
+ * What one identity, address, session or subtree may still use under one rule. Each rate is a token bucket that holds one
  * second's worth. It may go into debt by as much, because the size of a reply is known only afterwards. Any further
  * debt delays only the connection that has caused it.
  */
 export class Allowance {
-  readonly rule: LimitRule;
+  readonly rule: ActiveRule;
   /** Those whose watches and ephemerals count. Both are empty for a subtree. */
   readonly connections = new Set<Connection>();
   readonly sessions = new Set<TrackedSession>();
@@ -25,9 +25,11 @@ export class Allowance {
   requests: number;
   bytes: number;
   #filledAtMs: number;
+  /** The latest time in {@link #owesUntilMs}, which saves most lookups. */
+  #anyOwesUntilMs = 0;
   readonly #owesUntilMs = new WeakMap<Connection, number>();
 
-  constructor(rule: LimitRule, nowMs: number) {
+  constructor(rule: ActiveRule, nowMs: number) {
     this.rule = rule;
     this.requests = rule.max.requests;
     this.bytes = rule.max.bytes;
@@ -47,7 +49,7 @@ export class Allowance {
     this.refill(nowMs);
     if (this.requests < 1) return "requests";
     if (this.bytes < 1) return "bytes";
-    if (nowMs >= (this.#owesUntilMs.get(connection) ?? 0)) return undefined;
+    if (nowMs >= this.#anyOwesUntilMs || nowMs >= (this.#owesUntilMs.get(connection) ?? 0)) return undefined;
     return this.rule.max.bytes === Number.POSITIVE_INFINITY ? "requests" : "bytes";
   }
 
@@ -56,15 +58,15 @@ export class Allowance {
     this.refill(nowMs);
     this.requests -= requests;
     this.bytes -= bytes;
+    if (this.requests >= 0 && this.bytes >= 0) return;
     const excessMs = Math.max(excessMsOf(this.requests, max.requests), excessMsOf(this.bytes, max.bytes));
     if (excessMs === 0) return;
     this.requests = Math.max(this.requests, -max.requests);
     this.bytes = Math.max(this.bytes, -max.bytes);
     const fromMs = Math.max(this.#owesUntilMs.get(connection) ?? 0, nowMs + DEBT_MS);
-    this.#owesUntilMs.set(
-      connection,
-      Math.min(fromMs + excessMs, nowMs + connection.sessionTimeoutMs * WAIT_MAX),
-    );
+    const untilMs = Math.min(fromMs + excessMs, nowMs + connection.sessionTimeoutMs * WAIT_MAX);
+    this.#owesUntilMs.set(connection, untilMs);
+    this.#anyOwesUntilMs = Math.max(this.#anyOwesUntilMs, untilMs);
   }
 
   refill(nowMs: number): void {

@@ -1,15 +1,20 @@
-import { identityNameOf } from "../../auth/auth-scheme.ts";
-import { isInPrefix, parseIpAddress, parseIpPrefix } from "../../auth/ip-address.ts";
+import { ErrorCode } from "../../../protocol/error-code.ts";
+import { OpCode, opName } from "../../../protocol/opcode.ts";
+import type { ClientAccess } from "../../access/rules/client-access.ts";
+import type { LimitedResource } from "../../access/rules/rule.ts";
+import type { RulePolicy } from "../../access/rules/rule-policy.ts";
+import type { ActiveRule, RuleSet } from "../../access/rules/rule-set.ts";
+import { SubtreeIndex } from "../../access/rules/subtree-index.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
-import { isInSubtree } from "../../tree/subtree-counter.ts";
 import type { WatchManager } from "../../watch/watch-manager.ts";
 import type { ServerStats } from "../accounting/server-stats.ts";
-import type { Connection, Request } from "../connections/connection.ts";
+import { type Connection, REQUEST_HEADER_BYTES, type Request } from "../connections/connection.ts";
 import type { Turn } from "../turn.ts";
 import { Allowance } from "./allowance.ts";
-import type { LimitedResource, LimitRule } from "./limit-rules.ts";
-import { partsOfRequest, type RequestPart } from "./request-paths.ts";
+import { firstPathOf, partsOfRequest, type RequestPart } from "./request-paths.ts";
 
+const NONE = Number.POSITIVE_INFINITY;
+const PATH_AT = REQUEST_HEADER_BYTES + 4;
 /** How often the leftovers of closed connections are removed. */
 const SWEEP_MS = 1000;
 
@@ -23,8 +28,16 @@ interface Charge {
 
 /** The limit that keeps a request from being admitted. */
 export interface Shortage {
-  readonly rule: LimitRule;
+  readonly rule: ActiveRule;
   readonly resource: LimitedResource;
+}
+
+/** The allowances of a connection's address, identities and session. */
+export interface Membership {
+  readonly access: ClientAccess;
+  readonly allowances: readonly Allowance[];
+  /** The rule that has last kept one of its requests waiting. */
+  limitedBy: ActiveRule | undefined;
 }
 
 /** The dependencies of {@link ClientLimits}. */
@@ -32,18 +45,21 @@ export interface ClientLimitsDeps {
   readonly tree: DataTree;
   readonly watches: WatchManager;
   readonly connections: ReadonlyMap<number, Connection>;
+  readonly rules: RulePolicy;
   readonly stats: ServerStats;
   readonly turn: Turn;
 }
 
-/** Keeps the accounts of `clientLimits`. The stage `Limit` makes requests wait for them. */
+/** Keeps the accounts of the rules that limit. The stage `Limit` makes requests wait for them. */
 export class ClientLimits {
   readonly #deps: ClientLimitsDeps;
-  #rules: readonly LimitRule[] = [];
-  #subtrees: Allowance[] = [];
-  /** Those of identities and addresses, by the rule's index and the name. */
+  #set: RuleSet | undefined;
+  #ofClients: readonly ActiveRule[] = [];
+  #subtrees = new SubtreeIndex<Allowance>([], ({ rule }) => rule.name);
+  #limitsBytes = false;
+  /** Those of clients, by the rule's index and the name. */
   readonly #allowances = new Map<string, Allowance>();
-  readonly #members = new Map<Connection, { readonly ids: Connection["ids"]; readonly of: Allowance[] }>();
+  readonly #members = new Map<Connection, Membership>();
   /** The claims of waiting requests, so that a large multi is decoded only once. */
   #waiting = new WeakMap<Request, readonly Charge[]>();
   readonly #admitted = new Map<Request, readonly Charge[]>();
@@ -53,45 +69,116 @@ export class ClientLimits {
     this.#deps = deps;
   }
 
-  /** Whether there are any rules. It also picks up rules that the host has changed, so call it before the others. */
-  isActive(): boolean {
-    const { limitRules } = this.#deps.stats;
-    if (limitRules !== this.#rules) this.#adopt(limitRules);
-    return limitRules.length > 0;
-  }
-
-  #adopt(rules: readonly LimitRule[]): void {
+  /** Starts new accounts for these rules. Call it whenever they have changed, before the other methods. */
+  adopt(set: RuleSet): void {
     const { connections, tree, turn, watches } = this.#deps;
-    this.#rules = rules;
+    this.#set = set;
+    const rules = set.rules.filter(({ effect, isReportOnly }) =>
+      effect === "block" ? !isReportOnly : effect === "limit",
+    );
     const ofSubtrees = rules.filter(({ scope }) => scope === "subtree");
-    this.#subtrees = ofSubtrees.map((rule) => new Allowance(rule, turn.elapsedMs));
+    this.#ofClients = rules.filter(({ scope }) => scope !== "subtree");
+    this.#subtrees = new SubtreeIndex(
+      ofSubtrees.map((rule) => new Allowance(rule, turn.elapsedMs)),
+      ({ rule }) => rule.name,
+    );
+    this.#limitsBytes = rules.some(({ max }) => max.bytes !== NONE);
     for (const counter of [tree.ephemeralsBySubtree, watches.bySubtree])
       counter.keepOnly(ofSubtrees.map(({ name }) => name));
     this.#allowances.clear();
     this.#members.clear();
     this.#admitted.clear();
     this.#waiting = new WeakMap();
-    if (rules.length === 0) return;
+    if (this.#ofClients.length === 0) return;
     for (const connection of connections.values()) if (connection.phase === "open") this.join(connection);
   }
 
-  /** Makes the connection's watches and ephemerals count. Returns the allowances of its address and identities. */
-  join(connection: Connection): readonly Allowance[] {
-    const member = this.#members.get(connection);
-    if (member?.ids === connection.ids) return member.of;
-    if (member === undefined) this.#sweep();
-    const of = this.#rules.flatMap((rule, at) =>
-      namesUnder(rule, connection).map((name) => this.#allowance(rule, `${at} ${name}`)),
-    );
-    for (const allowance of of) {
+  /** Makes the connection's watches and ephemerals count. */
+  join(connection: Connection): Membership {
+    const membership = membershipOf(connection);
+    const { ids } = connection;
+    if (membership !== undefined && membership.access.set === this.#set && membership.access.ids === ids)
+      return membership;
+    this.#sweep();
+    for (const { connections } of this.#members.get(connection)?.allowances ?? [])
+      connections.delete(connection);
+    const access = this.#deps.rules.accessOf(connection, ids, connection.sessionId);
+    const allowances = this.#ofClients
+      .filter((rule) => appliesTo(rule, access))
+      .flatMap((rule) =>
+        access.namesUnder(rule).map((name) => this.#allowance(rule, `${rule.index} ${name}`)),
+      );
+    for (const allowance of allowances) {
       allowance.connections.add(connection);
       if (connection.session !== null) allowance.sessions.add(connection.session);
     }
-    this.#members.set(connection, { ids: connection.ids, of });
-    return of;
+    const joined: Membership = { access, allowances, limitedBy: undefined };
+    connection.membership = joined;
+    if (allowances.length > 0) this.#members.set(connection, joined);
+    return joined;
   }
 
-  #allowance(rule: LimitRule, key: string): Allowance {
+  /**
+   * Admits one of the most common requests if it needs only rates and they have room, without decoding or keeping it.
+   * Returns false, and takes nothing, if {@link admit} has to decide.
+   */
+  admitsAtOnce(request: Request, connection: Connection): boolean {
+    const { access, allowances } = this.join(connection);
+    if (allowances.length === 0 && this.#subtrees.isEmpty) return true;
+    const inside = this.#subtreesOf(request);
+    if (inside === undefined) return false;
+    if (!this.#haveRates(allowances, request, connection) || !this.#haveRates(inside, request, connection))
+      return false;
+    this.#spend(allowances, connection, access, 1, request.frame.length);
+    this.#spend(inside, connection, access, 1, request.frame.length);
+    return true;
+  }
+
+  /** The allowances of the subtrees that contain the path of a common request. Undefined for any other request. */
+  #subtreesOf({ operation, frame }: Request): readonly Allowance[] | undefined {
+    const length = pathBytesOf(frame);
+    if (!isCommon(operation.type) || length < 0 || PATH_AT + length > frame.length) return undefined;
+    return this.#subtrees.isAscii ? this.#subtrees.findEncoded(frame, PATH_AT, length) : undefined;
+  }
+
+  #haveRates(allowances: readonly Allowance[], request: Request, connection: Connection): boolean {
+    for (let at = 0; at < allowances.length; at++) {
+      const allowance = allowances[at]!;
+      if (allowance.exhaustedRate(connection, this.#deps.turn.elapsedMs) !== undefined) return false;
+      const { watches, ephemerals } = allowance.rule.max;
+      if (
+        (watches !== NONE && setsWatch(request)) ||
+        (ephemerals !== NONE && isCreate(request.operation.type))
+      )
+        return false;
+    }
+    return true;
+  }
+
+  #spend(
+    allowances: readonly Allowance[],
+    connection: Connection,
+    access: ClientAccess,
+    requests: number,
+    bytes: number,
+  ): void {
+    for (let at = 0; at < allowances.length; at++) {
+      const allowance = allowances[at]!;
+      if (appliesTo(allowance.rule, access))
+        allowance.spend(connection, requests, bytes, this.#deps.turn.elapsedMs);
+    }
+  }
+
+  /** Counts a request that has to wait, against the rule that holds its connection up. */
+  delayed(request: Request, connection: Connection): void {
+    const { rules, stats } = this.#deps;
+    const { access, limitedBy } = this.join(connection);
+    stats.counters.client_limit_delays++;
+    if (limitedBy?.effect === "limit")
+      rules.count(limitedBy, access, opName(request.operation.type) ?? "", firstPathOf(request) ?? "");
+  }
+
+  #allowance(rule: ActiveRule, key: string): Allowance {
     const allowance = this.#allowances.get(key) ?? new Allowance(rule, this.#deps.turn.elapsedMs);
     this.#allowances.set(key, allowance);
     return allowance;
@@ -104,27 +191,46 @@ export class ClientLimits {
   admit(request: Request, connection: Connection, ignoresRates: boolean): Shortage | undefined {
     this.#sweep();
     const nowMs = this.#deps.turn.elapsedMs;
-    const charges = this.#waiting.get(request) ?? this.#chargesOf(request, connection);
+    const membership = this.join(connection);
+    const charges = this.#waiting.get(request) ?? this.#chargesOf(request, connection, membership);
+    const exceeded: Charge[] = [];
     for (const charge of charges) {
+      const { rule } = charge.allowance;
       const rate = ignoresRates ? undefined : charge.allowance.exhaustedRate(connection, nowMs);
       const resource = rate ?? this.#exhaustedCount(charge);
       if (resource === undefined) continue;
+      if (rule.isReportOnly) {
+        exceeded.push(charge);
+        continue;
+      }
       this.#waiting.set(request, charges);
-      return { rule: charge.allowance.rule, resource };
+      membership.limitedBy = rule;
+      return { rule, resource };
     }
-    for (const { allowance, requests, watches, ephemerals } of charges) {
+    for (const { allowance } of exceeded) {
+      const [kind, path] = [opName(request.operation.type) ?? "", firstPathOf(request) ?? ""];
+      this.#deps.rules.count(allowance.rule, membership.access, kind, path);
+    }
+    // A report-only rule is not charged for what it would have held back.
+    const taken = exceeded.length === 0 ? charges : charges.filter((charge) => !exceeded.includes(charge));
+    for (const { allowance, requests, watches, ephemerals } of taken) {
       allowance.spend(connection, requests, request.frame.length, nowMs);
       allowance.reserved.watches += watches;
       allowance.reserved.ephemerals += ephemerals;
     }
-    if (charges.length > 0) this.#admitted.set(request, charges);
+    if (charges.length > 0) this.#admitted.set(request, taken);
     return undefined;
   }
 
   /** Charges the reply. The request's watches and ephemerals now exist, or never will. */
   answered(request: Request, replyBytes: number): void {
     const charges = this.#admitted.size === 0 ? undefined : this.#admitted.get(request);
-    if (charges === undefined) return;
+    if (charges !== undefined) this.#settle(request, charges, replyBytes);
+    else if (this.#limitsBytes && request.rejection === ErrorCode.OK)
+      this.#chargeCommonReply(request, replyBytes);
+  }
+
+  #settle(request: Request, charges: readonly Charge[], replyBytes: number): void {
     this.#admitted.delete(request);
     for (const { allowance, watches, ephemerals } of charges) {
       allowance.spend(request.connection!, 0, replyBytes, this.#deps.turn.elapsedMs);
@@ -133,16 +239,30 @@ export class ClientLimits {
     }
   }
 
-  #chargesOf(request: Request, connection: Connection): Charge[] {
-    const own = this.join(connection);
-    if (own.length + this.#subtrees.length === 0) return [];
+  #chargeCommonReply(request: Request, replyBytes: number): void {
+    const connection = request.connection!;
+    const membership = membershipOf(connection);
+    const inside = membership?.access.set === this.#set ? this.#subtreesOf(request) : undefined;
+    if (membership === undefined || inside === undefined) return;
+    this.#spend(membership.allowances, connection, membership.access, 0, replyBytes);
+    this.#spend(inside, connection, membership.access, 0, replyBytes);
+  }
+
+  #chargesOf(request: Request, connection: Connection, { access, allowances }: Membership): Charge[] {
+    if (allowances.length === 0 && this.#subtrees.isEmpty) return [];
     const parts = partsOfRequest(request);
-    const charges = own.map((allowance) => this.#charge(allowance, parts, connection));
-    for (const allowance of this.#subtrees) {
-      const inside = parts.filter(({ path }) => path !== undefined && isInSubtree(path, allowance.rule.name));
-      if (inside.length > 0) charges.push(this.#charge(allowance, inside, connection));
+    const bySubtree = new Map<Allowance, RequestPart[]>();
+    for (const part of parts) {
+      for (const allowance of part.path === undefined ? [] : this.#subtrees.find(part.path)) {
+        if (!appliesTo(allowance.rule, access)) continue;
+        if (!bySubtree.has(allowance)) bySubtree.set(allowance, []);
+        bySubtree.get(allowance)!.push(part);
+      }
     }
-    return charges;
+    return [
+      ...allowances.map((allowance) => this.#charge(allowance, parts, connection)),
+      ...[...bySubtree].map(([allowance, inside]) => this.#charge(allowance, inside, connection)),
+    ];
   }
 
   #charge(allowance: Allowance, parts: readonly RequestPart[], { id }: Connection): Charge {
@@ -185,12 +305,12 @@ export class ClientLimits {
     const { tree, turn } = this.#deps;
     if (turn.elapsedMs < this.#sweepAtMs) return;
     this.#sweepAtMs = turn.elapsedMs + SWEEP_MS;
-    for (const request of this.#admitted.keys())
-      if (request.connection?.phase === "closed") this.answered(request, 0);
-    for (const [connection, { of }] of this.#members) {
+    for (const [request, charges] of this.#admitted)
+      if (request.connection?.phase === "closed") this.#settle(request, charges, 0);
+    for (const [connection, { allowances }] of this.#members) {
       if (connection.phase !== "closed") continue;
       this.#members.delete(connection);
-      for (const { connections } of of) connections.delete(connection);
+      for (const { connections } of allowances) connections.delete(connection);
     }
     for (const [key, allowance] of this.#allowances) {
       // A session without a connection counts for as long as it has ephemerals, so a crash loop cannot pile them up.
@@ -203,19 +323,39 @@ export class ClientLimits {
   }
 }
 
-/**
- * The names under which a rule counts a connection. That of an identity includes the hash of a digest password, because
- * anybody may authenticate with another's user name and a wrong password, and must not use up that user's allowance.
- */
-function namesUnder({ scope, name }: LimitRule, { ids, peerAddress }: Connection): string[] {
-  if (scope === "subtree") return [];
-  if (scope === "identity") {
-    const matching = ids.filter((id) =>
-      name === "*" ? identityNameOf(id) !== undefined : identityNameOf(id) === name,
-    );
-    return matching.map(({ scheme, id }) => `${scheme}:${id}`);
-  }
-  if (name === "*") return [peerAddress];
-  const address = parseIpAddress(peerAddress);
-  return address !== undefined && isInPrefix(address, parseIpPrefix(name)!) ? [name] : [];
+/** The field is cheaper than a map. Only this module sets it, and its type would make the imports cyclic. */
+function membershipOf(connection: Connection): Membership | undefined {
+  return connection.membership as Membership | undefined;
+}
+
+/** No stored rule may hold an administrator up. A server's own `clientLimits` apply to everybody. */
+function appliesTo({ znode }: ActiveRule, { isAdministrator }: ClientAccess): boolean {
+  return !isAdministrator || znode === undefined;
+}
+
+/** Whether an operation begins with its only path. */
+function isCommon(type: number): boolean {
+  return isWatchableRead(type) || type === OpCode.setData || type === OpCode.delete || isCreate(type);
+}
+
+function isWatchableRead(type: number): boolean {
+  return (
+    type === OpCode.getData ||
+    type === OpCode.exists ||
+    type === OpCode.getChildren ||
+    type === OpCode.getChildren2
+  );
+}
+
+function isCreate(type: number): boolean {
+  return type === OpCode.create || type === OpCode.create2;
+}
+
+function setsWatch({ operation, frame }: Request): boolean {
+  return isWatchableRead(operation.type) && frame[PATH_AT + pathBytesOf(frame)] !== 0;
+}
+
+function pathBytesOf(frame: Uint8Array): number {
+  if (frame.length < PATH_AT) return -1;
+  return (frame[8]! << 24) | (frame[9]! << 16) | (frame[10]! << 8) | frame[11]!;
 }

@@ -9,8 +9,12 @@ import { REQUEST_HEADER_BYTES, type Request } from "../connections/connection.ts
 /** The header of one operation of a multi: type, done and error. */
 const PART_HEADER_BYTES = 9;
 
-/** One operation of a request, as far as limits are concerned. */
+/** One operation of a request, as far as rules are concerned. */
 export interface RequestPart {
+  /** Undefined if the request cannot be decoded. */
+  readonly type?: number;
+  /** Those of a create. */
+  readonly flags?: number | undefined;
   readonly path: string | undefined;
   /** What it leaves behind if it succeeds. */
   readonly adds?: "watches" | "ephemerals" | undefined;
@@ -31,12 +35,22 @@ export function firstPathOf(request: Request): string | undefined {
 /** The operations of a request. There is always at least one. */
 export function partsOfRequest(request: Request): readonly RequestPart[] {
   const { type } = request.operation;
-  if (!hasPath(type)) return WITHOUT_PATH;
+  if (!hasPath(type)) return [{ type, path: undefined }];
   return decode(request, WITHOUT_PATH, (reader) => {
-    if (!isMulti(type)) return [partOf(readSingle(type, reader))];
+    if (!isMulti(type)) return [partOf(type, readSingle(type, reader))];
     const { ops } = readBulkMulti(reader);
-    return ops.length === 0 ? WITHOUT_PATH : ops.map(partOf);
+    return ops.length === 0 ? [{ type, path: undefined }] : ops.map((op) => partOf(op.type, op));
   });
+}
+
+/** Client libraries send these on their own. One whose setWatches failed would silently lose its watches. */
+export function isSentByLibrary({ operation: { type } }: Request): boolean {
+  return (
+    type === OpCode.ping ||
+    type === OpCode.closeSession ||
+    type === OpCode.setWatches ||
+    type === OpCode.setWatches2
+  );
 }
 
 interface Deletion {
@@ -60,9 +74,14 @@ interface Arguments {
   readonly flags?: number;
 }
 
-function partOf({ path, watch, flags }: Arguments): RequestPart {
+function partOf(type: number, { path, watch, flags }: Arguments): RequestPart {
   const isEphemeral = flags !== undefined && isEphemeralFlags(flags);
-  return { path: path ?? undefined, adds: watch ? "watches" : isEphemeral ? "ephemerals" : undefined };
+  return {
+    type,
+    flags,
+    path: path ?? undefined,
+    adds: watch ? "watches" : isEphemeral ? "ephemerals" : undefined,
+  };
 }
 
 function readSingle(type: number, reader: JuteReader): Arguments {

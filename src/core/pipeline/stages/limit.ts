@@ -1,14 +1,19 @@
 // Input: requests from `sources/`.
-// Output: requests go to `Throttle`, each connection's in order, except that pings overtake. Those above a limit of
-// `clientLimits` wait here first, and are marked to fail if waiting cannot help.
+// Output: requests go to `Throttle`, each connection's in order, except that pings overtake. Those above a limit wait
+// here first, and are marked to fail if waiting cannot help. So are those that `fairness/rule-gate.ts` rejects.
+
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
+import { ruleChanges } from "../../access/rules/rule-changes.ts";
+import type { RuleSet } from "../../access/rules/rule-set.ts";
 import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import { WAIT_MAX } from "../fairness/allowance.ts";
 import { Backlog, BacklogMemory } from "../fairness/backlog.ts";
 import type { ClientLimits, Shortage } from "../fairness/client-limits.ts";
 import { releasesEphemerals } from "../fairness/lock-release.ts";
+import { isSentByLibrary } from "../fairness/request-paths.ts";
+import { checkRules } from "../fairness/rule-gate.ts";
 import type { Stage } from "../stage.ts";
 
 /** The error of a request that a limit rejects. THROTTLEDOP would end the sessions of clients that do not know it. */
@@ -33,6 +38,7 @@ export class Limit implements Stage {
   readonly #memory: BacklogMemory;
   /** The connection that was served last comes last, so that those that share a limit take turns. */
   readonly #waiting = new Map<Connection, Backlog>();
+  #rules: RuleSet | undefined;
   #retryAtMs = NEVER;
   #reportAtMs = 0;
 
@@ -48,22 +54,47 @@ export class Limit implements Stage {
   }
 
   take(request: Request): void {
-    const isLimiting = this.#limits.isActive() || this.#waiting.size > 0;
-    if (isLimiting && !request.isOfServer) this.#admitOrHold(request.keep(), request.connection!);
-    else this.#next.take(request);
+    const rules = this.#currentRules();
+    if ((rules.isEmpty && this.#waiting.size === 0) || request.isOfServer) {
+      this.#next.take(request);
+      return;
+    }
+    const connection = request.connection!;
+    if (!connection.isLimited && this.#limits.admitsAtOnce(request, connection))
+      this.#pass(request, connection);
+    else this.#admitOrHold(request.keep(), connection);
+  }
+
+  #currentRules(): RuleSet {
+    const rules = this.#context.rules.current;
+    if (rules !== this.#rules) this.#adopt(rules);
+    return rules;
+  }
+
+  #adopt(rules: RuleSet): void {
+    const { outbox, stats, watchEvents } = this.#context;
+    this.#rules = rules;
+    this.#limits.adopt(rules);
+    watchEvents.releaseWithheld();
+    for (const event of ruleChanges(stats.loggedRules, rules)) outbox.event(event);
+    stats.loggedRules = rules;
+  }
+
+  #pass(request: Request, connection: Connection): void {
+    this.#next.take(this.#rules!.deniesWrites ? checkRules(this.#context, request, connection) : request);
   }
 
   #admitOrHold(request: Request, connection: Connection): void {
-    const { stats, turn } = this.#context;
+    const { turn } = this.#context;
     const earlier = this.#waiting.get(connection);
     const isFirst = earlier === undefined || request.operation.type === OpCode.ping;
     if (isFirst && this.#shortageOf(request, connection, false) === undefined) {
-      this.#next.take(request);
+      this.#pass(request, connection);
       return;
     }
     const backlog = earlier ?? new Backlog(this.#memory, turn.elapsedMs);
     const isRelease = this.#isRelease(request);
-    if (!isRelease) stats.counters.client_limit_delays++;
+    if (!isRelease) this.#limits.delayed(request, connection);
     backlog.push(request, isRelease);
     this.#waiting.set(connection, backlog);
     connection.isLimited = true;
@@ -76,7 +107,7 @@ export class Limit implements Stage {
   }
 
   #shortageOf(request: Request, connection: Connection, ignoresRates: boolean): Shortage | undefined {
-    if (!this.#limits.isActive()) return undefined;
+    if (this.#currentRules().isEmpty) return undefined;
     if (!isSentByLibrary(request)) return this.#limits.admit(request, connection, ignoresRates);
     this.#limits.join(connection);
     return undefined;
@@ -88,6 +119,7 @@ export class Limit implements Stage {
 
   /** Passes on the waiting requests that have room now, or have waited too long. */
   tick(): void {
+    this.#currentRules();
     const nowMs = this.#context.turn.elapsedMs;
     if (nowMs < this.#retryAtMs) return;
     let pauseMs = RETRY_MS;
@@ -125,7 +157,7 @@ export class Limit implements Stage {
     backlog.shift(nowMs);
     // Some clients send no pings while they wait for replies.
     this.#context.connections.touch(connection);
-    this.#next.take(request);
+    this.#pass(request, connection);
     return true;
   }
 
@@ -167,14 +199,4 @@ export class Limit implements Stage {
     this.#waiting.clear();
     return requests;
   }
-}
-
-/** Client libraries send these on their own. One whose setWatches failed would silently lose its watches. */
-function isSentByLibrary({ operation: { type } }: Request): boolean {
-  return (
-    type === OpCode.ping ||
-    type === OpCode.closeSession ||
-    type === OpCode.setWatches ||
-    type === OpCode.setWatches2
-  );
 }

@@ -5,10 +5,12 @@ import { ErrorCode } from "../../../protocol/error-code.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
+import { isRulePath } from "../../../protocol/rules.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
 import { shortLivedBuffer } from "../../../protocol/short-lived.ts";
 import { type TxnBody, writeTxn } from "../../../protocol/txn.ts";
 import { nextZxid, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
+import type { ClientAccess, DenialObserver } from "../../access/rules/client-access.ts";
 import type { AccessControl } from "../../auth/acl.ts";
 import type { AuthId } from "../../auth/auth-scheme.ts";
 import { TxnGrowth } from "../../memory/txn-growth.ts";
@@ -144,6 +146,37 @@ export class Prepare implements Stage, PrepareContext {
   #isLocalElsewhere(): boolean {
     const { hasLocalSessions, serverId } = this.#context.options;
     return hasLocalSessions && this.#request.sessionId.hi >>> 24 !== serverId;
+  }
+
+  mayRead(path: string): boolean {
+    return !this.#context.rules.current.deniesReads || this.#access.may("read", path, this.#count);
+  }
+
+  mayWrite(path: string): boolean {
+    const { rules } = this.#context;
+    if (isRulePath(path)) return rules.isAdministrator(this.ids);
+    return !rules.current.deniesWrites || this.#access.may("write", path, this.#count);
+  }
+
+  mayDelete(path: string): boolean {
+    const node = this.#context.rules.current.deniesWrites ? this.changes.find(path) : undefined;
+    return (node?.isEphemeral === true && node.ephemeralOwner.equals(this.session)) || this.mayWrite(path);
+  }
+
+  mayWriteAll(top: string): boolean {
+    const { rules } = this.#context;
+    if (isRulePath(top)) return rules.isAdministrator(this.ids);
+    return !rules.current.deniesWrites || this.#access.mayWriteAll(top, this.#count);
+  }
+
+  get #access(): ClientAccess {
+    const { connection, session, ids, sessionId } = this.#request;
+    return this.#context.rules.accessOf(connection ?? session ?? {}, ids, sessionId);
+  }
+
+  get #count(): DenialObserver {
+    const { rules } = this.#context;
+    return this.#request.connection === null ? rules.countEnforced : rules.count;
   }
 
   startClosingSession(): void {

@@ -89,6 +89,7 @@ export class Respond implements Stage {
       if (err === ErrorCode.OK)
         operation.respond(result, writer, body, request.frame.subarray(REQUEST_HEADER_BYTES));
       replies.end(connection, err);
+      this.#context.stats.observedWriters.add(connection, body);
     }
     replyCounts.answered(request, connection, isRejected);
   }
@@ -96,15 +97,17 @@ export class Respond implements Stage {
   /** Replies to a request that an earlier stage rejected, with the error code in `request.rejection`. */
   #reject(request: Request, connection: Connection): void {
     const { replyCounts, database, replies, stats } = this.#context;
-    const { rejection, xid } = request;
+    const { rejection, xid, collected } = request;
     // A full tree has the same code, but its rejection is a txn. Our client tells them apart by the repeated zxid.
     const isLimit = rejection === LIMIT_EXCEEDED;
-    replies.headerOnly(
-      connection,
-      xid,
-      isLimit ? connection.repliedZxid : database.lastProcessedZxid,
-      rejection,
-    );
+    // A blocked client has not seen the later txns, so its watches must fire for them if it reconnects.
+    const zxid =
+      isLimit || rejection === ErrorCode.NOAUTH ? connection.repliedZxid : database.lastProcessedZxid;
+    if (collected === null) replies.headerOnly(connection, xid, zxid, rejection);
+    else {
+      replies.begin(connection, xid, zxid).writeRaw(collected.body);
+      replies.end(connection, collected.err);
+    }
     if (isLimit || rejection === ErrorCode.THROTTLEDOP) stats.counters.throttled_ops++;
     // Apache's read-only server rejects writes before counting them, so they are not counted here either.
     if (rejection !== ErrorCode.NOTREADONLY) replyCounts.answered(request, connection, true);

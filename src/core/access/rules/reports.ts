@@ -1,0 +1,79 @@
+// The reports that an administrator reads from a member. Like the offer of bulk operations, they are not in the tree.
+import { Buffer } from "node:buffer";
+import { CONFIG_PATH, ROOT_PATH } from "../../../protocol/path.ts";
+import type { RuleStatus, RulesReport, SubtreeWriters } from "../../../protocol/rules.ts";
+import { Perms } from "../../auth/perms.ts";
+import type { ServerStats } from "../../pipeline/accounting/server-stats.ts";
+import type { ServerOptions } from "../../pipeline/server-options.ts";
+import type { DataTree } from "../../tree/data-tree.ts";
+import { NO_NODE } from "../../tree/tree-types.ts";
+import type { RuleSet } from "./rule-set.ts";
+
+/** Clients reject replies of about 1 MB. */
+const REPORT_BYTES_MAX = 900_000;
+
+/** What the reports are made from. */
+interface ReportSources {
+  readonly set: RuleSet;
+  readonly tree: DataTree;
+  readonly stats: ServerStats;
+  readonly options: ServerOptions;
+}
+
+/** Encodes a {@link RulesReport}, with as many clients of each rule as fit. */
+export function rulesReport({ set, tree, stats, options }: ReportSources): Uint8Array {
+  const active = set.rules.map((rule): RuleStatus => {
+    const { id, text, effect, znode } = rule;
+    const origin = { znode: znode?.path ?? null, created: znode?.createdMs };
+    const source = znode?.stored?.rule === text ? undefined : znode?.stored?.rule;
+    return { id, ...znode?.stored, rule: text, source, effect, ...origin, ...stats.ruleHits.of(rule) };
+  });
+  const damaged = set.damaged.map(({ id, path, createdMs, problem }): RuleStatus => {
+    return { id, rule: "", znode: path, created: createdMs, problem, count: 0, clients: [] };
+  });
+  const rest = {
+    serverId: options.serverId,
+    expired: set.expired.map(({ path }) => path),
+    warnings: warningsOf(tree, options),
+  };
+  return fitted(100, (max): RulesReport => {
+    const rules = [...active, ...damaged].map((rule) => ({ ...rule, clients: rule.clients.slice(0, max) }));
+    return { ...rest, rules };
+  });
+}
+
+/** Encodes a list of {@link SubtreeWriters}, for the subtrees that still exist. */
+export function writersReport({ tree, stats }: ReportSources): Uint8Array {
+  const all = stats.observedWriters.list().filter(({ subtree }) => tree.lookup(subtree) !== NO_NODE);
+  // Leaving a subtree out would let the other members' writers look complete.
+  return fitted(32, (max): SubtreeWriters[] =>
+    all.map(({ subtree, writers }) => ({
+      subtree,
+      writers: writers && writers.length <= max ? writers : null,
+    })),
+  );
+}
+
+function fitted(max: number, make: (max: number) => unknown): Uint8Array {
+  const bytes = Buffer.from(JSON.stringify(make(max)));
+  return bytes.length <= REPORT_BYTES_MAX || max === 0 ? bytes : fitted(max >> 1, make);
+}
+
+function warningsOf(tree: DataTree, options: ServerOptions): string[] {
+  const isOpen = (path: string, bits: number): boolean => {
+    const node = tree.lookup(path);
+    return node !== NO_NODE && tree.acl(node).some(({ id, perms }) => id.scheme === "world" && perms & bits);
+  };
+  const warnings: string[] = [];
+  if (options.auth.skipsAcl)
+    warnings.push("With skipACL, any client can make itself an administrator and remove the rules.");
+  if (isOpen(ROOT_PATH, Perms.ADMIN))
+    warnings.push(
+      "Any client can make itself an administrator and remove the rules. Run `menagerie init-admin USER`.",
+    );
+  if (isOpen(CONFIG_PATH, Perms.CREATE | Perms.DELETE | Perms.ADMIN))
+    warnings.push(
+      `The ACL of ${CONFIG_PATH} is open, so any client could have stored rules under an Apache or older leader.`,
+    );
+  return warnings;
+}

@@ -1,0 +1,58 @@
+import type { ACL } from "../../../protocol/records/data.ts";
+import type { Rule } from "./rule.ts";
+import type { RuleZnode } from "./stored-rules.ts";
+import { SubtreeIndex } from "./subtree-index.ts";
+
+/** A rule that is in effect. */
+export interface ActiveRule extends Rule {
+  readonly id: string;
+  /** Identifies it in {@link RuleHits}. An id alone would not, because a restore can bring it back for another rule. */
+  readonly key: string;
+  /** Its position in {@link RuleSet.rules}. */
+  readonly index: number;
+  readonly isReportOnly: boolean;
+  /** Undefined for a rule of this server's `clientLimits`, which applies to administrators too. */
+  readonly znode: RuleZnode | undefined;
+}
+
+/** All rules at one point in time. It never changes, so whatever is derived from it can be cached with it. */
+export class RuleSet {
+  readonly rules: readonly ActiveRule[];
+  readonly damaged: readonly RuleZnode[];
+  readonly expired: readonly RuleZnode[];
+  /** When the next rule expires, on the wall clock. */
+  readonly validUntilMs: number;
+  /** The entries of the root's ACL that name somebody. */
+  readonly namedRootAcl: readonly ACL[];
+  readonly blocks: readonly ActiveRule[];
+  readonly restrictions: SubtreeIndex<ActiveRule>;
+  readonly isEmpty: boolean;
+  /** Whether any rule takes the access to a znode away. */
+  readonly deniesWrites: boolean;
+  readonly deniesReads: boolean;
+
+  constructor(local: readonly Rule[], znodes: readonly RuleZnode[], rootAcl: readonly ACL[], wallMs: number) {
+    const expiryOf = ({ stored }: RuleZnode): number => stored?.expires ?? Number.POSITIVE_INFINITY;
+    const current = znodes.filter((znode) => znode.rule !== undefined && expiryOf(znode) > wallMs);
+    this.rules = [
+      ...current.map((znode) => ({ rule: znode.rule!, id: znode.id, znode })),
+      ...local.map((rule, at) => ({ rule, id: `local-${at + 1}`, znode: undefined })),
+    ].map(({ rule: { scope, name, effect, max, readers, writers, text }, id, znode }, index) => {
+      const [key, isReportOnly] = [`${id} ${znode?.createdMs} ${text}`, znode?.stored?.reportOnly === true];
+      return { scope, name, effect, max, readers, writers, text, id, key, index, isReportOnly, znode };
+    });
+    this.damaged = znodes.filter(({ rule }) => rule === undefined);
+    this.expired = znodes.filter((znode) => expiryOf(znode) <= wallMs);
+    this.validUntilMs = current.reduce(
+      (min, znode) => Math.min(min, expiryOf(znode)),
+      Number.POSITIVE_INFINITY,
+    );
+    this.namedRootAcl = rootAcl.filter(({ id }) => id.scheme !== "world");
+    this.blocks = this.rules.filter(({ effect }) => effect === "block");
+    const restrictions = this.rules.filter(({ effect }) => effect === "restrict");
+    this.restrictions = new SubtreeIndex(restrictions, ({ name }) => name);
+    this.isEmpty = this.rules.length === 0;
+    this.deniesWrites = this.blocks.length + restrictions.length > 0;
+    this.deniesReads = this.blocks.length > 0 || restrictions.some(({ readers }) => readers !== undefined);
+  }
+}

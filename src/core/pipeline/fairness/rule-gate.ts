@@ -1,0 +1,81 @@
+import { ErrorCode } from "../../../protocol/error-code.ts";
+import { JuteWriter } from "../../../protocol/jute-writer.ts";
+import { writeMultiEnd, writePartHeader } from "../../../protocol/multi.ts";
+import { OpCode, opName } from "../../../protocol/opcode.ts";
+import { CONFIG_PATH } from "../../../protocol/path.ts";
+import type { ClientAccess } from "../../access/rules/client-access.ts";
+import { isSequentialFlags } from "../../operations/create-flags.ts";
+import { NO_NODE } from "../../tree/tree-types.ts";
+import type { Connection, Request } from "../connections/connection.ts";
+import type { Context } from "../context.ts";
+import { releasesEphemerals } from "./lock-release.ts";
+import { firstPathOf, isSentByLibrary, partsOfRequest, type RequestPart } from "./request-paths.ts";
+
+/**
+ * Rejects what the rules deny before it enters the pipeline: the requests of a blocked client, and on a learner the
+ * writes to a restricted subtree, which an Apache or older leader would accept. Everything else is checked by its
+ * operation. Returns the request to pass on.
+ */
+export function checkRules(context: Context, request: Request, connection: Connection): Request {
+  const { accessControl, database, makesTxns, rules } = context;
+  const access = rules.accessOf(connection, request.ids, connection.sessionId);
+  if (access.blocks.length > 0) {
+    if (isSentByLibrary(request) || releasesEphemerals(request, database.tree, accessControl)) return request;
+    const isBlocked = access.isBlocked(
+      opName(request.operation.type) ?? "",
+      firstPathOf(request),
+      rules.count,
+    );
+    if (isBlocked) request.rejection = ErrorCode.NOAUTH;
+  }
+  const isForwarded = !makesTxns && request.operation.kind === "write" && request.rejection === ErrorCode.OK;
+  if (!isForwarded || access.isAdministrator || access.set.restrictions.isEmpty) return request;
+  const parts = partsOfRequest(request);
+  if (parts[0]!.type === undefined) {
+    // Another implementation might find a write in what we cannot decode.
+    request.rejection = ErrorCode.MARSHALLINGERROR;
+    return request;
+  }
+  const deniedAt = parts.findIndex((part) => !isPermitted(context, access, part));
+  if (deniedAt < 0) return request;
+  const kept = request.keep();
+  kept.rejection = ErrorCode.NOAUTH;
+  if (kept.operation.type === OpCode.multi)
+    kept.collected = { events: [], body: failedMulti(parts.length, deniedAt), err: ErrorCode.OK };
+  return kept;
+}
+
+function isPermitted({ database, rules }: Context, access: ClientAccess, part: RequestPart): boolean {
+  const { type, flags = 0 } = part;
+  const path = type === OpCode.reconfig ? CONFIG_PATH : part.path;
+  if (path === undefined) return true;
+  switch (type) {
+    case OpCode.check:
+    case OpCode.checkNotExists:
+    case OpCode.checkStat:
+      return access.may("read", path, rules.count);
+    case OpCode.removeRecursive:
+      return access.mayWriteAll(path, rules.count);
+    case OpCode.delete:
+    case OpCode.tryRemove: {
+      if (access.set.restrictions.find(path).length === 0) break;
+      const node = database.tree.lookup(path);
+      if (node !== NO_NODE && database.tree.ephemeralOwner(node).equals(access.session)) return true;
+    }
+  }
+  // Only the leader knows the sequence number.
+  return access.may("write", isSequentialFlags(flags) ? `${path}0` : path, rules.count);
+}
+
+/** The results of a multi that a leader would have given (client-protocol 3.3). */
+function failedMulti(count: number, deniedAt: number): Uint8Array {
+  const body = new JuteWriter();
+  for (let at = 0; at < count; at++) {
+    const err =
+      at < deniedAt ? ErrorCode.OK : at === deniedAt ? ErrorCode.NOAUTH : ErrorCode.RUNTIMEINCONSISTENCY;
+    writePartHeader(body, OpCode.error, err);
+    body.writeInt(err);
+  }
+  writeMultiEnd(body);
+  return body.bytes();
+}
