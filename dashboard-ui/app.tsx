@@ -10,6 +10,7 @@ import { SignInDialog } from "./pages/dialogs/sign-in.tsx";
 import { LivePage } from "./pages/live.tsx";
 import { MetricsPage } from "./pages/metrics.tsx";
 import { OverviewPage } from "./pages/overview.tsx";
+import { RulesPage } from "./pages/rules.tsx";
 import { SessionsPage } from "./pages/sessions.tsx";
 import { TrafficPage } from "./pages/traffic.tsx";
 import { TreePage } from "./pages/tree/tree-page.tsx";
@@ -25,6 +26,7 @@ const PAGES = [
   { name: "tree", title: "Tree", View: TreePage },
   { name: "sessions", title: "Sessions", View: SessionsPage },
   { name: "traffic", title: "Traffic", View: TrafficPage },
+  { name: "rules", title: "Rules", View: RulesPage },
   { name: "live", title: "Live", View: LivePage },
   { name: "metrics", title: "Metrics", View: MetricsPage },
   { name: "configuration", title: "Configuration", View: ConfigurationPage },

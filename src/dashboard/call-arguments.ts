@@ -59,6 +59,13 @@ export const ARGUMENTS = {
     direction: oneOf("ascending", "descending").default("descending"),
   }),
   session: strictOptions({ id: string.required() }),
+  rule: strictOptions({ id: string.required() }),
+  addRule: strictOptions({
+    rule: string.required(),
+    mode: oneOf("enforced", "report-only").default("enforced"),
+    expiresInMs: integer({ from: 1000, to: 10 * 365 * 86_400_000 }),
+    comment: string.default(""),
+  }),
   addresses: strictOptions({ ids: shortListOf(string, "session ids").required() }),
   changes: strictOptions({
     after: integer({ from: 0 }),

@@ -1,10 +1,12 @@
 import { clientTarget } from "../actions/import/client-target.ts";
+import { enforceRule, removeRules } from "../actions/rules.ts";
 import { wallMs } from "../base/real-time.ts";
 import { MENAGERIE_VERSION } from "../base/version.ts";
 import type { Client } from "../client/index.ts";
 import { ARGUMENTS } from "./call-arguments.ts";
 import { CallRejectedError } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
+import { addRuleOfPage, readRulesPage } from "./rule-calls.ts";
 import type { Services } from "./services.ts";
 import { endSession, readableBy, readNamedTraffic } from "./session-calls.ts";
 import type { Answers, DashboardUser, Pieces } from "./shared/api.ts";
@@ -43,6 +45,7 @@ export const OPEN_CALLS: ReadonlySet<string> = new Set<keyof Answers | keyof Pie
   "session",
   "addresses",
   "traffic",
+  "rules",
   "changes",
   "stats",
   "read",
@@ -92,6 +95,13 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
   traffic: (call) => readNamedTraffic(call, call.client),
   endSession: async ({ caller, client, given }) =>
     endSession(caller, await client(), given(ARGUMENTS.session).id),
+  rules: readRulesPage,
+  addRule: addRuleOfPage,
+  enforceRule: async ({ client, given }) => enforceRule(await client(), given(ARGUMENTS.rule).id),
+  async removeRule({ client, given }) {
+    await removeRules(await client(), [given(ARGUMENTS.rule).id]);
+    return null;
+  },
   async changes({ site, given, client }) {
     const { after, path, values } = given(ARGUMENTS.changes);
     const { changes, cursor, hasGap } = await site.changes(await client(), after, values === "include");

@@ -11,6 +11,7 @@ import { leader } from "./leader.ts";
 import { member } from "./member.ts";
 import { migrate } from "./migrate.ts";
 import { MONITOR_COMMANDS } from "./monitor.ts";
+import { rule } from "./rule.ts";
 import { SECURITY_COMMANDS } from "./security.ts";
 import { SERVER_COMMANDS } from "./servers.ts";
 
@@ -50,6 +51,7 @@ export const PROGRAM: CommandDefinition = {
     migrate,
     member,
     ...SECURITY_COMMANDS,
+    rule,
     ...FILE_COMMANDS,
     completionCommand(() => PROGRAM),
     version,

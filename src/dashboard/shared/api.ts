@@ -17,6 +17,7 @@ import type {
   SessionList,
 } from "../../monitor/types.ts";
 import type { ChangeLine, HistoryLine } from "../../protocol/history.ts";
+import type { RuleStatus, Suggestion } from "../../protocol/rules.ts";
 import type { TreeAnswers, TreePieces } from "./tree-api.ts";
 
 /** Every call carries this header, which a page of another site cannot send. Its value is the sign-in token or `-`. */
@@ -138,6 +139,17 @@ export interface Answers extends TreeAnswers {
   addresses: Readonly<Record<string, string>>;
   traffic: EnsembleTraffic & { readonly names: Readonly<Record<string, string>> };
   endSession: null;
+  rules: {
+    readonly rules: readonly RuleStatus[];
+    readonly suggestions: readonly Suggestion[];
+    /** The id of the one server that the counts and suggestions are from, if there are others. */
+    readonly countedOn: number | null;
+    readonly warnings: readonly string[];
+  };
+  addRule: { readonly id: string; readonly warnings: readonly string[] };
+  /** The id of the rule that has replaced it. */
+  enforceRule: string;
+  removeRule: null;
   changes: Changes;
   stats: readonly StatResult[];
   read: readonly (Znode | null)[];

@@ -1,7 +1,8 @@
 import { hasReached, isServing } from "../../monitor/health-rules.ts";
+import { ruleCountOf } from "../../monitor/rule-coverage.ts";
 import type { ServerReport } from "../../monitor/server-state.ts";
 import type { CommandName, OpenStep, Plan, PlannedServer, Program } from "./plan.ts";
-import { programOf, readinessProblems, remaining } from "./readiness.ts";
+import { programOf, RULES_NOTE, readinessProblems, remaining } from "./readiness.ts";
 import type { ServerPool } from "./server-pool.ts";
 
 /** Everything outside of the migration's own logic. */
@@ -64,8 +65,10 @@ export class Migration {
   async run(): Promise<number> {
     const { target, stepsMax, settleMs } = this.#options;
     let steps = stepsMax > 0 && (await this.#resume()) ? 1 : 0;
-    for (const state of remaining(await this.#awaitHealthy(), target))
-      await this.#precheck(this.#serverOf(state.serverId));
+    const states = await this.#awaitHealthy();
+    if (ruleCountOf(states) > 0 && (target === "Apache" || remaining(states, target).length > 0))
+      this.#ports.print(`Warning: ${RULES_NOTE}`);
+    for (const state of remaining(states, target)) await this.#precheck(this.#serverOf(state.serverId));
     for (; ; steps++) {
       if (steps > 0) await this.#ports.sleep(settleMs);
       // The order is decided again for each step, because the leader may have changed.

@@ -7,6 +7,11 @@ import type { Plan, Program } from "./plan.ts";
 
 const ORDER = ["observer", "follower", "leader"];
 
+/** What an operator must know about a mixed ensemble that has rules. */
+export const RULES_NOTE =
+  "The ensemble has rules (menagerie rule list). Apache enforces none of them, so its clients are not limited, " +
+  "blocked or restricted. The rules stay stored, and every Menagerie server enforces them.";
+
 /** The program of a server that is serving. */
 export function programOf(state: ServerReport): Program {
   return isApache(state) ? "Apache" : "Menagerie";

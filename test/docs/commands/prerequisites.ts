@@ -76,6 +76,7 @@ echo my-s3cr3t | menagerie init-admin root
     hosts: { "prod:2181": "localhost:2181", "staging:2181": "localhost:2182" },
     text: `${serverOf("prod", 2181)}${serverOf("staging", 2182)}`,
   },
+  "docs/guides/rules.md": { text: serverOf("zookeeper", 2181) },
   "docs/guides/recovery.md": { text: serverOf("zookeeper", 2181) },
   "docs/reference/shell.md": {
     hosts: { "old:2181": "localhost:2181", "new:2181": "localhost:2182" },

@@ -3,6 +3,7 @@ import { type IncomingMessage, get as plainGet } from "node:http";
 import { get as secureGet } from "node:https";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
+import { addRule, removeRules } from "../../../src/actions/rules.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { type Client, type ConnectOptions, connectLazily, parseAcl } from "../../../src/client/index.ts";
@@ -244,6 +245,43 @@ test.each(ROWS)("all access paths agree with %s", async (_name, settings, acl, e
   const fixture = await withSecret(settings, acl);
   for (const [name, mayRead] of Object.entries(expected))
     expect(await outcomes(fixture, CALLERS[name as keyof typeof CALLERS]), name).toEqual(all(mayRead));
+});
+
+test.each<[string, boolean, Partial<Record<keyof typeof CALLERS, boolean>>]>([
+  [`subtree /z read=digest:${digestOf("ann")}`, false, { plain: false, ann: true, super: true }],
+  ["subtree / read=sasl:ann", false, { ann: false, sasl: true }],
+  ["identity digest:bob block", false, { bob: false, ann: true }],
+  ["address 127.0.0.1 block", false, { super: true }],
+  ["subtree /z block", true, { plain: true }],
+])("all access paths agree with the rule %s (report-only: %s)", async (rule, reportOnly, expected) => {
+  const fixture = await withSecret(PLAIN, OPEN.replace(":r", ":cdrwa"));
+  await addRule(fixture.writer, { rule, reportOnly });
+  for (const [name, mayRead] of Object.entries(expected))
+    expect(await outcomes(fixture, CALLERS[name as keyof typeof CALLERS]), name).toEqual(all(mayRead));
+});
+
+test("a feed leaves out a restricted subtree, and begins again when the rule changes", async () => {
+  const fixture = await withSecret(PLAIN, OPEN.replace(":r", ":cdrwa"));
+  await fixture.writer.create("/z/hidden");
+  const id = await addRule(fixture.writer, { rule: "subtree /z/hidden block" });
+  const seen = [];
+  for await (const { kind, path } of (await fixture.connect({})).changes("/z", {
+    from: "state",
+    recursive: true,
+  })) {
+    seen.push(`${kind} ${path}`);
+    if (seen.length === 3) {
+      await fixture.writer.set("/z/hidden", "a");
+      await fixture.writer.setAcl("/z/hidden", parseAcl("world:anyone:cdrw"));
+      await fixture.writer.set("/z", "b");
+    }
+    if (seen.length === 4) await removeRules(fixture.writer, [id]);
+    if (seen.length === 8) break;
+  }
+  expect(seen).toEqual([
+    ...["reset /z", "znode /z", "ready /z", "dataChanged /z"],
+    ...["reset /z", "znode /z", "znode /z/hidden", "ready /z"],
+  ]);
 });
 
 describe("settings that deliberately affect only some access paths", () => {

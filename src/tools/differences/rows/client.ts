@@ -167,6 +167,13 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    case: "`/zookeeper/config/rules` and its children",
+    apache: "ordinary znodes, which only a super user can create",
+    menagerie: "can be created and deleted by administrators only, and hold valid rules",
+    why: "they store the [rules](guides/rules.md)",
+    check: "requests",
+  },
+  {
     case: "exists, watch events",
     apache: "before 3.8.4 and 3.9.2: need no READ permission",
     menagerie: "need READ permission",

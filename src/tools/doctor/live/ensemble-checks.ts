@@ -17,6 +17,7 @@ import type { MemberRole, MemberStatus } from "../../../monitor/types.ts";
 import type { Check } from "../check.ts";
 import { voterCount, votingText } from "../config/membership-checks.ts";
 import type { OptionValues } from "../config/option-values.ts";
+import { RULE_CHECKS } from "./rule-checks.ts";
 import type { ServerFacts } from "./server-checks.ts";
 
 type Servers = readonly ServerFacts[];
@@ -172,6 +173,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     fix: "Finish it before you enable a feature that not all of them have.",
     find: (servers) => differences(servers, releaseOf),
   },
+  ...RULE_CHECKS,
   {
     ...condition("server-behind"),
     level: "warning",

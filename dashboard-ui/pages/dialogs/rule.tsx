@@ -1,0 +1,80 @@
+import { useSignal } from "@preact/signals";
+import { parseDuration } from "../../../src/base/duration.ts";
+import type { RuleStatus } from "../../../src/protocol/rules.ts";
+import { Check, Field } from "../../components/controls.tsx";
+import { Dialog } from "../../components/dialog.tsx";
+import { Text } from "../../components/links.tsx";
+import { Notice } from "../../components/states.tsx";
+import { call } from "../../state/api.ts";
+import { plural } from "../../values/format.ts";
+
+const EXAMPLES = [
+  ["address 10.0.0.7 requests=100", "limits a client"],
+  ["identity sasl:batch block", "blocks a client"],
+  ["subtree /kafka write=x509:CN=kafka", "lets only kafka write there"],
+  ["subtree /secrets read=sasl:vault", "lets only vault read and write there"],
+] as const;
+
+/** Adds a rule. One that was suggested starts in report-only mode. */
+export function AddRuleDialog({ suggested, onClose }: { suggested: string; onClose(): void }) {
+  const [rule, expiry, comment] = [useSignal(suggested), useSignal(""), useSignal("")];
+  const isReportOnly = useSignal(suggested !== "");
+  const add = async () => {
+    const duration = expiry.value.trim();
+    const expiresInMs = duration === "" ? undefined : parseDuration(duration);
+    if (duration !== "" && !(expiresInMs! >= 1000))
+      throw new Error("Expires after: enter a duration such as 15m or 2h, or leave it empty.");
+    const mode = isReportOnly.value ? "report-only" : "enforced";
+    await call("addRule", { rule: rule.value, mode, expiresInMs, comment: comment.value });
+    return "close" as const;
+  };
+  return (
+    <Dialog
+      title="Add a rule"
+      action="Add rule"
+      isDisabled={rule.value.trim() === ""}
+      onSubmit={add}
+      onClose={onClose}
+    >
+      <Field label="Rule" text={rule} />
+      <p class="hint">
+        {EXAMPLES.map(([text, meaning]) => (
+          <span key={text}>
+            <code>{text}</code> {meaning}
+            <br />
+          </span>
+        ))}
+      </p>
+      <div class="two-columns">
+        <Field label="Expires after" text={expiry} placeholder="Never" />
+        <Field label="Comment" text={comment} />
+      </div>
+      <Check label="Report only: count what it would reject, and reject nothing" isOn={isReportOnly} />
+    </Dialog>
+  );
+}
+
+/** Confirms that a rule is to be enforced or removed. */
+export function ChangeRuleDialog(props: { change: "Enforce" | "Remove"; rule: RuleStatus; onClose(): void }) {
+  const { change, rule, onClose } = props;
+  const submit = () =>
+    call(change === "Enforce" ? "enforceRule" : "removeRule", { id: rule.id }).then(() => "close" as const);
+  return (
+    <Dialog
+      title={`${change} rule ${rule.id}?`}
+      action={change}
+      isDangerous
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      <p>
+        <code>
+          <Text>{rule.rule}</Text>
+        </code>
+      </p>
+      {change === "Enforce" && rule.count > 0 && (
+        <Notice tone="warn">{`It has matched ${plural(rule.count, "request")} so far. Such requests will be delayed or rejected.`}</Notice>
+      )}
+    </Dialog>
+  );
+}

@@ -1,0 +1,160 @@
+import { useSignal } from "@preact/signals";
+import type { RuleStatus } from "../../src/protocol/rules.ts";
+import { Badge, Card, Page, Table } from "../components/layout.tsx";
+import { Text } from "../components/links.tsx";
+import { Empty, Loaded, Notice } from "../components/states.tsx";
+import { call } from "../state/api.ts";
+import { usePoll } from "../state/use-poll.ts";
+import { mayWrite } from "../state/visitor.ts";
+import { count, DASH, dateAndTime } from "../values/format.ts";
+import { AddRuleDialog, ChangeRuleDialog } from "./dialogs/rule.tsx";
+
+const CLIENTS_MAX = 10;
+
+type Change = { readonly change: "Enforce" | "Remove"; readonly rule: RuleStatus };
+
+/** The ensemble's rules, the clients that they have matched, and suggestions. */
+export function RulesPage() {
+  const polled = usePoll(() => call("rules"), 3000);
+  /** The text with which the dialog for a new rule has been opened. */
+  const adding = useSignal<string | null>(null);
+  const changing = useSignal<Change | null>(null);
+  const addButton = (label: string, rule: string) =>
+    mayWrite.value && (
+      <button type="button" class={rule === "" ? "primary" : ""} onClick={() => (adding.value = rule)}>
+        {label}
+      </button>
+    );
+  return (
+    <Page
+      title="Rules"
+      note="Limits, blocks and restricted subtrees, on all members"
+      actions={polled.failure === undefined && addButton("Add rule", "")}
+    >
+      <Loaded polled={polled}>
+        {({ rules, suggestions, warnings, countedOn }) => (
+          <>
+            {warnings.map((text) => (
+              <Notice key={text} tone="warn">
+                {text}
+              </Notice>
+            ))}
+            <Card
+              title="In effect"
+              note={
+                countedOn !== null &&
+                `Counted on server ${countedOn}; menagerie rule list adds up all members`
+              }
+            >
+              {rules.length === 0 ? (
+                <Empty icon="rules" title="No rules" text="Only the ACLs restrict clients." />
+              ) : (
+                <Table
+                  label="Rules"
+                  columns={["Id", "Rule", "Mode", "Set by", "Expires", "Matched", "Actions"]}
+                  numbersFrom={5}
+                >
+                  {rules.map((rule) => (
+                    <RuleRow key={rule.id} rule={rule} onChange={(change) => (changing.value = change)} />
+                  ))}
+                </Table>
+              )}
+            </Card>
+            {rules.map((rule) => rule.clients.length > 0 && <MatchedClients key={rule.id} rule={rule} />)}
+            {suggestions.length > 0 && (
+              <Card title="Suggestions" note="From the writes since the start">
+                <Table label="Suggestions" columns={["Rule", "Note", "Actions"]} numbersFrom={2}>
+                  {suggestions.map(({ subtree, rule, note }) => (
+                    <tr key={subtree}>
+                      <td>
+                        <code>
+                          <Text>{rule ?? subtree}</Text>
+                        </code>
+                      </td>
+                      <td class="muted">{note}</td>
+                      <td class="number">{rule !== null && addButton("Try", rule)}</td>
+                    </tr>
+                  ))}
+                </Table>
+              </Card>
+            )}
+          </>
+        )}
+      </Loaded>
+      {adding.value !== null && (
+        <AddRuleDialog suggested={adding.value} onClose={() => (adding.value = null)} />
+      )}
+      {changing.value && <ChangeRuleDialog {...changing.value} onClose={() => (changing.value = null)} />}
+    </Page>
+  );
+}
+
+function RuleRow({ rule, onChange }: { rule: RuleStatus; onChange(change: Change): void }) {
+  const { id, by, created, expires, comment, problem, reportOnly, znode } = rule;
+  const changes = reportOnly ? (["Enforce", "Remove"] as const) : (["Remove"] as const);
+  return (
+    <tr>
+      <td>{id}</td>
+      <td>
+        <code>
+          <Text>{rule.rule}</Text>
+        </code>
+        <div class="muted">
+          <Text>{problem === undefined ? (comment ?? "") : `It has no effect, because ${problem}.`}</Text>
+        </div>
+      </td>
+      <td>
+        <Badge tone={problem !== undefined ? "bad" : reportOnly ? "info" : "good"}>
+          {problem !== undefined ? "Damaged" : reportOnly ? "Report only" : "Enforced"}
+        </Badge>
+      </td>
+      <td>
+        <Text>{by ?? (znode === null ? "clientLimits" : DASH)}</Text>
+        <div class="muted">{created !== undefined && dateAndTime(created)}</div>
+      </td>
+      <td>{expires === undefined ? "Never" : dateAndTime(expires)}</td>
+      <td class="number">{count(rule.count)}</td>
+      <td class="number">
+        {mayWrite.value &&
+          znode !== null &&
+          changes.map((change) => (
+            <span key={change}>
+              {" "}
+              <button
+                type="button"
+                aria-label={`${change} rule ${id}`}
+                onClick={() => onChange({ change, rule })}
+              >
+                {change}
+              </button>
+            </span>
+          ))}
+      </td>
+    </tr>
+  );
+}
+
+function MatchedClients({ rule: { id, effect, reportOnly, clients } }: { rule: RuleStatus }) {
+  const title = `Rule ${id} ${reportOnly ? "would have" : "has"} ${effect === "limit" ? "delayed" : "rejected"}`;
+  return (
+    <Card
+      title={title}
+      note={clients.length > CLIENTS_MAX && `The top ${CLIENTS_MAX} of ${clients.length} clients`}
+    >
+      <Table label={title} columns={["Client", "Last request", "Last seen", "Requests"]} numbersFrom={3}>
+        {clients.slice(0, CLIENTS_MAX).map((client) => (
+          <tr key={`${client.address} ${client.identity}`}>
+            <td>
+              <Text>{`${client.address} ${client.identity}`}</Text>
+            </td>
+            <td>
+              <Text>{client.request}</Text>
+            </td>
+            <td>{dateAndTime(client.time)}</td>
+            <td class="number">{count(client.count)}</td>
+          </tr>
+        ))}
+      </Table>
+    </Card>
+  );
+}

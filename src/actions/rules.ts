@@ -1,0 +1,198 @@
+// Reads and changes the ensemble's rules. The client must have no chroot.
+
+import { type ACL, type Client, CREATOR_ACL, op, Perms } from "../client/index.ts";
+import { isCode } from "../protocol/is-code.ts";
+import { CONFIG_PATH, nameOf } from "../protocol/path.ts";
+import {
+  escapeRuleName,
+  RULE_PREFIX,
+  RULES_PATH,
+  RULES_REPORT_PATH,
+  type RuleClient,
+  type RuleStatus,
+  type RulesReport,
+  STORED_RULE_BYTES_MAX,
+  STORED_RULES_MAX,
+  type StoredRule,
+  type SubtreeWriters,
+  type Suggestion,
+  WRITERS_REPORT_PATH,
+} from "../protocol/rules.ts";
+import { ActionError } from "./action-error.ts";
+
+export type RuleClientCalls = Pick<
+  Client,
+  "get" | "getAcl" | "setAcl" | "children" | "create" | "delete" | "multi" | "whoAmI" | "sync"
+>;
+
+const NEEDS_ADMINISTRATOR =
+  "Only an administrator may see and change the rules: a super user, or a user to whom the ACL of / gives all " +
+  "permissions by name. Log in as one, or create the first with `menagerie init-admin USER`.";
+const NEEDS_LEADER =
+  "The leader is an Apache or older server, and does not let you store this change. Make a current Menagerie " +
+  "server the leader, or log in as a super user.";
+
+/** The report of the client's server. Undefined if that server does not know rules. @throws ActionError */
+export async function readRules(client: RuleClientCalls): Promise<RulesReport | undefined> {
+  return readReport(client, RULES_REPORT_PATH);
+}
+
+/** The writers that the client's server has seen. Undefined if it does not know rules. @throws ActionError */
+export function readWriters(client: RuleClientCalls): Promise<SubtreeWriters[] | undefined> {
+  return readReport(client, WRITERS_REPORT_PATH);
+}
+
+async function readReport<T>(client: RuleClientCalls, path: string): Promise<T | undefined> {
+  try {
+    return JSON.parse(new TextDecoder().decode((await client.get(path)).data!));
+  } catch (error) {
+    if (isCode(error, "NONODE")) return undefined;
+    throw isCode(error, "NOAUTH") ? new ActionError(NEEDS_ADMINISTRATOR, "NOAUTH") : error;
+  }
+}
+
+/** The rules as they are now, from a server that must know them. @throws ActionError */
+export async function currentRules(client: RuleClientCalls): Promise<RulesReport> {
+  // A blocked client may not even sync, and the read then explains what is needed.
+  await client.sync("/").catch((error) => (isCode(error, "NOAUTH") ? undefined : Promise.reject(error)));
+  const report = await readRules(client);
+  if (report !== undefined) return report;
+  throw new ActionError("This is an Apache or older server, which does not know rules.", "UNIMPLEMENTED");
+}
+
+/**
+ * Stores a rule that has been parsed, and removes those that have expired. Resolves with its id.
+ *
+ * @param replaced a rule that is removed in the same txn
+ * @throws ActionError
+ */
+export async function addRule(
+  client: RuleClientCalls,
+  rule: Omit<StoredRule, "by">,
+  replaced?: RuleStatus,
+): Promise<string> {
+  const { rules, expired } = await currentRules(client);
+  const data = new TextEncoder().encode(JSON.stringify({ ...rule, by: await authorOf(client) }));
+  if (data.length > STORED_RULE_BYTES_MAX)
+    throw new ActionError(
+      `A rule may have ${STORED_RULE_BYTES_MAX} bytes, including its comment.`,
+      "BADARGUMENTS",
+    );
+  if (replaced === undefined && rules.filter(({ znode }) => znode !== null).length >= STORED_RULES_MAX)
+    throw new ActionError(
+      `There are ${STORED_RULES_MAX} rules, which is the limit. Remove one first.`,
+      "BADARGUMENTS",
+    );
+  const acl = await administratorsAcl(client);
+  return explained(async () => {
+    // The administrators may have changed since the first rule.
+    if ((await client.children(CONFIG_PATH)).children.includes(nameOf(RULES_PATH)))
+      await client.setAcl(RULES_PATH, acl);
+    else await tolerating("NODEEXISTS", client.create(RULES_PATH, { acl }));
+    for (const path of expired) await tolerating("NONODE", client.delete(path));
+    const create = op.create(`${RULES_PATH}/${RULE_PREFIX}`, { data, acl, mode: "persistent-sequential" });
+    const results = await client.multi(
+      replaced === undefined ? [create] : [op.delete(replaced.znode!), create],
+    );
+    return String(Number((results.at(-1) as { path: string }).path.slice(-10)));
+  });
+}
+
+/** Replaces a report-only rule with one that is enforced. Resolves with the new id. @throws ActionError */
+export async function enforceRule(client: RuleClientCalls, id: string): Promise<string> {
+  const old = storedRule(await currentRules(client), id);
+  if (old.reportOnly !== true)
+    throw new ActionError(`Rule ${id} is not in report-only mode.`, "BADARGUMENTS");
+  return addRule(client, { rule: old.source ?? old.rule, expires: old.expires, comment: old.comment }, old);
+}
+
+/** Removes all of these rules, or none. Resolves with them. @throws ActionError */
+export async function removeRules(client: RuleClientCalls, ids: readonly string[]): Promise<RuleStatus[]> {
+  const report = await currentRules(client);
+  const rules = [...new Set(ids)].map((id) => storedRule(report, id));
+  await explained(() => client.multi(rules.map(({ znode }) => op.delete(znode!))));
+  return rules;
+}
+
+function storedRule({ rules }: RulesReport, id: string): RuleStatus {
+  const rule = rules.find((each) => each.id === id);
+  if (rule === undefined)
+    throw new ActionError(`There is no rule ${id}. See \`menagerie rule list\`.`, "NONODE");
+  if (rule.znode !== null) return rule;
+  throw new ActionError(
+    `Rule ${id} is in one server's clientLimits. Change that option, or call set_client_limits.`,
+    "BADARGUMENTS",
+  );
+}
+
+/** Adds up the members' counts of each stored rule. The first report decides which rules there are. */
+export function mergeReports(
+  reports: readonly RulesReport[],
+): (RuleStatus & { readonly serverId?: number })[] {
+  const stored = (reports[0]?.rules ?? []).filter(({ znode }) => znode !== null);
+  const merged = stored.map((rule) => {
+    const all = reports.flatMap(({ rules }) => rules.filter(({ znode }) => znode === rule.znode));
+    const clients = new Map<string, RuleClient>();
+    for (const client of all.flatMap((each) => each.clients).sort((a, b) => a.time - b.time)) {
+      const key = `${client.address} ${client.identity}`;
+      clients.set(key, { ...client, count: client.count + (clients.get(key)?.count ?? 0) });
+    }
+    const count = all.reduce((sum, each) => sum + each.count, 0);
+    return { ...rule, count, clients: [...clients.values()].sort((a, b) => b.count - a.count) };
+  });
+  const local = reports.flatMap(({ rules, serverId }) =>
+    rules.filter(({ znode }) => znode === null).map((rule) => ({ ...rule, serverId })),
+  );
+  return [...merged, ...local];
+}
+
+/**
+ * Proposes to restrict each top-level subtree to the clients that have written in it.
+ *
+ * @param existing the rules that there are. A subtree that has a restriction gets no second one.
+ */
+export function suggestRules(
+  observed: readonly SubtreeWriters[],
+  existing: readonly RuleStatus[],
+): Suggestion[] {
+  const subtrees = [...new Set(observed.map(({ subtree }) => subtree))].filter(
+    (path) => path !== "/zookeeper",
+  );
+  return subtrees.sort().flatMap((subtree): Suggestion[] => {
+    const selector = `subtree ${escapeRuleName(subtree)} `;
+    if (existing.some(({ effect, rule }) => effect === "restrict" && rule.startsWith(selector))) return [];
+    const lists = observed.filter((each) => each.subtree === subtree).map(({ writers }) => writers);
+    if (lists.includes(null)) return [{ subtree, rule: null, note: "too many clients write in it" }];
+    const writers = [...new Set(lists.flatMap((list) => list ?? []))].sort();
+    const isByAddress = writers.some((writer) => writer.startsWith("ip:"));
+    const rule = selector + writers.map((writer) => `write=${escapeRuleName(writer)}`).join(" ");
+    return [
+      { subtree, rule, note: isByAddress ? "clients that do not log in are named by their address" : null },
+    ];
+  });
+}
+
+async function authorOf(client: RuleClientCalls): Promise<string> {
+  const names = (await client.whoAmI()).map(({ scheme, user }) => `${scheme}:${user}`);
+  return names.find((name) => !/^(ip|super):/.test(name)) ?? names[0]!;
+}
+
+/** Menagerie admits administrators whatever this ACL says. It is for members that know only ACLs. */
+async function administratorsAcl(client: RuleClientCalls): Promise<readonly ACL[]> {
+  const { acl } = await client.getAcl("/");
+  const named = acl.filter(({ id, perms }) => id.scheme !== "world" && (perms & Perms.admin) !== 0);
+  return named.length > 0 ? named : CREATOR_ACL;
+}
+
+async function tolerating(code: "NODEEXISTS" | "NONODE", write: Promise<unknown>): Promise<void> {
+  await write.catch((error) => (isCode(error, code) ? undefined : Promise.reject(error)));
+}
+
+/** The caller is known to be an administrator, so only a leader that goes by the ACLs can deny its write. */
+async function explained<T>(write: () => Promise<T>): Promise<T> {
+  try {
+    return await write();
+  } catch (error) {
+    throw isCode(error, "NOAUTH") ? new ActionError(NEEDS_LEADER, "NOAUTH") : error;
+  }
+}

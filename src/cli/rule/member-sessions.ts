@@ -1,0 +1,92 @@
+import { readRules } from "../../actions/rules.ts";
+import type { Client } from "../../client/client.ts";
+import { connect } from "../../client/connect.ts";
+import { formatAddress } from "../../client/connect-string.ts";
+import { ZooKeeperError } from "../../client/errors.ts";
+import { membershipIn } from "../../monitor/server-state.ts";
+import { CONFIG_PATH } from "../../protocol/path.ts";
+import { addressesOf } from "../frame/admin-discovery.ts";
+import { CliError, CliExit } from "../frame/cli-error.ts";
+import { connectOptionsOf, serverOf } from "../frame/connection.ts";
+import type { Invocation } from "../frame/definition.ts";
+import { clientAddressOf } from "../member/member-commands.ts";
+import type { SessionFlags } from "../znodes/session.ts";
+
+const TIMEOUT_MS = 15_000;
+const MEMBER_TIMEOUT_MS = 5_000;
+
+/** A session on each member that knows rules. Each member has its own counts. */
+export interface MemberSessions {
+  /** There is at least one. */
+  readonly clients: readonly Client[];
+  /** A sentence for each member that does not enforce rules, or could not be asked. */
+  readonly warnings: readonly string[];
+}
+
+/** Runs `work` with sessions on all members that can be found from `--server`. @throws CliError, ActionError */
+export async function withMemberSessions(
+  { flags, variables }: Invocation<SessionFlags>,
+  work: (sessions: MemberSessions) => Promise<void>,
+): Promise<void> {
+  const servers = serverOf(flags, variables);
+  if (/\/./.test(servers)) throw new CliError("Rules name full paths, so --server must have no chroot.");
+  const options = connectOptionsOf(flags, variables);
+  const opened: Client[] = [];
+  const open = async (address: string, connectDeadlineMs: number): Promise<Client> => {
+    const client = await connect(address, { ...options, requestDeadlineMs: TIMEOUT_MS, connectDeadlineMs });
+    opened.push(client);
+    return client;
+  };
+  try {
+    const given = addressesOf(servers);
+    const config = await (await open(servers, TIMEOUT_MS)).get(CONFIG_PATH).catch(asMissing);
+    const members = membershipIn(new TextDecoder().decode(config?.data ?? undefined));
+    const listed = (members?.servers ?? []).flatMap(
+      (server) => clientAddressOf(server, members!, options.tls !== undefined, given[0]!.port) ?? [],
+    );
+    const addresses = new Map(
+      [...listed, ...given].map(formatAddress).map((text) => [canonical(text), text]),
+    );
+    const answers = await Promise.all(
+      [...addresses.values()].map(async (address) => {
+        const client = await open(address, MEMBER_TIMEOUT_MS).catch(asMissing);
+        return { address, client, report: client && (await readRules(client)) };
+      }),
+    );
+    const clients = new Map(
+      answers.flatMap(({ client, report }) => (report ? [[report.serverId, client!]] : [])),
+    );
+    const others = answers.filter(({ client, report }) => client !== undefined && report === undefined);
+    const warnings = others.map(
+      ({ address }) =>
+        `${address} is an Apache or older server. It enforces no rule, so its clients can evade them.`,
+    );
+    if (clients.size === 0)
+      throw new CliError(
+        [...warnings, "No member that knows rules has answered."].join("\n"),
+        CliExit.failed,
+        "UNIMPLEMENTED",
+      );
+    const missing = (members?.servers.length ?? 0) - clients.size - others.length;
+    if (missing > 0) {
+      const silent = answers.filter(({ client }) => client === undefined).map(({ address }) => address);
+      const which = silent.length > 0 ? `${silent.join(", ")} did not answer` : "name them all in --server";
+      warnings.push(
+        `${missing} of ${members!.servers.length} members could not be asked (${which}). A current Menagerie server ` +
+          "enforces the rules whenever it serves, but an Apache or older one does not.",
+      );
+    }
+    await work({ clients: [...clients.values()], warnings });
+  } finally {
+    await Promise.all(opened.map((client) => client.close()));
+  }
+}
+
+function canonical(address: string): string {
+  return address.replace(/^localhost:/, "127.0.0.1:");
+}
+
+function asMissing(error: unknown): undefined {
+  if (error instanceof ZooKeeperError) return undefined;
+  throw error;
+}

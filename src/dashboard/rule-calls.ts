@@ -1,0 +1,53 @@
+import { addRule, currentRules, mergeReports, readWriters, suggestRules } from "../actions/rules.ts";
+import { wallMs } from "../base/real-time.ts";
+import type { Client } from "../client/index.ts";
+import { parseRule, RuleError } from "../core/access/rules/rule.ts";
+import { membersWithoutRules } from "../monitor/rule-coverage.ts";
+import { ARGUMENTS } from "./call-arguments.ts";
+import { CallRejectedError } from "./failure.ts";
+import type { Services } from "./services.ts";
+import type { Answers } from "./shared/api.ts";
+
+/** What these functions need of a page's call. */
+interface RuleCall extends Pick<Services, "ensemble"> {
+  given<T>(table: { read(value: never, call: string): T }): T;
+  client(): Promise<Client>;
+}
+
+/** The rules, with the counts and suggestions of the visitor's server. The server admits only an administrator. */
+export async function readRulesPage(call: RuleCall): Promise<Answers["rules"]> {
+  const client = await call.client();
+  const report = await currentRules(client);
+  const [writers = [], members] = await Promise.all([readWriters(client), call.ensemble.monitors()]);
+  return {
+    rules: mergeReports([report]),
+    suggestions: suggestRules(writers, report.rules),
+    countedOn: members.length > 1 ? report.serverId : null,
+    warnings: [...(await coverageWarnings(call)), ...report.warnings],
+  };
+}
+
+/** Adds a rule for the visitor. */
+export async function addRuleOfPage(call: RuleCall): Promise<Answers["addRule"]> {
+  const { rule, mode, expiresInMs, comment } = call.given(ARGUMENTS.addRule);
+  try {
+    parseRule(rule);
+  } catch (error) {
+    if (!(error instanceof RuleError)) throw error;
+    throw new CallRejectedError("BADARGUMENTS", `Nothing was changed: ${error.message}.`);
+  }
+  const id = await addRule(await call.client(), {
+    rule: rule.trim().replace(/\s+/g, " "),
+    reportOnly: mode === "report-only" ? true : undefined,
+    expires: expiresInMs === undefined ? undefined : Math.round(wallMs() + expiresInMs),
+    comment: comment === "" ? undefined : comment,
+  });
+  return { id, warnings: await coverageWarnings(call) };
+}
+
+async function coverageWarnings({ ensemble }: RuleCall): Promise<string[]> {
+  const members = (await ensemble.monitors()).map(({ status }) => status);
+  return membersWithoutRules(members).map(
+    ({ name }) => `${name} is an Apache or older server. It enforces no rule, so its clients can evade them.`,
+  );
+}

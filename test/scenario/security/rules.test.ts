@@ -1,0 +1,97 @@
+import { expect, onTestFinished, test } from "vitest";
+import { connect } from "../../../src/client/index.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
+import { startWithDashboard } from "../../support/dashboard/in-process.ts";
+import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
+
+const AUTH = { MENAGERIE_AUTH: "root:s3cr3t" };
+
+function initAdmin(server: string) {
+  return runMenagerie(["init-admin", "root", "--server", server], {
+    readInput: async () => Buffer.from("s3cr3t\n"),
+  });
+}
+
+async function clientOf(server: string, user?: string) {
+  const client = await connect(server, user ? { auth: [{ scheme: "digest", auth: `${user}:s3cr3t` }] } : {});
+  onTestFinished(() => client.close({ session: "keep" }));
+  return client;
+}
+
+test("a suggested rule is tried, enforced on every member, kept through a restart and removed", async () => {
+  const ensemble = await InProcessEnsemble.create(3);
+  onTestFinished(() => ensemble.end());
+  await ensemble.start(1, 2, 3);
+  await ensemble.untilServing();
+  const addresses = ensemble.ids.map((id) => `127.0.0.1:${ensemble.member(id).clientPort}`);
+  const rule = (line: string, variables: Record<string, string> = AUTH) =>
+    runMenagerie(["rule", ...line.split(" "), "--server", addresses[0]!], { variables });
+  const writes = () =>
+    Promise.all(
+      addresses.map(async (address) =>
+        (await clientOf(address)).set("/kafka", "x").then(
+          () => "OK",
+          ({ code }) => code,
+        ),
+      ),
+    );
+
+  expect(await rule("add address * block")).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("init-admin"),
+  });
+  await initAdmin(addresses[0]!);
+  await (await clientOf(addresses[2]!, "kafka")).create("/kafka");
+  const proposal = await rule("suggest");
+  expect(proposal).toMatchObject({ err: "", out: expect.stringContaining("write=digest:kafka:") });
+  const suggested = /^menagerie rule (add --report-only subtree \/kafka write=digest:kafka:\S+)$/m.exec(
+    proposal.out,
+  )![1]!;
+  expect(await rule(suggested)).toMatchObject({
+    code: 0,
+    err: "",
+    out: expect.stringContaining("on 3 servers"),
+  });
+  expect(await writes()).toEqual(["OK", "OK", "OK"]);
+  expect(JSON.parse((await rule("list --json")).out)).toMatchObject({
+    rules: [
+      { id: "0", by: "digest:root", count: 3, clients: [{ address: "127.0.0.1", request: "write /kafka" }] },
+    ],
+  });
+
+  expect((await rule("enforce 0")).out).toContain("Rule 1 is enforced on 3 servers");
+  expect(await writes()).toEqual(["NOAUTH", "NOAUTH", "NOAUTH"]);
+  await (await clientOf(addresses[1]!, "kafka")).set("/kafka", "own");
+  for (const id of ensemble.ids) await ensemble.stop(id);
+  await ensemble.start(1, 2, 3);
+  await ensemble.untilServing();
+  expect(await writes()).toEqual(["NOAUTH", "NOAUTH", "NOAUTH"]);
+  expect((await rule("list")).out).toMatch(
+    /^1 +enforced +3 +digest:root .* subtree \/kafka write=digest:kafka:x$/m,
+  );
+
+  expect((await rule("remove 1", {})).code).toBe(1);
+  expect((await rule("remove 1 7")).err).toContain("no rule 7");
+  expect((await rule("remove 1")).code).toBe(0);
+  expect(await writes()).toEqual(["OK", "OK", "OK"]);
+});
+
+test("the dashboard lets only an administrator see and change the rules", async () => {
+  await using server = await startWithDashboard();
+  const { address } = server;
+  await initAdmin(address);
+  const [admin, other] = [new DashboardCaller(server.port), new DashboardCaller(server.port)];
+  await admin.signIn({ user: "root", password: "s3cr3t" });
+  await other.signIn({ scheme: "none" });
+  const rule = "address 127.0.0.1 block";
+  await expect(other.call("addRule", { rule })).rejects.toThrow("NOAUTH");
+  await expect(admin.call("addRule", { rule: "address 127.0.0.1" })).rejects.toThrow("has no limit");
+  const { id } = await admin.call("addRule", { rule, expiresInMs: 3_600_000 });
+  await expect((await server.client()).get("/")).rejects.toMatchObject({ code: "NOAUTH" });
+  for (const name of ["rules", "removeRule", "enforceRule"] as const)
+    await expect(other.call(name, name === "rules" ? {} : { id })).rejects.toThrow("NOAUTH");
+  expect(await admin.call("rules")).toMatchObject({ rules: [{ id, rule, by: "digest:root" }], warnings: [] });
+  await admin.call("removeRule", { id });
+  await (await server.client()).get("/");
+});
