@@ -8,7 +8,7 @@ import { parseOptions } from "./parse-options.ts";
 import { REPOSITORY } from "./paths.ts";
 import { metricReports, notesOf, renderTable, type WorkloadReport } from "./report.ts";
 import { writeResults } from "./results.ts";
-import { describeCompetitor } from "./servers/sides.ts";
+import { describeCompetitors } from "./servers/sides.ts";
 import { confirmedLosses, resultsToCheck } from "./stored/check.ts";
 import { writePage } from "./stored/page.ts";
 import { isCompared, readStored, store } from "./stored/stored-results.ts";
@@ -40,7 +40,7 @@ async function measure(
 }
 
 async function compare(options: BenchOptions): Promise<void> {
-  const machine = { ...describeMachine(), ...describeCompetitor(options) };
+  const machine = { ...describeMachine(), ...describeCompetitors(options) };
   const workloads: WorkloadReport[] = [];
   await using context = new BenchContext(options);
   for (const name of options.workloads) {

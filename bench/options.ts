@@ -1,7 +1,8 @@
 /** The first command-line argument. */
 export type SuiteName = "standalone" | "ensemble" | "growth" | "scale" | "client" | "bulk" | "tls";
 
-export type SubjectName = "apache" | "menagerie";
+/** The servers that can be measured. `baseline` is another build of Menagerie. */
+export type SubjectName = "apache" | "baseline" | "menagerie";
 
 /** The options that a figure depends on, with their defaults. They are stored with each result. */
 export const SIZES = {

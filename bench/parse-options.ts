@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError, Option } from "commander";
-import { type BenchOptions, flagOf, SIZE_NAMES, SIZES, type Sizes, type SuiteName } from "./options.ts";
+import { type BenchOptions, flagOf, SIZE_NAMES, SIZES, type Sizes, type SubjectName, type SuiteName } from "./options.ts";
 import { SUITE_NAMES, SUITES } from "./suites/index.ts";
 
 const QUICK = {
@@ -25,7 +25,7 @@ function positive(isInteger: boolean): (text: string) => number {
 }
 
 function commandOf(suite: SuiteName): Command {
-  const notComparable = ["baseline", "metrics", "cpuProf", "quick"];
+  const notComparable = ["metrics", "cpuProf", "quick"];
   const list = SUITES[suite].map(({ name, title }) => `  ${name.padEnd(20)}${title}`).join("\n");
   const command = new Command("npm run bench --")
     .usage(`[${SUITE_NAMES.join("|")}] [workload...] [options]`)
@@ -40,8 +40,8 @@ function commandOf(suite: SuiteName): Command {
   return command
     .option("--quick", "one short round of everything, at small sizes")
     .addOption(
-      new Option("--subject <name>", "which servers")
-        .choices(["apache", "menagerie", "both"])
+      new Option("--subject <name>", "which servers; all is Apache, the baseline and Menagerie")
+        .choices(["apache", "menagerie", "both", "all"])
         .default("both"),
     )
     .addOption(
@@ -51,7 +51,7 @@ function commandOf(suite: SuiteName): Command {
     )
     .option("--baseline <checkout>", "compare with another built checkout of Menagerie instead of Apache")
     .option("--metrics", "measure what all metrics and the Prometheus exporter cost", false)
-    .option("--no-ceiling", "do not measure the bare servers, the bare client and the disk")
+    .option("--no-ceiling", "client: do not measure the bare client")
     .option("--no-build", "measure dist/ as it is")
     .option("--dir <path>", "where the servers keep their data; default .cache/bench")
     .option("--cpu-prof <dir>", "write CPU profiles of our servers and our client into this directory")
@@ -64,6 +64,7 @@ function commandOf(suite: SuiteName): Command {
       new Option("--check", "fail if a stored ratio has lost more than 15 %").conflicts([
         ...notComparable,
         "store",
+        "baseline",
       ]),
     )
     .option("--render", "only update docs/reference/performance.md from the stored results");
@@ -81,6 +82,15 @@ function select(command: Command, suite: SuiteName): string[] {
     command.error(`no workload "${unknown}"; there are ${all.map(({ name }) => name).join(", ")}`);
   const chosen = command.args.length === 0 ? all : command.args.flatMap(named);
   return all.filter((workload) => chosen.includes(workload)).map(({ name }) => name);
+}
+
+function subjectsOf(command: Command): SubjectName[] {
+  const { subject, baseline, metrics } = command.opts();
+  const hasBaseline = baseline !== undefined || metrics;
+  if (subject === "both") return [hasBaseline ? "baseline" : "apache", "menagerie"];
+  if (subject !== "all") return [subject];
+  if (!hasBaseline) command.error("--subject all needs --baseline");
+  return ["apache", "baseline", "menagerie"];
 }
 
 /** `client 0.5 9` is short for `client --seconds 0.5 --rounds 9`. */
@@ -102,10 +112,11 @@ export function parseOptions(args: readonly string[]): BenchOptions {
   const rest = args.slice(namedSuite === undefined ? 0 : 1);
   const command = commandOf(suite).parse(suite === "client" ? withClientFlags(rest) : rest, { from: "user" });
   const given = command.opts();
-  // The very large tree is compared with a smaller one, so it needs no baseline.
-  const isStorable = given.subject === "both" || (suite === "scale" && given.subject === "menagerie");
+  const subjects = subjectsOf(command);
+  // The very large tree is compared with a smaller one, so it needs no competitor.
+  const isStorable = subjects.includes("menagerie") && (subjects.includes("apache") || suite === "scale");
   if ((given.store || given.check) && (!isStorable || given.apache !== "3.9")) {
-    command.error("stored results are ratios to Apache 3.9; leave out --subject and --apache");
+    command.error("stored results are ratios to Apache 3.9; leave out --subject and --apache, or use --subject all");
   }
   const pick = (names: readonly string[]) =>
     Object.fromEntries(names.map((name) => [name, given[name]])) as Sizes;
@@ -118,7 +129,7 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     suite,
     workloads: select(command, suite),
     isSelection: namedSuite !== undefined || command.args.length > 0,
-    subjects: given.subject === "both" ? ["apache", "menagerie"] : [given.subject],
+    subjects,
     apache: given.apache,
     directory: given.dir,
     cpuProfile: given.cpuProf,

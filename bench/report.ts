@@ -3,10 +3,9 @@ import type { Metric } from "./metric.ts";
 import { median, medianRatio, pairRatios, ratio, spread } from "./statistics.ts";
 
 /** The implementations that we compare with: Apache's server or its Java client, and the two npm clients. */
-const BASELINES = ["apache", "native", "javascript"] as const;
-/** The upper bounds: the bare server or client, and the disk alone. */
-const CEILINGS = ["ceiling", "disk"] as const;
-const COLUMNS = [...BASELINES, "menagerie", ...CEILINGS] as const;
+const COMPETITORS = ["apache", "native", "javascript"] as const;
+/** `baseline` is another build of Menagerie, and `ceiling` is the bare client. */
+const COLUMNS = [...COMPETITORS, "baseline", "menagerie", "ceiling"] as const;
 export type Column = (typeof COLUMNS)[number];
 
 /** The figures of one metric, for each side that was measured and each round. */
@@ -49,13 +48,16 @@ export type Figures = Partial<Record<Column, readonly (readonly number[])[]>>;
 /** Figures over all rounds, per side and metric. A metric that is not pooled is missing or NaN. */
 export type Pooled = Partial<Record<Column, readonly number[]>>;
 
-function withRatios(report: MetricReport): MetricReport {
+/** How many times better we are than another side, or undefined if either has no figure. */
+function comparison(report: MetricReport, name: Column): { ratios: number[]; ratio: number } | undefined {
   const { menagerie: ours, pooled, better } = report;
-  const comparisons = BASELINES.flatMap((name) => {
-    if (ours === undefined || report.isCount || report[name] === undefined) return [];
-    const ratios = pairRatios(ours, report[name], better);
-    return { ratios, ratio: pooled ? ratio(pooled.menagerie!, pooled[name]!, better) : medianRatio(ratios) };
-  });
+  if (ours === undefined || report.isCount || report[name] === undefined) return undefined;
+  const ratios = pairRatios(ours, report[name], better);
+  return { ratios, ratio: pooled ? ratio(pooled.menagerie!, pooled[name]!, better) : medianRatio(ratios) };
+}
+
+function withRatios(report: MetricReport): MetricReport {
+  const comparisons = COMPETITORS.flatMap((name) => comparison(report, name) ?? []);
   return { ...report, ...comparisons.sort((a, b) => a.ratio - b.ratio)[0] };
 }
 
@@ -88,9 +90,9 @@ export const counted = (count: number): string => count.toLocaleString("en-US");
 export const labelOf = ({ name, unit, at }: Metric): string =>
   `${name} ${unit}${at === undefined ? "" : ` at ${counted(at)}`}`;
 
-/** Returns how much of a ceiling we reach, such as "83 %". */
-export function ceilingShare(metric: MetricReport, column: (typeof CEILINGS)[number]): string {
-  return `${Math.round(100 * medianRatio(pairRatios(metric.menagerie!, metric[column]!, metric.better)))} %`;
+/** Returns how much of the ceiling we reach, such as "83 %". */
+export function ceilingShare(metric: MetricReport): string {
+  return `${Math.round(100 * medianRatio(pairRatios(metric.menagerie!, metric.ceiling!, metric.better)))} %`;
 }
 
 /** Rounds a figure for a table. */
@@ -115,7 +117,7 @@ export function sideCell(metric: MetricReport, column: Column): string {
   return metric.isCount && metric[column] ? counted(figure) : cell(metric[column], figure);
 }
 
-function ratioCell(report: MetricReport): string {
+function ratioCell(report: Pick<MetricReport, "ratio" | "ratios"> = {}): string {
   if (report.ratios === undefined || report.ratio === undefined) return "-";
   const { min, max } = spread(report.ratios);
   const range = report.ratios.length === 1 ? "" : ` (${min.toFixed(2)} … ${max.toFixed(2)})`;
@@ -138,13 +140,15 @@ export function notesOf(workload: Caveats): string {
   return found.join("; ");
 }
 
-function rowsOf(metric: MetricReport): string[][] {
+function rowsOf(metric: MetricReport, first: Column): string[][] {
   const cellOf = (column: Column): string => sideCell(metric, column);
-  const rows = [[`  ${labelOf(metric)}`, cellOf("apache"), cellOf("menagerie"), ratioCell(metric)]];
-  for (const name of BASELINES.slice(1)) if (metric[name]) rows.push([`    ${name}`, cellOf(name), "", ""]);
-  for (const name of CEILINGS) {
-    if (metric[name]) rows.push([`    ${name}`, "", cellOf(name), `we reach ${ceilingShare(metric, name)}`]);
+  const ratio = ratioCell(first === "baseline" ? comparison(metric, first) : metric);
+  const rows = [[`  ${labelOf(metric)}`, cellOf(first), cellOf("menagerie"), ratio]];
+  for (const name of [...COMPETITORS, "baseline"] as const) {
+    if (name !== first && metric[name])
+      rows.push([`    ${name}`, cellOf(name), "", ratioCell(comparison(metric, name))]);
   }
+  if (metric.ceiling) rows.push(["    ceiling", "", cellOf("ceiling"), `we reach ${ceilingShare(metric)}`]);
   return rows;
 }
 
@@ -152,8 +156,12 @@ const HEAD = ["", "Apache ZooKeeper", "Menagerie", "times better"];
 
 /** The table, as text. */
 export function renderTable(report: BenchReport): string {
-  const head = "baseline" in report.machine ? HEAD.with(1, "baseline") : HEAD;
-  const sections = report.workloads.map((workload) => ({ workload, rows: workload.metrics.flatMap(rowsOf) }));
+  const first = "baseline" in report.machine && !("apache zookeeper" in report.machine) ? "baseline" : "apache";
+  const head = first === "baseline" ? HEAD.with(1, first) : HEAD;
+  const sections = report.workloads.map((workload) => ({
+    workload,
+    rows: workload.metrics.flatMap((metric) => rowsOf(metric, first)),
+  }));
   // All sections are laid out as one table, so that their columns line up.
   const [headLine, ...lines] = formatTable([head, ...sections.flatMap(({ rows }) => rows)], {
     rightAligned: [1, 2, 3],

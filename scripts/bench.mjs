@@ -12,7 +12,6 @@ async function bundle() {
     entryPoints: {
       main: "bench/main.ts",
       load: "bench/load/main.ts",
-      "bare-server": "bench/ceiling/bare-server.ts",
       "stall-probe": "bench/servers/stall-probe.ts",
       "metrics-server": "bench/metrics-server.ts",
       "client-probe": "bench/leader-changes/client-probe.ts",

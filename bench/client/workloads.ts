@@ -6,7 +6,7 @@ import { ClientProcess, LIBRARIES, type LibraryName, LOCKS } from "./client-proc
 
 const PIPELINE = 100;
 const FIXED_CALLS = 20_000;
-const SERVER_NAMES = { apache: "Apache", menagerie: "Menagerie" };
+const SERVER_NAMES = { apache: "Apache", baseline: "the baseline", menagerie: "Menagerie" };
 /** A JIT compiler counts calls, not seconds. It needs about this many before it has optimized their code. */
 const WARM_CALLS = 15_000;
 /** A snapshot caused by one library's writes would be written while the next library is measured. */

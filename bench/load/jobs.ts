@@ -26,8 +26,8 @@ interface ThroughputLoad {
   readonly depth: number;
   /** Total requests per second across all connections. Default: as many as the servers can handle. */
   readonly rate?: number | undefined;
-  /** Set for the bare server, which has no znodes whose versions could be checked. */
-  readonly hasNoTree?: boolean;
+  /** Skips the check of the znodes' versions, because another client changes them too. */
+  readonly isUnverified?: boolean;
 }
 
 interface WatchersLoad {

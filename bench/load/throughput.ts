@@ -35,7 +35,7 @@ export async function runThroughput(
   job: ThroughputJob,
   measured = (): Promise<void> => wait(job.measureMs),
 ): Promise<LoadResult> {
-  const before = job.hasNoTree ? undefined : await stateOf(job);
+  const before = job.isUnverified ? undefined : await stateOf(job);
   const counters: LoadCounters = { replies: 0, sets: 0, histogram: undefined };
   const histogram = new LatencyHistogram();
   const opened = new Gathering(job.connections);

@@ -26,7 +26,7 @@ function nodeSide({ cpuProfile }: BenchOptions, shape: ClusterShape, ...program:
 }
 
 async function metricsSide(name: SubjectName, options: BenchOptions, shape: ClusterShape): Promise<Side> {
-  if (name === "apache") return nodeSide(options, shape, bundled("metrics-server"), "--without-metrics");
+  if (name === "baseline") return nodeSide(options, shape, bundled("metrics-server"), "--without-metrics");
   const port = await freePort();
   // The timer outlives the server, so a scrape may fail.
   setInterval(() => scrape(port).catch(() => {}), SCRAPE_MS).unref();
@@ -34,19 +34,21 @@ async function metricsSide(name: SubjectName, options: BenchOptions, shape: Clus
   return { ...nodeSide(options, shape, bundled("metrics-server")), settings };
 }
 
-/** Returns how to start one server. With `--baseline` or `--metrics`, a server of ours takes Apache's place. */
+/** Returns how to start one server. */
 export async function sideOf(name: SubjectName, options: BenchOptions, shape: ClusterShape): Promise<Side> {
-  if (options.measuresMetrics) return metricsSide(name, options, shape);
-  const checkout = name === "menagerie" ? REPOSITORY : options.baseline;
-  if (checkout !== undefined)
+  if (name !== "apache") {
+    if (options.measuresMetrics) return metricsSide(name, options, shape);
+    const checkout = name === "menagerie" ? REPOSITORY : options.baseline!;
     return nodeSide(options, shape, join(resolve(checkout), "dist/bin/zk-server.js"));
+  }
   const heap = (shape.znodes ?? 0) > ZNODES_IN_2_GIB ? "-Xmx4g" : "-Xmx2g";
   return { command: ["java", heap, "-cp", apacheOf(options.apache).classPath, APACHE_MAIN] };
 }
 
-/** Describes the side that we compare with, for the report. */
-export function describeCompetitor(options: BenchOptions): Record<string, string> {
-  if (options.measuresMetrics) return { baseline: "this build without metrics" };
-  if (options.baseline !== undefined) return { baseline: options.baseline };
-  return options.subjects.includes("apache") ? { "apache zookeeper": apacheOf(options.apache).version } : {};
+/** Describes the sides that we compare with, for the report. */
+export function describeCompetitors({ subjects, apache, baseline }: BenchOptions): Record<string, string> {
+  return {
+    ...(subjects.includes("apache") && { "apache zookeeper": apacheOf(apache).version }),
+    ...(subjects.includes("baseline") && { baseline: baseline ?? "this build without metrics" }),
+  };
 }

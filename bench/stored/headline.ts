@@ -1,6 +1,7 @@
 import { tableOf } from "../../test/docs/generated-section.ts";
 import { figureOf, figureText } from "../report.ts";
 import type { StoredResult } from "./stored-results.ts";
+import { ratioOf } from "./tables.ts";
 
 /** The rows of the README's table: label, workload and metric. */
 const ROWS = [
@@ -19,9 +20,8 @@ export function headlineTable(results: readonly StoredResult[]): string {
     const metric = result?.metrics.find(({ name }) => name === metricName);
     if (metric === undefined) return [];
     const unit = metric.unit === "/s" ? "" : ` ${metric.unit}`;
-    return [
-      [label, ...(["apache", "menagerie"] as const).map((side) => figureText(figureOf(metric, side)) + unit)],
-    ];
+    const figures = (["apache", "menagerie"] as const).map((side) => figureText(figureOf(metric, side)) + unit);
+    return [[label, ...figures, ratioOf(metric)]];
   });
-  return tableOf(["Measurement", "Apache ZooKeeper 3.9", "Menagerie"], rows);
+  return tableOf(["Measurement", "Apache ZooKeeper 3.9", "Menagerie", "Times better (range of rounds)"], rows);
 }

@@ -2,6 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { tableOf, withSection } from "../../test/docs/generated-section.ts";
 import { flagOf } from "../options.ts";
+import { notesOf } from "../report.ts";
 import { SUITES } from "../suites/index.ts";
 import { growthChart } from "./chart.ts";
 import { headlineTable } from "./headline.ts";
@@ -16,7 +17,8 @@ import {
 } from "./tables.ts";
 
 const PAGE = "docs/reference/performance.md";
-const METHOD_PAGE = "docs/internals/benchmarks.md";
+/** Has the sections that {@link PAGE} lacks. */
+const DETAILS_PAGE = "docs/reference/performance-details.md";
 
 const CPU = { CPU: "CPU (µs/request)" };
 const THROUGHPUT = rowPerWorkload({ rate: "Requests/s", p99: "p99 (ms)", ...CPU });
@@ -81,7 +83,7 @@ function machineText({ machine }: StoredResult): string {
   return `${machine.processors}, ${machine["memory GiB"]} GiB, Linux, Node.js ${machine.node}${apache}`;
 }
 
-/** Results may come from several runs, so each command is listed with its machine. */
+/** Results may come from several runs, so each command is listed with its machine and its caveats. */
 function runTable(results: readonly StoredResult[]): string {
   const flagsOf = (result: StoredResult): string[] => [
     ...Object.entries(result.sizes).map(([name, value]) => `${flagOf(name)} ${value}`),
@@ -94,10 +96,11 @@ function runTable(results: readonly StoredResult[]): string {
       return [
         `\`npm run bench -- ${[suite, ...names, ...flagsOf(run[0]!)].join(" ")}\``,
         i === 0 ? machine : "Same as above",
+        run.flatMap((each) => (notesOf(each) === "" ? [] : `\`${each.name}\`: ${notesOf(each)}`)).join("<br>"),
       ];
     }),
   );
-  return tableOf(["Command", "Machine"], rows);
+  return tableOf(["Command", "Machine", "Caveats"], rows);
 }
 
 function sectionOf({ suite, name, metrics }: StoredResult): string {
@@ -116,16 +119,18 @@ function sectionText(section: string, results: readonly StoredResult[]): string 
 export function pageFiles(repository: string): Map<string, string> {
   const stored = readStored(repository);
   const files = new Map<string, string>();
+  const textOf = (path: string): string => files.get(path) ?? readFileSync(join(repository, path), "utf8");
   const fill = (path: string, section: string, text: string): void => {
-    const page = files.get(path) ?? readFileSync(join(repository, path), "utf8");
-    files.set(path, withSection(page, section, `\n${text}\n`));
+    files.set(path, withSection(textOf(path), section, `\n${text}\n`));
   };
-  for (const [section, results] of groupBy(stored, sectionOf))
-    fill(PAGE, section, sectionText(section, results));
-  if (stored.length > 0) fill(PAGE, "runs", runTable(stored));
+  for (const [section, results] of groupBy(stored, sectionOf)) {
+    const path = textOf(PAGE).includes(`<!-- begin ${section} -->`) ? PAGE : DETAILS_PAGE;
+    fill(path, section, sectionText(section, results));
+  }
+  if (stored.length > 0) fill(DETAILS_PAGE, "runs", runTable(stored));
   fill("README.md", "performance", headlineTable(stored));
   const bounded = stored.filter((each) => ceilingRow(each).length > 0);
-  if (bounded.length > 0) fill(METHOD_PAGE, "ceilings", resultTable(bounded, ceilingRow));
+  if (bounded.length > 0) fill(DETAILS_PAGE, "ceilings", resultTable(bounded, ceilingRow));
   for (const each of stored)
     if (each.suite === "growth") files.set(`docs/${chartFile(each)}`, growthChart(each));
   return files;

@@ -35,13 +35,16 @@ export function readStored(repository: string): StoredResult[] {
   return inOrder(lines.filter((line) => line.trim() !== "").map((line) => JSON.parse(line)));
 }
 
-const rounded = (_key: string, value: unknown): unknown =>
-  typeof value === "number" && !Number.isInteger(value) ? Number(value.toPrecision(6)) : value;
+/** Rounds the figures, and omits those of a baseline, which says nothing about the current product. */
+function storedValue(key: string, value: unknown): unknown {
+  if (key === "baseline") return undefined;
+  return typeof value === "number" && !Number.isInteger(value) ? Number(value.toPrecision(6)) : value;
+}
 
 /** Replaces the stored result of one workload, and keeps all others. */
 export function store(repository: string, result: StoredResult): void {
   const lines = inOrder([result, ...readStored(repository)]).map(
-    (each) => `${JSON.stringify(each, rounded)}\n`,
+    (each) => `${JSON.stringify(each, storedValue)}\n`,
   );
   writeFileSync(join(repository, FILE), lines.join(""));
 }

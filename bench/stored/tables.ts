@@ -6,7 +6,6 @@ import {
   figureOf,
   figureText,
   type MetricReport,
-  notesOf,
   sideCell,
 } from "../report.ts";
 import type { StoredResult } from "./stored-results.ts";
@@ -30,7 +29,8 @@ function bothSides(metric: MetricReport | undefined): string {
   return [figure(metric, "menagerie"), figure(metric, "apache")].filter((each) => each !== "").join(" vs ");
 }
 
-function ratioOf(metric: MetricReport | undefined): string {
+/** Formats a ratio with the range of its rounds. */
+export function ratioOf(metric: MetricReport | undefined): string {
   return metric?.ratio === undefined ? "" : cell(metric.ratios, metric.ratio);
 }
 
@@ -55,16 +55,19 @@ export function rowPerWorkload(headings: Record<string, string>, sharedPrefix = 
   };
 }
 
+const isStall = ({ name }: MetricReport): boolean => name.endsWith(": longest stall");
+
 /** One row for each metric, for workloads that have few metrics in common. */
 export const rowPerMetric: ReportLayout = (result) =>
   result.metrics
-    .filter(({ name }) => !name.endsWith(" growth"))
+    .filter((metric) => !metric.name.endsWith(" growth") && !isStall(metric))
     .map((metric, i) => ({
       Workload: i === 0 ? capitalised(result.title) : "",
       Measurement: measurementOf(metric),
       Menagerie: figure(metric, "menagerie"),
       Apache: figure(metric, "apache"),
       Ratio: ratioOf(metric),
+      "Longest stall (ms)": figure(metricOf(result, `${metric.name}: longest stall`), "menagerie"),
       "Relative to the smaller tree": bothSides(metricOf(result, `${metric.name} growth`)),
     }));
 
@@ -86,34 +89,20 @@ export const clientRow: ReportLayout = (result) => {
   ];
 };
 
-/** One row with the upper bounds of a workload's first metric, and the share of each that Menagerie reaches. */
+/** One row with the rate of the bare client, and the share of it that Menagerie's client reaches. */
 export const ceilingRow: ReportLayout = (result) => {
-  const metric = metricOf(result, "on Menagerie: rate") ?? result.metrics[0]!;
-  const bound = (side: "ceiling" | "disk"): string =>
-    metric[side] === undefined ? "" : `${figure(metric, side)} (${ceilingShare(metric, side)})`;
-  const row = {
-    Workload: `${capitalised(result.suite)}: ${result.title}`,
-    Measurement: metric.unit === "/s" ? "Requests/s" : `${metric.name} (${metric.unit})`,
-    "Bare program": bound("ceiling"),
-    "Disk alone": bound("disk"),
-  };
-  return metric.ceiling === undefined ? [] : [row];
+  const metric = metricOf(result, "on Menagerie: rate");
+  if (metric?.ceiling === undefined) return [];
+  const bound = `${figure(metric, "ceiling")} (${ceilingShare(metric)})`;
+  return [{ Workload: capitalised(result.title), "Bare client (requests/s)": bound }];
 };
 
-/** Renders a table without its empty columns. The caveats of a measurement become a numbered note below it. */
+/** Renders a table without its empty columns. */
 export function resultTable(results: readonly StoredResult[], layout: ReportLayout): string {
-  const notes = [...new Set(results.map(notesOf))].filter((note) => note !== "");
-  const rows = results.flatMap((result) => {
-    const number = notes.indexOf(notesOf(result)) + 1;
-    return layout(result).map((row, i) =>
-      i === 0 && number > 0 ? { ...row, Workload: `${row.Workload} (note ${number})` } : row,
-    );
-  });
+  const rows = results.flatMap(layout);
   const head = Object.keys(rows[0]!).filter((heading) => rows.some((row) => row[heading] !== ""));
-  const table = tableOf(
+  return tableOf(
     head,
     rows.map((row) => head.map((heading) => row[heading]!)),
   );
-  const footer = notes.map((note, i) => `- Note ${i + 1}: ${note.replaceAll("noisy: ", "")}.\n`).join("");
-  return footer === "" ? table : `${table}\n${footer}`;
 }

@@ -7,6 +7,7 @@ import { REPOSITORY } from "../paths.ts";
 import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
 import { cost, type Measured, type Workload } from "../workloads.ts";
+import { churn } from "./churn.ts";
 import { longWork, requireCount, timeAndStall } from "./long-work.ts";
 
 type Library = typeof import("../../src/client/index.ts") & typeof import("../../src/recipes/index.ts");
@@ -17,7 +18,7 @@ const CLIENT_OPTIONS = { sessionTimeoutMs: 60_000, replyBytesMax: 256 * 1024 * 1
 
 /** The built client. With `--baseline`, that checkout's client runs against its server. */
 async function libraryOf({ options }: BenchContext, name: SubjectName): Promise<Library> {
-  const checkout = resolve((name === "apache" && options.baseline) || REPOSITORY);
+  const checkout = resolve((name === "baseline" && options.baseline) || REPOSITORY);
   const load = (file: string) => import(pathToFileURL(join(checkout, "dist", file)).href);
   return { ...(await load("client.js")), ...(await load("recipes.js")) };
 }
@@ -94,4 +95,5 @@ export const BULK_WORKLOADS: readonly Workload[] = [
   },
   { name: "tree-cache", title: "load a TreeCache of 100,000 znodes", run: treeCache },
   { name: "long-work", title: "single requests that take the server longest", run: longWork },
+  { name: "churn", title: "create small znodes, then delete 95 % of them", run: churn },
 ];

@@ -16,7 +16,7 @@ const BYSTANDER = {
   connections: 1,
   depth: 1000,
   rate: 500,
-  hasNoTree: true,
+  isUnverified: true,
 } as const;
 /** A snapshot would be a second disturbance, which the group `tail` measures. */
 const SHAPE = { servers: 1, settings: { snapCount: 100_000_000 } };

@@ -49,6 +49,13 @@ export function steadyLoads(servers: number): SteadyLoad[] {
     latency("get", servers),
     latency("set", servers),
     {
+      name: "single-set",
+      title: "set 1 KiB, one at a time, 200 a second",
+      load: { kind: "throughput", plan: "set", connections: 1, depth: 1, rate: 200 },
+      warmupLoad: { kind: "throughput", plan: "set", connections: 1, depth: 1 },
+      metrics: [P50, P99],
+    },
+    {
       name: "watchers",
       title: "one write to 1,000 watchers",
       load: { kind: "watchers", watchers: 1000 },

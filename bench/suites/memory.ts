@@ -7,6 +7,7 @@ import { counted } from "../report.ts";
 import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
 import { cost, type Measured, PEAK, RESIDENT, type Workload } from "../workloads.ts";
+import { FIRST_REQUESTS } from "./first-requests.ts";
 import { HERD_SETTINGS } from "./tails.ts";
 
 /** Before each restart the 1,000 data znodes are set this many times, so that both sides replay the same log. */
@@ -86,6 +87,7 @@ async function idleSessions(context: BenchContext): Promise<Measured> {
 /** The workloads that measure the memory and startup time of a standalone server. Each uses new processes. */
 export const MEMORY_WORKLOADS: readonly Workload[] = [
   { name: "start", group: "memory", title: "start on an empty directory", run: startEmpty },
+  FIRST_REQUESTS,
   { name: "tree", group: "memory", title: "restart with the big tree", run: restart },
   { name: "fill", group: "memory", title: "clients create the big tree", run: fill },
   { name: "sessions", group: "memory", title: "many idle sessions", run: idleSessions },

@@ -31,7 +31,7 @@ class Trickles {
   /** For each side, the percentiles of all its requests and its longest stall. */
   readonly pooled: Pooled = {};
   readonly #context: BenchContext;
-  readonly #rounds: Record<SubjectName, (LoadResult & { stallMs: number })[]> = { apache: [], menagerie: [] };
+  readonly #rounds: Record<SubjectName, (LoadResult & { stallMs: number })[]> = { apache: [], baseline: [], menagerie: [] };
 
   constructor(context: BenchContext) {
     this.#context = context;

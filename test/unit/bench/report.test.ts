@@ -86,6 +86,17 @@ describe("bench report", () => {
     );
   });
 
+  it("compares with a baseline, alone or beside Apache", () => {
+    const tableOf = (figures: object, machine: Record<string, string>) => {
+      const metrics = metricReports(METRICS, { baseline: [[50, 1]], menagerie: [[200, 1]], ...figures });
+      return renderTable({ at: "", machine, options: {}, workloads: [{ name: "w", title: "w", metrics }] });
+    };
+    expect(tableOf({}, { baseline: "old" })).toMatch(/rate \/s +50.0 +200 +4.00$/m);
+    expect(tableOf({ apache: [[100, 1]] }, { baseline: "old", "apache zookeeper": "3.9" })).toMatch(
+      /rate \/s +100 +200 +2.00\n +baseline +50.0 +4.00$/m,
+    );
+  });
+
   it("prints one side alone without ratios", () => {
     const table = renderTable(reportOf(undefined, [[123.4, 0.5]]));
     expect(table).toMatch(/ {2}rate \/s +- +123 +-$/m);

@@ -12,7 +12,7 @@ import { SUITE_NAMES, SUITES } from "../../../bench/suites/index.ts";
 import { CPU_COST, cost, P99, PEAK, RATE } from "../../../bench/workloads.ts";
 
 const PAGE = "docs/reference/performance.md";
-const METHOD_PAGE = "docs/internals/benchmarks.md";
+const DETAILS_PAGE = "docs/reference/performance-details.md";
 
 /** A result in which Apache has 100 for the rate, the p99 and the CPU time. */
 function multi(ours: number[], others: Figures = {}): StoredResult {
@@ -28,7 +28,7 @@ function checkoutWith(...results: StoredResult[]): string {
   const directory = mkdtempSync(join(tmpdir(), "bench-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   mkdirSync(join(directory, "bench/stored"), { recursive: true });
-  for (const page of [PAGE, METHOD_PAGE, "README.md"]) cpSync(join(REPOSITORY, page), join(directory, page));
+  for (const page of [PAGE, DETAILS_PAGE, "README.md"]) cpSync(join(REPOSITORY, page), join(directory, page));
   for (const result of results) store(directory, result);
   return directory;
 }
@@ -85,11 +85,18 @@ describe("bench --store", () => {
     ]);
   });
 
-  it("shows both products in one row, the shares of the ceilings and the command", () => {
-    const files = pageFiles(checkoutWith(multi([200, 50, 70], { ceiling: [[250]], disk: [[800]] })));
+  it("shows both products in one row, and the command", () => {
+    const files = pageFiles(checkoutWith(multi([200, 50, 70])));
     expect(files.get(PAGE)).toContain("| A multi | 200 vs 100 | 2.00 | 50.0 vs 100 | 70.0 vs 100 |");
-    expect(files.get(PAGE)).toContain("`npm run bench -- standalone multi --rounds 1`");
-    expect(files.get(METHOD_PAGE)).toContain("| 250 (80 %) | 800 (25 %) |");
+    expect(files.get(DETAILS_PAGE)).toContain("`npm run bench -- standalone multi --rounds 1`");
+  });
+
+  it("stores a run of all three servers without its baseline", () => {
+    const { subjects } = parseOptions(["--subject", "all", "--baseline", "old", "--store"]);
+    expect(subjects).toEqual(["apache", "baseline", "menagerie"]);
+    const [rate] = readStored(checkoutWith(multi([200, 1, 1], { baseline: [[400, 1, 1]] })))[0]!.metrics;
+    expect(rate).toMatchObject({ apache: [100], menagerie: [200], ratio: 2 });
+    expect(rate).not.toHaveProperty("baseline");
   });
 
   it("shows a count without a ratio", () => {
@@ -105,20 +112,20 @@ describe("bench --store", () => {
 
   it("copies the main figures to the README", () => {
     const readme = pageFiles(checkoutWith({ ...multi([250, 1, 1]), name: "get-8x32" })).get("README.md");
-    expect(readme).toContain("| 100 | 250 |");
+    expect(readme).toContain("| 100 | 250 | 2.50 |");
   });
 
   it("discloses a noisy measurement", () => {
-    const page = pageFiles(checkoutWith({ ...multi([1, 1, 1]), otherCpuShare: 0.42 })).get(PAGE);
-    expect(page).toMatch(/\| A multi \(note 1\) .*\n\n- Note 1: .*42 %/);
+    const page = pageFiles(checkoutWith({ ...multi([1, 1, 1]), otherCpuShare: 0.42 })).get(DETAILS_PAGE);
+    expect(page).toMatch(/`multi`: noisy: .*42 %/);
   });
 
-  it("has a section of the page for every workload", () => {
+  it("has a section of a page for every workload", () => {
     const all = SUITE_NAMES.filter((suite) => suite !== "growth").flatMap((suite) =>
       SUITES[suite].map(({ name }) => ({ ...multi([1, 1, 1]), suite, name, title: `<${suite} ${name}>` })),
     );
-    const page = pageFiles(checkoutWith(...all)).get(PAGE);
-    for (const { title } of all) expect(page).toContain(title);
+    const files = pageFiles(checkoutWith(...all));
+    for (const { title } of all) expect(files.get(PAGE)! + files.get(DETAILS_PAGE)!).toContain(title);
   });
 
   it("stores the very large tree without Apache, and shows the growth next to each cost", () => {
@@ -126,7 +133,7 @@ describe("bench --store", () => {
     const metrics = metricReports([cost("fill", "µs/znode"), cost("fill growth", "×")], {
       menagerie: [[4, 1.25]],
     });
-    const page = pageFiles(checkoutWith({ ...multi([]), suite: "scale", name: "life", metrics })).get(PAGE);
+    const page = pageFiles(checkoutWith({ ...multi([]), suite: "scale", name: "life", metrics })).get(DETAILS_PAGE);
     expect(page).toContain("| Fill (µs/znode) | 4.00 | 1.25 |");
     expect(page).toContain("`npm run bench -- scale --rounds 1 --subject menagerie`");
   });
@@ -144,7 +151,7 @@ describe("bench --store", () => {
     });
     const files = pageFiles(checkoutWith({ ...multi([]), suite: "growth", name: "servers", metrics }));
     const chart = files.get("docs/images/growth-servers.svg")!;
-    expect(files.get(PAGE)).toContain("![a multi](../images/growth-servers.svg)");
+    expect(files.get(DETAILS_PAGE)).toContain("![a multi](../images/growth-servers.svg)");
     expect(chart.match(/<circle cx="\d+" cy="\d+"/g)).toHaveLength(12);
     expect(chart).toContain(">12.3K<");
   });
