@@ -9,6 +9,7 @@ export const QUOTA_PATH = "/zookeeper/quota";
 export const CONFIG_PATH = "/zookeeper/config";
 
 const SUFFIX_DIGITS = 10;
+const SLASH = 0x2f;
 
 /** The four znodes that exist before the first transaction and cannot be deleted (client-protocol 4.8). */
 export function isSystemPath(path: string): boolean {
@@ -17,12 +18,20 @@ export function isSystemPath(path: string): boolean {
 
 /** Whether the path is a descendant of `/zookeeper`. The tree digest excludes these znodes (quorum-protocol 7). */
 export function isBelowZookeeper(path: string): boolean {
-  return path.startsWith("/zookeeper/");
+  // Every write asks this several times, and one character is much cheaper to compare than a prefix.
+  return path.length > ZOOKEEPER_PATH.length && path[1] === "z" && path.startsWith("/zookeeper/");
+}
+
+/** Like `path.lastIndexOf("/")`, which calls into the runtime and is several times slower for a short name. */
+export function lastSlashOf(path: string): number {
+  let at = path.length - 1;
+  while (at >= 0 && path.charCodeAt(at) !== SLASH) at--;
+  return at;
 }
 
 /** Returns the parent path: `/a` for `/a/b`, `/` for `/a`. Undefined for the root or a string without a slash. */
 export function parentOf(path: string): string | undefined {
-  const slash = path.lastIndexOf("/");
+  const slash = lastSlashOf(path);
   if (slash < 0 || path.length === 1) return undefined;
   return slash === 0 ? ROOT_PATH : path.slice(0, slash);
 }
@@ -42,8 +51,6 @@ function isForbidden(unit: number): boolean {
   if (unit <= 0x9f) return true;
   return (unit >= 0xd800 && unit <= 0xf8ff) || unit >= 0xfff0;
 }
-
-const SLASH = 0x2f;
 
 /**
  * Returns the reason why `path` is not a valid znode path, or undefined if it is valid. Offsets in the reason count

@@ -1,7 +1,7 @@
 // A redaction hides the earlier values of one path from everybody. It is recorded as a znode, not as an entry of the
 // log, so it reaches every member with the tree, and no purge, gap or snapshot transfer can separate it from the value.
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { childOf, ROOT_PATH, validatePath } from "../../protocol/path.ts";
+import { childOf, isBelowZookeeper, ROOT_PATH, validatePath } from "../../protocol/path.ts";
 import { ZXID_NONE, type Zxid } from "../../protocol/zxid.ts";
 import { Perms } from "../auth/perms.ts";
 import type { PrepareContext } from "../operations/operation.ts";
@@ -19,7 +19,7 @@ export function markerOf(path: string): string {
 
 /** Whether this is {@link REDACTIONS_PATH} or lies below it. Such a znode cannot be deleted. */
 export function isRedactionPath(path: string): boolean {
-  return path === REDACTIONS_PATH || path.startsWith(PREFIX);
+  return isBelowZookeeper(path) && (path === REDACTIONS_PATH || path.startsWith(PREFIX));
 }
 
 /** The values of `path` that were written before this zxid are redacted. ZXID_NONE if there is no redaction. */

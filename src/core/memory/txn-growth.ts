@@ -1,10 +1,11 @@
-import { Buffer } from "node:buffer";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { ChangeRecord } from "../pipeline/txns/outstanding-changes.ts";
 import type { DataTree } from "../tree/data-tree.ts";
 import { EXTENSION_BYTES, OWNED_ZNODE_BYTES, payloadBytes, ZNODE_BYTES } from "../tree/memory-costs.ts";
+import { nameBytes } from "../tree/node-name.ts";
+import { isBelowZookeeper, lastSlashOf } from "../tree/path.ts";
 import type { MemoryGuard } from "./memory-guard.ts";
 import { lowerClass, MANY_EPHEMERALS, SMALL_ZNODE_BYTES, type WriteClass } from "./reserve.ts";
 
@@ -107,7 +108,7 @@ export class TxnGrowth {
   #classOf(path: string, bytes: number, isEphemeral: boolean, isParent = false): WriteClass {
     const isSmall = bytes <= SMALL_ZNODE_BYTES;
     // An operator must still be able to set a quota for the client that has filled the tree.
-    if (path.startsWith("/zookeeper/")) return isSmall ? "coordination" : "maintenance";
+    if (isBelowZookeeper(path)) return isSmall ? "coordination" : "maintenance";
     if (isSmall && isEphemeral) return "coordination";
     return isSmall && isParent ? "parent" : "bulk";
   }
@@ -125,6 +126,6 @@ export class TxnGrowth {
 }
 
 function znodeBytes(path: string, dataLength: number, isOwned: boolean): number {
-  const nameBytes = Buffer.byteLength(path.slice(path.lastIndexOf("/") + 1));
-  return ZNODE_BYTES + payloadBytes(nameBytes) + payloadBytes(dataLength) + (isOwned ? OWNED_ZNODE_BYTES : 0);
+  const nameLength = nameBytes(path, lastSlashOf(path) + 1, path.length);
+  return ZNODE_BYTES + payloadBytes(nameLength) + payloadBytes(dataLength) + (isOwned ? OWNED_ZNODE_BYTES : 0);
 }

@@ -12,7 +12,8 @@ import { checkRuleCreate } from "../access/rules/rule-writes.ts";
 import { Perms } from "../auth/perms.ts";
 import { TREE_FULL, type ZnodeLifetime } from "../memory/txn-growth.ts";
 import type { ChangeRecord } from "../pipeline/txns/outstanding-changes.ts";
-import { hasSlashAndNoNul, sequenceSuffix, validatePath } from "../tree/path.ts";
+import { hasSlashAndNoNul, lastSlashOf, sequenceSuffix, validatePath } from "../tree/path.ts";
+import type { Prepared } from "../tree/tree-types.ts";
 import { checkCreateFlags, isEphemeralFlags, isSequentialFlags } from "./create-flags.ts";
 import { writeOperation } from "./define.ts";
 import { nextSequence } from "./next-sequence.ts";
@@ -46,7 +47,7 @@ function readArguments(type: CreateType, reader: JuteReader): CreateArguments {
 
 /** Returns the parent of a path that contains a slash. For both `/a` and `/` this is the root. */
 function parentPath(path: string): string {
-  const slash = path.lastIndexOf("/");
+  const slash = lastSlashOf(path);
   return slash === 0 ? "/" : path.slice(0, slash);
 }
 
@@ -91,25 +92,22 @@ export function prepareCreate(context: PrepareContext, create: CreateArguments):
   // Any client can set a quota, and must not keep an administrator from adding a rule with it.
   if (!isRule && context.exceedsQuota(path, 1, dataLength)) return ErrorCode.QUOTAEXCEEDED;
   if (!context.growth.hasRoomForCreate(path, dataLength, fixed.acl, lifetimeOf(create))) return TREE_FULL;
-  const body = createTxn(create, path, fixed.acl, nextSequence(context, parent, path));
-  recordCreate(context, parent, create, path, fixed.acl);
-  return body;
+  return createTxn(create, recordCreate(context, parent, create, path, fixed.acl), parent.sequence);
 }
 
 function createTxn(
   create: CreateArguments,
-  path: string,
-  acl: readonly ACL[],
+  { path, acl, contentCrc }: ChangeRecord,
   parentCVersion: number,
-): TxnBody {
+): TxnBody & Prepared {
   const { type, data } = create;
   switch (type) {
     case OpCode.createContainer:
-      return { type, path, data, acl, parentCVersion };
+      return { type, path, data, acl, parentCVersion, contentCrc };
     case OpCode.createTTL:
-      return { type, path, data, acl, parentCVersion, ttl: create.ttl ?? 0 };
+      return { type, path, data, acl, parentCVersion, ttl: create.ttl ?? 0, contentCrc };
     default:
-      return { type, path, data, acl, ephemeral: isEphemeralFlags(create.flags), parentCVersion };
+      return { type, path, data, acl, ephemeral: isEphemeralFlags(create.flags), parentCVersion, contentCrc };
   }
 }
 
@@ -131,7 +129,7 @@ function recordCreate(
   create: CreateArguments,
   path: string,
   acl: readonly ACL[],
-): void {
+): ChangeRecord {
   const { changes, zxid, timeMs } = context;
   changes.change(parent);
   parent.sequence = nextSequence(context, parent, path);
@@ -156,6 +154,7 @@ function recordCreate(
   node.data = create.data;
   node.dataLength = create.data === null ? 0 : create.data.length;
   changes.changed(node);
+  return node;
 }
 
 function createOperation(name: CreateName): WriteOperation {

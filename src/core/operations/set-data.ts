@@ -6,6 +6,7 @@ import { checkMarkerWrite, isRedactionPath } from "../access/redactions.ts";
 import { Perms } from "../auth/perms.ts";
 import { TREE_FULL } from "../memory/txn-growth.ts";
 import { validatePath } from "../tree/path.ts";
+import type { Prepared } from "../tree/tree-types.ts";
 import { writeOperation } from "./define.ts";
 import type { PrepareContext } from "./operation.ts";
 import { writeStat } from "./stat-writer.ts";
@@ -17,7 +18,7 @@ export function prepareSetData(
   path: string | null,
   data: Uint8Array | null,
   version: number,
-): TxnBody | ErrorCode {
+): (TxnBody & Prepared) | ErrorCode {
   const sessionErr = context.checkSession();
   if (sessionErr !== ErrorCode.OK) return sessionErr;
   if (path === null || validatePath(path) !== undefined) return ErrorCode.BADARGUMENTS;
@@ -44,7 +45,7 @@ export function prepareSetData(
   node.mzxid = context.zxid;
   node.mtime = context.timeMs;
   changes.changed(node);
-  return { type: OpCode.setData, path, data, version: node.version };
+  return { type: OpCode.setData, path, data, version: node.version, contentCrc: node.contentCrc };
 }
 
 /** Replaces a znode's data and replies with its new Stat. */

@@ -6,7 +6,7 @@ import type { TxnHeader } from "../../protocol/records/txn.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
 import type { ChangeResult, TreeChanges } from "./tree-changes.ts";
-import type { ChangeSink, DataTreeOptions, NodeRef, TxnResult } from "./tree-types.ts";
+import type { ChangeSink, DataTreeOptions, NodeRef, Prepared, TxnResult } from "./tree-types.ts";
 
 /** Replaces a null path, which a leader never logs. It matches no znode, whereas "" would match the root. */
 const NO_PATH = "null";
@@ -53,7 +53,7 @@ export class TxnApplier {
       case OpCode.setData:
       case OpCode.reconfig: {
         const { path, data, version } = body;
-        const row = this.#changes.setData(path ?? NO_PATH, data, version, header.zxid, header.time, sink);
+        const row = this.#changes.setData(path ?? NO_PATH, data, version, header.zxid, header.time, sink, (body as Prepared).contentCrc);
         return this.#changed(body, row);
       }
       case OpCode.setACL:
@@ -89,6 +89,7 @@ export class TxnApplier {
       header.zxid,
       header.time,
       sink,
+      (body as Prepared).contentCrc,
     );
     return this.#changed(body, row);
   }

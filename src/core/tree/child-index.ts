@@ -78,6 +78,11 @@ export class ChildIndex {
     this.insertHashed(row, hashName(this.#seed, parent, path, start, end));
   }
 
+  /** The hash of a child of `parent` named `path[start … end)`. */
+  hashOf(parent: NodeRef, path: string, start: number, end: number): number {
+    return hashName(this.#seed, parent, path, start, end);
+  }
+
   /** The hash of a child of `parent` whose name is the ASCII text in `view[start … end)`. */
   hashOfAscii(parent: NodeRef, view: DataView, start: number, end: number): number {
     let hash = firstHash(this.#seed, parent);

@@ -86,9 +86,12 @@ export function crc32OfInt(state: number, value: number): number {
 
 /** Updates the CRC with an integer such as a zxid or a time, as eight bytes of big-endian two's complement. */
 export function crc32OfLong(state: number, value: number): number {
+  return crc32OfHalves(state, Math.floor(value / 0x1_0000_0000) | 0, value | 0);
+}
+
+/** Updates the CRC with two int32 values, big endian. */
+export function crc32OfHalves(state: number, hi: number, lo: number): number {
   const t = TABLE;
-  const hi = Math.floor(value / 0x1_0000_0000) | 0;
-  const lo = value | 0;
   // One step of eight bytes, so that the processor can look up the low half without waiting for the state.
   return (
     t[0x300 | (lo >>> 24)]! ^

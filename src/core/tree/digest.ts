@@ -1,6 +1,6 @@
 import { Int64 } from "../../protocol/int64.ts";
 import type { StatPersisted } from "../../protocol/records/data.ts";
-import { crc32OfBytes, crc32OfInt, crc32OfLong, crc32OfText } from "./crc32.ts";
+import { crc32OfBytes, crc32OfHalves, crc32OfInt, crc32OfLong, crc32OfText } from "./crc32.ts";
 import { isBelowZookeeper } from "./path.ts";
 
 export { DIGEST_VERSION } from "../../protocol/txn.ts";
@@ -12,19 +12,28 @@ export { DIGEST_VERSION } from "../../protocol/txn.ts";
  */
 export function nodeDigest(path: string, data: Uint8Array | null, stat: StatPersisted): number {
   if (isBelowZookeeper(path)) return 0;
-  let crc = path === "/" ? -1 : crc32OfText(-1, path, 0, path.length);
-  if (data !== null) crc = crc32OfBytes(crc, data, 0, data.length);
-  crc = crc32OfLong(crc, stat.czxid);
+  return digestOf(contentCrcOf(path, data), stat, stat.ephemeralOwner.hi, stat.ephemeralOwner.lo);
+}
+
+/** The state of a digest's CRC after the path and the data. This is most of the work, and a write does it once. */
+export function contentCrcOf(path: string, data: Uint8Array | null): number {
+  const crc = path === "/" ? -1 : crc32OfText(-1, path, 0, path.length);
+  return data === null ? crc : crc32OfBytes(crc, data, 0, data.length);
+}
+
+/** The fields of a stat that a digest covers, besides the owner. */
+type DigestedStat = Readonly<Record<Exclude<keyof StatPersisted, "ephemeralOwner">, number>>;
+
+/** Completes a digest with the znode's stat. */
+export function digestOf(contentCrc: number, stat: DigestedStat, ownerHi: number, ownerLo: number): number {
+  let crc = crc32OfLong(contentCrc, stat.czxid);
   crc = crc32OfLong(crc, stat.mzxid);
   crc = crc32OfLong(crc, stat.pzxid);
   crc = crc32OfLong(crc, stat.ctime);
   crc = crc32OfLong(crc, stat.mtime);
-  crc = crc32OfInt(crc, stat.version);
-  crc = crc32OfInt(crc, stat.cversion);
-  crc = crc32OfInt(crc, stat.aversion);
-  crc = crc32OfInt(crc, stat.ephemeralOwner.hi);
-  crc = crc32OfInt(crc, stat.ephemeralOwner.lo);
-  return ~crc >>> 0;
+  crc = crc32OfHalves(crc, stat.version, stat.cversion);
+  crc = crc32OfHalves(crc, stat.aversion, ownerHi);
+  return ~crc32OfInt(crc, ownerLo) >>> 0;
 }
 
 const TWO_32 = 0x1_0000_0000;

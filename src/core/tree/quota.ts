@@ -1,5 +1,5 @@
 import { formatStats, parseQuota, type QuotaNumbers } from "../../protocol/quota-text.ts";
-import { QUOTA_PATH } from "./path.ts";
+import { isBelowZookeeper, QUOTA_PATH } from "./path.ts";
 import { type TextKey, textKeyOf } from "./text-key.ts";
 import { type DataTreeOptions, NO_NODE, type NodeRef } from "./tree-types.ts";
 import type { ZnodeStore } from "./znode-store.ts";
@@ -78,13 +78,13 @@ export class QuotaRegistry {
 
   /** Updates quotas and usage after a znode is created. */
   created(path: string, bytes: number): void {
-    if (path.startsWith(BELOW_QUOTA)) this.#quotaZnodeCreated(path);
+    if (isBelowZookeeper(path) && path.startsWith(BELOW_QUOTA)) this.#quotaZnodeCreated(path);
     if (this.#prefixes.size > 0) this.#count(path, 1, bytes);
   }
 
   /** Updates quotas and usage after a znode is deleted. */
   deleted(path: string, bytes: number): void {
-    if (path.startsWith(BELOW_QUOTA)) {
+    if (isBelowZookeeper(path) && path.startsWith(BELOW_QUOTA)) {
       const prefix = quotaPathOf(path, LIMITS);
       if (prefix !== undefined) this.#removePrefix(prefix);
     }

@@ -6,7 +6,7 @@ import type { DigestTracker } from "./digest-tracker.ts";
 import { DoubleField, IntField } from "./node-rows.ts";
 import { BULK_DELETION_MIN, observedRows } from "./observed-rows.ts";
 import type { OwnerIndex } from "./owner-index.ts";
-import { childOf, ROOT_PATH } from "./path.ts";
+import { childOf, lastSlashOf, ROOT_PATH } from "./path.ts";
 import type { QuotaRegistry } from "./quota.ts";
 import { rowDigest } from "./row-digest.ts";
 import { SubtreeCounter } from "./subtree-counter.ts";
@@ -89,8 +89,9 @@ export class TreeChanges {
     zxid: number,
     time: number,
     sink: ChangeSink,
+    contentCrc?: number,
   ): ChangeResult {
-    const slash = path.lastIndexOf("/");
+    const slash = lastSlashOf(path);
     const parent = slash < 0 ? NO_NODE : this.#store.lookupPrefix(path, slash);
     if (parent === NO_NODE) return ErrorCode.NONODE;
     const existing = path === ROOT_PATH ? parent : this.#store.child(parent, path, slash + 1, path.length);
@@ -111,7 +112,7 @@ export class TreeChanges {
     rows.setInt(row, IntField.ownerHi, ownerHi);
     rows.setInt(row, IntField.ownerLo, ownerLo);
     this.#store.setData(row, data);
-    this.#updateDigest(row, path, path.length);
+    this.#updateDigest(row, path, path.length, contentCrc);
     const { ephemeralCount } = this.#owners;
     this.#owners.add(row, ownerHi, ownerLo);
     this.ephemerals.changed(path, this.#owners.ephemeralCount - ephemeralCount);
@@ -124,7 +125,7 @@ export class TreeChanges {
 
   /** Deletes a znode. On success it returns the parent's row. */
   delete(path: string, zxid: number, sink: ChangeSink): ChangeResult {
-    const slash = path.lastIndexOf("/");
+    const slash = lastSlashOf(path);
     const parent = slash < 0 || path === ROOT_PATH ? NO_NODE : this.#store.lookupPrefix(path, slash);
     if (parent === NO_NODE) return ErrorCode.NONODE;
     // Update the parent even if the znode is missing, as it can be in a fuzzy snapshot (ZOOKEEPER-3125).
@@ -232,6 +233,7 @@ export class TreeChanges {
     zxid: number,
     time: number,
     sink: ChangeSink,
+    contentCrc?: number,
   ): ChangeResult {
     const row = this.#store.lookup(path);
     if (row === NO_NODE) return ErrorCode.NONODE;
@@ -241,7 +243,7 @@ export class TreeChanges {
     rows.setInt(row, IntField.version, version);
     rows.setDouble(row, DoubleField.mzxid, zxid);
     rows.setDouble(row, DoubleField.mtime, time);
-    this.#updateDigest(row, path, path.length);
+    this.#updateDigest(row, path, path.length, contentCrc);
     this.#quota.resized(path, bytesDelta);
     sink.dataChanged(path, this.#aclIdOf(row));
     return row;
@@ -258,11 +260,11 @@ export class TreeChanges {
   }
 
   /** Recomputes the digest of the znode at `path[0 … pathEnd)` and updates the tree digest. */
-  #updateDigest(row: NodeRef, path: string, pathEnd: number): void {
+  #updateDigest(row: NodeRef, path: string, pathEnd: number, contentCrc?: number): void {
     if (!this.#digests.isEnabled) return;
     const { rows } = this.#store;
     this.#digests.sum.subtract(rows.int(row, IntField.digest) >>> 0);
-    const digest = rowDigest(this.#store, row, path, pathEnd);
+    const digest = rowDigest(this.#store, row, path, pathEnd, contentCrc);
     rows.setInt(row, IntField.digest, digest);
     this.#digests.sum.add(digest);
   }

@@ -106,6 +106,15 @@ export const NO_CHANGE_SINK: ChangeSink = {
   watched: { pathCount: 0, paths: () => [], seesChildrenOf: () => false },
 };
 
+/**
+ * What a txn body has on the server that prepared it. It is not logged, so followers and replay checksum the data
+ * themselves.
+ */
+export interface Prepared {
+  /** The `contentCrcOf` of the txn's path and data. */
+  readonly contentCrc?: number | undefined;
+}
+
 /** The result of applying one txn, or one operation of a multi. */
 export interface TxnResult {
   readonly type: number;

@@ -7,6 +7,7 @@ import type { AclCache } from "./acl-cache.ts";
 import { CACHED_CHILDREN_MIN } from "./child-lists.ts";
 import { DoubleField, IntField, RowStat } from "./node-rows.ts";
 import type { OwnerRules } from "./owner.ts";
+import { rowContentCrc } from "./row-digest.ts";
 import { NO_NODE, type NodeRef, type OwnerKind } from "./tree-types.ts";
 import type { ZnodeStore } from "./znode-store.ts";
 
@@ -42,6 +43,11 @@ export class ZnodeReader {
   /** Finds the znode at `path`. Both "" and "/" are the root. Returns NO_NODE (-1) for a missing or malformed path. */
   lookup(path: string): NodeRef {
     return this.store.lookup(path);
+  }
+
+  /** A hash of any path. Its seed is secret, so clients cannot craft collisions. */
+  hashOf(path: string): number {
+    return this.store.index.hashOf(NO_NODE, path, 0, path.length);
   }
 
   child(n: NodeRef, name: string): NodeRef {
@@ -278,6 +284,16 @@ export class ZnodeReader {
     writer.writeInt(this.aversion(n));
     writer.writeHalves(rows.int(n, IntField.ownerHi), rows.int(n, IntField.ownerLo));
     writer.writeZxid(this.pzxid(n));
+  }
+
+  /** Reads the stat as it is stored, into an object that can be used again. */
+  readStat(n: NodeRef, stat: RowStat): void {
+    this.store.rows.readStat(n, stat);
+  }
+
+  /** The part of the digest that covers the data and the path, which the caller must pass. */
+  contentCrc(n: NodeRef, path: string): number {
+    return rowContentCrc(this.store, n, path, path.length);
   }
 
   /** The znode's contribution to the tree digest, a uint32. It is 0 below /zookeeper/ or if digests are off. */

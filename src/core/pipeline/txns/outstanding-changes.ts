@@ -4,17 +4,19 @@ import type { ACL } from "../../../protocol/records/data.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
-import { DigestSum, nodeDigest } from "../../tree/digest.ts";
-import { parentOf } from "../../tree/path.ts";
+import { contentCrcOf, DigestSum, digestOf } from "../../tree/digest.ts";
+import { RowStat } from "../../tree/node-rows.ts";
+import { isBelowZookeeper, parentOf } from "../../tree/path.ts";
 import { type TextKey, textKeyOf } from "../../tree/text-key.ts";
 import { NO_NODE, type NodeRef } from "../../tree/tree-types.ts";
+import { PathTable } from "./path-table.ts";
 
-/** The map of records is copied at most once in this many releases, so that copying costs little for each. */
-const RENEWAL_RELEASES_MIN = 512;
+const STAT = new RowStat();
 
 /** The state that a znode will have once all outstanding txns are applied. Preparing a txn updates it in place. */
 export class ChangeRecord {
   readonly path: string;
+  readonly hash: number;
   /** False if the znode will not exist. */
   exists = true;
   czxid = 0 as Zxid;
@@ -33,20 +35,23 @@ export class ChangeRecord {
   isEphemeral = false;
   numChildren = 0;
   acl: readonly ACL[] | null = null;
-  /** The new data, or undefined if the data in the tree is unchanged. */
+  /** The new data, from its assignment until {@link OutstandingChanges.changed} has digested it. */
   data: Uint8Array | null | undefined;
+  /** See {@link contentCrcOf}. It is undefined until a change needs it. */
+  contentCrc: number | undefined;
   dataLength = 0;
   /** The znode's contribution to the tree digest. 0 if digests are off or the znode does not exist. */
   digest = 0;
   /** The number of changes to this znode that are prepared but not yet applied. */
   pendingCount = 0;
 
-  constructor(path: string) {
+  constructor(path: string, hash: number) {
     this.path = path;
+    this.hash = hash;
   }
 
   copy(): ChangeRecord {
-    const copy = new ChangeRecord(this.path);
+    const copy = new ChangeRecord(this.path, this.hash);
     copy.restore(this);
     return copy;
   }
@@ -68,6 +73,7 @@ export class ChangeRecord {
     this.numChildren = other.numChildren;
     this.acl = other.acl;
     this.data = other.data;
+    this.contentCrc = other.contentCrc;
     this.dataLength = other.dataLength;
     this.digest = other.digest;
     this.pendingCount = other.pendingCount;
@@ -91,15 +97,14 @@ class SessionEnd {
 export class OutstandingChanges {
   readonly #tree: DataTree;
   readonly #hasDigest: boolean;
-  #records = new Map<TextKey, ChangeRecord>();
-  #releasedSinceRenewal = 0;
+  readonly #records = new PathTable<ChangeRecord>();
   /** One element per change, in the order of preparation. */
   readonly #changes = new Fifo<ChangeRecord | SessionEnd>();
   /** The keys of the sessions that have a {@link SessionEnd} among the changes. */
   readonly #ending = new Set<string>();
   readonly #digest = new DigestSum();
-  /** The undo log of the multi being prepared, oldest first. `before` is undefined for a newly tracked record. */
-  #undo: { readonly record: ChangeRecord; readonly before: ChangeRecord | undefined }[] | undefined;
+  /** For each change of the multi being prepared, its record before it, or undefined if that was not tracked. */
+  #undo: (ChangeRecord | undefined)[] | undefined;
   #digestBefore = Int64.ZERO;
   #ephemeralsPending = 0;
 
@@ -119,16 +124,31 @@ export class OutstandingChanges {
   }
 
   exists(path: string): boolean {
-    const record = this.#records.get(textKeyOf(path));
+    const record = this.#recordOf(path);
     return record === undefined ? this.#lookup(path) >= 0 : record.exists;
   }
 
   /** Returns the znode's future state, or undefined if it will not exist. Call {@link change} before modifying it. */
   find(path: string): ChangeRecord | undefined {
-    const record = this.#records.get(textKeyOf(path));
+    const hash = this.#tree.hashOf(path);
+    const record = this.#records.get(path, hash);
     if (record !== undefined) return record.exists ? record : undefined;
     const node = this.#lookup(path);
-    return node < 0 ? undefined : this.#fromTree(path, node);
+    return node < 0 ? undefined : this.#fromTree(new ChangeRecord(path, hash), node);
+  }
+
+  #recordOf(path: string): ChangeRecord | undefined {
+    return this.#records.size === 0 ? undefined : this.#records.get(path, this.#tree.hashOf(path));
+  }
+
+  /** The records that satisfy `isWanted`, in the order of their oldest changes. */
+  #recordsWhere(isWanted: (record: ChangeRecord) => boolean): ChangeRecord[] {
+    const found = new Set<ChangeRecord>();
+    for (let at = 0; at < this.#changes.length; at++) {
+      const change = this.#changes.at(at);
+      if (change instanceof ChangeRecord && isWanted(change)) found.add(change);
+    }
+    return [...found];
   }
 
   /** Finds a znode that has no record, unless the end of its session will delete it. */
@@ -145,11 +165,9 @@ export class OutstandingChanges {
       if (this.#changes.length === 0) this.#digest.set(this.#tree.treeDigest());
       this.#digest.subtract(record.digest);
     }
-    if (this.#undo !== undefined) {
-      this.#undo.push({ record, before: record.pendingCount === 0 ? undefined : record.copy() });
-    }
+    this.#undo?.push(record.pendingCount === 0 ? undefined : record.copy());
     if (record.isEphemeral && record.exists && record.pendingCount > 0) this.#ephemeralsPending--;
-    if (record.pendingCount === 0) this.#records.set(textKeyOf(record.path), record);
+    if (record.pendingCount === 0) this.#records.add(record);
     record.pendingCount++;
     this.#changes.push(record);
   }
@@ -157,14 +175,17 @@ export class OutstandingChanges {
   /** Completes a modification started with {@link change} and updates the digest. */
   changed(record: ChangeRecord): void {
     if (record.isEphemeral && record.exists) this.#ephemeralsPending++;
-    if (!this.#hasDigest) return;
-    record.digest = record.exists ? this.#digestOf(record) : 0;
-    this.#digest.add(record.digest);
+    if (this.#hasDigest) {
+      record.digest = record.exists && !isBelowZookeeper(record.path) ? this.#digestOf(record) : 0;
+      this.#digest.add(record.digest);
+    }
+    record.data = undefined;
   }
 
   /** The record of a znode that does not exist, to be filled between {@link change} and {@link changed}. */
   missing(path: string): ChangeRecord {
-    const record = this.#records.get(textKeyOf(path)) ?? new ChangeRecord(path);
+    const hash = this.#tree.hashOf(path);
+    const record = this.#records.get(path, hash) ?? new ChangeRecord(path, hash);
     record.exists = false;
     record.data = null;
     return record;
@@ -184,17 +205,19 @@ export class OutstandingChanges {
   rollback(): void {
     const undo = this.#undo ?? [];
     this.#undo = undefined;
+    const first = this.#changes.length - undo.length;
     for (let i = undo.length - 1; i >= 0; i--) {
-      const { record, before } = undo[i]!;
+      const record = this.#changes.at(first + i) as ChangeRecord;
+      const before = undo[i];
       if (record.isEphemeral && record.exists) this.#ephemeralsPending--;
       if (before === undefined) {
-        this.#records.delete(textKeyOf(record.path));
+        this.#records.remove(record);
         continue;
       }
       if (before.isEphemeral && before.exists) this.#ephemeralsPending++;
       record.restore(before);
     }
-    this.#changes.truncate(this.#changes.length - undo.length);
+    this.#changes.truncate(first);
     this.#digest.set(this.#digestBefore);
   }
 
@@ -208,20 +231,8 @@ export class OutstandingChanges {
       }
       if (--record.pendingCount > 0) continue;
       if (record.isEphemeral && record.exists) this.#ephemeralsPending--;
-      this.#records.delete(textKeyOf(record.path));
-      this.#releasedSinceRenewal++;
+      this.#records.remove(record);
     }
-    if (this.#releasedSinceRenewal > RENEWAL_RELEASES_MIN + 8 * this.#records.size) this.#renewRecords();
-  }
-
-  /**
-   * Replaces the map by a copy, to keep it in V8's young generation. An old Map whose entries come and go leaves
-   * discarded hash tables behind. They keep every record and its request alive until a full collection
-   * (docs/internals/decisions/0031).
-   */
-  #renewRecords(): void {
-    this.#records = new Map(this.#records);
-    this.#releasedSinceRenewal = 0;
   }
 
   /** The session's ephemerals once everything outstanding is applied. Paths are built only as they are consumed. */
@@ -229,7 +240,7 @@ export class OutstandingChanges {
     const recorded = new Set(this.recordedEphemeralsOf(session));
     const isEnding = this.#ending.has(session.key);
     for (const path of this.#tree.ephemeralPathsOf(session)) {
-      const record = this.#records.size === 0 ? undefined : this.#records.get(textKeyOf(path));
+      const record = this.#recordOf(path);
       if (record === undefined ? !isEnding : recorded.delete(record)) yield path;
     }
     for (const { path } of recorded) yield path;
@@ -237,11 +248,8 @@ export class OutstandingChanges {
 
   /** The records of the znodes that the session will own. */
   recordedEphemeralsOf(session: SessionId): ChangeRecord[] {
-    const owned: ChangeRecord[] = [];
-    if (this.#ephemeralsPending === 0) return owned;
-    for (const record of this.#records.values())
-      if (record.exists && isOwnedBy(record, session)) owned.push(record);
-    return owned;
+    if (this.#ephemeralsPending === 0) return [];
+    return this.#recordsWhere((record) => record.exists && isOwnedBy(record, session));
   }
 
   /**
@@ -276,11 +284,11 @@ export class OutstandingChanges {
   #recordedRows(session: SessionId): ReadonlySet<NodeRef> {
     const tree = this.#tree;
     const rows = new Set<NodeRef>();
-    if (this.#records.size < tree.ephemeralCountOf(session)) {
-      for (const { path } of this.#records.values()) rows.add(tree.lookup(path));
+    if (this.#changes.length < tree.ephemeralCountOf(session)) {
+      for (const { path } of this.#recordsWhere(() => true)) rows.add(tree.lookup(path));
     } else {
       for (const path of tree.ephemeralPathsOf(session))
-        if (this.#records.has(textKeyOf(path))) rows.add(tree.lookup(path));
+        if (this.#recordOf(path) !== undefined) rows.add(tree.lookup(path));
     }
     return rows;
   }
@@ -289,8 +297,8 @@ export class OutstandingChanges {
   additionsBelow(top: string): ReadonlyMap<TextKey, readonly ChangeRecord[]> {
     const prefix = `${top}/`;
     const byParent = new Map<TextKey, ChangeRecord[]>();
-    for (const record of this.#records.values()) {
-      if (!record.exists || !record.path.startsWith(prefix) || this.#tree.lookup(record.path) >= 0) continue;
+    for (const record of this.#recordsWhere(({ exists, path }) => exists && path.startsWith(prefix))) {
+      if (this.#tree.lookup(record.path) >= 0) continue;
       const key = textKeyOf(parentOf(record.path)!);
       const siblings = byParent.get(key);
       if (siblings === undefined) byParent.set(key, [record]);
@@ -299,25 +307,29 @@ export class OutstandingChanges {
     return byParent;
   }
 
+  /** The path and the data are checksummed only if they are new, so a parent costs the same whatever its size. */
   #digestOf(record: ChangeRecord): number {
-    let data = record.data;
-    if (data === undefined) data = this.#tree.data(this.#tree.lookup(record.path));
-    return nodeDigest(record.path, data, record);
+    const { path, data, ephemeralOwner } = record;
+    if (data !== undefined) record.contentCrc = contentCrcOf(path, data);
+    else record.contentCrc ??= this.#tree.contentCrc(this.#tree.lookup(path), path);
+    return digestOf(record.contentCrc, record, ephemeralOwner.hi, ephemeralOwner.lo);
   }
 
-  #fromTree(path: string, node: NodeRef): ChangeRecord {
+  #fromTree(record: ChangeRecord, node: NodeRef): ChangeRecord {
     const tree = this.#tree;
-    const record = new ChangeRecord(path);
-    record.czxid = tree.czxid(node);
-    record.mzxid = tree.mzxid(node);
-    record.pzxid = tree.pzxid(node);
-    record.ctime = tree.ctime(node);
-    record.mtime = tree.mtime(node);
-    record.version = tree.version(node);
-    record.cversion = record.sequence = tree.cversion(node);
-    record.aversion = tree.aversion(node);
-    record.ephemeralOwner = tree.ephemeralOwner(node);
-    record.isEphemeral = tree.ownerKind(node) === "session";
+    tree.readStat(node, STAT);
+    record.czxid = STAT.czxid as Zxid;
+    record.mzxid = STAT.mzxid as Zxid;
+    record.pzxid = STAT.pzxid as Zxid;
+    record.ctime = STAT.ctime;
+    record.mtime = STAT.mtime;
+    record.version = STAT.version;
+    record.cversion = record.sequence = STAT.cversion;
+    record.aversion = STAT.aversion;
+    if ((STAT.ownerHi | STAT.ownerLo) !== 0) {
+      record.ephemeralOwner = tree.ephemeralOwner(node);
+      record.isEphemeral = tree.ownerKind(node) === "session";
+    }
     record.numChildren = tree.numChildren(node);
     record.acl = tree.acl(node);
     record.dataLength = tree.dataLength(node);

@@ -16,9 +16,9 @@ function setup() {
 
 describe("change records", () => {
   it("copy every field, including any that is added later", () => {
-    const record = new ChangeRecord("/a");
+    const record = new ChangeRecord("/a", 1);
     for (const [at, key] of Object.keys(record).entries()) {
-      if (key !== "path") Object.assign(record, { [key]: at + 100 });
+      if (key !== "path" && key !== "hash") Object.assign(record, { [key]: at + 100 });
     }
     expect({ ...record.copy() }).toEqual({ ...record });
   });
