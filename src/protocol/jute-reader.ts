@@ -22,6 +22,8 @@ export const FIELD_BYTES_MAX = 0xfffff + 0xfffff;
  */
 export class JuteReader {
   #bytes: Buffer;
+  /** The memory of the bytes, once a buffer has been read. Asking them for it is a slow call. */
+  #memory: ArrayBufferLike | undefined;
   #at: number;
   #end: number;
   readonly #fieldBytesMax: number;
@@ -35,6 +37,7 @@ export class JuteReader {
 
   /** Starts reading from new bytes, so that one reader can be reused for many frames. */
   reset(bytes: Uint8Array): void {
+    if (bytes !== this.#bytes) this.#memory = undefined;
     this.#bytes = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     this.#at = 0;
     this.#end = bytes.length;
@@ -116,7 +119,8 @@ export class JuteReader {
     const length = this.#readLength("buffer");
     if (length < 0) return null;
     const at = this.#take(length, "buffer");
-    return bufferView(this.#bytes.buffer, this.#bytes.byteOffset + at, length);
+    this.#memory ??= this.#bytes.buffer;
+    return bufferView(this.#memory, this.#bytes.byteOffset + at, length);
   }
 
   /** Reads a length-prefixed UTF-8 string, or null for length -1. Malformed bytes become U+FFFD, as in Java. */

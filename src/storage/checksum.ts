@@ -13,19 +13,30 @@ const WORDS_BYTES_MIN = 768;
  * is not taken from a library.
  */
 export function adlerOf(bytes: Uint8Array, seed: number = ADLER_START): number {
-  if (bytes.length < WORDS_BYTES_MIN) return adlerOfBytes(bytes, 0, seed);
-  const end = bytes.length - (bytes.length % 64);
-  return adlerOfBytes(bytes, end, adlerOfWords(new DataView(bytes.buffer, bytes.byteOffset, end), end, seed));
+  if (bytes.length < WORDS_BYTES_MIN) return adlerOfBytes(bytes, 0, bytes.length, seed);
+  return adlerOfRange(bytes, new DataView(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length, seed);
+}
+
+/** Like {@link adlerOf}, for `bytes[start … end)`. `view` must cover the same memory as `bytes`. */
+export function adlerOfRange(
+  bytes: Uint8Array,
+  view: DataView,
+  start: number,
+  end: number,
+  seed: number = ADLER_START,
+): number {
+  const wordsEnd = end - ((end - start) % 64);
+  return adlerOfBytes(bytes, wordsEnd, end, adlerOfWords(view, start, wordsEnd, seed));
 }
 
 /**
  * Sums steps of sixteen words, which is twice as fast as summing bytes. Each variable of the inner loop holds two sums
  * of 16 bits, which sixteen words cannot overflow.
  */
-function adlerOfWords(view: DataView, end: number, seed: number): number {
+function adlerOfWords(view: DataView, start: number, end: number, seed: number): number {
   let a = seed & 0xffff;
   let b = seed >>> 16;
-  for (let i = 0; i < end; a %= MODULUS, b %= MODULUS) {
+  for (let i = start; i < end; a %= MODULUS, b %= MODULUS) {
     for (const blockEnd = Math.min(end, i + BLOCK_BYTES); i < blockEnd; ) {
       let even = 0; // bytes 0 and 2 of the words
       let odd = 0; // bytes 1 and 3
@@ -48,11 +59,10 @@ function adlerOfWords(view: DataView, end: number, seed: number): number {
   return ((b << 16) | a) >>> 0;
 }
 
-/** Sums the bytes from `start` on, in a loop that is unrolled to sixteen bytes. */
-function adlerOfBytes(bytes: Uint8Array, start: number, seed: number): number {
+/** Sums `bytes[start … end)` in a loop that is unrolled to sixteen bytes. */
+function adlerOfBytes(bytes: Uint8Array, start: number, end: number, seed: number): number {
   let a = seed & 0xffff;
   let b = seed >>> 16;
-  const end = bytes.length;
   for (let i = start; i < end; ) {
     const blockEnd = Math.min(end, i + BLOCK_BYTES);
     for (const last = blockEnd - 15; i < last; i += 16) {

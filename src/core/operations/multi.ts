@@ -1,6 +1,6 @@
 import { type BulkMultiOp, isBulkWriteOp, readBulkMulti } from "../../protocol/bulk-multi.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { JuteError, JuteReader } from "../../protocol/jute-reader.ts";
+import { JuteError } from "../../protocol/jute-reader.ts";
 import type { JuteWriter } from "../../protocol/jute-writer.ts";
 import { type MultiOp, writeMultiEnd, writePartHeader } from "../../protocol/multi.ts";
 import { OpCode } from "../../protocol/opcode.ts";
@@ -142,7 +142,7 @@ export const multi = writeOperation("multi", {
     if (result.err !== ErrorCode.OK) for (const { err } of parts) writeErrorPart(body, err);
     else if (parts.every(({ type }) => type === OpCode.setData))
       for (const part of parts) writePart(body, part, part.type);
-    else writeParts(body, parts, readBulkMulti(new JuteReader(request, request.length)).ops);
+    else writeParts(body, parts, readBulkMulti(request.readRecord()).ops);
     writeMultiEnd(body);
   },
 });

@@ -55,7 +55,7 @@ export interface WriteOperation extends OperationBase {
    */
   prepare(context: PrepareContext, reader: JuteReader): TxnBody | ErrorCode;
   /** Writes the body of the reply to `txn`, which was applied without error. `request` is the client's record. */
-  respond(result: TxnResult, body: JuteWriter, txn: TxnBody, request: Uint8Array): void;
+  respond(result: TxnResult, body: JuteWriter, txn: TxnBody, request: { readRecord(): JuteReader }): void;
 }
 
 /** An operation that only affects the connection. It is handled on arrival and bypasses all queues. */

@@ -9,7 +9,8 @@ const BATCH_BYTES_KEPT = 1024 * 1024;
 
 /** Buffers log records for a single write. Space for a file header is reserved, in case the batch starts a new file. */
 export class LogBatch {
-  #buffer = Buffer.allocUnsafe(BATCH_BYTES_INITIAL);
+  #buffer: Buffer = Buffer.allocUnsafe(BATCH_BYTES_INITIAL);
+  #view = viewOf(this.#buffer);
   #end = LOG_HEADER_BYTES;
   #firstZxid = -1 as Zxid;
   #lastZxid = -1 as Zxid;
@@ -39,7 +40,7 @@ export class LogBatch {
     if (this.#records === 0) this.#firstZxid = zxid;
     this.#lastZxid = zxid;
     this.#records++;
-    this.#end = writeRecord(this.#buffer, this.#end, payload);
+    this.#end = writeRecord(this.#buffer, this.#end, payload, this.#view);
   }
 
   /** Returns the bytes to write: a file header if the batch starts a file, the records, and `zeros` zero bytes. */
@@ -55,7 +56,7 @@ export class LogBatch {
 
   /** Empties the batch for reuse. */
   clear(): void {
-    if (this.#buffer.length > BATCH_BYTES_KEPT) this.#buffer = Buffer.allocUnsafe(BATCH_BYTES_INITIAL);
+    if (this.#buffer.length > BATCH_BYTES_KEPT) this.#use(Buffer.allocUnsafe(BATCH_BYTES_INITIAL));
     this.#end = LOG_HEADER_BYTES;
     this.#records = 0;
     this.startsFile = false;
@@ -66,6 +67,15 @@ export class LogBatch {
     if (needed <= this.#buffer.length) return;
     const grown = Buffer.allocUnsafe(Math.max(needed, this.#buffer.length * 2));
     this.#buffer.copy(grown, 0, 0, this.#end);
-    this.#buffer = grown;
+    this.#use(grown);
   }
+
+  #use(buffer: Buffer): void {
+    this.#buffer = buffer;
+    this.#view = viewOf(buffer);
+  }
+}
+
+function viewOf(buffer: Buffer): DataView {
+  return new DataView(buffer.buffer, buffer.byteOffset, buffer.length);
 }

@@ -1,6 +1,6 @@
 import type { Buffer } from "node:buffer";
 import { isExactZxid, type Zxid, zxidFromHalves } from "../../protocol/zxid.ts";
-import { adlerOf } from "../checksum.ts";
+import { adlerOfRange } from "../checksum.ts";
 
 /**
  * The log file format (storage-formats 2). A file is a header, then records, then zeros up to its preallocated size.
@@ -34,13 +34,22 @@ export function writeLogHeader(into: Buffer, at: number): void {
   into.fill(0, at + 8, at + LOG_HEADER_BYTES);
 }
 
-/** Writes a framed record at offset `at` of `into`, which must be large enough. Returns the end offset. */
-export function writeRecord(into: Buffer, at: number, payload: Uint8Array): number {
-  into.writeUInt32BE(0, at);
-  into.writeUInt32BE(adlerOf(payload), at + 4);
-  into.writeUInt32BE(payload.length, at + 8);
-  into.set(payload, at + RECORD_HEAD_BYTES);
-  const end = at + RECORD_HEAD_BYTES + payload.length;
+/**
+ * Writes a framed record at offset `at` of `into`, which must be large enough. Returns the end offset.
+ * @param view the same memory as `into`. A caller that writes many records saves much time by keeping it.
+ */
+export function writeRecord(
+  into: Buffer,
+  at: number,
+  payload: Uint8Array,
+  view: DataView = new DataView(into.buffer, into.byteOffset, into.length),
+): number {
+  const start = at + RECORD_HEAD_BYTES;
+  const end = start + payload.length;
+  into.set(payload, start);
+  view.setUint32(at, 0);
+  view.setUint32(at + 4, adlerOfRange(into, view, start, end));
+  view.setUint32(at + 8, payload.length);
   into[end] = END_OF_RECORD;
   return end + 1;
 }

@@ -1,6 +1,5 @@
 // createIfNotExists and tryRemove: an ordinary create or delete, or a success without effect.
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import { JuteReader } from "../../../protocol/jute-reader.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { ValueOf } from "../../../protocol/record.ts";
 import { CreateRequest, DeleteRequest } from "../../../protocol/records/proto.ts";
@@ -54,7 +53,7 @@ export function alone(prepared: TxnBody | ErrorCode): TxnBody | ErrorCode {
 export const createIfNotExists = writeOperation("createIfNotExists", {
   prepare: (context, reader) => alone(prepareCreateIfNotExists(context, CreateRequest.read(reader))),
   respond(_result, body, _txn, request) {
-    body.writeString(new JuteReader(request, request.length).readString());
+    body.writeString(request.readRecord().readString());
   },
 });
 

@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import type { CertificateNames } from "../../../base/certificate-names.ts";
 import { Fifo } from "../../../base/fifo.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
+import { JuteReader } from "../../../protocol/jute-reader.ts";
 import type { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import { NO_SESSION, type SessionId } from "../../../protocol/session-id.ts";
@@ -174,6 +175,11 @@ export class Request {
     this.ids = ids;
     this.receivedAtMs = receivedAtMs;
     this.isKept = isKept;
+  }
+
+  /** Returns a new reader of the record that follows the header. */
+  readRecord(): JuteReader {
+    return new JuteReader(this.frame.subarray(REQUEST_HEADER_BYTES), this.frame.length);
   }
 
   get sessionId(): SessionId {

@@ -4,7 +4,7 @@ import { ErrorCode } from "../../../protocol/error-code.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { LoggedTxn } from "../../../protocol/txn.ts";
 import { Reads } from "../answers/reads.ts";
-import { type Connection, REQUEST_HEADER_BYTES, type Request } from "../connections/connection.ts";
+import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import { readCost, writeCost } from "../fairness/request-cost.ts";
 import type { Stage } from "../stage.ts";
@@ -86,8 +86,7 @@ export class Respond implements Stage {
       const writer = replies.begin(connection, request.xid, database.lastProcessedZxid);
       // A failed multi reports errors in its per-operation results. Its reply header stays OK (client-protocol 3.3).
       const err = result.type === OpCode.multi ? ErrorCode.OK : result.err;
-      if (err === ErrorCode.OK)
-        operation.respond(result, writer, body, request.frame.subarray(REQUEST_HEADER_BYTES));
+      if (err === ErrorCode.OK) operation.respond(result, writer, body, request);
       replies.end(connection, err);
       this.#context.stats.observedWriters.add(connection, body);
     }
