@@ -2,6 +2,7 @@
  * The blocks of memory that hold the values of a large tree. An ordinary ArrayBuffer is freed only by a full garbage collection,
  * and then stays in the C allocator's heap. A resizable one has its own pages, which shrinking returns to the system at
  * once. V8 accesses its elements more slowly, so it is used only for data that is copied as a whole.
+ * `block-pool.ts` has the other blocks.
  */
 
 /** A structure that is smaller than this uses ordinary blocks. */
@@ -9,7 +10,6 @@ export const RETURNABLE_FROM_BYTES: number = 4 * 1024 * 1024;
 
 /** The part of ES2024 that Node.js 20 has. */
 interface ResizableBuffer extends ArrayBuffer {
-  readonly resizable: boolean;
   resize(bytes: number): void;
 }
 const Resizable = ArrayBuffer as unknown as new (
@@ -18,11 +18,11 @@ const Resizable = ArrayBuffer as unknown as new (
 ) => ResizableBuffer;
 
 /** Views of the block must be given a length, because those that track the buffer's length are slow. */
-export function allocateBlock(bytes: number, isReturnable: boolean): ArrayBuffer {
-  return isReturnable ? new Resizable(bytes, { maxByteLength: bytes }) : new ArrayBuffer(bytes);
+export function allocateBlock(bytes: number): ArrayBuffer {
+  return new Resizable(bytes, { maxByteLength: bytes });
 }
 
 /** Gives up a block. No view of it may be used afterwards. */
 export function releaseBlock(block: ArrayBufferLike): void {
-  if ((block as ResizableBuffer).resizable) (block as ResizableBuffer).resize(0);
+  (block as ResizableBuffer).resize(0);
 }

@@ -1,4 +1,5 @@
 import { invariant } from "../../base/invariant.ts";
+import { type Block, BlockPool } from "./block-pool.ts";
 import { nameEquals } from "./node-name.ts";
 import { IntField, type NodeRows } from "./node-rows.ts";
 import type { PayloadArena } from "./payload-arena.ts";
@@ -18,13 +19,45 @@ const DEPTH_MAX = 32 - SLOT_BITS;
 const ROWS_PER_SEGMENT_MIN = SLOTS / 8;
 const FNV_PRIME = 0x01000193;
 
-interface Segment {
+class Segment {
+  block: Block;
   slots: Int32Array;
   /** Number of slots minus one. */
   mask: number;
-  used: number;
+  used = 0;
   /** The local depth: how many directory bits are the same in the hashes of all rows of this segment. */
   depth: number;
+  readonly #pool: BlockPool;
+
+  constructor(pool: BlockPool, depth: number, slotCount: number) {
+    this.#pool = pool;
+    this.depth = depth;
+    this.mask = slotCount - 1;
+    this.block = this.#allocate();
+    this.slots = this.#view();
+  }
+
+  /** Gives the segment `slotCount` new slots, a power of two, and puts each row into the segment that `place` returns. */
+  rehash(slotCount: number, place: (hash: number) => Segment): void {
+    const { block, slots } = this;
+    this.mask = slotCount - 1;
+    this.used = 0;
+    this.block = this.#allocate();
+    this.slots = this.#view();
+    for (let at = 0; at < slots.length; at += 2)
+      if (slots[at + 1] !== 0) put(place(slots[at]!), slots[at]!, slots[at + 1]! - 1);
+    this.#pool.free(block);
+  }
+
+  #allocate(): Block {
+    return this.#pool.allocate((this.mask + 1) * 8, () => {
+      this.slots = this.#view();
+    });
+  }
+
+  #view(): Int32Array {
+    return new Int32Array(this.block.buffer, this.block.offset, (this.mask + 1) * 2);
+  }
 }
 
 /**
@@ -40,9 +73,8 @@ export class ChildIndex {
   readonly #rows: NodeRows;
   readonly #arena: PayloadArena;
   readonly #seed: number;
-  #directory: Segment[] = [newSegment(0, SLOTS)];
-  /** The slots that the last split has left over. */
-  #spare: Int32Array = new Int32Array(0);
+  readonly #pool: BlockPool;
+  #directory: Segment[];
   #count = 0;
   #slotCount = SLOTS;
   #depth = 0;
@@ -51,7 +83,9 @@ export class ChildIndex {
   #prefetched = 0;
 
   /** @param seed any int32, ideally secret so that clients cannot craft collisions. It affects only speed. */
-  constructor(rows: NodeRows, arena: PayloadArena, seed: number) {
+  constructor(rows: NodeRows, arena: PayloadArena, seed: number, pool = new BlockPool()) {
+    this.#pool = pool;
+    this.#directory = [new Segment(pool, 0, SLOTS)];
     this.#rows = rows;
     this.#arena = arena;
     this.#seed = seed;
@@ -155,7 +189,7 @@ export class ChildIndex {
 
   #resize(segment: Segment, slotCount: number): void {
     this.#slotCount += slotCount - (segment.mask + 1);
-    resize(segment, slotCount);
+    segment.rehash(slotCount, () => segment);
   }
 
   #segmentOf(hash: number): Segment {
@@ -185,37 +219,12 @@ export class ChildIndex {
       this.#depthMask = (1 << this.#depth) - 1;
     }
     const bit = 1 << segment.depth;
-    const upper = newSegment(++segment.depth, segment.mask + 1);
+    const upper = new Segment(this.#pool, ++segment.depth, segment.mask + 1);
     this.#slotCount += segment.mask + 1;
-    // The segment stays as the lower half. Discarding it would leave as much garbage as the index is large.
-    if (this.#spare.length !== segment.slots.length) this.#spare = new Int32Array(segment.slots.length);
-    const old = segment.slots;
-    segment.slots = this.#spare.fill(0);
-    segment.used = 0;
-    this.#spare = old;
-    for (let at = 0; at < old.length; at += 2) {
-      const row = old[at + 1]! - 1;
-      if (row >= 0) put((old[at]! >>> SLOT_BITS) & bit ? upper : segment, old[at]!, row);
-    }
+    segment.rehash(segment.mask + 1, (each) => ((each >>> SLOT_BITS) & bit ? upper : segment));
     // The directory entries of the upper half have the segment's low bits, and the new bit.
     const first = ((hash >>> SLOT_BITS) & (bit - 1)) | bit;
     for (let i = first; i <= this.#depthMask; i += 2 * bit) this.#directory[i] = upper;
-  }
-}
-
-function newSegment(depth: number, slotCount: number): Segment {
-  return { slots: new Int32Array(slotCount * 2), mask: slotCount - 1, used: 0, depth };
-}
-
-/** Gives the segment `slotCount` slots, a power of two, and reinserts its rows. */
-function resize(segment: Segment, slotCount: number): void {
-  const { slots, mask } = segment;
-  segment.slots = new Int32Array(slotCount * 2);
-  segment.mask = slotCount - 1;
-  segment.used = 0;
-  for (let slot = 0; slot <= mask; slot++) {
-    const row = slots[slot * 2 + 1]! - 1;
-    if (row >= 0) put(segment, slots[slot * 2]!, row);
   }
 }
 

@@ -33,6 +33,10 @@ export class Compaction {
 
   /** Whether {@link step} has work to do. It takes constant time. */
   get isDue(): boolean {
+    return this.#hasSparseBlocks() || this.#store.blocks.isFragmented;
+  }
+
+  #hasSparseBlocks(): boolean {
     const arena = this.#arena;
     return (
       this.#store.retiredCount > 0 ||
@@ -46,6 +50,11 @@ export class Compaction {
   /** Invalidates all views of names and data. */
   step(): void {
     const arena = this.#arena;
+    // Whole blocks move last, when those that could be freed are gone.
+    if (!this.#hasSparseBlocks()) {
+      this.#store.blocks.compact(STEP_WORK * MOVED_BYTES_PER_WORK);
+      return;
+    }
     if (this.#store.retiredCount > 0) {
       this.#store.freeRetired(STEP_WORK / FREE_WORK);
       return;

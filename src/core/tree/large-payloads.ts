@@ -102,7 +102,7 @@ export class LargePayloads {
     const open = this.#open;
     if (open !== undefined && open.end + length <= SEGMENT_BYTES) return open;
     if (open !== undefined) this.#closed.add(open);
-    this.#open = { buffer: allocateBlock(SEGMENT_BYTES, true), payloads: new Set(), end: 0, usedBytes: 0 };
+    this.#open = { buffer: allocateBlock(SEGMENT_BYTES), payloads: new Set(), end: 0, usedBytes: 0 };
     return this.#open;
   }
 

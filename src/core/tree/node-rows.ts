@@ -1,4 +1,5 @@
 import { invariant } from "../../base/invariant.ts";
+import type { BlockPool } from "./block-pool.ts";
 import { CHUNK_BITS, RowTable } from "./row-table.ts";
 import { NO_NODE, type NodeRef } from "./tree-types.ts";
 
@@ -79,11 +80,18 @@ export class RowStat {
  * saves a fifth of a server's memory for a large tree of small znodes (docs/internals/decisions/0005).
  */
 export class NodeRows {
-  readonly #rows = new RowTable(ROW_DOUBLES, ROW_INTS, FREE);
-  readonly #extensions = new RowTable(EXTENSION_DOUBLES, EXTENSION_INTS, FREE);
-  readonly #ints = this.#rows.ints;
-  readonly #doubles = this.#rows.doubles;
+  readonly #rows: RowTable;
+  readonly #extensions: RowTable;
+  readonly #ints: RowTable["ints"];
+  readonly #doubles: RowTable["doubles"];
   #count = 0;
+
+  constructor(pool?: BlockPool) {
+    this.#rows = new RowTable(ROW_DOUBLES, ROW_INTS, FREE, pool);
+    this.#extensions = new RowTable(EXTENSION_DOUBLES, EXTENSION_INTS, FREE, pool);
+    this.#ints = this.#rows.ints;
+    this.#doubles = this.#rows.doubles;
+  }
 
   /** Rows in use. */
   get count(): number {

@@ -1,5 +1,6 @@
 import { invariant } from "../../base/invariant.ts";
-import { RETURNABLE_FROM_BYTES, releaseBlock } from "./blocks.ts";
+import { BlockPool } from "./block-pool.ts";
+import { RETURNABLE_FROM_BYTES } from "./blocks.ts";
 import { bytesAt } from "./copy-bytes.ts";
 import { LargePayloads } from "./large-payloads.ts";
 import { LARGE_PAYLOAD_BYTES } from "./memory-costs.ts";
@@ -12,9 +13,9 @@ export type PayloadRef = number;
 const SLAB_BYTES_MIN = SLOT_BYTES_MAX;
 const SLAB_BYTES_MAX = 256 * 1024;
 /** Smaller slabs would lose too much by being rounded up to whole pages. */
-const RETURNABLE_SLAB_BYTES_MIN = 64 * 1024;
-/** Smaller payloads are read byte by byte, which is slow in a returnable block. */
-const RETURNABLE_SLOT_BYTES_MIN = 256;
+const RESIZABLE_SLAB_BYTES_MIN = 64 * 1024;
+/** Smaller payloads are read byte by byte, which is slow in a resizable block. */
+const RESIZABLE_SLOT_BYTES_MIN = 256;
 const SLOT_BITS = 15; // 256 KiB in slots of at least 8 bytes
 const SLOT_MASK = (1 << SLOT_BITS) - 1;
 const SLABS_MAX = 1 << (31 - SLOT_BITS);
@@ -38,6 +39,11 @@ export class PayloadArena {
   #slabBytes = 0;
   #slotBytesUsed = 0;
   #evacuating = 0;
+  readonly #pool: BlockPool;
+
+  constructor(pool = new BlockPool()) {
+    this.#pool = pool;
+  }
 
   /** The total memory allocated, in bytes, including free slots. */
   get bytesReserved(): number {
@@ -217,11 +223,11 @@ export class PayloadArena {
     );
     const slots = this.#slotsOfNewSlab(sizeClass);
     const bytes = slots * slotBytesOf(sizeClass);
-    const isReturnable =
+    const isResizable =
       this.#slabBytes >= RETURNABLE_FROM_BYTES &&
-      bytes >= RETURNABLE_SLAB_BYTES_MIN &&
-      slotBytesOf(sizeClass) >= RETURNABLE_SLOT_BYTES_MIN;
-    const slab = new Slab(number, sizeClass, slots, isReturnable);
+      bytes >= RESIZABLE_SLAB_BYTES_MIN &&
+      slotBytesOf(sizeClass) >= RESIZABLE_SLOT_BYTES_MIN;
+    const slab = new Slab(number, sizeClass, slots, isResizable ? undefined : this.#pool);
     this.#slabs[number] = slab;
     slab.roomAt = this.#withRoom[sizeClass]!.push(slab) - 1;
     this.#slabBytes += bytes;
@@ -244,6 +250,6 @@ export class PayloadArena {
     this.#slabs[slab.number] = undefined;
     this.#unusedSlabNumbers.push(slab.number);
     this.#slabBytes -= slab.slots * slab.slotBytes;
-    releaseBlock(slab.buffer);
+    slab.release();
   }
 }

@@ -1,3 +1,4 @@
+import { type Block, BlockPool } from "./block-pool.ts";
 import { isStored, layoutOf, positionOf, type RowLayout } from "./row-layout.ts";
 
 /** Row `r` has the index `r & CHUNK_MASK` in chunk `r >> CHUNK_BITS`. */
@@ -34,6 +35,8 @@ export class RowTable {
   readonly #intsPerRow: number;
   readonly #rowBytes: number;
   readonly #blank: number;
+  readonly #pool: BlockPool;
+  readonly #blocks: (Block | undefined)[] = [];
   readonly #chunks: (ChunkUse | undefined)[] = [];
   /** Defined for the packed chunks. */
   readonly #layouts: (RowLayout | undefined)[] = [];
@@ -47,7 +50,8 @@ export class RowTable {
   #rowsStored = 0;
 
   /** @param blank the value of the ints in the free rows of a chunk that has been unpacked */
-  constructor(doublesPerRow: number, intsPerRow: number, blank: number) {
+  constructor(doublesPerRow: number, intsPerRow: number, blank: number, pool = new BlockPool()) {
+    this.#pool = pool;
     this.#blank = blank;
     this.#doublesPerRow = doublesPerRow;
     this.#intsPerRow = intsPerRow;
@@ -157,6 +161,7 @@ export class RowTable {
       this.doubles[number]!,
       this.#layouts[number],
     ];
+    const oldBlock = this.#blocks[number]!;
     const isUsed = this.#usedFlags(chunk);
     const stored = isPacked ? chunk.used : chunk.rows;
     this.#withdraw(chunk);
@@ -176,6 +181,7 @@ export class RowTable {
         chunk.freeHead = index;
       }
     }
+    this.#pool.free(oldBlock);
     chunk.stored = stored;
     this.#rowsStored += stored;
   }
@@ -191,8 +197,14 @@ export class RowTable {
   }
 
   #setArrays(number: number, rows: number, layout: RowLayout | undefined): void {
-    this.doubles[number] = new Float64Array(rows * this.#doublesPerRow);
-    this.ints[number] = new Int32Array(rows * this.#intsPerRow);
+    const setViews = (): void => {
+      const doubles = new Float64Array(block.buffer, block.offset, rows * this.#doublesPerRow);
+      this.doubles[number] = doubles;
+      this.ints[number] = new Int32Array(block.buffer, block.offset + doubles.byteLength, rows * this.#intsPerRow);
+    };
+    const block = this.#pool.allocate(rows * this.#rowBytes, setViews);
+    this.#blocks[number] = block;
+    setViews();
     this.#layouts[number] = layout;
     if (layout !== undefined) this.#packedCount++;
   }
@@ -208,6 +220,8 @@ export class RowTable {
   #release(chunk: ChunkUse): void {
     const { number } = chunk;
     this.#withdraw(chunk);
+    this.#pool.free(this.#blocks[number]!);
+    this.#blocks[number] = undefined;
     this.#chunks[number] = this.#layouts[number] = this.doubles[number] = this.ints[number] = undefined;
     this.#releasedNumbers.push(number);
   }

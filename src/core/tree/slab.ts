@@ -1,5 +1,6 @@
 import { invariant } from "../../base/invariant.ts";
-import { allocateBlock } from "./blocks.ts";
+import type { Block, BlockPool } from "./block-pool.ts";
+import { allocateBlock, releaseBlock } from "./blocks.ts";
 import { bytesAt, copyBytes } from "./copy-bytes.ts";
 import { slotBytesOf } from "./size-class.ts";
 
@@ -7,9 +8,7 @@ const NONE = -1;
 
 /** A block of memory divided into slots of one size. */
 export class Slab {
-  readonly bytes: Uint8Array;
-  /** The same memory. The buffer is kept here because asking a typed array for it is a slow call. */
-  readonly buffer: ArrayBuffer;
+  bytes!: Uint8Array;
   readonly number: number;
   readonly sizeClass: number;
   readonly slotBytes: number;
@@ -19,24 +18,42 @@ export class Slab {
   roomAt: number = NONE;
   /** Whether compaction is moving its payloads elsewhere. */
   isEvacuating = false;
-  readonly #view: DataView;
-  /** Copying a returnable block through a DataView would be three times as slow. */
-  readonly #isReturnable: boolean;
+  /** The same memory as `bytes`. It is kept here because asking a typed array for its buffer is a slow call. */
+  readonly #block: Block;
+  #view!: DataView;
+  /** Undefined for a resizable block, which would be three times as slow to copy through a DataView. */
+  readonly #pool: BlockPool | undefined;
   /** First free slot; each free slot holds the number of the next one in its first four bytes. */
   #freeHead = NONE;
   /** The first slot that has never been used. */
   #fresh = 0;
 
-  constructor(number: number, sizeClass: number, slots: number, isReturnable: boolean) {
+  /** @param pool without one, the slab gets a resizable block */
+  constructor(number: number, sizeClass: number, slots: number, pool: BlockPool | undefined) {
     this.number = number;
     this.sizeClass = sizeClass;
     this.slotBytes = slotBytesOf(sizeClass);
     this.slots = slots;
-    const length = slots * this.slotBytes;
-    this.buffer = allocateBlock(length, isReturnable);
-    this.bytes = new Uint8Array(this.buffer, 0, length);
-    this.#view = new DataView(this.buffer, 0, length);
-    this.#isReturnable = isReturnable;
+    const bytes = slots * this.slotBytes;
+    const moved = (): void => {
+      this.bytes = new Uint8Array(this.#block.buffer, this.#block.offset, bytes);
+      this.#view = new DataView(this.#block.buffer, this.#block.offset, bytes);
+    };
+    this.#pool = pool;
+    this.#block = pool?.allocate(bytes, moved) ?? {
+      buffer: allocateBlock(bytes),
+      offset: 0,
+      bytes,
+      region: undefined,
+      moved,
+    };
+    moved();
+  }
+
+  /** Gives up the memory. */
+  release(): void {
+    if (this.#pool === undefined) releaseBlock(this.#block.buffer);
+    else this.#pool.free(this.#block);
   }
 
   /** Returns a free slot. */
@@ -56,16 +73,16 @@ export class Slab {
   }
 
   view(slot: number, length: number): Uint8Array {
-    return new Uint8Array(this.buffer, slot * this.slotBytes, length);
+    return new Uint8Array(this.#block.buffer, this.#block.offset + slot * this.slotBytes, length);
   }
 
   copyIn(slot: number, source: DataView, from: number, length: number): void {
-    if (this.#isReturnable) this.bytes.set(bytesAt(source, from, length), slot * this.slotBytes);
+    if (this.#pool === undefined) this.bytes.set(bytesAt(source, from, length), slot * this.slotBytes);
     else copyBytes(source, from, this.#view, slot * this.slotBytes, length);
   }
 
   copyOut(slot: number, length: number, target: DataView, to: number): void {
-    if (this.#isReturnable) bytesAt(target, to, length).set(this.view(slot, length));
+    if (this.#pool === undefined) bytesAt(target, to, length).set(this.view(slot, length));
     else copyBytes(this.#view, slot * this.slotBytes, target, to, length);
   }
 }

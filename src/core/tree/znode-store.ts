@@ -1,4 +1,5 @@
 import { invariant } from "../../base/invariant.ts";
+import { BlockPool } from "./block-pool.ts";
 import { ChildIndex } from "./child-index.ts";
 import { ChildLists } from "./child-lists.ts";
 import { ChildOrder } from "./child-order.ts";
@@ -23,8 +24,9 @@ export interface RemovalObserver {
  * and one index finds children by name. It is unaware of txns, ACLs and digests. Lookups do not allocate.
  */
 export class ZnodeStore {
-  readonly rows: NodeRows = new NodeRows();
-  readonly arena: PayloadArena = new PayloadArena();
+  readonly blocks: BlockPool = new BlockPool();
+  readonly rows: NodeRows = new NodeRows(this.blocks);
+  readonly arena: PayloadArena = new PayloadArena(this.blocks);
   readonly root: NodeRef;
   /** The total size of all znodes' data. */
   dataBytes = 0;
@@ -51,7 +53,7 @@ export class ZnodeStore {
 
   /** `hashSeed`: see {@link ChildIndex}. */
   constructor(hashSeed = 0) {
-    this.index = new ChildIndex(this.rows, this.arena, hashSeed);
+    this.index = new ChildIndex(this.rows, this.arena, hashSeed, this.blocks);
     this.root = this.rows.allocate();
   }
 

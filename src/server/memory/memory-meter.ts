@@ -1,6 +1,7 @@
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { residentBytes } from "../../base/resident-bytes.ts";
+import { untouchedBytes } from "../../core/tree/block-pool.ts";
 
 const MIB = 1024 * 1024;
 /** What Node.js allocates outside V8's accounts: stacks, the compiler, TLS and zlib. */
@@ -37,7 +38,7 @@ export function processMeter(limitBytes: number): MemoryMeter {
       const resident = (residentBytes() ?? 0) - EXECUTABLE_BYTES - limitBytes * REUSABLE_SHARE;
       const oldSpaces = getHeapSpaceStatistics().filter(({ space_name }) => !space_name.startsWith("new_"));
       return {
-        bytes: Math.max(heapTotal + external + NATIVE_BYTES, resident),
+        bytes: Math.max(heapTotal + external - untouchedBytes() + NATIVE_BYTES, resident),
         heapBytes: oldSpaces.reduce((sum, space) => sum + space.space_used_size, 0),
       };
     },
