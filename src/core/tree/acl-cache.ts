@@ -86,12 +86,13 @@ export class AclCache {
     return this.idOf(this.#slotByKey.get(key) ?? this.#add(this.#idMax + 1, acl, key));
   }
 
-  /** Drops a reference, and removes the ACL if it was the last one. */
-  release(slot: number): void {
+  /** Drops references, and removes the ACL if they were the last ones. */
+  release(slot: number, count = 1): void {
     if (slot === OPEN_ACL_SLOT) return;
     const entry = this.#entries[slot];
-    invariant(entry !== undefined && entry.references > 0, "an ACL is released more often than acquired");
-    if (--entry.references === 0) this.#remove(slot, entry);
+    invariant(entry !== undefined && entry.references >= count, "an ACL is released more often than acquired");
+    entry.references -= count;
+    if (entry.references === 0) this.#remove(slot, entry);
   }
 
   idOf(slot: number): number {

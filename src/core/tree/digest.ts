@@ -52,12 +52,13 @@ export class DigestSum {
     }
   }
 
-  /** Subtracts a node digest that was added earlier. */
+  /** Subtracts a node digest that was added earlier, or a sum of such digests that is below 2^53. */
   subtract(digest: number): void {
     this.#lo -= digest;
     if (this.#lo < 0) {
-      this.#lo += TWO_32;
-      this.#hi = (this.#hi - 1) >>> 0;
+      const borrowed = Math.ceil(-this.#lo / TWO_32);
+      this.#lo += borrowed * TWO_32;
+      this.#hi = (this.#hi - borrowed) >>> 0;
     }
   }
 

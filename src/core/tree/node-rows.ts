@@ -48,6 +48,8 @@ const REST = 6;
 const FREE = -2;
 /** Packing a chunk takes up to a tenth of a millisecond. */
 const PACKS_PER_STEP = 2;
+/** This keeps the sum of the digests exact. */
+const RETIRED_SIBLINGS_MAX = 1024;
 
 /**
  * How the ints of the extension are packed while there is none: a field is `((rest >> SHIFT) & MASK) + EMPTY`. The data
@@ -69,6 +71,16 @@ export class RowStat {
   aversion = 0;
   ownerHi = 0;
   ownerLo = 0;
+}
+
+/** The sums over the rows that {@link NodeRows.retireSiblings} has retired. */
+export interface RetiredSiblings {
+  readonly count: number;
+  readonly digest: number;
+  readonly nameBytes: number;
+  readonly dataBytes: number;
+  /** They all had this ACL. */
+  readonly aclSlot: number;
 }
 
 /**
@@ -137,6 +149,51 @@ export class NodeRows {
     invariant(this.fixed(row, IntField.parent) !== FREE, "a row is retired twice");
     this.setFixed(row, IntField.parent, FREE);
     this.#count--;
+  }
+
+  /**
+   * Unlinks and retires `rows` from `start` on, as long as they are leaves with the parent and the ACL of the first one
+   * and `willRetire` agrees. The rows must have an extension, as all ephemerals do.
+   *
+   * A large session ends before V8 has optimised this code, so it reads the arrays directly: calling a method for each
+   * field would take several times as long.
+   */
+  retireSiblings(rows: readonly NodeRef[], start: number, willRetire: (row: NodeRef) => boolean): RetiredSiblings {
+    const parent = this.fixed(rows[start]!, IntField.parent);
+    const aclSlot = this.int(rows[start]!, IntField.aclSlot);
+    const end = Math.min(rows.length, start + RETIRED_SIBLINGS_MAX);
+    let first = this.int(parent, IntField.firstChild);
+    let [count, digest, nameBytes, dataBytes] = [0, 0, 0, 0];
+    for (; start + count < end; count++) {
+      const row = rows[start + count]!;
+      const ints = this.#ints[row >> CHUNK_BITS]!;
+      const at = this.#rows.at(row) * ROW_INTS;
+      const extension = ~ints[at + REST]!;
+      const more = this.#extensions.ints[extension >> CHUNK_BITS]!;
+      const moreAt = this.#extensions.at(extension) * EXTENSION_INTS - ROW_INTS;
+      const isAlike = ints[at + IntField.parent] === parent && more[moreAt + IntField.aclSlot] === aclSlot;
+      if (!isAlike || more[moreAt + IntField.firstChild] !== NO_NODE || !willRetire(row)) break;
+      first = this.unlink(row, parent, first);
+      ints[at + IntField.parent] = FREE;
+      digest += ints[at + IntField.digest]! >>> 0;
+      nameBytes += more[moreAt + IntField.nameLength]!;
+      dataBytes += Math.max(0, more[moreAt + IntField.dataLength]!);
+    }
+    this.#count -= count;
+    this.setInt(parent, IntField.numChildren, this.int(parent, IntField.numChildren) - count);
+    return { count, digest, nameBytes, dataBytes, aclSlot };
+  }
+
+  /** Takes a row out of the list of its siblings, which begins with `first`. Returns the new first one. */
+  unlink(row: NodeRef, parent: NodeRef, first: NodeRef): NodeRef {
+    const next = this.fixed(row, IntField.nextSibling);
+    const previous = this.fixed(row, IntField.prevSibling);
+    if (first === row) this.setInt(parent, IntField.firstChild, next);
+    else this.setFixed(previous, IntField.nextSibling, next);
+    // The first child's prevSibling is the last child: it changes when the row was first or last.
+    if (next !== NO_NODE) this.setFixed(next, IntField.prevSibling, previous);
+    else if (first !== row) this.setFixed(first, IntField.prevSibling, previous);
+    return first === row ? next : first;
   }
 
   /** Frees a retired row. */

@@ -146,13 +146,20 @@ export class TreeChanges {
     const observed = observedRows(store, sink, [this.#quota.prefixes, this.ephemerals.tops], count);
     const parents = new Map<NodeRef, LosingParent>();
     let parent: LosingParent | undefined;
-    for (const row of this.#owners.ephemeralsOf(session)) {
+    let rows = [...this.#owners.ephemeralsOf(session)];
+    for (let at = 0; at < rows.length; at++) {
+      const row = rows[at]!;
       const parentRow = store.parent(row);
       if (parent?.row !== parentRow) {
         parent = parents.get(parentRow) ?? this.#beginLoss(parentRow, zxid);
         parents.set(parentRow, parent);
       }
-      if (!parent.isObserved && observed?.has(row) === false && this.#removeUnobserved(parent, row)) continue;
+      const removed = parent.isObserved ? 0 : this.#removeUnobserved(parent, rows, at, observed!);
+      if (removed > 0) {
+        at += removed - 1;
+        continue;
+      }
+      const hasChildren = store.firstChild(row) !== NO_NODE;
       this.#deleteChild(
         parentRow,
         parent.path,
@@ -161,6 +168,8 @@ export class TreeChanges {
         parent.prefix.length,
         sink,
       );
+      // In replay over a fuzzy snapshot, its descendants may have been among the rows.
+      if (hasChildren) rows = rows.filter((each, index) => index <= at || store.rows.isInUse(each));
       // The first deletion consumes the one-shot watches on the children.
       if (observed !== undefined && parent.reported++ === 0)
         parent.isObserved = parent.path.startsWith("/zookeeper") || sink.watched!.seesChildrenOf(parent.path);
@@ -181,22 +190,24 @@ export class TreeChanges {
     return { row, path, prefix, isObserved: true, reported: 0, lost: 0, lostBytes: 0 };
   }
 
-  /** Leaves the owner index, the counters and the quotas to the caller. Returns false if the path is needed after all. */
-  #removeUnobserved(parent: LosingParent, row: NodeRef): boolean {
-    const store = this.#store;
-    if (store.firstChild(row) !== NO_NODE || !store.hasAsciiName(row)) return false;
-    const { rows } = store;
-    const digest = rows.fixed(row, IntField.digest) >>> 0;
-    const aclSlot = rows.int(row, IntField.aclSlot);
-    const bytes = store.dataLength(row);
-    const pathChars = parent.prefix.length + store.nameLength(row);
-    store.retireLeaf(row);
+  /**
+   * Removes some of `rows` from `start` on, and returns how many: none if the first one needs its path after all. It
+   * leaves the owner index, the counters and the quotas to the caller.
+   */
+  #removeUnobserved(
+    parent: LosingParent,
+    rows: readonly NodeRef[],
+    start: number,
+    observed: ReadonlySet<NodeRef>,
+  ): number {
+    const { count, digest, nameBytes, dataBytes, aclSlot } = this.#store.retireLeaves(rows, start, observed);
+    if (count === 0) return 0;
     if (this.#digests.isEnabled) this.#digests.sum.subtract(digest);
-    this.#acls.release(aclSlot);
-    this.#pathChars -= pathChars;
-    parent.lost++;
-    parent.lostBytes += bytes;
-    return true;
+    this.#acls.release(aclSlot, count);
+    this.#pathChars -= count * parent.prefix.length + nameBytes;
+    parent.lost += count;
+    parent.lostBytes += dataBytes;
+    return count;
   }
 
   /** Whether these are the paths of all ephemerals of a large session, in order. */

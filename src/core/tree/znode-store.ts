@@ -5,7 +5,7 @@ import { ChildLists } from "./child-lists.ts";
 import { ChildOrder } from "./child-order.ts";
 import { DescendantCounts } from "./descendant-counts.ts";
 import { decodeName, nameBytes, writeName } from "./node-name.ts";
-import { DoubleField, IntField, NodeRows, type RowStat } from "./node-rows.ts";
+import { DoubleField, IntField, NodeRows, type RetiredSiblings, type RowStat } from "./node-rows.ts";
 import { PayloadArena } from "./payload-arena.ts";
 import { NO_NODE, type NodeRef } from "./tree-types.ts";
 
@@ -174,54 +174,59 @@ export class ZnodeStore {
     const parent = this.parent(row);
     this.index.remove(row, parent, path, start, end);
     this.descendants.changed(parent, -1);
-    this.#detach(row);
+    const { rows } = this;
+    const siblings = rows.int(parent, IntField.numChildren) - 1;
+    this.#beforeRemoval(parent, row, siblings);
+    rows.unlink(row, parent, this.firstChild(parent));
+    rows.setInt(parent, IntField.numChildren, siblings);
+    this.dataBytes -= this.dataLength(row);
+    rows.retire(row);
     this.#free(row);
   }
 
   /**
-   * Removes a childless znode with an ASCII name, but leaves most of the work to {@link freeRetired}. The caller must
+   * Removes the ephemerals `rows` from `start` on, as far as {@link NodeRows.retireSiblings} gets. It stops at a row
+   * that is in `kept`, or whose name is not ASCII. Most of the work is left to {@link freeRetired}, and the caller must
    * update {@link descendants}.
    */
-  retireLeaf(row: NodeRef): void {
-    this.#retired.push(row, this.parent(row));
-    this.#detach(row);
+  retireLeaves(rows: readonly NodeRef[], start: number, kept: ReadonlySet<NodeRef>): RetiredSiblings {
+    const parent = this.parent(rows[start]!);
+    let siblings = this.rows.int(parent, IntField.numChildren);
+    const retired = this.rows.retireSiblings(rows, start, (row) => {
+      if (kept.has(row) || (this.#hasWideNames && !this.nameView(row).every((byte) => byte < 0x80))) return false;
+      this.#retired.push(row, parent);
+      this.#beforeRemoval(parent, row, --siblings);
+      return true;
+    });
+    this.dataBytes -= retired.dataBytes;
+    return retired;
   }
 
   get retiredCount(): number {
     return this.#retired.length / 2;
   }
 
-  /** Frees the memory of up to `count` retired znodes. */
+  /** Frees the memory of up to `count` retired znodes. Until then, their index entries match no lookup. */
   freeRetired(count: number): void {
     const { arena, index, rows } = this;
     for (let left = Math.min(count, this.retiredCount); left > 0; left--) {
       const parent = this.#retired.pop()!;
       const row = this.#retired.pop()!;
       const ref = rows.fixed(row, IntField.nameRef);
-      const start = arena.offsetOf(ref);
-      index.removeHashed(
-        row,
-        index.hashOfStoredAscii(parent, arena.bytesOf(ref), start, start + this.nameLength(row)),
-      );
+      const length = this.nameLength(row);
+      const [bytes, start] = length === 0 ? [EMPTY, 0] : [arena.bytesOf(ref), arena.offsetOf(ref)];
+      index.removeHashed(row, index.hashOfStoredAscii(parent, bytes, start, start + length));
       this.#free(row);
     }
   }
 
-  /** Whether the znode has a name, and it has one byte for each character. */
-  hasAsciiName(row: NodeRef): boolean {
-    return (
-      this.nameLength(row) > 0 && (!this.#hasWideNames || this.nameView(row).every((byte) => byte < 0x80))
-    );
-  }
-
-  /** Makes a leaf unreachable. An index entry that remains matches no lookup, because the row has no parent. */
-  #detach(row: NodeRef): void {
+  /** Updates everything that refers to a leaf. `siblings` is the number of children that its parent keeps. */
+  #beforeRemoval(parent: NodeRef, row: NodeRef, siblings: number): void {
     if (this.#observers.size > 0) this.#announceRemoval(row);
     if (row === this.#recentRow) this.#recentRow = NO_NODE;
     if (this.#highCounterRows.size > 0) this.#highCounterRows.delete(row);
-    this.#unlink(row);
-    this.dataBytes -= this.dataLength(row);
-    this.rows.retire(row);
+    this.lists.changed(parent, row);
+    this.order.unlinked(parent, row, siblings);
   }
 
   #free(row: NodeRef): void {
@@ -390,23 +395,6 @@ export class ZnodeStore {
     this.order.linked(parent, row, count);
     this.lists.changed(parent, row);
     this.descendants.changed(parent, 1);
-  }
-
-  #unlink(row: NodeRef): void {
-    const { rows } = this;
-    const parent = rows.fixed(row, IntField.parent);
-    this.lists.changed(parent, row);
-    const first = rows.int(parent, IntField.firstChild);
-    const next = rows.fixed(row, IntField.nextSibling);
-    const previous = rows.fixed(row, IntField.prevSibling);
-    if (first === row) rows.setInt(parent, IntField.firstChild, next);
-    else rows.setFixed(previous, IntField.nextSibling, next);
-    // The first child's prevSibling is the last child: it changes when the row was first or last.
-    if (next !== NO_NODE) rows.setFixed(next, IntField.prevSibling, previous);
-    else if (first !== row) rows.setFixed(first, IntField.prevSibling, previous);
-    const count = rows.int(parent, IntField.numChildren) - 1;
-    rows.setInt(parent, IntField.numChildren, count);
-    this.order.unlinked(parent, row, count);
   }
 }
 
