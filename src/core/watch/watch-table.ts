@@ -135,7 +135,10 @@ export class WatchTable {
       if ((watchers % MODES_BASE) & mask) into.add(connectionOf(watchers));
       return;
     }
-    for (const [connection, modes] of watchers) if (modes & mask) into.add(connection);
+    // Unlike `for … of`, this allocates nothing even before V8 has optimised it.
+    watchers.forEach((modes, connection) => {
+      if (modes & mask) into.add(connection);
+    });
   }
 
   /** Clears one mode for all watchers of the path. */
@@ -147,18 +150,21 @@ export class WatchTable {
       if (watchers & mode) this.setModes(connectionOf(watchers), path, (watchers % MODES_BASE) & ~mode);
       return;
     }
-    for (const [connection, modes] of watchers) {
-      if ((modes & mode) === 0) continue;
-      const left = modes & ~mode;
-      this.#count(path, modes, left);
-      if (left !== 0) {
-        watchers.set(connection, left);
-      } else {
-        watchers.delete(connection);
+    // Usually all watchers go, and dropping their map is much cheaper than thousands of deletions.
+    let gone = 0;
+    watchers.forEach((modes, connection) => {
+      if (modes === mode) {
+        gone++;
         this.#removePath(connection, key);
+      } else if ((modes & mode) !== 0) {
+        this.#count(path, modes, modes & ~mode);
+        watchers.set(connection, modes & ~mode);
       }
-    }
-    if (watchers.size === 0) this.#forget(key);
+    });
+    if (gone === 0) return;
+    this.#count(path, mode, 0, gone);
+    if (gone === watchers.size) this.#forget(key);
+    else for (const [connection, modes] of watchers) if (modes === mode) watchers.delete(connection);
   }
 
   /** Removes all watches of a connection, in time proportional to their number. */
@@ -241,13 +247,15 @@ export class WatchTable {
     return this.#longPaths.get(key) ?? key;
   }
 
-  #count(path: string, before: number, after: number): void {
+  /** Counts that `watchers` connections have changed their modes on a path. */
+  #count(path: string, before: number, after: number, watchers = 1): void {
     const pathChars = path.length;
-    this.bySubtree.changed(path, Math.sign(after) - Math.sign(before));
-    this.#bytes += (Math.sign(after) - Math.sign(before)) * (WATCH_BYTES + pathChars);
-    this.#dataCount += has(after, DATA_MODES) - has(before, DATA_MODES);
-    this.#childCount += has(after, CHILD_MODES) - has(before, CHILD_MODES);
-    const recursive = has(after, WatchMode.recursive) - has(before, WatchMode.recursive);
+    const added = (Math.sign(after) - Math.sign(before)) * watchers;
+    this.bySubtree.changed(path, added);
+    this.#bytes += added * (WATCH_BYTES + pathChars);
+    this.#dataCount += (has(after, DATA_MODES) - has(before, DATA_MODES)) * watchers;
+    this.#childCount += (has(after, CHILD_MODES) - has(before, CHILD_MODES)) * watchers;
+    const recursive = (has(after, WatchMode.recursive) - has(before, WatchMode.recursive)) * watchers;
     if (recursive === 0) return;
     const count = (this.#recursiveByLength.get(pathChars) ?? 0) + recursive;
     if (count === 0) this.#recursiveByLength.delete(pathChars);
