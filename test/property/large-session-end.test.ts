@@ -4,7 +4,7 @@ import type { ChangeSink } from "../../src/core/tree/tree-types.ts";
 import { WatchManager } from "../../src/core/watch/watch-manager.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import type { TxnBody } from "../../src/protocol/txn.ts";
-import { apply, bytes, createBody, dump, newTree, session } from "../support/data/tree.ts";
+import { apply, bytes, createBody, digestFromScratch, dump, newTree, session } from "../support/data/tree.ts";
 
 /** Ending a large session skips the paths that nobody observes. It must not differ from reporting every deletion. */
 
@@ -29,12 +29,15 @@ function run(seed: number, isSkipping: boolean) {
   const commit = (body: TxnBody, owner = 1) => apply(tree, ++zxid, body, { sink, session: session(owner) });
   for (const path of [...PARENTS.slice(1), QUOTA, `${QUOTA}/zookeeper_limits`, `${QUOTA}/zookeeper_stats`])
     commit(createBody(path));
-  const paths = Array.from(
-    { length: 2500 },
-    (_, at) => `${pick([...PARENTS, "/a/b"])}/${pick(["n", "n", "é"])}${at}`,
+  // With these seeds, consecutive ephemerals are alike, and are removed together.
+  const hasRuns = seed > 6;
+  const paths = Array.from({ length: 2500 }, (_, at) =>
+    hasRuns
+      ? `${at < 1800 ? "/a" : pick(PARENTS)}/n${at}`
+      : `${pick([...PARENTS, "/a/b"])}/${pick(["n", "n", "é"])}${at}`,
   );
   for (const path of paths) {
-    const acl = [{ perms: 1 + rng.below(31), id: { scheme: "world", id: "anyone" } }];
+    const acl = [{ perms: hasRuns ? 31 : 1 + rng.below(31), id: { scheme: "world", id: "anyone" } }];
     commit(createBody(path, bytes("x".repeat(rng.below(5))), { ephemeral: true, acl }), pick([1, 1, 1, 2]));
   }
   for (let connection = 1; connection <= 10; connection++) watches.addDataWatch(connection, pick(paths));
@@ -64,7 +67,7 @@ function run(seed: number, isSkipping: boolean) {
   return { reports: closed.reports, state: [closed.counts, closed.found, events, end, tree.reports] };
 }
 
-it.each([1, 2, 3, 4, 5, 6])(
+it.each([1, 2, 3, 4, 5, 6, 7, 8])(
   "a large session ends with the same tree, counts and events (seed %i)",
   (seed) => {
     const [skipping, reporting] = [run(seed, true), run(seed, false)];
@@ -72,3 +75,14 @@ it.each([1, 2, 3, 4, 5, 6])(
     expect(skipping.reports).toBeLessThan(reporting.reports);
   },
 );
+
+it("a large session ends in replay although a fuzzy snapshot has put one of its ephemerals below another", () => {
+  const tree = newTree();
+  const empty = [tree.nodeCount, tree.approximateDataBytes];
+  const paths = [...Array.from({ length: 300 }, (_, at) => `/n${at}`), "/n7/below", "/last"];
+  for (const [at, path] of paths.entries())
+    apply(tree, at + 1, createBody(path, null, { ephemeral: true }), { session: session(1) });
+  apply(tree, 1000, { type: OpCode.closeSession, paths2Delete: null }, { session: session(1) });
+  expect([tree.nodeCount, tree.approximateDataBytes, tree.ephemeralCount]).toEqual([...empty, 0]);
+  expect(tree.treeDigest()).toEqual(digestFromScratch(tree));
+});
