@@ -1,5 +1,13 @@
 import { Command, InvalidArgumentError, Option } from "commander";
-import { type BenchOptions, flagOf, SIZE_NAMES, SIZES, type Sizes, type SubjectName, type SuiteName } from "./options.ts";
+import {
+  type BenchOptions,
+  flagOf,
+  SIZE_NAMES,
+  SIZES,
+  type Sizes,
+  type SubjectName,
+  type SuiteName,
+} from "./options.ts";
 import { SUITE_NAMES, SUITES } from "./suites/index.ts";
 
 const QUICK = {
@@ -116,7 +124,9 @@ export function parseOptions(args: readonly string[]): BenchOptions {
   // The very large tree is compared with a smaller one, so it needs no competitor.
   const isStorable = subjects.includes("menagerie") && (subjects.includes("apache") || suite === "scale");
   if ((given.store || given.check) && (!isStorable || given.apache !== "3.9")) {
-    command.error("stored results are ratios to Apache 3.9; leave out --subject and --apache, or use --subject all");
+    command.error(
+      "stored results are ratios to Apache 3.9; leave out --subject and --apache, or use --subject all",
+    );
   }
   const pick = (names: readonly string[]) =>
     Object.fromEntries(names.map((name) => [name, given[name]])) as Sizes;

@@ -156,7 +156,8 @@ const HEAD = ["", "Apache ZooKeeper", "Menagerie", "times better"];
 
 /** The table, as text. */
 export function renderTable(report: BenchReport): string {
-  const first = "baseline" in report.machine && !("apache zookeeper" in report.machine) ? "baseline" : "apache";
+  const first =
+    "baseline" in report.machine && !("apache zookeeper" in report.machine) ? "baseline" : "apache";
   const head = first === "baseline" ? HEAD.with(1, first) : HEAD;
   const sections = report.workloads.map((workload) => ({
     workload,

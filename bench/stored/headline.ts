@@ -20,8 +20,13 @@ export function headlineTable(results: readonly StoredResult[]): string {
     const metric = result?.metrics.find(({ name }) => name === metricName);
     if (metric === undefined) return [];
     const unit = metric.unit === "/s" ? "" : ` ${metric.unit}`;
-    const figures = (["apache", "menagerie"] as const).map((side) => figureText(figureOf(metric, side)) + unit);
+    const figures = (["apache", "menagerie"] as const).map(
+      (side) => figureText(figureOf(metric, side)) + unit,
+    );
     return [[label, ...figures, ratioOf(metric)]];
   });
-  return tableOf(["Measurement", "Apache ZooKeeper 3.9", "Menagerie", "Times better (range of rounds)"], rows);
+  return tableOf(
+    ["Measurement", "Apache ZooKeeper 3.9", "Menagerie", "Times better (range of rounds)"],
+    rows,
+  );
 }

@@ -96,7 +96,9 @@ function runTable(results: readonly StoredResult[]): string {
       return [
         `\`npm run bench -- ${[suite, ...names, ...flagsOf(run[0]!)].join(" ")}\``,
         i === 0 ? machine : "Same as above",
-        run.flatMap((each) => (notesOf(each) === "" ? [] : `\`${each.name}\`: ${notesOf(each)}`)).join("<br>"),
+        run
+          .flatMap((each) => (notesOf(each) === "" ? [] : `\`${each.name}\`: ${notesOf(each)}`))
+          .join("<br>"),
       ];
     }),
   );

@@ -54,5 +54,8 @@ export async function churn(context: BenchContext): Promise<Measured> {
     await wait(RETURN_MS);
     return [cluster.residentMib, fullMib, await server.takeStallMs()];
   });
-  return { metrics: [cost("RSS after", "MiB"), cost("RSS before", "MiB"), cost("longest stall", "ms")], figures };
+  return {
+    metrics: [cost("RSS after", "MiB"), cost("RSS before", "MiB"), cost("longest stall", "ms")],
+    figures,
+  };
 }

@@ -31,7 +31,11 @@ class Trickles {
   /** For each side, the percentiles of all its requests and its longest stall. */
   readonly pooled: Pooled = {};
   readonly #context: BenchContext;
-  readonly #rounds: Record<SubjectName, (LoadResult & { stallMs: number })[]> = { apache: [], baseline: [], menagerie: [] };
+  readonly #rounds: Record<SubjectName, (LoadResult & { stallMs: number })[]> = {
+    apache: [],
+    baseline: [],
+    menagerie: [],
+  };
 
   constructor(context: BenchContext) {
     this.#context = context;

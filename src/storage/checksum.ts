@@ -14,7 +14,13 @@ const WORDS_BYTES_MIN = 768;
  */
 export function adlerOf(bytes: Uint8Array, seed: number = ADLER_START): number {
   if (bytes.length < WORDS_BYTES_MIN) return adlerOfBytes(bytes, 0, bytes.length, seed);
-  return adlerOfRange(bytes, new DataView(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length, seed);
+  return adlerOfRange(
+    bytes,
+    new DataView(bytes.buffer, bytes.byteOffset, bytes.length),
+    0,
+    bytes.length,
+    seed,
+  );
 }
 
 /** Like {@link adlerOf}, for `bytes[start … end)`. `view` must cover the same memory as `bytes`. */

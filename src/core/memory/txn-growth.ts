@@ -127,5 +127,7 @@ export class TxnGrowth {
 
 function znodeBytes(path: string, dataLength: number, isOwned: boolean): number {
   const nameLength = nameBytes(path, lastSlashOf(path) + 1, path.length);
-  return ZNODE_BYTES + payloadBytes(nameLength) + payloadBytes(dataLength) + (isOwned ? OWNED_ZNODE_BYTES : 0);
+  return (
+    ZNODE_BYTES + payloadBytes(nameLength) + payloadBytes(dataLength) + (isOwned ? OWNED_ZNODE_BYTES : 0)
+  );
 }

@@ -90,7 +90,10 @@ export class AclCache {
   release(slot: number, count = 1): void {
     if (slot === OPEN_ACL_SLOT) return;
     const entry = this.#entries[slot];
-    invariant(entry !== undefined && entry.references >= count, "an ACL is released more often than acquired");
+    invariant(
+      entry !== undefined && entry.references >= count,
+      "an ACL is released more often than acquired",
+    );
     entry.references -= count;
     if (entry.references === 0) this.#remove(slot, entry);
   }

@@ -53,7 +53,15 @@ export class TxnApplier {
       case OpCode.setData:
       case OpCode.reconfig: {
         const { path, data, version } = body;
-        const row = this.#changes.setData(path ?? NO_PATH, data, version, header.zxid, header.time, sink, (body as Prepared).contentCrc);
+        const row = this.#changes.setData(
+          path ?? NO_PATH,
+          data,
+          version,
+          header.zxid,
+          header.time,
+          sink,
+          (body as Prepared).contentCrc,
+        );
         return this.#changed(body, row);
       }
       case OpCode.setACL:

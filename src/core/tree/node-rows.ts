@@ -158,7 +158,11 @@ export class NodeRows {
    * A large session ends before V8 has optimised this code, so it reads the arrays directly: calling a method for each
    * field would take several times as long.
    */
-  retireSiblings(rows: readonly NodeRef[], start: number, willRetire: (row: NodeRef) => boolean): RetiredSiblings {
+  retireSiblings(
+    rows: readonly NodeRef[],
+    start: number,
+    willRetire: (row: NodeRef) => boolean,
+  ): RetiredSiblings {
     const parent = this.fixed(rows[start]!, IntField.parent);
     const aclSlot = this.int(rows[start]!, IntField.aclSlot);
     const end = Math.min(rows.length, start + RETIRED_SIBLINGS_MAX);

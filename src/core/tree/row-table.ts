@@ -200,7 +200,11 @@ export class RowTable {
     const setViews = (): void => {
       const doubles = new Float64Array(block.buffer, block.offset, rows * this.#doublesPerRow);
       this.doubles[number] = doubles;
-      this.ints[number] = new Int32Array(block.buffer, block.offset + doubles.byteLength, rows * this.#intsPerRow);
+      this.ints[number] = new Int32Array(
+        block.buffer,
+        block.offset + doubles.byteLength,
+        rows * this.#intsPerRow,
+      );
     };
     const block = this.#pool.allocate(rows * this.#rowBytes, setViews);
     this.#blocks[number] = block;

@@ -193,7 +193,8 @@ export class ZnodeStore {
     const parent = this.parent(rows[start]!);
     let siblings = this.rows.int(parent, IntField.numChildren);
     const retired = this.rows.retireSiblings(rows, start, (row) => {
-      if (kept.has(row) || (this.#hasWideNames && !this.nameView(row).every((byte) => byte < 0x80))) return false;
+      if (kept.has(row) || (this.#hasWideNames && !this.nameView(row).every((byte) => byte < 0x80)))
+        return false;
       this.#retired.push(row, parent);
       this.#beforeRemoval(parent, row, --siblings);
       return true;

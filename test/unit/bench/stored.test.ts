@@ -133,7 +133,9 @@ describe("bench --store", () => {
     const metrics = metricReports([cost("fill", "µs/znode"), cost("fill growth", "×")], {
       menagerie: [[4, 1.25]],
     });
-    const page = pageFiles(checkoutWith({ ...multi([]), suite: "scale", name: "life", metrics })).get(DETAILS_PAGE);
+    const page = pageFiles(checkoutWith({ ...multi([]), suite: "scale", name: "life", metrics })).get(
+      DETAILS_PAGE,
+    );
     expect(page).toContain("| Fill (µs/znode) | 4.00 | 1.25 |");
     expect(page).toContain("`npm run bench -- scale --rounds 1 --subject menagerie`");
   });

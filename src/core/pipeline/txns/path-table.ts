@@ -43,7 +43,11 @@ export class PathTable<T extends PathEntry> {
     let hole = entry.hash & mask;
     while (slots[hole] !== entry) hole = (hole + 1) & mask;
     // Later entries move back, so that a search does not stop at the hole and miss them.
-    for (let at = (hole + 1) & mask, next = slots[at]; next !== undefined; at = (at + 1) & mask, next = slots[at]) {
+    for (
+      let at = (hole + 1) & mask, next = slots[at];
+      next !== undefined;
+      at = (at + 1) & mask, next = slots[at]
+    ) {
       if (((at - next.hash) & mask) < ((at - hole) & mask)) continue;
       slots[hole] = next;
       hole = at;

@@ -41,7 +41,7 @@ it("reveals a log whose value differs", () => {
 it("reveals a znode that has changed between the preparation of a write and its commit", () => {
   const { harness, client, tree } = written();
   harness.autoPersist = false;
-  client.sendRecord(OpCode.setData, SetDataRequest, { path: "/a", data: bytes("next"), version: -1 });
+  client.request(OpCode.setData, SetDataRequest.encode({ path: "/a", data: bytes("next"), version: -1 }));
   apply(tree, harness.lastZxid, setAclBody("/a", null, 7));
   harness.persist();
   expect(harness.digestMismatches).toHaveLength(1);

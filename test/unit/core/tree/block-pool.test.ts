@@ -53,7 +53,8 @@ it("moves rows, index and values without changing a znode", () => {
   const filler = () => Array.from({ length: 16 }, () => store.blocks.allocate(MIB, () => {}));
   const fillers = filler();
   const paths = Array.from({ length: 20_000 }, (_, i) => `/${i}`);
-  for (const path of paths) store.setData(store.addChild(store.root, path, 1, path.length), Buffer.from(path));
+  for (const path of paths)
+    store.setData(store.addChild(store.root, path, 1, path.length), Buffer.from(path));
   const { buffer } = store.data(store.lookup(paths.at(-1)!))!;
   for (const block of fillers) store.blocks.free(block);
   compact(store.blocks);
