@@ -41,6 +41,8 @@ export interface ClientPorts {
   readonly login?: ExternalLogin | undefined;
   /** Creates a Kerberos login for an additional connection. */
   readonly newLogin?: (() => ExternalLogin) | undefined;
+  /** Whether the session must stay on its link, because that leads to one server or carries other frames too. */
+  readonly preventsMoves?: boolean | undefined;
   dial(server: DialTarget, handler: ClientLinkHandler): ClientLink;
   md5(bytes: Uint8Array): Uint8Array;
 }

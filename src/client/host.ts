@@ -3,6 +3,7 @@ import { Deliverer } from "./deliverer.ts";
 import type { ClientMachine } from "./machine/client-machine.ts";
 import type { ClientInput, Delivery, LoginStep } from "./machine/ready.ts";
 import type { DialTarget } from "./machine/server-list.ts";
+import { SessionLinks } from "./move/session-links.ts";
 import type { ClientState, GapEvent, WatchEvent } from "./types.ts";
 
 /** How long a server may take to answer `isro`. */
@@ -23,6 +24,7 @@ export class Host {
   readonly #ports: ClientPorts;
   readonly #observer: HostObserver;
   readonly #deliverer: Deliverer;
+  readonly #links: SessionLinks;
   readonly #turn = (): void => this.#endTurn();
   #link: ClientLink | undefined;
   #linkNumber = 0;
@@ -37,6 +39,7 @@ export class Host {
 
   constructor(machine: ClientMachine, ports: ClientPorts, chroot: string, observer: HostObserver) {
     this.#deliverer = new Deliverer(chroot);
+    this.#links = new SessionLinks(machine, ports);
     this.#machine = machine;
     this.#ports = ports;
     this.#observer = observer;
@@ -123,11 +126,13 @@ export class Host {
   #dial(link: number, server: DialTarget): void {
     this.#link?.close();
     this.#linkNumber = link;
-    this.#link = this.#ports.dial(server, {
+    this.#link = this.#links.dial(server, {
       resolved: (servers) => this.#arrived({ kind: "resolved", link, servers }),
       opened: () => this.#arrived({ kind: "opened", link }),
       received: (bytes) => this.#arrived({ kind: "received", link, bytes }),
       closed: (failure) => this.#arrived({ kind: "lost", link, failure }),
+      moving: (isMoving) => this.#arrived({ kind: "moving", link, isMoving }),
+      moved: (to, pauseMs) => this.#arrived({ kind: "moved", link, server: to, pauseMs }),
     });
   }
 

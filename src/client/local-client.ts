@@ -24,6 +24,7 @@ export function localClient(open: () => Duplex, options: ConnectOptions): Client
     },
     log: { debug() {}, info() {}, warn() {} },
     md5: (bytes) => createHash("md5").update(bytes).digest(),
+    preventsMoves: true,
     dial: (_address, handler) => linkOver(open, handler),
   });
 }

@@ -128,6 +128,11 @@ export const CONNECT = options({
   session: parts({ id: sessionId.required(), password: sessionPassword.required() }),
   /** After a session expires, the client opens a new one and moves its watches, or ends. Default: "newSession". */
   afterExpiry: oneOf("newSession", "end").default("newSession"),
+  /**
+   * "transparent" moves the session to another member of a Menagerie ensemble, unnoticed, when its server stops or
+   * dies. With "reconnect" that is a connection loss. Default: "transparent".
+   */
+  failover: oneOf("transparent", "reconnect").default("transparent"),
   /** Whether to use a read-only server while looking for one with a quorum. Default: "refused". */
   readOnly: oneOf("allowed", "refused").default("refused"),
   /** Credentials for every connection: `[{ scheme: "digest", auth: "user:password" }]`. */

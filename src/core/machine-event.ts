@@ -42,6 +42,13 @@ export type SessionEvent =
     }
   | { readonly kind: "sessionExpired"; readonly session: SessionId; readonly timeoutMs: number }
   | { readonly kind: "sessionClosed"; readonly session: SessionId }
+  /** A session has moved here. With `obstacle` it could not be continued invisibly, and its connection is closed. */
+  | {
+      readonly kind: "sessionMoved";
+      readonly session: SessionId;
+      readonly connection: ConnectionId;
+      readonly obstacle: string | undefined;
+    }
   | { readonly kind: "sessionUpgraded"; readonly session: SessionId }
   /** At startup, ephemeral znodes whose session no longer exists were removed without a txn (storage-formats 3.6). */
   | {

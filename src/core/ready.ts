@@ -67,6 +67,11 @@ export interface EndSession {
   readonly session: SessionId;
 }
 
+/** The server is about to stop, so the sessions that can move should leave. */
+export interface StopAnnounced {
+  readonly kind: "stopAnnounced";
+}
+
 /** The host sends this when {@link nextDeadline} is reached. Earlier or extra ticks are harmless. */
 export interface Tick {
   readonly kind: "tick";
@@ -81,6 +86,7 @@ export type Input =
   | EndSession
   | OutputTaken
   | Persisted
+  | StopAnnounced
   | TicketChecked
   | Tick;
 

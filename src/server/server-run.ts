@@ -20,7 +20,7 @@ import { ServerMetrics } from "./observability/server-metrics.ts";
 import { Timeline } from "./observability/timeline.ts";
 import type { RunningServer } from "./running-server.ts";
 import type { ServerContext } from "./server-context.ts";
-import { finishClients, within } from "./shutdown.ts";
+import { finishClients, hasMovableSessions, letSessionsLeave, within } from "./shutdown.ts";
 import { connectStandalone } from "./standalone.ts";
 import { ExitCode, ServerFailure } from "./startup/exit-code.ts";
 import { openPortsLine } from "./startup/open-ports.ts";
@@ -251,6 +251,7 @@ export class ServerRun implements RunningServer {
     snapshots.stopWaiting();
     if (this.#config.audit.isEnabled) audit.server("serverStop", "invoked");
     const stopped = Promise.all([this.#clientPort.stop(), this.#securePort.stop()]);
+    if (hasMovableSessions(this.#server)) await letSessionsLeave(this.#server, this.#system);
     gateway.pauseAll();
     await stopped;
     await finishClients(this.#server, this.#system, this.#config.requests.shutdownTimeoutMs);

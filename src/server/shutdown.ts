@@ -23,6 +23,19 @@ const RELEASE_GROUPS_MAX = 100;
 /** The delay between two groups, and between two checks of the accepted requests. */
 const PAUSE_MS = 5;
 
+/** Whether a connection's session can move to another server. */
+export function hasMovableSessions({ machine }: ShutdownContext): boolean {
+  for (const { move } of machine().connections.values()) if (move?.isMovable === true) return true;
+  return false;
+}
+
+/** Tells the movable sessions to leave, and keeps answering them for a moment so that they find a quiet point. */
+export async function letSessionsLeave(context: ShutdownContext, { clock, timer }: Time): Promise<void> {
+  const endMs = clock.now().elapsedMs + STEP_MAX_MS;
+  context.gateway.announceStop();
+  while (hasMovableSessions(context) && clock.now().elapsedMs < endMs) await pause(timer);
+}
+
 /**
  * Hands over the leadership, and releases each client as soon as its own accepted requests are answered. Reading must
  * be paused. A leader hands over first if that is quick, so that its clients reconnect to a settled ensemble.

@@ -56,6 +56,7 @@ export class FeedConnection {
     this.client = createClient({
       ...ports,
       login: ports.newLogin?.(),
+      preventsMoves: true,
       dial: (server, handler) => this.#tap((tapped) => ports.dial(server, tapped), handler),
     });
   }

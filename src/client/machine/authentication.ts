@@ -16,7 +16,7 @@ const SASL_XID = 1;
 /** A server sends no token if it has no SASL login, or if `allowSaslFailedClients` hides the failure. */
 export const NO_SASL_TOKEN: Reason = reasonFor({ code: "NO_SASL_TOKEN" });
 
-const SASL_REJECTED =
+export const SASL_REJECTED =
   "the server refused the credentials of the SASL login: wrong password, unknown user, or it expects Kerberos";
 
 /** The state of authentication after a reply. A `failure` is permanent. */

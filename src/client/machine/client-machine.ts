@@ -12,6 +12,7 @@ import type { ClientMachineOptions } from "./machine-options.ts";
 import { closedError } from "./pending-calls.ts";
 import type { ClientInput, ClientReady } from "./ready.ts";
 import { RequestFlow } from "./request-flow.ts";
+import type { DialTarget } from "./server-list.ts";
 
 /**
  * The state machine of one client. It is pure and synchronous: each step is given the time, and {@link takeReady}
@@ -19,12 +20,14 @@ import { RequestFlow } from "./request-flow.ts";
  * calls.
  */
 export class ClientMachine {
+  readonly options: ClientMachineOptions;
   readonly #flow: RequestFlow;
   readonly #attempts: Attempts;
   readonly #auth: Authentication;
   readonly #life: ConnectionLife;
 
   constructor(options: ClientMachineOptions) {
+    this.options = options;
     this.#flow = new RequestFlow(options);
     this.#attempts = new Attempts(options);
     this.#auth = new Authentication(this.#flow);
@@ -61,6 +64,11 @@ export class ClientMachine {
 
   get servers(): readonly ServerAddress[] {
     return this.#attempts.list.servers;
+  }
+
+  /** Every server, beginning with the one that a reconnect would try first. */
+  get targets(): readonly DialTarget[] {
+    return this.#attempts.list.targets();
   }
 
   /** The number of servers, counting each address of a name. */
@@ -105,6 +113,12 @@ export class ClientMachine {
         break;
       case "lost":
         if (input.link === life.link) life.lost(input.failure, nowMs);
+        break;
+      case "moving":
+        if (input.link === life.link) life.linkMoves(input.isMoving, nowMs);
+        break;
+      case "moved":
+        if (input.link === life.link) life.linkMoved(input.server, input.pauseMs);
         break;
       case "login":
         if (input.link === life.link) life.loginStepped(input.result, nowMs);

@@ -64,6 +64,8 @@ export class ConnectionLife {
   #closeEndsMs = Number.POSITIVE_INFINITY;
   /** Whether the client is to switch to another server as soon as no request is in flight. */
   #isMoving = false;
+  /** Whether the link is moving the session. A call that waits here survives a move that fails. */
+  #isLinkMoving = false;
   /** Whether the result of a login step is outstanding. */
   #awaitsLoginStep = false;
 
@@ -88,7 +90,7 @@ export class ConnectionLife {
 
   /** Whether a call can be sent now. */
   get canSend(): boolean {
-    return this.#phase === "serving" && !this.#isMoving;
+    return this.#phase === "serving" && !this.#isMoving && !this.#isLinkMoving;
   }
 
   /** The server of the current connection, while there is one. */
@@ -392,7 +394,19 @@ export class ConnectionLife {
     this.#awaitsLoginStep = false;
     this.#search.stop();
     this.#probed = undefined;
-    this.#isMoving = false;
+    this.#isMoving = this.#isLinkMoving = false;
+  }
+
+  linkMoves(isMoving: boolean, nowMs: number): void {
+    this.#isLinkMoving = isMoving;
+    if (this.canSend) this.#flow.sendWaiting(nowMs);
+  }
+
+  linkMoved(server: DialTarget, pauseMs: number): void {
+    const message = `the session has moved from ${formatAddress(this.#server!)} to ${formatAddress(server)} in ${Math.round(pauseMs)} ms`;
+    this.#flow.calls.deliver({ kind: "notice", level: "info", message });
+    this.#server = server;
+    this.#attempts.list.movedTo(server);
   }
 
   // Server list

@@ -37,6 +37,9 @@ export type ClientInput =
   /** Bytes, valid during the step only. */
   | { readonly kind: "received"; readonly link: number; readonly bytes: Uint8Array }
   | { readonly kind: "lost"; readonly link: number; readonly failure: LinkFailure }
+  /** The link has begun or ceased to move the session to another server. Calls wait meanwhile. */
+  | { readonly kind: "moving"; readonly link: number; readonly isMoving: boolean }
+  | { readonly kind: "moved"; readonly link: number; readonly server: DialTarget; readonly pauseMs: number }
   | { readonly kind: "login"; readonly link: number; readonly result: LoginResult }
   /** The result of a probe: whether that server is connected to a quorum. */
   | { readonly kind: "probed"; readonly server: DialTarget; readonly isReadWrite: boolean }

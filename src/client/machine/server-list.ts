@@ -46,6 +46,19 @@ export class ServerList {
     return this.#last;
   }
 
+  /** Returns one round of servers without advancing. */
+  targets(): DialTarget[] {
+    const targets: DialTarget[] = [];
+    for (let left = this.size; left > 0; left--)
+      targets.push(this.#successorOf(targets.at(-1) ?? this.#last));
+    return targets;
+  }
+
+  /** Records that the session has moved to `server`. */
+  movedTo(server: DialTarget): void {
+    this.#last = server;
+  }
+
   /** Records how many addresses a name has. */
   resolved(host: string, addresses: number): void {
     this.#addressCounts.set(host, addresses);

@@ -136,6 +136,7 @@ export class Context {
       connections: this.connections,
       outbox,
       isReadOnly: role === "read-only",
+      frameBytesMax: server.frameBytesMax,
     });
 
     this.changes = new OutstandingChanges(database.tree, server.hasDigest);
@@ -147,7 +148,7 @@ export class Context {
     this.sessions.remove(session.id);
     this.outbox.event({ kind: "sessionClosed", session: session.id });
     const connection = this.connections.byId.get(session.connection);
-    if (connection !== undefined) this.connections.close(connection);
+    if (connection !== undefined) this.connections.disconnect(connection);
   }
 }
 

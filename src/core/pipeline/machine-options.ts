@@ -36,6 +36,8 @@ export interface MachineOptions {
   readonly watches?: WatchManager | undefined;
   /** Whether other members may hold the previous connection of a resumed session (`sources/move-record.ts`). */
   readonly recordsMoves?: boolean;
+  /** Whether sessions may move to and from this member (decision 51). It needs {@link recordsMoves}. */
+  readonly offersMoves?: boolean;
   /** Handles SASL authentication. Without it, clients that attempt SASL continue unauthenticated. */
   readonly sasl?: SaslLogin | undefined;
   /** Ensemble members only: {@link database} contains every txn that was committed in an epoch before this one. */

@@ -20,6 +20,7 @@ import { Context } from "./context.ts";
 import { exportClients, type KeptClients } from "./hold/client-state.ts";
 import { resubmit } from "./hold/resubmit.ts";
 import type { MachineOptions, ServerRole } from "./machine-options.ts";
+import { SessionMoves } from "./move/session-moves.ts";
 import { Admission } from "./sources/admission.ts";
 import { Handshakes } from "./sources/handshakes.ts";
 import { Housekeeping } from "./sources/housekeeping.ts";
@@ -44,6 +45,7 @@ export class ServerMachine {
   readonly connectionThrottle: ConnectionThrottle;
   /** On a leader: the entry point for requests that learners forward. */
   readonly learnerClients: LearnerClients;
+  readonly moves: SessionMoves;
 
   readonly #context: Context;
   readonly #limit: Limit;
@@ -81,8 +83,9 @@ export class ServerMachine {
     invariant(first instanceof Limit, "a chain that does not begin with the limits");
     this.#limit = first;
     this.connectionThrottle = new ConnectionThrottle(server.connectionThrottle, rng, startedAt.elapsedMs);
-    this.#handshakes = new Handshakes(context, this.connectionThrottle, first);
-    this.#admission = new Admission(context, this.#handshakes, first);
+    this.moves = new SessionMoves(context);
+    this.#handshakes = new Handshakes(context, this.connectionThrottle, this.moves, first);
+    this.#admission = new Admission(context, this.#handshakes, this.moves, first);
     this.#housekeeping = new Housekeeping(context, first);
     this.learnerClients = new LearnerClients(context, first);
     this.#leaderCommits = new LeaderCommits(context, turns);
@@ -132,9 +135,12 @@ export class ServerMachine {
       }
       case "closeConnection": {
         const connection = connections.byId.get(input.connection);
-        if (connection !== undefined) connections.close(connection);
+        if (connection !== undefined) connections.disconnect(connection);
         break;
       }
+      case "stopAnnounced":
+        this.moves.announceStop();
+        break;
       case "endSession":
         this.#housekeeping.end(input.session);
         break;
@@ -144,6 +150,7 @@ export class ServerMachine {
       case "tick":
         this.#limit.tick();
         this.#housekeeping.tick();
+        this.moves.tick();
         break;
       default:
         unreachable(input, "input");
@@ -154,6 +161,7 @@ export class ServerMachine {
 
   /** Retries the requests that admission or the throttle has held back. */
   #goOn(): void {
+    this.moves.goOn();
     this.#admission.resume();
     this.#throttle.drain();
   }
@@ -230,6 +238,7 @@ export class ServerMachine {
 
   /** Takes over the clients of an earlier role, and continues their requests. Returns how many writes it resubmits. */
   adopt(state: KeptClients, now: Instant): number {
+    this.moves.adopt(state.connections);
     const writes = resubmit(this.#context, state, this.#checked);
     this.#goOn();
     for (const input of state.inputs) this.step(input, now);
@@ -248,7 +257,7 @@ export class ServerMachine {
 
   /** `Instant.elapsedMs` at which a tick is due; Infinity = none. */
   get nextDeadline(): number {
-    return Math.min(this.#housekeeping.nextDeadline, this.#limit.nextDeadline);
+    return Math.min(this.#housekeeping.nextDeadline, this.#limit.nextDeadline, this.moves.nextDeadline);
   }
 
   /** When a connection was last closed because no leader had confirmed its session. */

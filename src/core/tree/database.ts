@@ -6,6 +6,7 @@ import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { concernsRules } from "../access/rules/stored-rules.ts";
 import { fixedBudget, type MemoryBudget } from "../memory/memory-budget.ts";
+import type { Journal } from "../move/journal.ts";
 import { CommittedLog } from "./committed-log.ts";
 import { DataTree } from "./data-tree.ts";
 import { DIGEST_VERSION } from "./digest.ts";
@@ -65,6 +66,8 @@ export class Database {
   readonly observers = new Set<TxnObserver>();
   /** Increases with every txn that may change the rules or the administrators. */
   rulesVersion = 0;
+  /** The recent txns, for sessions that move here. A member starts it when it first serves this database. */
+  journal: Journal | undefined;
   readonly #fieldBytesMax: number | undefined;
   readonly #isStandalone: boolean;
   readonly #sessions = new Map<string, SessionRow>();
@@ -109,8 +112,10 @@ export class Database {
     }
     let observed = sink;
     if (this.observers.size > 0) for (const observe of this.observers) observed = observe(txn, observed);
+    const isJournaled = this.journal?.begin(txn) === true;
     const result = this.tree.apply(header, body, observed);
     if (concernsRules(body)) this.rulesVersion++;
+    if (isJournaled) this.journal!.end(result);
     this.tree.checkDigest(header.zxid, txn.digest);
     return result;
   }

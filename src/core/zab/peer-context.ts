@@ -280,6 +280,8 @@ export class PeerContext {
       ...this.machineOptions(),
       role,
       watches: this.hold.watches,
+      // A leader cannot tell the observers behind one follower apart, so it would not reject their late writes.
+      offersMoves: role !== "read-only" && (role !== "observer" || this.ensemble.observerMasterPort === 0),
       ...extra,
     });
     this.server = machine;

@@ -168,6 +168,7 @@ export class Peer {
         if (!this.#unserved.take(input.connection)) this.#toClients(input, now);
         break;
       case "endSession":
+      case "stopAnnounced":
       case "outputTaken":
       case "ticketChecked":
         this.#toClients(input, now);

@@ -114,6 +114,11 @@ export class Gateway implements ClientHandler {
     this.#options.step({ kind: "endSession", session });
   }
 
+  /** Tells the sessions that can move to leave. */
+  announceStop(): void {
+    this.#options.step({ kind: "stopAnnounced" });
+  }
+
   /** Permanently stops reading from all connections, even if the machine has room for more requests. */
   pauseAll(): void {
     this.#isPaused = true;

@@ -26,6 +26,12 @@ export function reportEvent(event: MachineEvent, log: Log, audit: AuditLog): voi
     case "sessionClosed":
       log.debug({ session: String(event.session) }, "session closed");
       return;
+    case "sessionMoved": {
+      const fields = { session: String(event.session), connection: event.connection };
+      if (event.obstacle === undefined) log.debug(fields, "session moved here");
+      else log.info(fields, `session cannot move here unnoticed: this server ${event.obstacle}`);
+      return;
+    }
     case "sessionUpgraded":
       log.info({ session: String(event.session) }, "local session upgraded to a global one");
       return;

@@ -1,4 +1,5 @@
 import { refusedConnectResponse, writeConnectResponse } from "../../../protocol/handshake.ts";
+import { writeMoveTrailer } from "../../../protocol/move-wire.ts";
 import { sessionPassword } from "../../session/session-password.ts";
 import type { TrackedSession } from "../../session/session-tracker.ts";
 import type { Connection } from "../connections/connection.ts";
@@ -12,6 +13,7 @@ export interface ConnectResponderDeps {
   readonly connections: Connections;
   readonly outbox: Outbox;
   readonly isReadOnly: boolean;
+  readonly frameBytesMax: number;
 }
 
 /** Writes the ConnectResponse that either gives a connection its session or rejects it. */
@@ -49,8 +51,10 @@ export class ConnectResponder {
   }
 
   #respond(connection: Connection, response: Parameters<typeof writeConnectResponse>[1]): void {
-    const { replies } = this.#parts;
-    writeConnectResponse(replies.beginFrame(connection), response, connection.hasReadOnlyByte);
+    const { frameBytesMax, replies } = this.#parts;
+    const writer = replies.beginFrame(connection);
+    writeConnectResponse(writer, response, connection.hasReadOnlyByte);
+    if (connection.move !== null) writeMoveTrailer(writer, frameBytesMax);
     replies.endFrame(connection);
   }
 }

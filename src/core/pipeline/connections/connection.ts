@@ -22,6 +22,7 @@ import { OWNER_THIS_SERVER, type SessionOwner, type TrackedSession } from "../..
 import type { TxnResult } from "../../tree/tree-types.ts";
 import { ConnectionStats } from "../accounting/connection-stats.ts";
 import { Share } from "../fairness/share.ts";
+import type { MoveState } from "../move/move-state.ts";
 import { RequestLoad } from "./request-load.ts";
 
 /**
@@ -49,6 +50,8 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   dialect: Dialect = APACHE_DIALECT;
   clientName: string | undefined;
   session: TrackedSession | null = null;
+  /** Set if its client has negotiated that the session may move to another server. */
+  move: MoveState | null = null;
   /** Requests of its session that wait or are proposed, in order of arrival. */
   queue = new Fifo<Request>();
   /** The list is replaced and never mutated, so that each request keeps the identities that it arrived with. */

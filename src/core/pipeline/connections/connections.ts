@@ -8,6 +8,7 @@ import { ExpiryBuckets } from "../../session/expiry-buckets.ts";
 import type { WatchManager } from "../../watch/watch-manager.ts";
 import type { ServerStats } from "../accounting/server-stats.ts";
 import type { Outbox } from "../answers/outbox.ts";
+import { forbidMove } from "../move/move-state.ts";
 import type { Turn } from "../turn.ts";
 import type { BackPressure } from "./back-pressure.ts";
 import { Connection, type Request } from "./connection.ts";
@@ -75,6 +76,12 @@ export class Connections {
     this.forget(connection);
   }
 
+  /** Like {@link close}, for a reason that the application must notice. Its session does not move invisibly. */
+  disconnect(connection: Connection): void {
+    forbidMove(this.#parts.outbox, connection);
+    this.close(connection);
+  }
+
   /** Reports and closes a connection that sent an undecodable frame. */
   closeMalformed(connection: Connection, reason: string): void {
     const { id, peerAddress, sessionId } = connection;
@@ -85,7 +92,7 @@ export class Connections {
       session: sessionId,
       reason,
     });
-    this.close(connection);
+    this.disconnect(connection);
   }
 
   /** Cleans up after a closed connection. Its watches are removed, but its session stays alive. */

@@ -103,7 +103,7 @@ export class HeldClients {
     if (input.kind === "connectionOpened") connections.open(input);
     else if (input.kind === "tick") {
       if (turn.elapsedMs >= this.#nextDeadline) this.#closeOverdue();
-    } else if (input.kind !== "persisted" && input.kind !== "endSession") {
+    } else if (input.kind !== "persisted" && input.kind !== "endSession" && input.kind !== "stopAnnounced") {
       const connection = connections.byId.get(input.connection);
       if (connection === undefined) return;
       if (input.kind === "frame") this.#frame(connection, input.bytes);

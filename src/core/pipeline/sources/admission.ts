@@ -17,6 +17,7 @@ import { SaslManager } from "../../sasl/sasl-manager.ts";
 import { LENGTH_BYTES, NO_ZXID } from "../answers/replies.ts";
 import { type Connection, REQUEST_HEADER_BYTES, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
+import type { SessionMoves } from "../move/session-moves.ts";
 import type { Stage } from "../stage.ts";
 import type { Handshakes } from "./handshakes.ts";
 
@@ -27,6 +28,7 @@ const HELD_FRAMES_MAX = 10_000;
 export class Admission {
   readonly #context: Context;
   readonly #handshakes: Handshakes;
+  readonly #moves: SessionMoves;
   readonly #next: Stage;
   readonly #reader: JuteReader;
   readonly #sasl: SaslManager;
@@ -34,9 +36,10 @@ export class Admission {
   /** This instance is reused for every frame. */
   readonly #request = new Request(ping, null, null, 0, new Uint8Array(0), [], 0, false);
 
-  constructor(context: Context, handshakes: Handshakes, next: Stage) {
+  constructor(context: Context, handshakes: Handshakes, moves: SessionMoves, next: Stage) {
     this.#context = context;
     this.#handshakes = handshakes;
+    this.#moves = moves;
     this.#next = next;
     this.#reader = new JuteReader(new Uint8Array(0), context.options.fieldBytesMax);
     this.#sasl = new SaslManager(context.given.sasl, context.options.auth);
@@ -111,6 +114,7 @@ export class Admission {
       this.#rejectUnauthenticated(connection, xid);
       return;
     }
+    if (connection.move !== null && this.#moves.intercepts(connection, connection.move, bytes)) return;
     if (operation === undefined) {
       if (type === FEED_OPCODE) this.#passToHost("feedRequested", connection, bytes);
       else if (type === HISTORY_OPCODE) this.#passToHost("historyRequested", connection, bytes);
@@ -232,6 +236,6 @@ export class Admission {
     const { stats, outbox, connections } = this.#context;
     stats.counters.large_requests_rejected++;
     outbox.event({ kind: "largeRequestRejected", connection: connection.id, reason });
-    connections.close(connection);
+    connections.disconnect(connection);
   }
 }

@@ -4,9 +4,11 @@
 import { Buffer } from "node:buffer";
 import { decodeConnectRequest } from "../../../protocol/handshake.ts";
 import { JuteError } from "../../../protocol/jute-reader.ts";
+import { MoveIntent, moveIntentOf } from "../../../protocol/move-wire.ts";
 import type { ConnectRequest } from "../../../protocol/records/proto.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
 import { makeZxid } from "../../../protocol/zxid.ts";
+import { MOVABLE_SESSION_CXID } from "../../move/cxids.ts";
 import { createSession } from "../../operations/create-session.ts";
 import type { FrameReceived } from "../../ready.ts";
 import { isSessionPassword } from "../../session/session-password.ts";
@@ -16,6 +18,7 @@ import type { Connection } from "../connections/connection.ts";
 import type { ConnectionThrottle } from "../connections/connection-throttle.ts";
 import { RESUME_CONTACT } from "../connections/session-leases.ts";
 import type { Context } from "../context.ts";
+import type { SessionMoves } from "../move/session-moves.ts";
 import type { Stage } from "../stage.ts";
 import { moveRecord } from "./move-record.ts";
 import { ownRequest } from "./own-request.ts";
@@ -33,6 +36,7 @@ interface Revalidation {
 export class Handshakes {
   readonly #context: Context;
   readonly #throttle: ConnectionThrottle;
+  readonly #moves: SessionMoves;
   readonly #next: Stage;
   readonly #timeouts: TimeoutBounds;
   readonly #isReadOnly: boolean;
@@ -41,10 +45,11 @@ export class Handshakes {
   /** Waiting connections by session key, oldest first. Each connection has at most one entry. */
   readonly #revalidations = new Map<string, Revalidation[]>();
 
-  constructor(context: Context, throttle: ConnectionThrottle, next: Stage) {
+  constructor(context: Context, throttle: ConnectionThrottle, moves: SessionMoves, next: Stage) {
     const { role, options } = context;
     this.#context = context;
     this.#throttle = throttle;
+    this.#moves = moves;
     this.#next = next;
     this.#timeouts = timeoutBounds(options.tickTimeMs, options.timeoutMinMs, options.timeoutMaxMs);
     this.#isReadOnly = role === "read-only";
@@ -68,7 +73,8 @@ export class Handshakes {
       );
       return;
     }
-    const rejection = this.#rejectionOf(request);
+    const intent = connection.hasReadOnlyByte ? moveIntentOf(request, bytes) : MoveIntent.none;
+    const rejection = this.#rejectionOf(request) ?? this.#moves.negotiate(connection, intent);
     if (rejection !== undefined) {
       this.#rejectConnection(connection, rejection);
       return;
@@ -114,11 +120,13 @@ export class Handshakes {
     const { sessions, turn, stats, connectAnswers, replyCounts } = this.#context;
     const session = sessions.create(timeoutMs, this.#makesLocalSessions, turn.elapsedMs);
     this.#attach(connection, session);
-    const request = ownRequest(turn, createSession, session, (body) => body.writeInt(timeoutMs));
+    const cxid = connection.move === null ? 0 : MOVABLE_SESSION_CXID;
+    const request = ownRequest(turn, createSession, session, (body) => body.writeInt(timeoutMs), cxid);
     request.connection = connection;
     request.ids = connection.ids;
     if (!this.#makesLocalSessions) {
       connection.phase = "connecting";
+      this.#moves.awaitFence(connection, request);
       this.#next.take(request);
       return;
     }
@@ -144,6 +152,7 @@ export class Handshakes {
     }
     const { leader, quorum } = this.#context.given;
     if (leader !== undefined && session?.isLocal !== true) {
+      this.#moves.reclaim(sessionId, connection);
       this.#awaitRevalidation(connection, sessionId, frame, timeoutMs);
       leader.revalidateSession(sessionId, timeoutMs);
       return;
@@ -210,6 +219,7 @@ export class Handshakes {
   /** Moves an existing session to `connection` and closes the session's previous connection. */
   #continue(connection: Connection, session: TrackedSession, timeoutMs: number, requestedMs: number): void {
     const { sessions, connections, connectAnswers, leases, queues, turn } = this.#context;
+    this.#moves.reclaim(session.id, connection);
     const previous = connections.byId.get(session.connection);
     if (previous !== undefined) connections.close(previous);
     if (session.isClosing) {
@@ -224,8 +234,10 @@ export class Handshakes {
     connection.queue = queues.adopt(session);
     this.#attach(connection, session);
     connectAnswers.opened(connection, session, "sessionRenewed");
-    if (!session.isLocal && this.#context.given.recordsMoves === true)
-      this.#next.take(moveRecord(this.#context, connection));
+    if (session.isLocal || this.#context.given.recordsMoves !== true) return;
+    const record = moveRecord(this.#context, connection);
+    this.#moves.awaitFence(connection, record);
+    this.#next.take(record);
   }
 
   #attach(connection: Connection, session: TrackedSession): void {

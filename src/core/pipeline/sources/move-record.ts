@@ -1,20 +1,14 @@
 // Input: a global session that has just been resumed on an ensemble member, from `handshakes.ts`.
 // Output: a write that changes nothing, ahead of the session's first request.
 import { ANY_VERSION } from "../../../protocol/any-version.ts";
+import { MoveIntent } from "../../../protocol/move-wire.ts";
 import { writeMultiRequest } from "../../../protocol/multi.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
+import { isMoveCxid, moveCxidOf } from "../../move/cxids.ts";
 import { multi } from "../../operations/multi.ts";
 import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import { ownRequest } from "./own-request.ts";
-
-/** The cxid of that txn is this minus the server's id, so that no server takes another's txn for its own. */
-const XID_BASE = -1000;
-
-/** Whether a txn with this cxid records a move. */
-export function isMoveCxid(cxid: number): boolean {
-  return cxid <= XID_BASE;
-}
 
 /** Whether this server has made the request to record a move. */
 export function isMoveRecord({ connection, operation, xid }: Request): boolean {
@@ -26,14 +20,14 @@ export function isMoveRecord({ connection, operation, xid }: Request): boolean {
  * has reconnected expects that its unanswered writes have taken effect or never will. Its previous server may still
  * hold them, and would submit them to a new leader, which does not know of the move. This txn prevents that.
  */
-export function moveRecord({ options, turn }: Context, { session, ids }: Connection): Request {
+export function moveRecord({ options, turn }: Context, { session, ids, move }: Connection): Request {
   // Unlike an empty multi, a check makes the leader verify that this server owns the session.
   const record = ownRequest(
     turn,
     multi,
     session,
     (body) => writeMultiRequest(body, [{ type: OpCode.check, path: "/", version: ANY_VERSION }]),
-    XID_BASE - options.serverId,
+    moveCxidOf(move?.intent ?? MoveIntent.none, options.serverId),
   );
   record.ids = ids;
   return record;

@@ -3,15 +3,18 @@
 // (`answers/watch-events.ts`).
 import { invariant } from "../../../base/invariant.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
+import { MoveIntent } from "../../../protocol/move-wire.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { LoggedTxn } from "../../../protocol/txn.ts";
+import { intentOfCxid, isMoveCxid } from "../../move/cxids.ts";
 import { OWNER_THIS_SERVER, type TrackedSession } from "../../session/session-tracker.ts";
 import type { TxnResult } from "../../tree/tree-types.ts";
 import { AuditTrail } from "../accounting/audit-trail.ts";
 import { countExpired, countWritten } from "../accounting/write-counts.ts";
 import type { Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
-import { isMoveCxid, isMoveRecord } from "../sources/move-record.ts";
+import { forbidMove } from "../move/move-state.ts";
+import { isMoveRecord } from "../sources/move-record.ts";
 import type { Stage } from "../stage.ts";
 
 /** Applies committed txns to the tree, and starts or ends the sessions that they create or close. */
@@ -54,7 +57,7 @@ export class Apply implements Stage {
   #endSession({ connection }: Request, session: TrackedSession): void {
     const { connections } = this.#context;
     const current = connections.byId.get(session.connection);
-    if (current !== undefined && current !== connection) connections.close(current);
+    if (current !== undefined && current !== connection) connections.disconnect(current);
     this.#context.endSession(session);
   }
 
@@ -68,12 +71,20 @@ export class Apply implements Stage {
       if (current !== undefined) connections.close(current);
     } else if (!isOwn) {
       session.hasWrittenElsewhere = true;
-      if (isMoveCxid(txn!.header.cxid)) session.hasMovedElsewhere = true;
+      if (isMoveCxid(txn!.header.cxid)) this.#movedElsewhere(session, txn!.header.cxid);
     } else if (err === ErrorCode.OK && parts?.length !== 0 && !session.hasMovedElsewhere) {
       // Two txns prove nothing: an empty multi, which a leader accepts from any server, and one after a recorded move,
       // which may be the other server's with the same cxid.
       session.hasWrittenElsewhere = false;
     }
+  }
+
+  #movedElsewhere(session: TrackedSession, cxid: number): void {
+    const { connections, outbox } = this.#context;
+    session.hasMovedElsewhere = true;
+    const current = connections.byId.get(session.connection);
+    // Another program has resumed the session, so the one that is connected here must not take it back unnoticed.
+    if (current !== undefined && intentOfCxid(cxid) !== MoveIntent.move) forbidMove(outbox, current);
   }
 
   #apply(request: Request, txn: LoggedTxn): void {

@@ -80,6 +80,9 @@ export class Throttle implements Stage {
   #isStale(request: Request, waitedMs: number): boolean {
     const { connection } = request;
     const { throttleDropsStale, isStaleByConnection, isStaleByLatency } = this.#limits;
+    // Its client may already have learnt from another connection that the request has not taken effect.
+    if (connection?.move && connection.phase === "closed" && request.operation.type !== OpCode.closeSession)
+      return true;
     if (!throttleDropsStale || connection === null || request.operation.type === OpCode.closeSession)
       return false;
     if (connection.phase === "closed") return isStaleByConnection;

@@ -7,6 +7,7 @@ import { ErrorCode } from "../../../protocol/error-code.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import { CreateRequest } from "../../../protocol/records/proto.ts";
+import { MOVABLE_SESSION_CXID } from "../../move/cxids.ts";
 import { isEphemeralFlags } from "../../operations/create-flags.ts";
 import { createSession } from "../../operations/create-session.ts";
 import type { TrackedSession } from "../../session/session-tracker.ts";
@@ -45,7 +46,8 @@ export class UpgradeSession implements Stage {
     sessions.upgrade(session, turn.elapsedMs);
     outbox.event({ kind: "sessionUpgraded", session: session.id });
     const { timeoutMs } = session;
-    this.#next.take(ownRequest(turn, createSession, session, (body) => body.writeInt(timeoutMs)));
+    const cxid = request.connection?.move ? MOVABLE_SESSION_CXID : 0;
+    this.#next.take(ownRequest(turn, createSession, session, (body) => body.writeInt(timeoutMs), cxid));
   }
 
   #createsEphemeral(request: Request): boolean {

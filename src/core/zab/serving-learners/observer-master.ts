@@ -217,6 +217,7 @@ export class ObserverMaster {
       return;
     }
     this.#context.peerStats.counters.revalidate_count++;
+    this.#context.server?.moves.reclaim(new JuteReader(data).readInt64());
     this.#upstream.revalidationRequested(learner);
     this.#upstream.send(encodeWithData(PacketType.REVALIDATE, zxid, data));
   }

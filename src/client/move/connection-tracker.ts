@@ -1,0 +1,263 @@
+import { Buffer } from "node:buffer";
+import { Fifo } from "../../base/fifo.ts";
+import { OFFER_PATH_PREFIX } from "../../protocol/bulk-discovery.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
+import { JuteWriter } from "../../protocol/jute-writer.ts";
+import { intAt, MOVE_OPCODE, MOVE_XID, MoveRequest, Resume } from "../../protocol/move-wire.ts";
+import { OpCode, Xid } from "../../protocol/opcode.ts";
+import { Stat } from "../../protocol/records/data.ts";
+import { WATCH_PATH_CHARS_MAX, WatchSet } from "../../protocol/watch-set.ts";
+import { ZXID_ZERO, type Zxid, zxidFromHalves } from "../../protocol/zxid.ts";
+import { KEEPER_DIALECT_PATHS, type RequestKind } from "./request-kind.ts";
+import {
+  applyWatchEffects,
+  pathOf,
+  REPLY_HEADER_BYTES,
+  REQUEST_HEADER_BYTES,
+  readerAt,
+  type WatchChanges,
+} from "./watch-effects.ts";
+
+const CREDENTIAL_BYTES_MAX = 256 * 1024;
+const WATCH_FRAME_BYTES = 128 * 1024;
+
+interface SentRequest {
+  readonly frame: Uint8Array;
+  readonly kind: RequestKind;
+  readonly sentMs: number;
+}
+
+interface SeenEvent {
+  readonly type: number;
+  readonly path: string;
+}
+
+/**
+ * Follows the frames of a connection, and keeps what another server needs to continue it: the unanswered requests, the
+ * credentials, the watches, and how far replies and events have been received.
+ */
+export class ConnectionTracker implements WatchChanges {
+  /** Whether the connection has state that cannot be carried over. Nothing is tracked from then on. */
+  isPinned = false;
+  /** The size of the unanswered requests. */
+  bytes = 0;
+  /** The number of replies so far. */
+  replies = 0;
+  /** All events, and the replies to all writes, have been received up to this zxid. */
+  position: Zxid = ZXID_ZERO;
+  readonly #watchBytesMax: number;
+  readonly #sent = new Fifo<SentRequest>();
+  /** A ping's reply can overtake others, so pings have a queue of their own. */
+  readonly #pings = new Fifo<SentRequest>();
+  readonly #unanswered = { barrier: 0, auth: 0, blocking: 0 };
+  readonly #credentials: Buffer[] = [];
+  #watches = new WatchSet();
+  /** The events that have arrived of the txn after {@link position}. A replay begins with that whole txn. */
+  #partial: SeenEvent[] = [];
+  /** How often each of those is still to be dropped from the replay. */
+  #repeated: Map<string, number> | undefined;
+  /** The events that precede the reply to a setWatches. They consume watches that the reply will add. */
+  #missed: SeenEvent[] = [];
+  #isKeeperDialect = false;
+  #replyBytesMax = 0;
+
+  constructor(watchBytesMax: number) {
+    this.#watchBytesMax = watchBytesMax;
+  }
+
+  get canMove(): boolean {
+    return !this.isPinned && this.#unanswered.blocking === 0 && this.#missed.length === 0;
+  }
+
+  /** Whether every request but pings has its reply. */
+  get isQuiet(): boolean {
+    return this.#sent.length === 0;
+  }
+
+  /** When the oldest unanswered request or ping was sent, or Infinity. */
+  get awaitedSinceMs(): number {
+    const never = Number.POSITIVE_INFINITY;
+    return Math.min(this.#sent.peek()?.sentMs ?? never, this.#pings.peek()?.sentMs ?? never);
+  }
+
+  pin(): void {
+    this.isPinned = true;
+    this.bytes = 0;
+    this.#sent.drain();
+    this.#pings.drain();
+    this.#watches = new WatchSet();
+  }
+
+  /** Whether a request may be sent behind the unanswered ones. */
+  admits(kind: RequestKind): boolean {
+    if (kind === "write") return this.#unanswered.barrier === 0 || this.isPinned;
+    return kind !== "auth" || this.#sent.length === this.#unanswered.auth || this.isPinned;
+  }
+
+  sent(frame: Uint8Array, kind: RequestKind, sentMs: number): void {
+    if (kind === "pinning") this.pin();
+    if (this.isPinned) return;
+    (kind === "ping" ? this.#pings : this.#sent).push({ frame, kind, sentMs });
+    this.bytes += frame.length;
+    this.#count(kind, 1);
+  }
+
+  #count(kind: RequestKind, step: number): void {
+    if (kind === "barrier" || kind === "auth" || kind === "blocking") this.#unanswered[kind] += step;
+  }
+
+  /**
+   * Takes a reply or an event. Returns false for an event that the application has received before.
+   * @throws JuteError if the frame or its request is malformed
+   */
+  received(frame: Uint8Array, xid: number): boolean {
+    if (this.isPinned) return true;
+    const zxid = zxidFromHalves(intAt(frame, 4), intAt(frame, 8));
+    if (xid === Xid.notification) return this.#notified(frame, zxid);
+    const request = (xid === Xid.ping ? this.#pings : this.#sent).shift();
+    const err = intAt(frame, 12);
+    const isRefused = err === ErrorCode.AUTHFAILED || err === ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH;
+    if (request === undefined || isRefused || (xid !== Xid.ping && xid !== intAt(request.frame, 0))) {
+      this.pin();
+      return true;
+    }
+    this.replies++;
+    this.bytes -= request.frame.length;
+    this.#count(request.kind, -1);
+    this.advance(zxid);
+    if (request.kind === "auth") this.#keepCredential(request.frame);
+    else if (request.kind !== "write") this.#readAnswered(request, frame, err);
+    return true;
+  }
+
+  /** Records that the server has sent everything up to `zxid`. */
+  advance(zxid: Zxid): void {
+    if (zxid <= this.position) return;
+    this.position = zxid;
+    if (this.#partial.length > 0) this.#partial = [];
+    this.#repeated = undefined;
+  }
+
+  #notified(frame: Uint8Array, zxid: Zxid): boolean {
+    const reader = readerAt(frame, REPLY_HEADER_BYTES);
+    const type = reader.readInt();
+    reader.readInt();
+    const event = { type, path: reader.readString() ?? "" };
+    if (zxid <= 0) this.#missed.push(event);
+    else {
+      this.advance((zxid - 1) as Zxid);
+      if (this.#isRepeated(event)) return false;
+      this.#partial.push(event);
+      this.#watches.fire(type, event.path);
+    }
+    return true;
+  }
+
+  #isRepeated(event: SeenEvent): boolean {
+    const left = this.#repeated?.get(keyOf(event)) ?? 0;
+    if (left > 0) this.#repeated!.set(keyOf(event), left - 1);
+    return left > 0;
+  }
+
+  #readAnswered({ frame, kind }: SentRequest, reply: Uint8Array, err: number): void {
+    const type = intAt(frame, 4);
+    // A discovery path is answered with a Stat that has no czxid, and sets no watch.
+    const statAt = reply.length - Stat.bytesMin;
+    const isDiscovery = kind === "barrier" && type === OpCode.getData && err === ErrorCode.OK;
+    if (isDiscovery && intAt(reply, statAt) === 0 && intAt(reply, statAt + 4) === 0)
+      this.#discovered(pathOf(frame));
+    else applyWatchEffects(this, type, frame, reply, err, this.#isKeeperDialect);
+    if (this.#missed.length === 0 || kind === "ping") return;
+    for (const event of this.#missed) this.#watches.fire(event.type, event.path);
+    this.#missed = [];
+  }
+
+  #discovered(path: string): void {
+    if (path.startsWith(OFFER_PATH_PREFIX))
+      this.#replyBytesMax = Math.min(Number(path.slice(OFFER_PATH_PREFIX.length)), 0x7fff_ffff);
+    else if (KEEPER_DIALECT_PATHS.includes(path)) {
+      this.#isKeeperDialect = true;
+      this.#replyBytesMax = 0;
+    }
+  }
+
+  add(path: string, bits: number): void {
+    if (path.length > WATCH_PATH_CHARS_MAX || this.#watches.bytes > this.#watchBytesMax) this.pin();
+    if (!this.isPinned) this.#watches.add(path, bits);
+  }
+
+  remove(path: string, bits: number): void {
+    this.#watches.remove(path, bits);
+  }
+
+  #keepCredential(frame: Uint8Array): void {
+    const credentials = this.#credentials;
+    const record = frame.subarray(REQUEST_HEADER_BYTES);
+    if (credentials.some((known) => known.subarray(REQUEST_HEADER_BYTES).equals(record))) return;
+    credentials.push(Buffer.from(frame));
+    if (credentials.reduce((sum, { length }) => sum + length, 0) > CREDENTIAL_BYTES_MAX) this.pin();
+  }
+
+  /** The auth packets that a server has accepted. */
+  get credentials(): readonly Uint8Array[] {
+    return this.#credentials;
+  }
+
+  /** Describes the connection to the next server, in frames of at most `frameBytesMax`. */
+  writeResume(out: JuteWriter, frameBytesMax: number): void {
+    this.#repeated = new Map();
+    for (const key of this.#partial.map(keyOf)) this.#repeated.set(key, (this.#repeated.get(key) ?? 0) + 1);
+    this.#writeWatches(out, Math.min(frameBytesMax, WATCH_FRAME_BYTES));
+    // Requests after the last write cannot have had an effect, so they are simply sent again.
+    const requests = [...this.#sent];
+    for (const { frame, kind } of requests.slice(0, requests.findLastIndex(isWrite) + 1)) {
+      const type = intAt(frame, 4);
+      const needsRecord = kind !== "write" || type === OpCode.multi || type === OpCode.createIfNotExists;
+      out.writeBuffer(needsRecord ? frame : frame.subarray(0, REQUEST_HEADER_BYTES));
+    }
+    const frame = moveFrame(MoveRequest.resume);
+    const { position } = this;
+    Resume.write(frame, {
+      position,
+      isKeeperDialect: this.#isKeeperDialect,
+      replyBytesMax: this.#replyBytesMax,
+    });
+    out.writeBuffer(frame.bytes());
+  }
+
+  #writeWatches(out: JuteWriter, frameBytesMax: number): void {
+    const frame = moveFrame(MoveRequest.watches);
+    const headerBytes = frame.length;
+    for (const [path, bits] of this.#watches.entries()) {
+      if (frame.length > headerBytes && frame.length + 5 + 3 * path.length > frameBytesMax) {
+        out.writeBuffer(frame.bytes());
+        frame.reset(headerBytes);
+      }
+      frame.writeByte(bits);
+      frame.writeString(path);
+    }
+    if (frame.length > headerBytes) out.writeBuffer(frame.bytes());
+  }
+
+  /** Sends the requests and pings that the replay has not answered. */
+  writeUnanswered(out: JuteWriter): void {
+    for (const { frame } of this.#sent) out.writeBuffer(frame);
+    for (const { frame } of this.#pings) out.writeBuffer(frame);
+  }
+}
+
+function isWrite({ kind }: SentRequest): boolean {
+  return kind === "write";
+}
+
+function keyOf({ type, path }: SeenEvent): string {
+  return `${type} ${path}`;
+}
+
+function moveFrame(request: number): JuteWriter {
+  const frame = new JuteWriter();
+  frame.writeInt(MOVE_XID);
+  frame.writeInt(MOVE_OPCODE);
+  frame.writeInt(request);
+  return frame;
+}

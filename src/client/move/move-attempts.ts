@@ -1,0 +1,52 @@
+import { formatAddress } from "../connect-string.ts";
+import type { DialTarget } from "../machine/server-list.ts";
+
+/**
+ * The pauses between the rounds over all servers. A member that expects a leader soon keeps a handshake waiting, so a
+ * few rounds of failures mean that the application has to know.
+ */
+const PAUSES_MS = [20, 80, 200];
+
+/** Chooses the servers that one move tries. */
+export class MoveAttempts {
+  readonly #servers: () => readonly DialTarget[];
+  readonly #left: DialTarget;
+  readonly #excluded = new Set<string>();
+  #round: DialTarget[];
+  #rounds = 0;
+
+  /** @param left the server that the session leaves. It is tried last, because its address may be a load balancer's. */
+  constructor(servers: () => readonly DialTarget[], left: DialTarget, preferred?: DialTarget) {
+    this.#servers = servers;
+    this.#left = left;
+    this.#round = [...(preferred === undefined ? [] : [preferred]), ...this.#candidates()];
+  }
+
+  /** Returns the next server of this round. */
+  next(): DialTarget | undefined {
+    this.#round = this.#round.filter((server) => !this.#excluded.has(targetKeyOf(server)));
+    return this.#round.shift();
+  }
+
+  /** Begins another round and returns the pause before it, or undefined if the move has failed. */
+  nextRound(): number | undefined {
+    this.#round = this.#candidates().filter((server) => !this.#excluded.has(targetKeyOf(server)));
+    return this.#round.length === 0 ? undefined : PAUSES_MS[this.#rounds++];
+  }
+
+  /** Does not try this server again. */
+  exclude(server: DialTarget): void {
+    this.#excluded.add(targetKeyOf(server));
+  }
+
+  #candidates(): DialTarget[] {
+    const left = targetKeyOf(this.#left);
+    const servers = this.#servers();
+    const isLeft = (server: DialTarget): boolean => targetKeyOf(server) === left;
+    return [...servers.filter((server) => !isLeft(server)), ...servers.filter(isLeft)];
+  }
+}
+
+export function targetKeyOf(server: DialTarget): string {
+  return `${formatAddress(server)} ${server.addressIndex ?? 0}`;
+}

@@ -1,0 +1,91 @@
+import { Buffer } from "node:buffer";
+import {
+  decodeConnectRequest,
+  decodeConnectResponse,
+  PASSWORD_BYTES,
+  writeConnectResponse,
+} from "../../protocol/handshake.ts";
+import { JuteError } from "../../protocol/jute-reader.ts";
+import { JuteWriter } from "../../protocol/jute-writer.ts";
+import { encodeMoveHandshake, MoveIntent, moveIntentOf, moveOfferOf } from "../../protocol/move-wire.ts";
+import { OpCode } from "../../protocol/opcode.ts";
+import type { ConnectResponse } from "../../protocol/records/proto.ts";
+import type { SessionId } from "../../protocol/session-id.ts";
+import { ZXID_ZERO } from "../../protocol/zxid.ts";
+
+const EMPTY = new Uint8Array(0);
+
+/** Adds the extension to an application's handshake, and removes it from the server's answer. */
+export class Negotiation {
+  /** The payloads of the ConnectRequest for the first server, and of the ConnectResponse for the application. */
+  firstRequest: Uint8Array = EMPTY;
+  response: Uint8Array = EMPTY;
+  hasRequest = false;
+  isOffered = false;
+  /** The current server's limit for a request. */
+  frameBytesMax = 0;
+  readonly #marksResume: boolean;
+  #hasReadOnlyByte = true;
+  #session: ConnectResponse | undefined;
+
+  constructor(marksResume: boolean) {
+    this.#marksResume = marksResume;
+  }
+
+  get sessionId(): SessionId | undefined {
+    return this.#session?.sessionId;
+  }
+
+  get timeoutMs(): number {
+    return this.#session?.timeOut ?? 0;
+  }
+
+  /** The server does not need to have caught up yet, because it first waits for a txn of its own. */
+  get moveRequest(): Uint8Array {
+    return encodeMoveHandshake(
+      { ...this.#session!, lastZxidSeen: ZXID_ZERO, readOnly: false },
+      MoveIntent.move,
+      this.firstRequest,
+    );
+  }
+
+  /** Takes the application's first frame. @throws JuteError if it is not a ConnectRequest that can be relayed */
+  requested(frame: Uint8Array): void {
+    const { record, hasReadOnly } = decodeConnectRequest(frame);
+    if (moveIntentOf(record, frame) === MoveIntent.move) throw new JuteError("a move through a relay");
+    const isMarked =
+      record.sessionId.isZero() || (this.#marksResume && record.passwd?.length === PASSWORD_BYTES);
+    this.hasRequest = true;
+    this.#hasReadOnlyByte = hasReadOnly;
+    this.firstRequest = isMarked ? encodeMoveHandshake(record, MoveIntent.negotiate, frame) : frame;
+  }
+
+  /** Takes a server's first frame. @throws JuteError if it is not a ConnectResponse */
+  answered(frame: Uint8Array, isMove: boolean): "offered" | "plain" | "refused" {
+    const { record, hasReadOnly } = decodeConnectResponse(frame);
+    const isRefused = record.timeOut <= 0 || record.sessionId.isZero();
+    const offer = isRefused ? undefined : moveOfferOf(frame);
+    this.frameBytesMax = offer ?? this.frameBytesMax;
+    if (isMove) {
+      if (isRefused || !record.sessionId.equals(this.sessionId!)) return "refused";
+      // The application relies on the timeout that it was told.
+      return offer !== undefined && record.timeOut === this.timeoutMs ? "offered" : "plain";
+    }
+    const writer = new JuteWriter(64);
+    writeConnectResponse(writer, record, hasReadOnly && this.#hasReadOnlyByte);
+    this.response = writer.bytes();
+    this.isOffered = offer !== undefined;
+    if (isRefused) return "refused";
+    this.#session = { ...record, passwd: Buffer.from(record.passwd!) };
+    return this.isOffered ? "offered" : "plain";
+  }
+}
+
+/** Encodes a step of a SASL login. Any xid works, because no other request is in flight. */
+export function saslFrame(token: Uint8Array): Uint8Array {
+  const writer = new JuteWriter();
+  writer.writeInt(1);
+  writer.writeInt(OpCode.sasl);
+  writer.writeBuffer(token);
+  return writer.bytes();
+}

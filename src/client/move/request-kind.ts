@@ -1,0 +1,47 @@
+import { OFFER_PATH_PREFIX } from "../../protocol/bulk-discovery.ts";
+import { intAt, isRewindable } from "../../protocol/move-wire.ts";
+import { OpCode } from "../../protocol/opcode.ts";
+import { byOpcode } from "../../protocol/operations/by-opcode.ts";
+import { PATH_AT, REQUEST_HEADER_BYTES } from "./watch-effects.ts";
+
+/**
+ * What a request means for a move while it is unanswered:
+ * - `read` and `write` can be replayed.
+ * - `barrier` is a read that can only be repeated, so no write may follow it.
+ * - `auth` may follow only its own kind, because earlier requests must be replayed without its identity.
+ * - `blocking` prevents a move until it is answered, and `pinning` does so for good.
+ */
+export type RequestKind = "read" | "write" | "barrier" | "auth" | "ping" | "blocking" | "pinning";
+
+export const KEEPER_DIALECT_PATHS: readonly string[] = ["/keeper/feature_flags", "/keeper/api_version"];
+const DISCOVERY_PREFIXES = [OFFER_PATH_PREFIX, "/keeper/"];
+/** Servers reject these from a client. */
+const INTERNAL: readonly number[] = [OpCode.check, OpCode.createSession, OpCode.deleteContainer];
+
+const kindOfOpcode = byOpcode(({ opcode, kind }): RequestKind => {
+  if (INTERNAL.includes(opcode) || opcode === OpCode.closeSession) return "pinning";
+  if (opcode === OpCode.ping) return "ping";
+  if (kind === "connection") return opcode === OpCode.auth ? "auth" : "pinning";
+  if (kind === "write") return "write";
+  return isRewindable(opcode) ? "read" : "barrier";
+});
+
+/** Classifies the payload of a request. */
+export function requestKindOf(frame: Uint8Array, frameBytesMax: number, repeatsSasl: boolean): RequestKind {
+  if (frame.length < REQUEST_HEADER_BYTES) return "pinning";
+  const type = intAt(frame, 4);
+  const kind = type === OpCode.sasl && repeatsSasl ? "blocking" : (kindOfOpcode(type) ?? "pinning");
+  if (kind === "pinning") return kind;
+  // Servers use cxids below 1 for their own txns. An oversize request would make the next server close as well.
+  if (frame.length > frameBytesMax || (kind === "write" && intAt(frame, 0) <= 0)) return "blocking";
+  return type === OpCode.getData && isDiscovery(frame) ? "barrier" : kind;
+}
+
+function isDiscovery(frame: Uint8Array): boolean {
+  for (const prefix of DISCOVERY_PREFIXES) {
+    let at = 0;
+    while (at < prefix.length && frame[PATH_AT + at] === prefix.charCodeAt(at)) at++;
+    if (at === prefix.length) return true;
+  }
+  return false;
+}

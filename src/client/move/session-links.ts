@@ -1,0 +1,52 @@
+import type { ClientLink, ClientPorts } from "../client-ports.ts";
+import type { ClientMachine } from "../machine/client-machine.ts";
+import type { DialTarget } from "../machine/server-list.ts";
+import { digestLogin } from "./digest-login.ts";
+import { MovingLink, type MovingLinkHandler, type MovingLinkOptions } from "./moving-link.ts";
+
+/** A server takes twice as much from all arriving sessions together. */
+const WATCH_BYTES_MAX = 32 * 1024 * 1024;
+
+/** Opens the links of our own client. Unless that is turned off, each of them moves the session if its server allows. */
+export class SessionLinks {
+  readonly #machine: ClientMachine;
+  readonly #ports: ClientPorts;
+  #latest: MovingLink | undefined;
+  /** Whether any server has offered moves. It is undefined until one has granted a session. */
+  #wasOffered: boolean | undefined;
+
+  constructor(machine: ClientMachine, ports: ClientPorts) {
+    this.#machine = machine;
+    this.#ports = ports;
+  }
+
+  dial(server: DialTarget, handler: MovingLinkHandler): ClientLink {
+    const machine = this.#machine;
+    const { movesSession, replyBytesMax } = machine.options;
+    if (movesSession !== true) return this.#ports.dial(server, handler);
+    this.#wasOffered ||= this.#latest?.isOffered ?? this.#wasOffered;
+    const options: MovingLinkOptions = {
+      server,
+      servers: () => machine.targets,
+      triesOthersFirst: false,
+      // Servers that have never offered moves may be of a product that rejects the trailer.
+      marksResume: this.#wasOffered !== false,
+      // The machine enforces its own limit on calls.
+      requestBytesMax: 0x7fff_ffff,
+      replyBytesMax,
+      watchBytesMax: WATCH_BYTES_MAX,
+      login: this.#login(),
+      mayMove: () => machine.server !== undefined,
+    };
+    return (this.#latest = new MovingLink(options, this.#ports, handler));
+  }
+
+  #login(): MovingLinkOptions["login"] {
+    const { startSasl } = this.#machine.options;
+    if (startSasl === undefined) return undefined;
+    return {
+      onFirst: false,
+      start: () => (startSasl === "external" ? this.#ports.login! : digestLogin(startSasl)),
+    };
+  }
+}

@@ -1,0 +1,463 @@
+import { Fifo } from "../../base/fifo.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
+import { FrameLengthError } from "../../protocol/frame.ts";
+import { JuteError } from "../../protocol/jute-reader.ts";
+import { JuteWriter } from "../../protocol/jute-writer.ts";
+import { declinedBecause, intAt, MOVE_LEASE, MOVE_XID, MoveNotice } from "../../protocol/move-wire.ts";
+import type { SessionId } from "../../protocol/session-id.ts";
+import { zxidFromHalves } from "../../protocol/zxid.ts";
+import { formatAddress } from "../connect-string.ts";
+import { loginStepOf } from "../machine/authentication.ts";
+import { garbageFailure, undecodableFailure } from "../machine/link-failures.ts";
+import type { LinkFailure, LoginResult, LoginStep } from "../machine/ready.ts";
+import type { DialTarget } from "../machine/server-list.ts";
+import { ConnectionTracker } from "./connection-tracker.ts";
+import { FrameRelay } from "./frame-relay.ts";
+import { MoveAttempts } from "./move-attempts.ts";
+import type { MoverOptions, MoverReady } from "./mover-io.ts";
+import { Negotiation, saslFrame } from "./negotiation.ts";
+import { type RequestKind, requestKindOf } from "./request-kind.ts";
+import { REPLY_HEADER_BYTES } from "./watch-effects.ts";
+
+const NEVER = Number.POSITIVE_INFINITY;
+const MOVE_MS_MAX = 5_000;
+// These are fractions of the session's timeout.
+/** The longest move, as for a hold. */
+const MOVE = 1 / 3;
+/** A server that has sent nothing for this long is left, shortly before the application would give up. */
+const SILENCE = 1 / 2;
+/** The least time that such a server has had to answer, and the least lease that a move by choice needs. */
+const PATIENCE = 1 / 8;
+/** A request that has been through this many moves may be what makes the servers close the connection. */
+const FRUITLESS_MOVES_MAX = 3;
+
+/**
+ * The state of the connection to the server. It is `pausing` between two rounds of a move. `relaying` follows the
+ * frames, whereas `piping` only passes bytes, because the server does not offer moves.
+ */
+type Phase =
+  | "dialing"
+  | "handshaking"
+  | "loggingIn"
+  | "resuming"
+  | "pausing"
+  | "relaying"
+  | "piping"
+  | "ended";
+
+interface Move {
+  readonly attempts: MoveAttempts;
+  readonly cause: LinkFailure;
+  readonly startedMs: number;
+  readonly endsMs: number;
+  /** Why the latest attempt has failed. */
+  obstacle: string;
+}
+
+/**
+ * Relays one connection of an application, and continues it on another server when its own stops or dies (decision 51).
+ * The application gets only frames that a server has sent. It is pure: each input is given the time, and
+ * {@link takeReady} returns the work to do.
+ */
+export class SessionMover {
+  readonly #options: MoverOptions;
+  readonly #negotiation: Negotiation;
+  readonly #tracker: ConnectionTracker;
+  readonly #requests: FrameRelay;
+  readonly #replies: FrameRelay;
+  /** Requests that have not been sent yet. */
+  readonly #held = new Fifo<Uint8Array>();
+  #heldBytes = 0;
+  #phase: Phase = "dialing";
+  #server: DialTarget;
+  #isOpen = false;
+  /** The servers to try if the first one fails. */
+  #fallbacks: MoveAttempts | undefined;
+  #move: Move | undefined;
+  /** A move that begins when every request has its reply. */
+  #planned: { readonly server: DialTarget | undefined; readonly sinceMs: number } | undefined;
+  /** The session is certain to exist until then. A server starts the lease when the session can move. */
+  #leaseEndsMs = 0;
+  #nowMs = 0;
+  #handshakeMs = 0;
+  #receivedMs = 0;
+  #attemptEndsMs = NEVER;
+  /** The replies that are due to repeated auth packets. */
+  #ownReplies = 0;
+  #fruitless = { replies: 0, moves: 0 };
+  #hangsUp = false;
+  #dial: DialTarget | undefined;
+  #login: LoginStep | undefined;
+  #moved: MoverReady["moved"];
+  #ended: LinkFailure | undefined;
+
+  constructor(options: MoverOptions) {
+    this.#options = options;
+    this.#negotiation = new Negotiation(options.marksResume);
+    this.#tracker = new ConnectionTracker(options.watchBytesMax);
+    this.#requests = new FrameRelay(options.requestBytesMax);
+    this.#replies = new FrameRelay(options.replyBytesMax);
+    this.#dial = this.#server = options.server;
+  }
+
+  get server(): DialTarget | undefined {
+    return this.#phase === "relaying" || this.#phase === "piping" ? this.#server : undefined;
+  }
+
+  get sessionId(): SessionId | undefined {
+    return this.#negotiation.sessionId;
+  }
+
+  /** Whether the first server has offered moves. It is undefined until that server has granted a session. */
+  get isOffered(): boolean | undefined {
+    return this.sessionId === undefined ? undefined : this.#negotiation.isOffered;
+  }
+
+  get isMovable(): boolean {
+    return this.#phase === "relaying" && this.#leaseEndsMs > 0 && this.#canMove;
+  }
+
+  /** Whether new requests are held back until a move is complete. */
+  get isMoving(): boolean {
+    return this.#move !== undefined || this.#planned !== undefined;
+  }
+
+  /** The size of the requests that are unanswered, not sent yet, or incomplete. */
+  get bufferedBytes(): number {
+    return this.#tracker.bytes + this.#heldBytes + this.#requests.pendingBytes;
+  }
+
+  /** The monotonic time in milliseconds at which the next tick is due, or Infinity. */
+  get nextDeadline(): number {
+    if (this.#move !== undefined) return Math.min(this.#attemptEndsMs, this.#move.endsMs);
+    if (this.#phase !== "relaying") return NEVER;
+    const { timeoutMs } = this.#negotiation;
+    const awaitedMs = this.#tracker.awaitedSinceMs + timeoutMs * PATIENCE;
+    const silentMs = Math.max(this.#receivedMs + timeoutMs * SILENCE, awaitedMs);
+    return silentMs < this.#leaseEndsMs ? silentMs : NEVER;
+  }
+
+  get #canMove(): boolean {
+    return this.#tracker.canMove && this.#options.mayMove?.() !== false;
+  }
+
+  takeReady(): MoverReady {
+    const ready = {
+      hangsUp: this.#hangsUp,
+      dial: this.#dial,
+      toServer: this.#requests.take(),
+      toApplication: this.#replies.take(),
+      login: this.#login,
+      moved: this.#moved,
+      ended: this.#ended,
+    };
+    this.#hangsUp = false;
+    this.#dial = this.#login = this.#moved = this.#ended = undefined;
+    return ready;
+  }
+
+  // The application
+
+  /** Takes bytes of the application, beginning with its ConnectRequest. They must not be modified afterwards. */
+  fromApplication(bytes: Uint8Array, nowMs: number): void {
+    this.#nowMs = nowMs;
+    if (this.#phase === "piping") this.#requests.addBytes(bytes);
+    else if (this.#phase !== "ended")
+      try {
+        this.#requests.filter(bytes, this.#request);
+      } catch (error) {
+        if (!(error instanceof FrameLengthError || error instanceof JuteError)) throw error;
+        this.#end({ kind: "protocol", message: `was left because of a malformed request: ${error.message}` });
+      }
+  }
+
+  readonly #request = (frame: Uint8Array): boolean => {
+    if (!this.#negotiation.hasRequest) {
+      this.#negotiation.requested(frame);
+      if (this.#isOpen) this.#shakeHands();
+      return false;
+    }
+    if (this.#phase === "relaying") {
+      const kind = this.#kindOf(frame);
+      // A ping overtakes held requests, so that they cannot cost the session its life.
+      if (kind === "ping" || (this.#held.length === 0 && this.#admits(kind))) {
+        this.#tracker.sent(frame, kind, this.#nowMs);
+        return true;
+      }
+    }
+    this.#held.push(frame);
+    this.#heldBytes += frame.length;
+    return false;
+  };
+
+  #kindOf(frame: Uint8Array): RequestKind {
+    return requestKindOf(frame, this.#negotiation.frameBytesMax, this.#options.login?.onFirst === false);
+  }
+
+  #admits(kind: RequestKind): boolean {
+    return this.#planned === undefined && this.#tracker.admits(kind);
+  }
+
+  /** Begins a planned move if it is due, and sends the held requests that may go now. */
+  #goOn(): void {
+    if (this.#phase !== "relaying") return;
+    const planned = this.#planned;
+    if (planned !== undefined && !this.#mayChooseToMove) this.#planned = undefined;
+    else if (planned !== undefined && this.#tracker.isQuiet) {
+      this.#begin({ kind: "lost", message: "was left for another server" }, planned.server);
+      return;
+    }
+    for (let frame = this.#held.peek(); frame !== undefined; frame = this.#held.peek()) {
+      const kind = this.#kindOf(frame);
+      if (!this.#admits(kind)) return;
+      this.#held.shift();
+      this.#heldBytes -= frame.length;
+      this.#tracker.sent(frame, kind, this.#nowMs);
+      this.#requests.addFrame(frame);
+    }
+  }
+
+  /** Moves to `server` as soon as no request is in flight. Returns false, and stays, if the session cannot move. */
+  moveTo(server: DialTarget, nowMs: number): boolean {
+    this.#nowMs = nowMs;
+    if (!this.#mayChooseToMove) return false;
+    this.#planned = { server, sinceMs: this.#planned?.sinceMs ?? nowMs };
+    this.#goOn();
+    return true;
+  }
+
+  get #mayChooseToMove(): boolean {
+    return this.isMovable && this.#leaseEndsMs - this.#nowMs >= this.#negotiation.timeoutMs * PATIENCE;
+  }
+
+  // The server
+
+  /** The connection that was dialled last is open. */
+  opened(nowMs: number): void {
+    this.#nowMs = nowMs;
+    this.#isOpen = true;
+    if (this.#negotiation.hasRequest) this.#shakeHands();
+  }
+
+  #shakeHands(): void {
+    this.#phase = "handshaking";
+    this.#handshakeMs = this.#nowMs;
+    const negotiation = this.#negotiation;
+    this.#requests.addFrame(this.#move === undefined ? negotiation.firstRequest : negotiation.moveRequest);
+  }
+
+  /** Takes bytes of the server. They must stay valid until the next `Ready` has been performed. */
+  fromServer(bytes: Uint8Array, nowMs: number): void {
+    this.#nowMs = this.#receivedMs = nowMs;
+    if (this.#phase === "piping") {
+      this.#replies.addBytes(bytes);
+      return;
+    }
+    try {
+      this.#replies.filter(bytes, this.#reply);
+    } catch (error) {
+      if (error instanceof FrameLengthError)
+        this.#unusable(garbageFailure(error.length, this.#options.replyBytesMax));
+      else if (error instanceof JuteError) this.#unusable(undecodableFailure(error.message));
+      else throw error;
+    }
+    this.#goOn();
+  }
+
+  #unusable(failure: LinkFailure): void {
+    if (this.#phase === "handshaking") this.#attemptFailed(failure, true);
+    else this.#end(failure);
+  }
+
+  readonly #reply = (frame: Uint8Array): boolean => {
+    if (this.#phase === "handshaking") {
+      this.#handshakeAnswered(frame);
+      return false;
+    }
+    if (frame.length < REPLY_HEADER_BYTES) throw new JuteError(`a reply of ${frame.length} bytes`);
+    const xid = intAt(frame, 0);
+    if (xid === MOVE_XID) this.#notice(frame);
+    else if (this.#phase === "loggingIn") this.#login = loginStepOf(frame);
+    else if (this.#ownReplies === 0) return this.#tracker.received(frame, xid);
+    else if (intAt(frame, 12) === ErrorCode.OK) this.#ownReplies--;
+    else this.#attemptFailed({ kind: "rejected", message: "refused the session's credentials" }, true);
+    return false;
+  };
+
+  #handshakeAnswered(frame: Uint8Array): void {
+    const answer = this.#negotiation.answered(frame, this.#move !== undefined);
+    const { login } = this.#options;
+    if (this.#move !== undefined && answer !== "offered") {
+      if (answer === "plain") this.#attemptFailed({ kind: "rejected", message: declinedBecause(0) }, true);
+      else this.#giveUp(`${formatAddress(this.#server)} reports that the session has expired`);
+      return;
+    }
+    this.#attemptEndsMs = NEVER;
+    if (answer === "refused" || login === undefined || (this.#move === undefined && !login.onFirst))
+      this.#loggedIn();
+    else {
+      this.#phase = "loggingIn";
+      this.#login = { kind: "start", host: this.#server.host };
+    }
+  }
+
+  /** Takes the result of the login step that the host has performed. */
+  loginStepped(result: LoginResult, nowMs: number): void {
+    this.#nowMs = nowMs;
+    if (this.#phase !== "loggingIn") return;
+    if (result.kind === "send") this.#requests.addFrame(saslFrame(result.token));
+    else if (result.kind === "done") this.#loggedIn();
+    else this.#attemptFailed({ kind: "rejected", message: `was left because ${result.message}` }, true);
+    this.#goOn();
+  }
+
+  #loggedIn(): void {
+    const negotiation = this.#negotiation;
+    if (this.#move !== undefined) {
+      this.#phase = "resuming";
+      const out = new JuteWriter();
+      for (const frame of this.#tracker.credentials) out.writeBuffer(frame);
+      this.#ownReplies = this.#tracker.credentials.length;
+      this.#tracker.writeResume(out, negotiation.frameBytesMax);
+      this.#requests.addBytes(out.bytes());
+      return;
+    }
+    this.#replies.addFrame(negotiation.response);
+    this.#phase = negotiation.isOffered ? "relaying" : "piping";
+    if (negotiation.isOffered) return;
+    this.#replies.addBytes(this.#replies.restart());
+    for (const frame of this.#held.drain()) this.#requests.addFrame(frame);
+    this.#heldBytes = 0;
+    this.#requests.addBytes(this.#requests.restart());
+  }
+
+  #notice(frame: Uint8Array): void {
+    const notice = intAt(frame, 12);
+    const value = intAt(frame, REPLY_HEADER_BYTES);
+    if (notice === MoveNotice.declined)
+      this.#attemptFailed({ kind: "rejected", message: declinedBecause(value) }, true);
+    else if (notice === MoveNotice.stay) {
+      if (this.#move === undefined) this.#tracker.pin();
+      else this.#giveUp(`${formatAddress(this.#server)} has closed the connection on purpose`);
+    } else if (notice === MoveNotice.leave) {
+      if (this.#move === undefined) this.#planned ??= { server: undefined, sinceMs: this.#nowMs };
+    } else if (notice === MoveNotice.position || notice === MoveNotice.resumed) {
+      this.#tracker.advance(zxidFromHalves(intAt(frame, 4), intAt(frame, 8)));
+      // A lease counts from the sending of a request, because a paused process can find old notices in its socket.
+      const byHandshakeMs = this.#handshakeMs + this.#negotiation.timeoutMs * MOVE_LEASE;
+      const byRequestMs = value > 0 ? Math.min(this.#tracker.awaitedSinceMs, this.#nowMs) + value : 0;
+      this.#leaseEndsMs = Math.max(this.#leaseEndsMs, byHandshakeMs, byRequestMs);
+      if (notice === MoveNotice.resumed && this.#phase === "resuming") this.#resumed();
+    }
+  }
+
+  #resumed(): void {
+    this.#moved = { server: this.#server, pauseMs: this.#nowMs - this.#move!.startedMs };
+    this.#move = undefined;
+    this.#phase = "relaying";
+    const out = new JuteWriter();
+    this.#tracker.writeUnanswered(out);
+    this.#requests.addBytes(out.bytes());
+  }
+
+  /** The connection that was dialled last has failed or closed. */
+  lost(failure: LinkFailure, nowMs: number): void {
+    this.#nowMs = nowMs;
+    if (this.#phase === "ended" || this.#phase === "pausing") return;
+    if (this.server === undefined) this.#attemptFailed(failure, false);
+    else if (this.isMovable && nowMs < this.#leaseEndsMs) this.#begin(failure, this.#planned?.server);
+    else this.#end(failure);
+  }
+
+  tick(nowMs: number): void {
+    this.#nowMs = nowMs;
+    if (nowMs < this.nextDeadline) return;
+    const move = this.#move;
+    if (move === undefined) {
+      const message = `sent nothing for ${Math.round(nowMs - this.#receivedMs)} ms`;
+      if (this.isMovable && nowMs < this.#leaseEndsMs) this.#begin({ kind: "lost", message });
+      else this.#receivedMs = nowMs;
+    } else if (nowMs >= move.endsMs) this.#giveUp(move.obstacle);
+    else if (this.#phase === "pausing") this.#tryNext(move);
+    else this.#attemptFailed({ kind: "timeout", message: "did not answer in time" }, false);
+  }
+
+  // The move
+
+  #begin(cause: LinkFailure, preferred?: DialTarget): void {
+    const { replies, isQuiet } = this.#tracker;
+    const moves = isQuiet ? 0 : replies === this.#fruitless.replies ? this.#fruitless.moves + 1 : 1;
+    this.#fruitless = { replies, moves };
+    if (moves > FRUITLESS_MOVES_MAX) {
+      this.#end(cause);
+      return;
+    }
+    const limitMs = Math.min(this.#negotiation.timeoutMs * MOVE, MOVE_MS_MAX);
+    this.#move = {
+      attempts: new MoveAttempts(this.#options.servers, this.#server, preferred),
+      cause,
+      startedMs: this.#planned?.sinceMs ?? this.#nowMs,
+      endsMs: Math.min(this.#nowMs + limitMs, this.#leaseEndsMs),
+      obstacle: "no server has answered in time",
+    };
+    this.#planned = undefined;
+    this.#tryNext(this.#move);
+  }
+
+  /** @param isFinal whether another attempt with this server would fail in the same way */
+  #attemptFailed(failure: LinkFailure, isFinal: boolean): void {
+    const move = this.#move;
+    if (move !== undefined) {
+      move.obstacle = `${formatAddress(this.#server)} ${failure.message}`;
+      if (isFinal) move.attempts.exclude(this.#server);
+      this.#tryNext(move);
+      return;
+    }
+    if (this.#options.triesOthersFirst && this.#phase !== "loggingIn")
+      this.#fallbacks ??= new MoveAttempts(this.#options.servers, this.#server);
+    this.#fallbacks?.exclude(this.#server);
+    const server = this.#phase === "loggingIn" ? undefined : this.#fallbacks?.next();
+    if (server === undefined) this.#end(failure);
+    else this.#connect(server);
+  }
+
+  #tryNext(move: Move): void {
+    // A replay that was cut short may have left the session in a state that cannot move.
+    const canMove = this.#tracker.canMove && this.#nowMs < move.endsMs;
+    const server = canMove ? move.attempts.next() : undefined;
+    const pauseMs = canMove && server === undefined ? move.attempts.nextRound() : undefined;
+    if (server !== undefined) {
+      this.#connect(server);
+      this.#attemptEndsMs = this.#nowMs + (move.endsMs - move.startedMs) / 2;
+    } else if (pauseMs !== undefined) {
+      this.#hangUp("pausing");
+      this.#attemptEndsMs = this.#nowMs + pauseMs;
+    } else this.#giveUp(move.obstacle);
+  }
+
+  #connect(server: DialTarget): void {
+    this.#hangUp("dialing");
+    this.#dial = this.#server = server;
+  }
+
+  #hangUp(phase: Phase): void {
+    this.#phase = phase;
+    this.#hangsUp = true;
+    this.#isOpen = false;
+    this.#ownReplies = 0;
+    this.#dial = this.#login = undefined;
+    this.#requests.take();
+    this.#replies.restart();
+  }
+
+  #giveUp(obstacle: string): void {
+    const { cause } = this.#move!;
+    this.#end({ ...cause, message: `${cause.message}, and the session could not move: ${obstacle}` });
+  }
+
+  #end(failure: LinkFailure): void {
+    this.#hangUp("ended");
+    this.#move = this.#planned = undefined;
+    this.#ended = failure;
+  }
+}

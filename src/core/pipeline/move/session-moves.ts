@@ -1,0 +1,220 @@
+// Input: handshakes that negotiate moves, the frames of those connections, the clock, and the server's stop.
+// Output: notices that tell each client its position and its lease. Arriving sessions go to `arrivals.ts`.
+import { Fifo } from "../../../base/fifo.ts";
+import { ErrorCode } from "../../../protocol/error-code.ts";
+import { JuteError } from "../../../protocol/jute-reader.ts";
+import {
+  DeclineReason,
+  declinedBecause,
+  MOVE_LEASE,
+  MoveIntent,
+  MoveNotice,
+  writeMoveNotice,
+} from "../../../protocol/move-wire.ts";
+import type { SessionId } from "../../../protocol/session-id.ts";
+import { WatchSet } from "../../../protocol/watch-set.ts";
+import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
+import { Journal } from "../../move/journal.ts";
+import { Declined } from "../../move/replay.ts";
+import type { Connection, Request } from "../connections/connection.ts";
+import type { Context } from "../context.ts";
+import { Arrivals } from "./arrivals.ts";
+import { type Arrival, forbidMove, MoveState } from "./move-state.ts";
+
+const NEVER = Number.POSITIVE_INFINITY;
+/** How often a busy client gets a new lease, as a fraction of its session timeout. */
+const LEASE_INTERVAL = 1 / 12;
+/** How often idle clients are told their position. With many of them, it is one millisecond for each. */
+const POSITION_INTERVAL_MS = 250;
+/** They are also told when this part of the journal has been written since. */
+const JOURNAL_TURNOVER = 1 / 4;
+
+/** The server's side of moving sessions (decision 51). */
+export class SessionMoves {
+  readonly #context: Context;
+  readonly #journal: Journal | undefined;
+  readonly #arrivals: Arrivals | undefined;
+  /** The connections whose fence has not been applied, in the order of their fences. */
+  readonly #fenced = new Fifo<Connection>();
+  /** Whether a connection may have negotiated moves. */
+  #hasClients = false;
+  #isStopping = false;
+  #told = { zxid: ZXID_ZERO, journalBytes: 0, nextMs: 0 };
+
+  constructor(context: Context) {
+    const { database, given } = context;
+    this.#context = context;
+    if (given.offersMoves !== true || given.recordsMoves !== true) return;
+    database.journal ??= new Journal(database.tree, database.sessions.keys(), database.budget.bufferBytesMax);
+    this.#journal = database.journal;
+    this.#arrivals = new Arrivals(context, database.journal);
+  }
+
+  get nextDeadline(): number {
+    if (this.#arrivals === undefined) return NEVER;
+    const isBehind = this.#hasClients && this.#context.database.lastProcessedZxid > this.#told.zxid;
+    return Math.min(isBehind ? this.#told.nextMs : NEVER, this.#arrivals.nextDeadline);
+  }
+
+  /** Takes what a handshake asks for. Returns the reason to reject it, if any. */
+  negotiate(connection: Connection, intent: MoveIntent): string | undefined {
+    connection.move = null;
+    if (intent === MoveIntent.none) return undefined;
+    // An Apache leader checks who owns a session in another thread than it changes the owner.
+    if (this.#journal === undefined || !this.#context.offersBulkWrites)
+      return intent === MoveIntent.move
+        ? `this server ${declinedBecause(DeclineReason.unavailable)}`
+        : undefined;
+    this.#hasClients = true;
+    connection.move = new MoveState(intent);
+    if (intent === MoveIntent.move)
+      connection.move.arrival = { watches: new WatchSet(), requests: [], resume: undefined, bytes: 0 };
+    return undefined;
+  }
+
+  /** Takes the request with which a handshake enters the history. */
+  awaitFence(connection: Connection, fence: Request): void {
+    if (connection.move === null) return;
+    connection.move.fence = fence;
+    this.#fenced.push(connection);
+  }
+
+  /**
+   * Closes the session's connection before a handshake makes this server its owner again. Otherwise the leader would
+   * accept writes that were still unread there, although the client has had them executed elsewhere.
+   */
+  reclaim(id: SessionId, by?: Connection): void {
+    const { connections, sessions } = this.#context;
+    const previous = connections.byId.get(sessions.get(id)?.connection ?? 0);
+    if (previous === undefined || previous.move === null) return;
+    // An ordinary handshake may be another program's, from which this one must not take the session back unnoticed.
+    if (by === undefined || by.move?.intent === MoveIntent.move) connections.close(previous);
+    else connections.disconnect(previous);
+  }
+
+  /** Takes over the connections of the member's previous role. */
+  adopt(connections: readonly Connection[]): void {
+    for (const connection of connections) {
+      const { move } = connection;
+      if (move === null) continue;
+      this.#hasClients = true;
+      if (this.#arrivals === undefined) forbidMove(this.#context.outbox, connection);
+      if (move.fence !== undefined) this.#fenced.push(connection);
+      if (move.arrival !== undefined) this.#arrivals?.add(connection, move.arrival);
+    }
+  }
+
+  /** Sees each request of a connection that has negotiated moves. Returns true if it is not to be executed. */
+  intercepts(connection: Connection, move: MoveState, frame: Uint8Array): boolean {
+    if (move.arrival !== undefined) {
+      this.#arrive(connection, move, move.arrival, frame);
+      return true;
+    }
+    const nowMs = this.#context.turn.elapsedMs;
+    if (nowMs >= move.leaseDueMs && this.#isReady(connection, move)) {
+      const { confirmedMs, timeoutMs } = connection.session!;
+      move.leaseDueMs = nowMs + timeoutMs * LEASE_INTERVAL;
+      const leaseMs = Math.max(0, Math.floor(confirmedMs + timeoutMs * MOVE_LEASE - nowMs));
+      this.#tell(connection, move, MoveNotice.position, leaseMs);
+    }
+    return false;
+  }
+
+  /** A local session can move once its upgrade is committed. */
+  #isReady({ phase, session }: Connection, move: MoveState): boolean {
+    if (move.isMovable) return true;
+    if (phase !== "open" || move.isForbidden || move.fence !== undefined || move.arrival !== undefined)
+      return false;
+    return session?.isLocal === false && this.#context.database.sessions.has(session.id.key);
+  }
+
+  #tell(connection: Connection, move: MoveState, notice: MoveNotice, value: number): void {
+    const { database, outbox } = this.#context;
+    const isNew = !move.isMovable;
+    move.isMovable = true;
+    move.toldZxid = database.lastProcessedZxid;
+    writeMoveNotice(outbox.writer(connection), notice, move.toldZxid, value);
+    if (isNew && this.#isStopping) writeMoveNotice(outbox.writer(connection), MoveNotice.leave, ZXID_ZERO, 0);
+  }
+
+  /** Continues the connections whose fence has been applied. Call it after each input, outside of any txn. */
+  goOn(): void {
+    if (!this.#hasClients) return;
+    for (let next = this.#fenced.peek(); next !== undefined; next = this.#fenced.peek()) {
+      const move = next.move!;
+      const { result } = move.fence!;
+      if (result === null && next.phase !== "closed") break;
+      this.#fenced.shift();
+      move.fence = undefined;
+      // A move record fails harmlessly if the client may not read the root.
+      if (result?.err !== ErrorCode.OK && result?.err !== ErrorCode.NOAUTH)
+        forbidMove(this.#context.outbox, next);
+      else if (next.phase === "open" && move.arrival !== undefined)
+        this.#arrive(next, move, move.arrival, undefined);
+      else if (this.#isReady(next, move)) this.#tell(next, move, MoveNotice.position, 0);
+    }
+    const journal = this.#journal;
+    if (
+      journal !== undefined &&
+      journal.writtenBytes - this.#told.journalBytes > journal.bytesMax * JOURNAL_TURNOVER
+    )
+      this.#tellPositions();
+  }
+
+  #arrive(connection: Connection, move: MoveState, arrival: Arrival, frame: Uint8Array | undefined): void {
+    const { connections, outbox } = this.#context;
+    const event = { kind: "sessionMoved", session: connection.sessionId, connection: connection.id } as const;
+    try {
+      if (this.#arrivals === undefined || move.isForbidden) throw new Declined(DeclineReason.unavailable);
+      if (frame !== undefined) this.#arrivals.collect(connection, arrival, frame);
+      if (arrival.resume === undefined || move.fence !== undefined) return;
+      this.#arrivals.complete(connection, arrival, arrival.resume);
+      move.arrival = undefined;
+      this.#tell(connection, move, MoveNotice.resumed, 0);
+      outbox.event({ ...event, obstacle: undefined });
+    } catch (error) {
+      if (error instanceof JuteError) {
+        connections.closeMalformed(connection, `a move that cannot be decoded: ${error.message}`);
+        return;
+      }
+      if (!(error instanceof Declined)) throw error;
+      writeMoveNotice(outbox.writer(connection), MoveNotice.declined, ZXID_ZERO, error.reason);
+      outbox.event({ ...event, obstacle: declinedBecause(error.reason) });
+      connections.close(connection);
+    }
+  }
+
+  tick(): void {
+    this.#arrivals?.tick();
+    if (this.#hasClients && this.#context.turn.elapsedMs >= this.#told.nextMs) this.#tellPositions();
+  }
+
+  /** Keeps idle clients within the other members' journals, which are short and begin anew at a restart. */
+  #tellPositions(): void {
+    const { connections, database, turn } = this.#context;
+    const zxid: Zxid = database.lastProcessedZxid;
+    if (zxid === this.#told.zxid) return;
+    let clients = 0;
+    for (const connection of connections.byId.values()) {
+      const { move, repliedZxid, isOutputFull } = connection;
+      if (move === null) continue;
+      clients++;
+      const isBehind = zxid > move.toldZxid && zxid > repliedZxid && !isOutputFull;
+      if (isBehind && this.#isReady(connection, move)) this.#tell(connection, move, MoveNotice.position, 0);
+    }
+    this.#hasClients = clients > 0 || this.#fenced.length > 0;
+    const nextMs = turn.elapsedMs + Math.max(POSITION_INTERVAL_MS, clients);
+    this.#told = { zxid, journalBytes: this.#journal?.writtenBytes ?? 0, nextMs };
+  }
+
+  /** Asks the movable sessions to leave. */
+  announceStop(): void {
+    const { connections, outbox } = this.#context;
+    this.#isStopping = true;
+    for (const connection of connections.byId.values()) {
+      if (connection.move?.isMovable !== true) continue;
+      this.#tell(connection, connection.move, MoveNotice.position, 0);
+      writeMoveNotice(outbox.writer(connection), MoveNotice.leave, ZXID_ZERO, 0);
+    }
+  }
+}

@@ -1,0 +1,150 @@
+// The extension by which a session moves between servers (docs/internals/protocol/session-move.md).
+import { Buffer } from "node:buffer";
+import { encodeConnectRequest } from "./handshake.ts";
+import { JuteWriter } from "./jute-writer.ts";
+import { OpCode } from "./opcode.ts";
+import { boolean, int, record, type ValueOf, zxid } from "./record.ts";
+import type { ConnectRequest } from "./records/proto.ts";
+import type { Zxid } from "./zxid.ts";
+
+/** "move" in ASCII. It is the opcode of the client's frames, and the tag of its field in a handshake's trailer. */
+export const MOVE_OPCODE = 0x6d6f_7665;
+/** The xid of all frames of the extension. */
+export const MOVE_XID: number = -MOVE_OPCODE;
+
+/** `negotiate` asks whether the session can move later. `move` continues a connection that has negotiated that. */
+export const MoveIntent = { none: 0, negotiate: 1, move: 2 } as const;
+export type MoveIntent = (typeof MoveIntent)[keyof typeof MoveIntent];
+
+/** Servers ignore the password of a new session, whereas ClickHouse Keeper would reject a trailer. */
+const NEW_SESSION_MARK = Buffer.from("menagerie-move-1");
+/** The sizes of both handshake records, with a password of 16 bytes and the readOnly byte. */
+const REQUEST_BYTES = 45;
+const RESPONSE_BYTES = 37;
+/** A field of a trailer is a tag and a buffer. Ours holds one int. */
+const FIELD_BYTES = 12;
+
+/**
+ * Encodes the payload of a ConnectRequest that uses the extension.
+ * @param original the application's own ConnectRequest, whose other trailer fields are kept
+ */
+export function encodeMoveHandshake(
+  request: ConnectRequest,
+  intent: MoveIntent,
+  original: Uint8Array,
+): Uint8Array {
+  const isNew = request.sessionId.isZero();
+  const writer = new JuteWriter(REQUEST_BYTES + FIELD_BYTES);
+  writer.writeRaw(encodeConnectRequest(isNew ? { ...request, passwd: NEW_SESSION_MARK } : request));
+  if (!isNew) writeMoveTrailer(writer, intent);
+  for (const field of trailerFields(original, REQUEST_BYTES))
+    if (intAt(field, 0) !== MOVE_OPCODE) writer.writeRaw(field);
+  return writer.bytes();
+}
+
+/** Returns what the ConnectRequest `request`, which was decoded from `payload`, asks for. */
+export function moveIntentOf({ sessionId, passwd }: ConnectRequest, payload: Uint8Array): MoveIntent {
+  if (sessionId.isZero())
+    return passwd !== null && NEW_SESSION_MARK.equals(passwd) ? MoveIntent.negotiate : MoveIntent.none;
+  const intent = trailerOf(payload, REQUEST_BYTES);
+  return intent === MoveIntent.negotiate || intent === MoveIntent.move ? intent : MoveIntent.none;
+}
+
+/** Appends our field to a handshake. Its value is the intent in a request, and `jute.maxbuffer` in a response. */
+export function writeMoveTrailer(writer: JuteWriter, value: number): void {
+  writer.writeInt(MOVE_OPCODE);
+  writer.writeInt(4);
+  writer.writeInt(value);
+}
+
+/** Returns the server's limit for a request if its ConnectResponse offers moves. */
+export function moveOfferOf(payload: Uint8Array): number | undefined {
+  return trailerOf(payload, RESPONSE_BYTES);
+}
+
+function trailerOf(payload: Uint8Array, at: number): number | undefined {
+  for (const field of trailerFields(payload, at))
+    if (intAt(field, 0) === MOVE_OPCODE && field.length === FIELD_BYTES) return intAt(field, 8);
+  return undefined;
+}
+
+function* trailerFields(payload: Uint8Array, start: number): Iterable<Uint8Array> {
+  for (let at = start; at + 8 <= payload.length; ) {
+    const end = at + 8 + intAt(payload, at + 4);
+    if (end < at + 8 || end > payload.length) return;
+    yield payload.subarray(at, end);
+    at = end;
+  }
+}
+
+/** Reads a big-endian int32. Bytes beyond the end count as 0. */
+export function intAt(bytes: Uint8Array, at: number): number {
+  return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
+}
+
+/** The first int of a client's frame. `watches` is followed by pairs of modes and path, `resume` by {@link Resume}. */
+export const MoveRequest = { watches: 1, resume: 2 } as const;
+
+export const Resume = record("Resume", {
+  /** The client has all watch events and all replies to writes up to this zxid. */
+  position: zxid,
+  /** The state that discovery reads have left in the connection. `replyBytesMax` is 0 for the default. */
+  isKeeperDialect: boolean,
+  replyBytesMax: int,
+});
+export type Resume = ValueOf<typeof Resume>;
+
+/** The server's frames. Each is a ReplyHeader with this code in place of the error, followed by one int. */
+export const MoveNotice = {
+  /** The session can move. The zxid is its position, and the int is its lease in milliseconds, or 0. */
+  position: 1,
+  /** The replay is complete, and the zxid is the new position. */
+  resumed: 2,
+  /** This server cannot continue the session invisibly. The int is a {@link DeclineReason}. */
+  declined: 3,
+  /** The server is about to stop. */
+  leave: 4,
+  /** The application must see the next connection loss. */
+  stay: 5,
+} as const;
+export type MoveNotice = (typeof MoveNotice)[keyof typeof MoveNotice];
+
+export const DeclineReason = { unavailable: 1, journal: 2, mismatch: 3, access: 4, size: 5 } as const;
+export type DeclineReason = (typeof DeclineReason)[keyof typeof DeclineReason];
+
+const DECLINED: readonly string[] = [
+  "does not take moving sessions",
+  "does not take moving sessions now",
+  "no longer has the txns that the session has missed",
+  "has txns of the session that are not those of its unanswered writes",
+  "denies access to something that the session has missed",
+  "has no room for the session's requests and watches",
+];
+
+/** Explains a `DeclineReason`, or 0 for a server without the extension. */
+export function declinedBecause(reason: number): string {
+  return DECLINED[reason] ?? DECLINED[0]!;
+}
+
+/** Appends a whole frame. */
+export function writeMoveNotice(writer: JuteWriter, notice: MoveNotice, position: Zxid, value: number): void {
+  writer.writeInt(20);
+  writer.writeInt(MOVE_XID);
+  writer.writeZxid(position);
+  writer.writeInt(notice);
+  writer.writeInt(value);
+}
+
+/** The part of its timeout for which a session counts as alive after a confirmed request. The rest is a margin. */
+export const MOVE_LEASE: number = 11 / 12;
+
+/** Whether a server can answer this read as of an earlier zxid. A write is not sent while any other is unanswered. */
+export function isRewindable(opcode: number): boolean {
+  return (
+    opcode === OpCode.getData ||
+    opcode === OpCode.exists ||
+    opcode === OpCode.getChildren ||
+    opcode === OpCode.getChildren2 ||
+    opcode === OpCode.sync
+  );
+}
