@@ -3,9 +3,9 @@ import type { DialTarget } from "../machine/server-list.ts";
 
 /**
  * The pauses between the rounds over all servers. A member that expects a leader soon keeps a handshake waiting, so a
- * few rounds of failures mean that the application has to know.
+ * second of failures means that the application has to know.
  */
-const PAUSES_MS = [20, 80, 200];
+const PAUSES_MS = [10, 20, 40, 80, 150, 300, 400];
 
 /** Chooses the servers that one move tries. */
 export class MoveAttempts {

@@ -245,6 +245,7 @@ export class Replay {
   #read(type: number, path: string, zxid: Zxid, writeZxid: Zxid): ErrorCode {
     const [index, out, tree] = [this.#index, this.#out, this.#tree];
     const { policy } = this.#request;
+    if (!policy.rulesAllow(path)) throw new Declined(DeclineReason.access);
     const znode = index.znodeAt(path, zxid);
     const node = tree.lookup(path);
     if (znode === null || (znode === undefined && node === NO_NODE)) return ErrorCode.NONODE;

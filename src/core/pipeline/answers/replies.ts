@@ -4,6 +4,7 @@ import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { KEEPER_STATE_SYNC_CONNECTED, type WatchEventCode } from "../../watch/watch-types.ts";
 import type { ServerStats } from "../accounting/server-stats.ts";
 import type { Connection } from "../connections/connection.ts";
+import { forbidMove } from "../move/move-state.ts";
 import type { Outbox } from "./outbox.ts";
 
 /** The size of the length prefix plus the reply header (xid, zxid, err). */
@@ -88,6 +89,11 @@ export class Replies {
     this.#stats.watchEventsSent++;
     this.#stats.counters.watch_bytes += frame.length - LENGTH_BYTES;
     this.#stats.countResponse(frame.length - LENGTH_BYTES);
+  }
+
+  /** Keeps the session from moving unnoticed, because the connection has state that another server would lack. */
+  forbidMove(connection: Connection): void {
+    forbidMove(this.#outbox, connection);
   }
 
   #countPacket(connection: Connection): void {

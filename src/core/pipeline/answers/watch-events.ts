@@ -103,6 +103,7 @@ export class WatchEvents implements ChangeSink {
    */
   passesRules(connection: Connection, type: WatchEventCode, path: string): boolean {
     if (this.#rules.mayRead(connection, path)) return true;
+    this.#replies.forbidMove(connection);
     connection.withheldEvents ??= new Map();
     const [withheld, key] = [connection.withheldEvents, `${type}${path}`];
     // A repeated event moves to the end, so that the last one for a path tells its state.

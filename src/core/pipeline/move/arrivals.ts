@@ -105,7 +105,7 @@ export class Arrivals {
     if (position > database.lastProcessedZxid) throw new Declined(DeclineReason.mismatch);
     // A session without watches and unanswered writes cannot have missed anything.
     if (requests.length > 0 || watches.size > 0 || position >= this.#journal.after) {
-      const policy = new ReadPolicy(() => this.#context, connection.ids);
+      const policy = new ReadPolicy(() => this.#context, connection.ids, connection.sessionId);
       const request = { session: connection.sessionId, position, requests, watches, policy };
       outbox
         .writer(connection)
