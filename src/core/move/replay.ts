@@ -102,7 +102,7 @@ export class Replay {
       const body = { type: record.type, data } as TxnBody;
       const start = this.#beginReply(frame!, record.zxid);
       if (err === ErrorCode.OK)
-        operation.respond(result, this.#out, body, frame!.subarray(REQUEST_HEADER_BYTES));
+        operation.respond(result, this.#out, body, { readRecord: () => readerOf(frame!) });
       this.#endReply(start, err);
     }
     // A write can be rejected without a txn. A later one with the same xid could then be taken for it.
