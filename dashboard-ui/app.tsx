@@ -1,10 +1,10 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary } from "preact/hooks";
-import { HealthBadge, HealthBanner } from "./components/health.tsx";
+import { HealthBadge, HealthBanner, OfflineNotice } from "./components/health.tsx";
 import { Icon } from "./components/icon.tsx";
 import { Page } from "./components/layout.tsx";
 import { Text } from "./components/links.tsx";
-import { Empty, Notice } from "./components/states.tsx";
+import { Empty } from "./components/states.tsx";
 import { ConfigurationPage } from "./pages/configuration.tsx";
 import { SignInDialog } from "./pages/dialogs/sign-in.tsx";
 import { LivePage } from "./pages/live.tsx";
@@ -63,9 +63,7 @@ export function App() {
         <Account />
       </header>
       <main tabIndex={-1}>
-        {failure?.code === "OFFLINE" && (
-          <Notice tone="bad">Connection lost. This page is out of date, and reconnects automatically.</Notice>
-        )}
+        {failure?.code === "OFFLINE" && <OfflineNotice />}
         {page?.name !== "overview" && failure === undefined && <HealthBanner />}
         {/* A new token remounts the page, so that nothing stays that only the previous user may read. */}
         <Guarded key={`${page?.name} ${token.value}`}>

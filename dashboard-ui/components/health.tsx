@@ -1,6 +1,7 @@
+import { Fragment } from "preact";
 import { useEffect } from "preact/hooks";
-import { health } from "../state/health.ts";
-import { hrefOf } from "../state/route.ts";
+import { ensemble, health } from "../state/health.ts";
+import { hrefOf, route } from "../state/route.ts";
 import { Icon } from "./icon.tsx";
 
 /** The health in the menu and in the tab's title. */
@@ -26,6 +27,28 @@ export function HealthBanner() {
       <Icon name={tone} />
       <span>
         {problem}. <a href={hrefOf("overview")}>See the Overview</a>
+      </span>
+    </p>
+  );
+}
+
+/** Says that this page's server is gone, and links to the same page on the other members. */
+export function OfflineNotice() {
+  const others = ensemble.value.value?.members.filter(({ dashboardUrl }) => dashboardUrl) ?? [];
+  // Reading the route renders the links again after a navigation.
+  const hash = route.value && location.hash;
+  return (
+    <p class="notice bad" role="alert">
+      <Icon name="bad" />
+      <span>
+        Connection lost. This page is out of date, and reconnects automatically.
+        {others.map(({ name, dashboardUrl }, at) => (
+          <Fragment key={name}>
+            {at === 0 ? " Continue on " : " or "}
+            <a href={dashboardUrl + hash}>{name}</a>
+            {at === others.length - 1 && "."}
+          </Fragment>
+        ))}
       </span>
     </p>
   );

@@ -26,6 +26,7 @@ function chartsAt(
   return [
     ["Reads", "per second", "reads_per_s", count],
     ["Writes", "per second", "writes_per_s", count],
+    ["Failed requests", "per second", "errors_per_s", count],
     ["Read latency", percentile, `read_${percentile}_ms`, millis],
     ["Write latency", percentile, `write_${percentile}_ms`, millis],
     ["Fsync", "mean", "fsync_avg_ms", millis],

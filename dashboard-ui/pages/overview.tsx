@@ -32,13 +32,14 @@ export function OverviewPage() {
         {(overview) => (
           <>
             <Verdict overview={overview} isOld={polled.failure !== undefined} />
-            <Totals members={overview.members} />
+            {polled.failure === undefined && <Totals members={overview.members} />}
             <div class="members">
               {overview.members.map((member) => (
                 <MemberCard
                   key={member.name}
                   member={member}
                   members={overview.members}
+                  isOld={polled.failure !== undefined}
                   onTransfer={() => (successor.value = member)}
                 />
               ))}
@@ -119,6 +120,11 @@ function Totals({ members }: { members: readonly MemberStatus[] }) {
             {rates.length > 0 ? count(rates.reduce((total, rate) => total + rate)) : DASH}
           </a>
         ),
+        "Errors/s": loads("errors_per_s").length > 0 && (
+          <a href={hrefOf("traffic")} title="The failing clients and paths">
+            {count(loads("errors_per_s").reduce((total, rate) => total + rate))}
+          </a>
+        ),
         "Read p99": worst("read_p99_ms"),
         "Write p99": worst("write_p99_ms"),
         // Servers count the root twice.
@@ -158,10 +164,11 @@ const SAFETY_STATES = { halted: ["Halted", "bad"], "staying-out": ["Stays out", 
 interface MemberCardProps {
   member: MemberStatus;
   members: readonly MemberStatus[];
+  isOld: boolean;
   onTransfer(): void;
 }
 
-function MemberCard({ member, members, onTransfer }: MemberCardProps) {
+function MemberCard({ member, members, isOld, onTransfer }: MemberCardProps) {
   const { name, address, role, reportedRole, problem, disk, numbers } = member;
   const [label, tone] = member.safety ? SAFETY_STATES[member.safety.state] : ROLES[reportedRole ?? role];
   const frame = {
@@ -169,6 +176,14 @@ function MemberCard({ member, members, onTransfer }: MemberCardProps) {
     note: name !== address && address,
     actions: <Badge tone={tone}>{label}</Badge>,
   };
+  if (isOld)
+    return (
+      <Card {...frame} actions={<Badge tone="plain">Unknown</Badge>}>
+        <Empty icon="info" title="State unknown" text={`Last seen as: ${label}`}>
+          {member.dashboardUrl && <a href={member.dashboardUrl}>Open its dashboard</a>}
+        </Empty>
+      </Card>
+    );
   if (problem !== undefined)
     return (
       <Card {...frame}>

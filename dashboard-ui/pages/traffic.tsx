@@ -1,13 +1,19 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import type { TrafficUsage } from "../../src/admin/top-traffic.ts";
-import { Card, Facts, Page } from "../components/layout.tsx";
+import {
+  type ClientLabel,
+  type LimitedTraffic,
+  type TrafficUsage,
+  totalOf,
+} from "../../src/admin/top-traffic.ts";
+import { Badge, Card, Facts, Page } from "../components/layout.tsx";
 import { Path, PathLink, SessionLink, Text } from "../components/links.tsx";
 import { SortedTable, sortedBy, type TableSort } from "../components/sorted-table.tsx";
 import { Empty, Loaded, Notice } from "../components/states.tsx";
 import { call } from "../state/api.ts";
 import { usePoll } from "../state/use-poll.ts";
 import { bytes, count } from "../values/format.ts";
+import { Problems, problemRate } from "./traffic-problems.tsx";
 
 const ROWS_MAX = 10;
 const tenths = (value: number): number => Math.round(value * 10) / 10;
@@ -23,24 +29,33 @@ export function TrafficPage() {
   return (
     <Page title="Traffic" note="The busiest clients and paths, averaged over the last minute">
       <Loaded polled={polled}>
-        {({ total, clients, sessions, paths, missing, names }) => (
+        {({ total, clients, sessions, paths, missing, names, ...problems }) => (
           <>
             {missing.length > 0 && (
               <Notice tone="info">{`No traffic data from ${missing.join(", ")}. It requires a current Menagerie server with a reachable AdminServer.`}</Notice>
             )}
             <Facts
               look="figures"
-              facts={Object.fromEntries(
-                Object.entries(MEASURES).map(([label, [field, format]]) => [label, format(total[field])]),
-              )}
+              facts={{
+                ...Object.fromEntries(
+                  Object.entries(MEASURES).map(([label, [field, format]]) => [label, format(total[field])]),
+                ),
+                "Errors/s": problemRate(totalOf(problems.errors).requests),
+              }}
             />
+            <Problems problems={problems} />
             <Ranking
               subject="Session"
               rows={sessions}
               textOf={({ session, identity, address, port }) =>
                 `${names[session] ?? identity} ${address}:${port}`.trim()
               }
-              view={({ session }, text) => <SessionLink id={session} address={text} />}
+              view={(row, text) => (
+                <>
+                  <SessionLink id={row.session} address={text} />
+                  <LimitMark client={row} limited={problems.limited} />
+                </>
+              )}
             />
             <Ranking
               subject="Path"
@@ -52,13 +67,30 @@ export function TrafficPage() {
               subject="Client"
               rows={clients}
               textOf={({ address, identity }) => `${address} ${identity}`}
-              view={(_, text) => <Text>{text}</Text>}
+              view={(row, text) => (
+                <>
+                  <Text>{text}</Text>
+                  <LimitMark client={row} limited={problems.limited} />
+                </>
+              )}
             />
           </>
         )}
       </Loaded>
     </Page>
   );
+}
+
+function LimitMark({ client, limited }: { client: ClientLabel; limited: readonly LimitedTraffic[] }) {
+  const isLimited = limited.some(
+    ({ address, identity }) => address === client.address && identity === client.identity,
+  );
+  return isLimited ? (
+    <>
+      {" "}
+      <Badge tone="warn">Limited</Badge>
+    </>
+  ) : null;
 }
 
 function Ranking<Row extends TrafficUsage>(props: {

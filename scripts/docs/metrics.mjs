@@ -11,7 +11,7 @@ function prose(text) {
 const description = ({ help, fedBy }) => prose(help) + (fedBy === "ensemble" ? " *(ensemble)*" : "");
 
 /** The exporter defines its metrics as it produces them, so this runs it on empty readings. */
-function prometheusRows({ ownMetrics, OversizeMetrics, trafficMetrics, Summary }) {
+function prometheusRows({ ownMetrics, OversizeMetrics, trafficMetrics, errorMetric, Summary }) {
   const empty = new Summary();
   const readings = {
     holds: { durationMs: empty },
@@ -23,7 +23,8 @@ function prometheusRows({ ownMetrics, OversizeMetrics, trafficMetrics, Summary }
   return [
     ...ownMetrics(readings),
     ...new OversizeMetrics().exported(),
-    ...trafficMetrics({ clients: [], paths: [], window_ms: 0 }, false),
+    errorMetric([]),
+    ...trafficMetrics({ clients: [], paths: [], error_clients: [], error_paths: [], window_ms: 0 }, false),
   ].map(({ name, type, help }) => [code(name), type, prose(help)]);
 }
 

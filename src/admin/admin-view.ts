@@ -271,6 +271,7 @@ export interface AdminView {
     caller: HttpCaller,
     credential: AdminCredential | null,
     isSuccess: boolean,
+    session?: string,
   ): void;
 
   /** Null on a standalone server. */

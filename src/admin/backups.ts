@@ -47,6 +47,8 @@ export interface BackupReply {
 
 /** Performs the commands `snapshot`, `restore` and `backup`. All reject with {@link BackupError}. */
 export interface Backups {
+  /** `admin.trustLocalCallers` */
+  readonly trustsLocalCallers?: boolean;
   /** Why a caller whom the ACL of `/` allows everything still must not copy or replace the data; else undefined. */
   rejection(credential: AdminCredential, isLocalProgram: boolean): string | undefined;
   read(caller: HttpCaller, query: BackupQuery): Promise<BackupReply>;

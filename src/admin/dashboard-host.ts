@@ -3,6 +3,7 @@ import type { Duplex } from "node:stream";
 import type { CertificateNames } from "../base/certificate-names.ts";
 import type { Log } from "../base/ports.ts";
 import type { TransferResult } from "../core/zab/transfer/transfer-result.ts";
+import type { TrafficView } from "./top-traffic.ts";
 import type { ValuePreview } from "./value-preview.ts";
 
 /** The sender of an HTTP request. */
@@ -71,6 +72,8 @@ export interface LocalAccess {
    * @returns undefined if the session is not connected, or has not authenticated as the server requires
    */
   changes(session: string, after?: number, withValues?: boolean): ChangePage | undefined;
+  /** What a session may see of the top lists. `session` is as for {@link changes}. */
+  trafficView(session: string): TrafficView;
   /**
    * Moves the leadership, which needs all permissions on `/`, and writes the same audit line as the admin command.
    *

@@ -3,6 +3,8 @@
  * `timeline`, `load_samples`, `settings` and `members`, which is why their fields are in snake case.
  */
 
+import type { AdminCredential } from "./admin-view.ts";
+import type { EndSessionOutcome, HttpCaller } from "./dashboard-host.ts";
 import type { TopTraffic } from "./top-traffic.ts";
 
 /** What a {@link TimelineEvent} is about. */
@@ -43,6 +45,7 @@ export type LoadSample = {
   readonly time: number;
   readonly reads_per_s: number;
   readonly writes_per_s: number;
+  readonly errors_per_s: number;
   readonly read_p50_ms: number | null;
   readonly read_p95_ms: number | null;
   readonly read_p99_ms: number | null;
@@ -93,6 +96,14 @@ export type MemberLocation = {
   readonly admin_url: string | null;
 };
 
+/** The caller of a command. A member of the ensemble sees everything, and filters it for its own caller. */
+export type CommandViewer =
+  | "member"
+  | { readonly caller: HttpCaller; readonly credential: AdminCredential | null };
+
+/** The users and addresses of a session, as the member that served it has recorded them. */
+export type Author = { readonly users: readonly string[]; readonly addresses: readonly string[] };
+
 /** The source of these responses. */
 export interface Insights {
   /** The recent events, oldest first. */
@@ -105,8 +116,12 @@ export interface Insights {
   notices(): readonly { readonly level: string; readonly key: string | null; readonly message: string }[];
   /** Empty on a standalone server. */
   members(): readonly MemberLocation[];
-  /** The `limit` top clients, sessions and paths by each measure. */
-  topTraffic(limit: number): TopTraffic;
+  /** The `limit` top clients, sessions and paths by each measure, as far as the viewer may see them. */
+  topTraffic(limit: number, viewer: CommandViewer): TopTraffic;
+  /** Looks up the sessions that wrote the txns with these zxids. The result has the known ones, by session. */
+  authors(writes: readonly (readonly [session: string, zxid: string])[]): Promise<Record<string, Author>>;
+  /** Ends a session, given in hexadecimal. The caller must have been authorised. */
+  endSession(id: string, caller: HttpCaller): Promise<Exclude<EndSessionOutcome, "denied">>;
 }
 
 /** The time between two load samples. */

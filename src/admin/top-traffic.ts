@@ -8,11 +8,18 @@ export type TrafficMeasure = (typeof TRAFFIC_MEASURES)[number];
 export type TrafficUsage = { readonly [Measure in TrafficMeasure]: number };
 
 /** All sessions from one address with the same identities. */
-export type ClientTraffic = TrafficUsage & {
+export type ClientLabel = {
   readonly address: string;
-  /** Such as `digest:alice`, without any password hash. Empty for a client that has not authenticated. */
+  /** Such as `digest:alice`, without any password hash. Empty if there is none, or the caller may not see it. */
   readonly identity: string;
+  /**
+   * Only between members, if the identity is not public: paths that it has used, all of which a viewer must be able to
+   * read. If there are none, only an administrator may see it.
+   */
+  readonly private_paths?: readonly string[];
 };
+
+export type ClientTraffic = TrafficUsage & ClientLabel;
 
 export type SessionTraffic = ClientTraffic & {
   /** `0x…` */
@@ -23,8 +30,22 @@ export type SessionTraffic = ClientTraffic & {
 /** A path that ends in `/*` stands for znodes below it that are not listed separately. */
 export type PathTraffic = TrafficUsage & { readonly path: string };
 
+/** Of these rows only `requests` counts. `code` is the name of an error, such as `NONODE`. */
+export type FailedTraffic = TrafficUsage & { readonly code: string };
+
+/** The requests that a limit has delayed or rejected. */
+export type LimitedTraffic = ClientTraffic & { readonly rule: string };
+
+/** The requests that failed or were limited, most frequent first. */
+export type TrafficProblems = {
+  readonly errors: readonly FailedTraffic[];
+  readonly error_paths: readonly (FailedTraffic & PathTraffic)[];
+  readonly error_clients: readonly (FailedTraffic & ClientLabel)[];
+  readonly limited: readonly LimitedTraffic[];
+};
+
 /** Each list has the top entries by each measure, without duplicates, ordered by time. */
-export type TopTraffic = {
+export type TopTraffic = TrafficProblems & {
   /** The time that the totals cover. */
   readonly window_ms: number;
   readonly total: TrafficUsage;
@@ -32,6 +53,19 @@ export type TopTraffic = {
   readonly sessions: readonly SessionTraffic[];
   readonly paths: readonly PathTraffic[];
 };
+
+/** What one caller may see of the traffic. */
+export interface TrafficView {
+  /**
+   * The path itself, or its first ancestor whose children the caller may not list.
+   * @param isMissingOpen whether a znode that does not exist counts as listable
+   */
+  visiblePath(path: string, isMissingOpen: boolean): string;
+  showsIdentity(client: ClientLabel): boolean;
+}
+
+/** The view of a caller who may not access the data at all. */
+export const NO_ACCESS: TrafficView = { visiblePath: () => "/", showsIdentity: () => false };
 
 /** The default and the highest number of entries for each measure. */
 export const TOP_ENTRIES_DEFAULT = 10;
@@ -43,6 +77,58 @@ export function leadersOf<Row extends TrafficUsage>(rows: readonly Row[], count:
     rows.toSorted((a, b) => b[measure] - a[measure]).slice(0, count),
   );
   return [...new Set(leaders)].sort((a, b) => b.time_ms - a.time_ms);
+}
+
+/** The `count` rows with the most requests. */
+export function mostFrequent<Row extends TrafficUsage>(rows: readonly Row[], count: number): Row[] {
+  return rows.toSorted((a, b) => b.requests - a.requests).slice(0, count);
+}
+
+/** Adds up the rows that have the same labels, and keeps the top entries of each list. */
+export function mergedTraffic<T extends Omit<TopTraffic, "window_ms">>(traffic: T, limit: number): T {
+  const client = ({ address, identity }: ClientLabel): string => `${address} ${identity}`;
+  const top = <Row extends TrafficUsage>(rows: readonly Row[], keyOf: (row: Row) => string): Row[] =>
+    mostFrequent(sumBy(rows, keyOf), limit);
+  return {
+    ...traffic,
+    clients: leadersOf(sumBy(traffic.clients, client), limit),
+    sessions: leadersOf(traffic.sessions, limit),
+    paths: leadersOf(
+      sumBy(traffic.paths, ({ path }) => path),
+      limit,
+    ),
+    errors: mostFrequent(
+      sumBy(traffic.errors, ({ code }) => code),
+      Number.POSITIVE_INFINITY,
+    ),
+    error_paths: top(traffic.error_paths, ({ code, path }) => `${code} ${path}`),
+    error_clients: top(traffic.error_clients, (row) => `${row.code} ${client(row)}`),
+    limited: top(traffic.limited, (row) => `${client(row)} ${row.rule}`),
+  };
+}
+
+/** Removes the names that a caller may not see. Their requests still count. */
+export function visibleTraffic(traffic: TopTraffic, view: TrafficView, limit: number): TopTraffic {
+  const client = <Row extends ClientLabel>(row: Row): Row => {
+    const { private_paths: _, ...rest } = row;
+    return { ...rest, identity: view.showsIdentity(row) ? row.identity : "" } as Row;
+  };
+  return mergedTraffic(
+    {
+      ...traffic,
+      clients: traffic.clients.map(client),
+      sessions: traffic.sessions.map(client),
+      // A missing parent may have been deleted a moment ago, together with the ACL that protected these names.
+      paths: traffic.paths.map((row) => ({ ...row, path: view.visiblePath(row.path, false) })),
+      error_paths: traffic.error_paths.map((row) => ({
+        ...row,
+        path: view.visiblePath(row.path, row.code === "NONODE"),
+      })),
+      error_clients: traffic.error_clients.map(client),
+      limited: traffic.limited.map(client),
+    },
+    limit,
+  );
 }
 
 /** Adds up the rows that have the same key. The other fields are those of the last such row. */

@@ -5,8 +5,10 @@ import { BadInputError } from "../tools/doctor/check.ts";
 import { printable } from "../tools/printable.ts";
 import { remoteServers } from "./commands/dashboard.ts";
 import { fileProblem } from "./file-problems.ts";
-import { transportOptionsOf } from "./frame/connection.ts";
+import { connectOptionsOf, transportOptionsOf } from "./frame/connection.ts";
+import { EnsembleMembers, type MemberSearch } from "./frame/ensemble-members.ts";
 import type { AdminFlags } from "./frame/flags.ts";
+import { adminListOf } from "./frame/members.ts";
 import type { Output } from "./output.ts";
 import type { Variables } from "./script-environment.ts";
 
@@ -25,14 +27,38 @@ export function accessServers(
 ): { readonly members: Member[]; readonly client: ConnectOptions } {
   try {
     const client = transportOptionsOf(options, variables);
-    // A connect string that is copied from an application may end with a chroot, which does not matter here.
-    const members = remoteServers(servers.replace(/(?<=\d)\/.*/, ""), options.admin ?? "none").map((server) =>
+    const members = remoteServers(withoutChroot(servers), options.admin ?? "none").map((server) =>
       memberAt(server, client),
     );
     return { members, client };
   } catch (cause) {
     throw new BadInputError(`Cannot query ${servers}: ${(cause as Error).message}`, { cause });
   }
+}
+
+/** The named servers and the other members of their ensemble. @throws BadInputError */
+export async function accessEnsemble(
+  servers: string,
+  options: AccessOptions,
+  variables: Variables,
+  search: Pick<MemberSearch, "opensSession"> & { readonly logsIn?: boolean } = {},
+): Promise<{ readonly ensemble: EnsembleMembers; readonly client: ConnectOptions }> {
+  const admin = await adminListOf(servers, options, variables);
+  try {
+    const client = (search.logsIn ? connectOptionsOf : transportOptionsOf)(options, variables);
+    const named = remoteServers(withoutChroot(servers), admin ?? "none");
+    return {
+      ensemble: new EnsembleMembers(named, { ...search, client, variables, admin: options.admin }),
+      client,
+    };
+  } catch (cause) {
+    throw new BadInputError(`Cannot query ${servers}: ${(cause as Error).message}`, { cause });
+  }
+}
+
+/** A connect string that is copied from an application may end with a chroot, which does not matter here. */
+function withoutChroot(servers: string): string {
+  return servers.replace(/(?<=\d)\/.*/, "");
 }
 
 /** Runs one of these tools. Input that it cannot use is reported in one line, with exit code 3. */

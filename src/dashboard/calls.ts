@@ -8,7 +8,7 @@ import { CallRejectedError } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
 import { addRuleOfPage, readRulesPage } from "./rule-calls.ts";
 import type { Services } from "./services.ts";
-import { endSession, readableBy, readNamedTraffic } from "./session-calls.ts";
+import { endSession, readableBy, readNamedTraffic, viewOf } from "./session-calls.ts";
 import type { Answers, DashboardUser, Pieces } from "./shared/api.ts";
 import type { Caller } from "./site.ts";
 import { readChildRange, readChildRows } from "./tree/children.ts";
@@ -85,11 +85,14 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
     };
   },
   settings: ({ settings }) => settings(),
-  sessions({ sessions, given, client }) {
+  sessions({ sessions, site, given, client }) {
     const { filter, order, direction } = given(ARGUMENTS.sessions);
-    return sessions.list(filter, readableBy(client), order, direction === "descending");
+    return sessions.list(filter, readableBy(client), order, direction === "descending", () =>
+      viewOf(site, client),
+    );
   },
-  session: ({ sessions, given, client }) => sessions.detail(given(ARGUMENTS.session).id, readableBy(client)),
+  session: ({ sessions, site, given, client }) =>
+    sessions.detail(given(ARGUMENTS.session).id, readableBy(client), () => viewOf(site, client)),
   addresses: ({ sessions, given, client }) =>
     sessions.addresses(given(ARGUMENTS.addresses).ids, readableBy(client)),
   traffic: (call) => readNamedTraffic(call, call.client),

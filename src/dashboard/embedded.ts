@@ -49,6 +49,7 @@ function siteOf(host: DashboardHost): DashboardSite {
           localClient(() => host.connect(caller), { ...options, requestBytesMax: host.requestBytesMax }),
       };
     },
+    trafficView: (client) => host.trafficView(String(client.session?.id)),
     async changes(client, after, withValues) {
       const page = host.changes(String(client.session?.id), after, withValues);
       if (page === undefined)
@@ -77,6 +78,8 @@ function memberAt(host: DashboardHost, location: MemberLocation): Member {
     name: `Server ${serverId}`,
     address: port === null ? location.host : formatAddress({ host: location.host, port }),
     serverId,
+    dashboardUrl:
+      location.is_self || location.admin_url === null ? undefined : new URL("/", location.admin_url).href,
     command: (command) => host.command(command, location.is_self ? undefined : serverId),
     async word(word) {
       if (port === null) throw new Error("its AdminServer is unreachable; check admin.memberUrls");

@@ -1,11 +1,12 @@
 import type { EndSessionOutcome } from "../admin/dashboard-host.ts";
+import { NO_ACCESS, TOP_ENTRIES_DEFAULT, type TrafficView } from "../admin/top-traffic.ts";
 import type { Client } from "../client/index.ts";
 import type { ReadableFilter } from "../monitor/applications/session-names.ts";
 import { readTraffic } from "../monitor/read-traffic.ts";
 import type { EnsembleTraffic } from "../monitor/types.ts";
 import { CallRejectedError } from "./failure.ts";
 import type { Services } from "./services.ts";
-import type { Caller } from "./site.ts";
+import type { Caller, DashboardSite } from "./site.ts";
 import { readable } from "./tree/reads.ts";
 
 const NOT_ENDED: Readonly<
@@ -30,13 +31,22 @@ export function readableBy(client: () => Promise<Client>): ReadableFilter {
   return async (paths) => (paths.length === 0 ? new Set() : readable(await client(), paths));
 }
 
+/** What the visitor may see of the top lists, if this dashboard has to decide that. */
+export async function viewOf(
+  site: DashboardSite,
+  client: () => Promise<Client>,
+): Promise<TrafficView | undefined> {
+  return site.trafficView && client().then(site.trafficView, () => NO_ACCESS);
+}
+
 /** The busiest clients, sessions and paths, with the names of those sessions. */
 export async function readNamedTraffic(
-  { ensemble, sessions, visitors }: Services,
+  { site, ensemble, sessions, visitors }: Services,
   client: () => Promise<Client>,
 ): Promise<EnsembleTraffic & { readonly names: Record<string, string> }> {
-  const traffic = await readTraffic(await ensemble.monitors());
-  // Like a watched path, a busy path is only shown to a visitor who may list its parent.
+  const view = await viewOf(site, client);
+  const traffic = await readTraffic(await ensemble.monitors(), TOP_ENTRIES_DEFAULT, view);
+  // Earlier releases do not filter their paths. One is only shown to a visitor who may list its parent.
   const parent = (path: string): string => path.slice(0, path.lastIndexOf("/")) || "/";
   const isReadable = readableBy(client);
   const [names, allowed] = await Promise.all([
@@ -44,12 +54,14 @@ export async function readNamedTraffic(
       traffic.sessions.map(({ session }) => session),
       isReadable,
     ),
-    isReadable(traffic.paths.map(({ path }) => parent(path))).catch(() => new Set<string>()),
+    view
+      ? undefined
+      : isReadable(traffic.paths.map(({ path }) => parent(path))).catch(() => new Set<string>()),
   ]);
   for (const id of visitors.sessionIds()) names.set(id, "This dashboard");
   return {
     ...traffic,
-    paths: traffic.paths.filter(({ path }) => allowed.has(parent(path))),
+    paths: traffic.paths.filter(({ path }) => allowed?.has(parent(path)) ?? true),
     names: Object.fromEntries(names),
   };
 }

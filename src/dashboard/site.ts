@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { EndSessionOutcome } from "../admin/dashboard-host.ts";
+import type { TrafficView } from "../admin/top-traffic.ts";
 import type { Log } from "../base/ports.ts";
 import type { Client, ConnectOptions } from "../client/index.ts";
 import type { TransferResult } from "../core/zab/transfer/transfer-result.ts";
@@ -35,6 +36,8 @@ export interface DashboardSite {
   /** The host names under which browsers may open the dashboard, besides those of this machine. */
   allowedHosts(): Promise<readonly string[]>;
   callerOf(request: IncomingMessage): Caller;
+  /** What this client may see of the top lists. Only inside a server; elsewhere the members filter them. */
+  trafficView?(client: Client): TrafficView;
   /** The recent changes that this client may see. */
   changes(client: Client, after: number | undefined, withValues?: boolean): Promise<Changes>;
 }

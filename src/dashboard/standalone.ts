@@ -21,6 +21,8 @@ const HTTP_LIMITS = {
 /** The options of `menagerie dashboard`. */
 export interface StandaloneOptions extends Pick<DashboardSite, "isReadOnly" | "log"> {
   readonly servers: readonly MemberEndpoints[];
+  /** The current members of their ensemble. By default they are `servers`. */
+  readonly members?: DashboardSite["members"];
   readonly address: string;
   /** 0 lets the system choose. */
   readonly port: number;
@@ -39,20 +41,24 @@ export interface RunningDashboard {
 /** Serves the dashboard for servers that run elsewhere. Rejects with the system's error if it cannot listen. */
 export async function startDashboard(options: StandaloneOptions): Promise<RunningDashboard> {
   const app = await createFastify(HTTP_LIMITS, TIMEOUT_MS);
-  await app.register(dashboard, { site: siteOf(options) });
+  await app.register(dashboard, { site: await siteOf(options) });
   await app.listen({ host: options.address, port: options.port });
   return { port: (app.server.address() as { port: number }).port, close: () => app.close() };
 }
 
-function siteOf(options: StandaloneOptions): DashboardSite {
-  const members = options.servers.map((server) => memberAt(server, options.client));
-  const connectString = members.map(({ address }) => address).join(",");
+async function siteOf(options: StandaloneOptions): Promise<DashboardSite> {
+  const named = options.servers.map((server) => memberAt(server, options.client));
+  let members = (await options.members?.()) ?? named;
+  const connectString = (): string => members.map(({ address }) => address).join(",");
   const changes = new WatchedChanges();
   return {
     isEmbedded: false,
     isReadOnly: options.isReadOnly,
     log: options.log,
-    members: async () => members,
+    async members() {
+      members = (await options.members?.()) ?? named;
+      return members;
+    },
     allowedHosts: async () => [options.address, ...options.allowedHosts],
     callerOf: (request) => ({
       address: request.socket.remoteAddress ?? "",
@@ -60,7 +66,7 @@ function siteOf(options: StandaloneOptions): DashboardSite {
       key: "",
       hasCertificate: false,
       rejection: undefined,
-      connect: (own) => connectLazily(connectString, { ...options.client, ...own }),
+      connect: (own) => connectLazily(connectString(), { ...options.client, ...own }),
     }),
     async changes(client, after, withValues) {
       const page = await changes.since(client, after);

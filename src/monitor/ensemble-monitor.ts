@@ -57,7 +57,11 @@ export class EnsembleMonitor {
     const members = this.#withLag(
       monitors.map(({ status }) => status),
       time,
-    ).map((member, _, all) => ({ ...member, reportedRole: reportedRoleOf(member, all) }));
+    ).map((member, at, all) => ({
+      ...member,
+      reportedRole: reportedRoleOf(member, all),
+      dashboardUrl: monitors[at]!.member.dashboardUrl,
+    }));
     const events = monitors.flatMap((monitor) => monitor.events.toReversed()).sort((a, b) => b.time - a.time);
     return {
       time,

@@ -71,7 +71,14 @@ function* safetyFindings(members: readonly MemberStatus[]): Iterable<HealthFindi
 function* quorumFindings(members: readonly MemberStatus[]): Iterable<HealthFinding> {
   const count = (...roles: string[]): number => members.filter(({ role }) => roles.includes(role)).length;
   if (count("unreachable") === members.length)
-    yield { ...finding("server-unreachable", "bad", "All servers are unreachable"), status: "Unreachable" };
+    yield {
+      ...finding(
+        "server-unreachable",
+        "bad",
+        members.length === 1 ? "The server is unreachable" : "All servers are unreachable",
+      ),
+      status: "Unreachable",
+    };
   else if (lacksQuorum(members) && count("unknown") === 0)
     yield { ...finding("no-quorum", "bad", "No quorum"), status: "No quorum" };
   else if (conflictingLeaders(members, ({ role, previousRole }) => previousRole ?? role).length > 0)

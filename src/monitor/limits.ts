@@ -6,5 +6,7 @@ export const MONITOR_LIMITS = {
   rowsMax: 500,
   /** The sessions of one list whose names are checked against the ACLs. Further ones have no name. */
   namedMax: 1_000,
+  /** A longer list of members is not followed. */
+  membersMax: 255,
   memberTimeoutMs: 4_000,
 } as const;

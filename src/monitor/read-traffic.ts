@@ -1,41 +1,55 @@
 import {
-  leadersOf,
-  sumBy,
+  mergedTraffic,
   TOP_ENTRIES_DEFAULT,
   TOP_ENTRIES_MAX,
   type TopTraffic,
   type TrafficUsage,
+  type TrafficView,
   totalOf,
+  visibleTraffic,
 } from "../admin/top-traffic.ts";
 import { queryCommand } from "./commands.ts";
 import type { MemberMonitor } from "./member-monitor.ts";
 import type { EnsembleTraffic } from "./types.ts";
 
-/** Reads the members' top lists and merges them. Each has the `limit` top entries by each measure. Never rejects. */
+type Rates = Omit<EnsembleTraffic, "missing">;
+
+/** Earlier releases do not report these lists. */
+const NO_PROBLEMS = { errors: [], error_paths: [], error_clients: [], limited: [] };
+
+/**
+ * Reads the members' top lists and merges them. Each has the `limit` top entries by each measure. Never rejects.
+ * @param view needed inside a server, to which the members report everything
+ */
 export async function readTraffic(
   monitors: readonly MemberMonitor[],
   limit: number = TOP_ENTRIES_DEFAULT,
+  view?: TrafficView,
 ): Promise<EnsembleTraffic> {
-  const answers = await Promise.all(monitors.map(readRates));
+  const answers = await Promise.all(monitors.map((monitor) => readRates(monitor, view)));
   const all = answers.flatMap((answer) => answer ?? []);
-  const clients = all.flatMap((each) => each.clients);
-  const sessions = all.flatMap((each) => each.sessions);
-  const paths = all.flatMap((each) => each.paths);
-  const leaders = <Row extends TrafficUsage>(rows: Row[], keyOf: (row: Row) => string): Row[] =>
-    leadersOf(sumBy(rows, keyOf), limit);
-  return {
-    total: totalOf(all.map(({ total }) => total)),
-    clients: leaders(clients, ({ address, identity }) => `${address} ${identity}`),
-    sessions: leadersOf(sessions, limit),
-    paths: leaders(paths, ({ path }) => path),
-    missing: monitors.filter((_, at) => answers[at] === undefined).map(({ member }) => member.name),
-  };
+  return mergedTraffic(
+    {
+      total: totalOf(all.map(({ total }) => total)),
+      clients: all.flatMap((each) => each.clients),
+      sessions: all.flatMap((each) => each.sessions),
+      paths: all.flatMap((each) => each.paths),
+      errors: all.flatMap((each) => each.errors),
+      error_paths: all.flatMap((each) => each.error_paths),
+      error_clients: all.flatMap((each) => each.error_clients),
+      limited: all.flatMap((each) => each.limited),
+      missing: monitors.filter((_, at) => answers[at] === undefined).map(({ member }) => member.name),
+    },
+    limit,
+  );
 }
 
-function readRates(monitor: MemberMonitor): Promise<Omit<EnsembleTraffic, "missing"> | undefined> {
+function readRates(monitor: MemberMonitor, view: TrafficView | undefined): Promise<Rates | undefined> {
   const { member } = monitor;
-  const read = async () => {
-    const traffic = await queryCommand<TopTraffic>(member, `top_traffic?limit=${TOP_ENTRIES_MAX}`);
+  const read = async (): Promise<Rates> => {
+    const answer = await queryCommand<TopTraffic>(member, `top_traffic?limit=${TOP_ENTRIES_MAX}`);
+    const reported: TopTraffic = { ...NO_PROBLEMS, ...answer };
+    const traffic = view === undefined ? reported : visibleTraffic(reported, view, TOP_ENTRIES_MAX);
     const seconds = traffic.window_ms / 1000;
     const rate = <Row extends TrafficUsage>(row: Row): Row => ({
       ...row,
@@ -48,6 +62,10 @@ function readRates(monitor: MemberMonitor): Promise<Omit<EnsembleTraffic, "missi
       clients: traffic.clients.map(rate),
       sessions: traffic.sessions.map((row) => ({ ...rate(row), member: member.name })),
       paths: traffic.paths.map(rate),
+      errors: traffic.errors.map(rate),
+      error_paths: traffic.error_paths.map(rate),
+      error_clients: traffic.error_clients.map(rate),
+      limited: traffic.limited.map(rate),
     };
   };
   return monitor.either(read, async () => undefined);

@@ -10,10 +10,16 @@ export interface MemberEndpoints extends ServerAddress {
   readonly adminUrl: string | undefined;
 }
 
-/** A server that runs in another process. */
-export function memberAt(server: MemberEndpoints, { tls }: ConnectOptions): Member {
+/** A server that runs in another process. Digest credentials are sent only for the top lists, which depend on them. */
+export function memberAt(
+  server: MemberEndpoints,
+  { tls, auth }: ConnectOptions,
+  timeoutMs: number = MONITOR_LIMITS.memberTimeoutMs,
+): Member {
   const { host, port } = server;
-  const timeoutMs = MONITOR_LIMITS.memberTimeoutMs;
+  const login = auth?.findLast(({ scheme }) => scheme === "digest")?.auth;
+  const credentials =
+    login === undefined ? {} : { authorization: `Basic ${Buffer.from(login).toString("base64")}` };
   const address = formatAddress({ host, port });
   const pem = (value: unknown) => (typeof value === "string" ? value : undefined);
   const identity = { ca: pem(tls?.ca), cert: pem(tls?.cert), key: pem(tls?.key) };
@@ -24,7 +30,11 @@ export function memberAt(server: MemberEndpoints, { tls }: ConnectOptions): Memb
     async command(command) {
       if (server.adminUrl === undefined) throw new Error("its AdminServer is not known");
       // The body of an error status has the reason, as JSON.
-      return (await fetchCommand(new URL(`${server.adminUrl}/${command}`), { timeoutMs, identity })).text;
+      const options = {
+        timeoutMs,
+        identity: { ...identity, ...(command.startsWith("top_traffic") && credentials) },
+      };
+      return (await fetchCommand(new URL(`${server.adminUrl}/${command}`), options)).text;
     },
     word: (word) =>
       tls === undefined

@@ -1,7 +1,13 @@
 /** What the monitor reports. Times are milliseconds since 1970. Session ids and zxids are hexadecimal, with `0x`. */
 import type { LoadSample } from "../admin/insights.ts";
 import type { ReportedSafety } from "../admin/safety-report.ts";
-import type { ClientTraffic, PathTraffic, SessionTraffic, TrafficUsage } from "../admin/top-traffic.ts";
+import type {
+  ClientTraffic,
+  PathTraffic,
+  SessionTraffic,
+  TrafficProblems,
+  TrafficUsage,
+} from "../admin/top-traffic.ts";
 
 /** `looking` responds but does not serve. `unknown` has not responded yet, or does not disclose its role. */
 export type MemberRole =
@@ -18,6 +24,8 @@ export type MemberRole =
 export interface MemberStatus {
   readonly name: string;
   readonly address: string;
+  /** For a dashboard inside another member: the address of this one's dashboard, if that is known. */
+  readonly dashboardUrl?: string | undefined;
   readonly role: MemberRole;
   /** Set while it is halted or stays out. */
   readonly safety?: ReportedSafety | undefined;
@@ -122,6 +130,7 @@ export interface MemberSettings {
 export interface ConnectionSummary {
   readonly address: string;
   readonly member: string;
+  readonly clientName?: string | undefined;
   readonly connectedMs: number;
   readonly timeoutMs: number;
   /** The least time since its last request. Pings do not count. */
@@ -135,7 +144,7 @@ export interface ConnectionSummary {
 /** A session. A count is null if the servers do not report it. */
 export interface SessionSummary {
   readonly id: string;
-  /** Such as "Kafka broker 2", from its ephemerals or its identity. */
+  /** The name that the client gave itself, else one such as "Kafka broker 2" from its ephemerals, else its identity. */
   readonly name: string | null;
   readonly connection: ConnectionSummary | null;
   /** True if it has no connection although all servers have listed theirs. */
@@ -187,11 +196,13 @@ export interface SessionDetail {
 export interface SessionList {
   readonly sessions: readonly SessionSummary[];
   readonly total: number;
+  /** Whether any member has listed its connections. */
+  readonly isListed: boolean;
   readonly notes: readonly string[];
 }
 
 /** Who and what causes the load on all members together. Every number is per second, over the last minute. */
-export interface EnsembleTraffic {
+export interface EnsembleTraffic extends TrafficProblems {
   readonly total: TrafficUsage;
   readonly clients: readonly ClientTraffic[];
   readonly sessions: readonly (SessionTraffic & { readonly member: string })[];

@@ -1,4 +1,4 @@
-/** Menagerie's own four-letter word. The server answers with an {@link AdminLocation} as one line of JSON. */
+/** Menagerie's own four-letter word. One line of JSON has an {@link AdminLocation} and an {@link EnsembleListing}. */
 export const ADMIN_WORD = "admn";
 
 /** The AdminServer answers here with `{"instance": …}`, without credentials. */
@@ -18,3 +18,17 @@ export type AdminLocation =
       /** A random id, which proves that the address leads to this AdminServer from the caller's machine too. */
       readonly instance: string;
     };
+
+/** The client address of a member. A part is null if its line in the configuration does not give it. */
+export interface ListedMember {
+  readonly id: number;
+  readonly host: string | null;
+  readonly port: number | null;
+  readonly securePort: number | null;
+}
+
+/** What a server knows about its ensemble, even without a quorum. A standalone server lists no members. */
+export interface EnsembleListing {
+  readonly serverId?: number | undefined;
+  readonly members: readonly ListedMember[];
+}

@@ -114,9 +114,18 @@ export function Kind({ kind }: { kind: ChangeLine["kind"] | undefined }) {
 }
 
 /** Who made a change, as far as the server knows. */
-export function authorOf({ session, cause, sessionEnd, users = [], addresses = [] }: ChangeLine): string {
+export function authorOf({
+  session,
+  cause,
+  sessionEnd,
+  clientName,
+  users = [],
+  addresses = [],
+}: ChangeLine): string {
   if (session === "0x0") return "by the server";
-  const who = [`session ${session}`, ...users, ...addresses].join(" · ");
+  const who = [`session ${session}`, ...(clientName ? [`"${clientName}"`] : []), ...users, ...addresses].join(
+    " · ",
+  );
   return cause === "sessionEnd"
     ? `at the ${sessionEnd === "expired" ? "expiry" : "end"} of ${who}`
     : `by ${who}`;

@@ -3,6 +3,7 @@ import { backup, restore, snapshot } from "./commands/backup.ts";
 import { clientLimits, setClientLimits } from "./commands/client-limits.ts";
 import { connectionStatReset, connections } from "./commands/connections.ts";
 import { loadSamples, members, settings, timeline } from "./commands/insights.ts";
+import { authors, confirmCall } from "./commands/member-commands.ts";
 import { monitor } from "./commands/monitor.ts";
 import { leader, observerConnectionStatReset, observers, votingView, zabstate } from "./commands/quorum.ts";
 import {
@@ -16,7 +17,7 @@ import {
   ruok,
   systemProperties,
 } from "./commands/server.ts";
-import { dump } from "./commands/sessions.ts";
+import { dump, endSession } from "./commands/sessions.ts";
 import { shedConnections } from "./commands/shed-connections.ts";
 import { serverStats, statReset, stats } from "./commands/statistics.ts";
 import { topTraffic } from "./commands/top-traffic.ts";
@@ -29,12 +30,16 @@ import { watches, watchesByPath, watchSummary } from "./commands/watches.ts";
  * docs/reference/admin-commands.md.
  */
 export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
+  /** Only for other members: the users and addresses of sessions, for their history queries. */
+  authors,
   /** The data that [`menagerie backup`](../guides/backup.md) stores. */
   backup,
   /** The current [client limits](../guides/overload.md#limit-a-client). */
   client_limits: clientLimits,
   /** Ports, directories, tick time and limits. */
   configuration,
+  /** Only for other members: [confirms](../internals/security.md#calls-between-members) that a call came from this server. */
+  confirm_call: confirmCall,
   /** Resets the statistics of every connection. */
   connection_stat_reset: connectionStatReset,
   /** All connections, with those of the TLS port in a separate list. */
@@ -43,6 +48,8 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   dirs,
   /** Session IDs by expiry time (monotonic ms), and ephemeral paths by session. */
   dump,
+  /** Ends the session that the parameter `session` names in hexadecimal, as `menagerie sessions end` does. */
+  end_session: endSession,
   /** The environment. */
   environment,
   /** The trace mask. */
@@ -108,7 +115,8 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   timeline,
   /**
    * The [busiest clients, sessions and paths](../guides/overload.md#find-the-source-of-the-load) of the last
-   * `window_ms` milliseconds, with the top `limit` (1 to 50) entries by each measure.
+   * `window_ms` milliseconds, with the top `limit` (1 to 50) entries by each measure, and the failed and limited
+   * requests. Names depend on the caller's permissions.
    */
   top_traffic: topTraffic,
   /**

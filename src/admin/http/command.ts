@@ -2,18 +2,24 @@ import type { AdminView } from "../admin-view.ts";
 import type { AuditOperation } from "../audit-log.ts";
 import type { Backups } from "../backups.ts";
 import type { HttpCaller } from "../dashboard-host.ts";
-import type { Insights } from "../insights.ts";
+import type { CommandViewer, Insights } from "../insights.ts";
 import type { JsonValue } from "./json.ts";
+import type { MemberCalls } from "./member-calls.ts";
 
 /** The server, as commands see it. */
 export interface AdminServices {
   readonly view: AdminView;
   readonly insights: Insights;
   readonly backups: Backups;
+  readonly memberCalls: MemberCalls;
 }
 
 /** Everything that a command is given. */
-export type CommandRequest = AdminServices & CommandInput;
+export type CommandRequest = AdminServices &
+  CommandInput & {
+    /** Identifies the caller, for a command that anybody may run but whose response depends on the caller. */
+    viewer(): Promise<CommandViewer>;
+  };
 
 /** What the caller has sent. */
 export interface CommandInput {

@@ -1,20 +1,16 @@
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import type { HttpCaller } from "../dashboard-host.ts";
-import { fetchCommand } from "./admin-client.ts";
 import { answerBody } from "./answer-body.ts";
 import type { AdminServices } from "./command.ts";
 import { COMMAND_NAMES } from "./command-table.ts";
-import type { AdminTls } from "./https.ts";
 import { JsonMap, jsonPieces } from "./json.ts";
 import { runCommand } from "./run-command.ts";
 
 interface Options extends AdminServices {
-  readonly tls?: AdminTls | undefined;
   readonly nextTurn: () => Promise<void>;
 }
 
-const MEMBER_TIMEOUT_MS = 5_000;
 const ANONYMOUS: HttpCaller = { address: "unknown", port: 0, localAddress: "unknown", encryption: undefined };
 
 /** Runs a command for the dashboard, on this server or on another member. See `DashboardHost.command`. */
@@ -29,22 +25,15 @@ export async function dashboardCommand(
   if (serverId === undefined || serverId === options.view.configuration().serverId) {
     return runHere(options, name, new Map(parameters));
   }
-  const url = options.insights.members().find((member) => member.server_id === serverId)?.admin_url;
-  if (url === undefined) throw new Error(`The ensemble has no server ${serverId}`);
-  if (url === null)
-    throw new Error(`The AdminServer of server ${serverId} is unknown: add it to admin.memberUrls`);
-  const target = new URL(`${url}/${name}?${parameters}`);
-  const { tls } = options;
-  if (target.protocol === "https:" && tls === undefined)
-    throw new Error(
-      `${target.origin} cannot be queried: set admin.portUnification or admin.forceHttps here too`,
-    );
-  return (await fetchCommand(target, { timeoutMs: MEMBER_TIMEOUT_MS, tls, requiresOk: true })).text;
+  return options.memberCalls.query(serverId, name, parameters);
 }
 
 async function runHere(options: Options, name: string, parameters: Map<string, string>): Promise<string> {
   const empty = { body: "", stream: Readable.from([]), authorization: null, caller: ANONYMOUS };
-  const { fields } = await runCommand({ name, method: "GET", parameters, ...empty }, options);
+  const { fields } = await runCommand(
+    { name, method: "GET", parameters, isDashboard: true, ...empty },
+    options,
+  );
   const body = answerBody(jsonPieces(new JsonMap(fields)), options.nextTurn);
   return body instanceof Readable ? text(body) : body.toString();
 }

@@ -1,10 +1,15 @@
 import type { AdminCredential } from "../admin-view.ts";
 import { BackupError } from "../backups.ts";
 import type { HttpCaller } from "../dashboard-host.ts";
+import type { CommandViewer } from "../insights.ts";
 import { NOT_SERVING } from "../not-serving.ts";
 import type { AdminCommand, AdminServices, CommandInput, CommandReply } from "./command.ts";
 import { ADMIN_COMMANDS, COMMAND_NAMES } from "./command-table.ts";
+import { sessionIn } from "./commands/sessions.ts";
 import type { JsonValue } from "./json.ts";
+
+/** Those that need authorisation. */
+const APACHE_COMMANDS = ["snapshot", "restore", "shed_connections"];
 
 /** One call of an admin command. */
 export interface CommandCall extends CommandInput {
@@ -15,6 +20,8 @@ export interface CommandCall extends CommandInput {
   readonly authorization: string | null;
   /** True if the caller is on this machine, and is neither a browser nor a proxy. */
   readonly isLocalProgram?: boolean;
+  /** True for this server's own dashboard, which applies its visitor's permissions to the response. */
+  readonly isDashboard?: boolean;
 }
 
 /** The complete response: its fields include `command` and `error`. */
@@ -47,7 +54,8 @@ export async function runCommand(call: CommandCall, services: AdminServices): Pr
   const outcome = authorize(call, command, services) ?? (await execute(call, command, primaryName, services));
   if (command.auditedAs !== undefined) {
     const credential = call.authorization === null ? null : credentialOf(call.authorization, call.caller);
-    services.view.audit(command.auditedAs, call.caller, credential, outcome.status === 200);
+    const session = command.auditedAs === "endSession" ? sessionIn(call.parameters) : undefined;
+    services.view.audit(command.auditedAs, call.caller, credential, outcome.status === 200, session);
   }
   return outcome;
 }
@@ -59,7 +67,7 @@ async function execute(
   services: AdminServices,
 ): Promise<CommandOutcome> {
   try {
-    const reply = await command.run({ ...services, ...call });
+    const reply = await command.run({ ...services, ...call, viewer: () => viewerOf(call, services) });
     return { ...reply, status: reply.status ?? 200, fields: completed(reply, primaryName) };
   } catch (error) {
     if (!(error instanceof BackupError)) throw error;
@@ -69,12 +77,21 @@ async function execute(
   }
 }
 
+async function viewerOf(
+  { authorization, caller, isDashboard }: CommandCall,
+  { memberCalls }: AdminServices,
+): Promise<CommandViewer> {
+  if (isDashboard || (await memberCalls.isFromMember(authorization))) return "member";
+  return { caller, credential: authorization === null ? null : credentialOf(authorization, caller) };
+}
+
 function authorize(
-  { name, authorization, caller, isLocalProgram = false }: CommandCall,
+  { name, authorization: header, caller, isLocalProgram = false }: CommandCall,
   { requires }: AdminCommand,
   { view, backups }: AdminServices,
 ): CommandOutcome | null {
   if (requires === undefined) return null;
+  const authorization = header ?? (isLocalProgram && backups.trustsLocalCallers ? "ip" : null);
   if (authorization === null) return denied(name, 401, "Auth info is missing for the command");
   const credential = credentialOf(authorization, caller);
   if (credential === null) return denied(name, 401, "Not authenticated");
@@ -98,11 +115,12 @@ function credentialOf(header: string, { address, encryption }: HttpCaller): Admi
   return decoded.includes(":") ? { scheme: "digest", credential: decoded, ...peer } : null;
 }
 
-/** The body is exactly Apache's, so the next step is in a header. */
+/** For Apache's commands the body is exactly Apache's, so the next step is only in a header. */
 function denied(command: string, status: number, error: string): CommandOutcome {
   const hint =
     "Call as an administrator, as with curl -u USER:PASSWORD. If there is none yet, run: menagerie init-admin USER";
-  return { ...rejected(command, status, error), headers: { Hint: hint } };
+  const text = APACHE_COMMANDS.includes(COMMAND_NAMES.get(command)!) ? error : `${error}. ${hint}`;
+  return { ...rejected(command, status, text), headers: { Hint: hint } };
 }
 
 function rejected(command: string, status: number, error: string): CommandOutcome {

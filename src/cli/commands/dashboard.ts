@@ -4,7 +4,9 @@ import { type RunningDashboard, startDashboard } from "../../dashboard/standalon
 import type { MemberEndpoints } from "../../monitor/remote-member.ts";
 import { stopSignals } from "../end-on-signal.ts";
 import { transportOptionsOf } from "../frame/connection.ts";
+import { EnsembleMembers } from "../frame/ensemble-members.ts";
 import type { AdminFlags } from "../frame/flags.ts";
+import { adminListOf } from "../frame/members.ts";
 import type { Output } from "../output.ts";
 import type { Variables } from "../script-environment.ts";
 
@@ -32,13 +34,24 @@ export async function dashboard(
 ): Promise<number> {
   let running: RunningDashboard;
   try {
+    const named = remoteServers(servers, await adminListOf(servers, options, variables, 8080));
+    const client = clientOptions(options, variables);
+    const ensemble = new EnsembleMembers(named, {
+      client,
+      variables,
+      admin: options.admin,
+      opensSession: true,
+    });
+    // The list is needed before the named server can fail.
+    await ensemble.all();
     running = await startDashboard({
-      servers: remoteServers(servers, options.admin),
+      servers: named,
+      members: () => ensemble.all(),
       address: options.address,
       port: portOf(options.port, "--port", 0),
       allowedHosts: options.allowHost,
       isReadOnly: options.readOnly === true,
-      client: clientOptions(options, variables),
+      client,
       log: { error: (fields, message) => output.err(`${message}: ${inspect(fields)}\n`) },
     });
   } catch (error) {

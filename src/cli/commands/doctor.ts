@@ -14,12 +14,13 @@ import { BadInputError, type Examination, runChecks } from "../../tools/doctor/c
 import { examineConfig } from "../../tools/doctor/config/examine-config.ts";
 import { examineData } from "../../tools/doctor/data/examine-data.ts";
 import { examineServers, observeServers } from "../../tools/doctor/live/examine-servers.ts";
+import type { ServerFacts } from "../../tools/doctor/live/server-checks.ts";
 import { type HostMachine, THIS_MACHINE } from "../../tools/doctor/machine.ts";
 import { MIGRATION_CHECKS } from "../../tools/doctor/migration-checks.ts";
 import { type ReportOptions, reportOf } from "../../tools/doctor/report.ts";
 import type { Output } from "../output.ts";
 import type { Variables } from "../script-environment.ts";
-import { type AccessOptions, accessServers, reportBadInput } from "../server-access.ts";
+import { type AccessOptions, accessEnsemble, reportBadInput } from "../server-access.ts";
 import { stepProgress } from "../step-progress.ts";
 
 /** The options of `menagerie doctor`. */
@@ -28,6 +29,8 @@ export interface DoctorOptions extends AccessOptions, ReportOptions {
   readonly dataLogDir?: string;
   readonly data: boolean;
   readonly list?: boolean;
+  /** Whether the exit code also covers the members that the target does not name. */
+  readonly cluster?: boolean;
 }
 
 const TARGETS = "Name a zoo.cfg, a data directory, or servers with their ports, such as zk1:2181,zk2:2181.";
@@ -74,27 +77,32 @@ async function examine(
   if (options.dataLogDir !== undefined)
     throw new BadInputError("--data-log-dir applies only to a data directory. Leave it out.");
   if (isServers) {
-    const { members } = accessServers(target, options, variables);
-    const servers = await observeServers(members, () =>
+    const { ensemble } = await accessEnsemble(target, options, variables);
+    const servers = await observeServers(await ensemble.all(), () =>
       sleep(options.seconds * 1000).then(() => options.seconds),
     );
-    const found = servers
-      .filter((server) => isApache(server))
-      .flatMap((server) =>
-        findDifferences(serverSetup(server)).map((each) => ({
-          ...each,
-          text: `${server.name}: ${each.text}`,
-        })),
-      );
-    return withDifferences(examineServers(servers), { found, gaps: [] });
+    const named = servers.slice(0, ensemble.named.length);
+    const isProbe = !options.cluster && named.length < servers.length;
+    return { ...examineLive(servers), ...(isProbe && { ofTarget: examineLive(named).findings }) };
   }
   if (/(^|[\\/])(log|snapshot)\.[0-9a-f]+(\.\w+)?$/.test(target))
     throw new BadInputError(`${target} is a data file. Name its directory.`);
   const flags = [variables.SERVER_JVMFLAGS, variables.JVMFLAGS].flatMap(splitFlags);
+  const examination = await examineConfig(target, { flags, withData: options.data }, machine);
+  if (examination.isNew) return examination;
   return withDifferences(
-    await examineConfig(target, { flags, withData: options.data }, machine),
+    examination,
     await differencesBeyondStart(target, { variables, nowMs: machine.nowMs() }),
   );
+}
+
+function examineLive(servers: readonly ServerFacts[]): Examination {
+  const found = servers
+    .filter((server) => isApache(server))
+    .flatMap((server) =>
+      findDifferences(serverSetup(server)).map((each) => ({ ...each, text: `${server.name}: ${each.text}` })),
+    );
+  return withDifferences(examineServers(servers), { found, gaps: [] });
 }
 
 function withDifferences({ findings, gaps }: Examination, report: DifferenceReport): Examination {

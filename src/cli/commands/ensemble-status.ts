@@ -1,51 +1,133 @@
 import { formatTable } from "../../base/table.ts";
 import { EnsembleMonitor } from "../../monitor/ensemble-monitor.ts";
-import { znodeCountOf } from "../../monitor/read-status.ts";
+import type { OtherMembers } from "../../monitor/find-members.ts";
+import { isServing } from "../../monitor/health-rules.ts";
+import type { Member } from "../../monitor/member.ts";
+import { readByFourLetterWords, znodeCountOf } from "../../monitor/read-status.ts";
+import { memberAt } from "../../monitor/remote-member.ts";
+import type { MemberStatus, Overview } from "../../monitor/types.ts";
 import { printable } from "../../tools/printable.ts";
 import { CliExit } from "../frame/cli-error.ts";
 import { serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { AdminFlags } from "../frame/flags.ts";
-import { adminListOf } from "../frame/members.ts";
-import { accessServers, reportBadInput } from "../server-access.ts";
+import { accessEnsemble, reportBadInput } from "../server-access.ts";
 
-const SERVING = ["leader", "follower", "observer", "standalone"];
+/** The flags of `menagerie status`. */
+export interface StatusFlags extends AdminFlags {
+  readonly json?: boolean;
+  readonly cluster?: boolean;
+}
 
-/** `menagerie status`: one row per server. It fails unless every named server serves reads and writes. */
-export function ensembleStatus({
-  flags,
-  variables,
-  output,
-}: Invocation<AdminFlags & { json?: boolean }>): Promise<number> {
+/** A probe of one server has a deadline of its own, which another member that hangs must not use up. */
+const OTHERS_TIMEOUT_MS = 1500;
+
+/**
+ * `menagerie status`. The table, `members`, `healthy` and the exit code describe the named servers, or with `--cluster`
+ * all members. The state of the ensemble is always reported too.
+ */
+export function ensembleStatus({ flags, variables, output }: Invocation<StatusFlags>): Promise<number> {
   return reportBadInput(output, async () => {
-    const servers = serverOf(flags, variables);
-    const admin = await adminListOf(servers, flags, variables);
-    const access = accessServers(servers, { ...flags, admin }, variables);
-    const ensemble = new EnsembleMonitor({ members: async () => access.members });
-    await Promise.all((await ensemble.monitors()).map((monitor) => monitor.refresh()));
-    const { members, findings } = await ensemble.overview();
-    const isHealthy = members.every(({ role }) => SERVING.includes(role));
-    const rows = members.map(({ address, serverId, role, safety, zxid, numbers, version }) =>
-      [
-        address,
-        serverId,
-        safety?.state ?? role,
-        zxid,
-        znodeCountOf(numbers),
-        numbers.num_alive_connections,
-        version?.replace(/,.*/, ""),
-      ].map((cell) => printable(String(cell ?? "-"))),
-    );
+    const isCluster = flags.cluster === true;
+    const { ensemble, client } = await accessEnsemble(serverOf(flags, variables), flags, variables, {
+      opensSession: isCluster,
+    });
+    const everybody = await ensemble.all();
+    const readOthers = (): Promise<MemberStatus[]> => {
+      const readings = (isCluster ? [] : (ensemble.found?.others ?? [])).map(async (server) => {
+        const member = memberAt({ ...server, adminUrl: undefined }, client, OTHERS_TIMEOUT_MS);
+        const reading = await readByFourLetterWords({
+          ...member,
+          word: async (word) => (word === "srvr" ? member.word(word) : ""),
+        });
+        return { ...reading, name: member.name, address: member.address, serverId: server.id };
+      });
+      return Promise.all(readings);
+    };
+    const [{ members, findings }, others] = await Promise.all([
+      overviewOf(isCluster ? everybody : ensemble.named),
+      readOthers(),
+    ]);
+    const all = [...members, ...others];
+    const gap = gapOf(ensemble.found, members);
+    const isDegraded = !all.every(isServing) || findings.some(({ id }) => id === "voters-missing");
+    const isHealthy = members.every(isServing) && !(isCluster && (isDegraded || gap !== undefined));
     const lines = flags.json
-      ? [JSON.stringify({ healthy: isHealthy, members, findings })]
+      ? [
+          JSON.stringify({
+            healthy: isHealthy,
+            degraded: isDegraded,
+            members,
+            findings,
+            ensemble: {
+              complete: gap === undefined,
+              members: all.map((each) => ({
+                address: each.address,
+                serverId: each.serverId,
+                serving: isServing(each),
+              })),
+            },
+          }),
+        ]
       : [
-          ...formatTable([["SERVER", "ID", "ROLE", "ZXID", "ZNODES", "CONNECTIONS", "VERSION"], ...rows]),
-          ...members.flatMap(({ address, problem }) => (problem ? printable(`${address}: ${problem}`) : [])),
-          ...findings.flatMap(({ level, title, advice }) =>
-            level === "info" ? [] : printable(`${title}. ${advice}`),
-          ),
-        ];
+          ...tableOf(members),
+          ...members.flatMap(({ address, problem }) => (problem ? `${address}: ${problem}` : [])),
+          ...findings.flatMap(({ level, title, advice }) => (level === "info" ? [] : `${title}. ${advice}`)),
+          ...summaryOf(all, others),
+          ...(gap === undefined ? [] : [gap]),
+        ].map(printable);
     output.out(`${lines.join("\n")}\n`);
     return isHealthy ? CliExit.ok : CliExit.failed;
   });
+}
+
+async function overviewOf(members: readonly Member[]): Promise<Overview> {
+  const monitor = new EnsembleMonitor({ members: async () => members });
+  await Promise.all((await monitor.monitors()).map((each) => each.refresh()));
+  return monitor.overview();
+}
+
+function tableOf(members: readonly MemberStatus[]): string[] {
+  const rows = members.map(({ address, serverId, role, safety, zxid, numbers, version }) =>
+    [
+      address,
+      serverId,
+      safety?.state ?? role,
+      zxid,
+      znodeCountOf(numbers),
+      numbers.num_alive_connections,
+      version?.replace(/,.*/, ""),
+    ].map((cell) => printable(String(cell ?? "-"))),
+  );
+  return formatTable([["SERVER", "ID", "ROLE", "ZXID", "ZNODES", "CONNECTIONS", "VERSION"], ...rows]);
+}
+
+/** It names no role, because scripts search the output for the role of the server that they have named. */
+function summaryOf(all: readonly MemberStatus[], others: readonly MemberStatus[]): string[] {
+  const serving = all.filter(isServing).length;
+  const states = others.map((member) => {
+    const state = isServing(member)
+      ? "serves"
+      : member.problem
+        ? `does not answer (${member.problem})`
+        : "does not serve";
+    return `Server ${member.serverId} at ${member.address} ${state}.`;
+  });
+  if (serving < all.length && all.length > 1)
+    return [`The ensemble is degraded: ${serving} of ${all.length} members serve.`, ...states];
+  return others.length === 0
+    ? []
+    : [`All ${all.length} members serve. --cluster shows the details.`, ...states];
+}
+
+/** Why the members may not all have been checked. */
+function gapOf(found: OtherMembers | undefined, checked: readonly MemberStatus[]): string | undefined {
+  const advice = "Name all members with --server.";
+  if (found !== undefined)
+    return found.unlocated.length === 0
+      ? undefined
+      : `Not checked: server ${found.unlocated.join(", ")}, whose client address is not known here. ${advice}`;
+  const voters = checked.find(({ role }) => role === "leader")?.numbers.quorum_size;
+  const isComplete = voters === undefined ? checked.length > 1 : checked.length >= voters;
+  return isComplete ? undefined : `The other members, if there are any, are not known. ${advice}`;
 }

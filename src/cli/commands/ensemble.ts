@@ -11,6 +11,8 @@ import {
   makeEnsemble,
 } from "../ensemble/ensemble-directory.ts";
 import { MemberProcess } from "../ensemble/member-process.ts";
+import { addressesOf } from "../frame/admin-discovery.ts";
+import { rememberMembers } from "../frame/remembered-members.ts";
 import { serverVariableHint } from "../local-settings.ts";
 import type { Output } from "../output.ts";
 import { SERVER_MAIN, serverProgram, serverScript } from "../server-command.ts";
@@ -91,6 +93,7 @@ function numberIn(text: string, min: number, max: number, what: string): number 
 /** Reports the servers' status until the user stops them or all have exited. Resolves with the exit code. */
 async function run(processes: readonly MemberProcess[], output: Output): Promise<number> {
   const members = processes.map(({ member }) => member);
+  rememberMembers(addressesOf(connectStringOf(members)), process.env);
   output.out(`Connect clients to ${connectStringOf(members)}\n`);
   for (const { member, pid } of processes) {
     output.out(`server ${member.sid}: process ${pid}, everything in ${member.directory}\n`);

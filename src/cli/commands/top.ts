@@ -4,7 +4,7 @@ import { createSampler } from "../../tools/top/sampler.ts";
 import { screenOf, type View } from "../../tools/top/screen.ts";
 import type { Output } from "../output.ts";
 import type { Variables } from "../script-environment.ts";
-import { type AccessOptions, accessServers, reportBadInput } from "../server-access.ts";
+import { type AccessOptions, accessEnsemble, reportBadInput } from "../server-access.ts";
 
 /** The time between the two samples of a single screen. */
 const RATE_MS = 500;
@@ -15,6 +15,8 @@ export interface TopOptions extends AccessOptions {
   readonly sort: View["order"];
   readonly once?: boolean;
   readonly json?: boolean;
+  /** Whether the command line names the servers. The exit code then describes only those. */
+  readonly isNamed?: boolean;
 }
 
 /** `menagerie top`: resolves with the exit code, which is 1 for a single screen on which no server answers. */
@@ -25,8 +27,11 @@ export function top(
   output: Output,
 ): Promise<number> {
   return reportBadInput(output, async () => {
-    const { members, client } = accessServers(servers, options, variables);
-    const takeSample = createSampler(members, client);
+    const { ensemble, client } = await accessEnsemble(servers, options, variables, {
+      opensSession: true,
+      logsIn: true,
+    });
+    const takeSample = createSampler(() => ensemble.all(), client);
     if (
       !options.once &&
       !options.json &&
@@ -42,6 +47,7 @@ export function top(
     if (sample.clients.length > 0) sample = await sleep(RATE_MS).then(takeSample);
     const lines = screenOf(sample, { order: options.sort, skipped: 0, rows: Infinity, columns: Infinity });
     output.out(options.json ? `${JSON.stringify(sample)}\n` : lines.map(({ text }) => `${text}\n`).join(""));
-    return sample.members.every(({ role }) => role === "unreachable") ? 1 : 0;
+    const probed = options.isNamed ? sample.members.slice(0, ensemble.named.length) : sample.members;
+    return probed.every(({ role }) => role === "unreachable") ? 1 : 0;
   });
 }

@@ -3,6 +3,10 @@ import { defineCommand } from "../frame/definition.ts";
 import { JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
 import type { SessionFlags } from "../znodes/session.ts";
 
+const STAYS_OPEN =
+  "The data stays open: any client that can connect can still read, change and delete znodes with an open ACL. " +
+  "Restrict subtrees with `menagerie rule`, and require certificates as `menagerie init` does.";
+
 /** `menagerie init-admin USER` */
 export const initAdminCommand = defineCommand<SessionFlags>({
   name: "init-admin",
@@ -11,7 +15,7 @@ export const initAdminCommand = defineCommand<SessionFlags>({
   details:
     "The user gets all permissions on /. Other clients lose only the permission to change the ACL of /. " +
     "The command fails if an administrator already exists. The password is read from the terminal, or " +
-    "from the first line of standard input.",
+    `from the first line of standard input. ${STAYS_OPEN}`,
   args: [{ syntax: "<user>", description: "the name of a digest user" }],
   flags: [...SERVER_FLAGS, JSON_FLAG],
   examples: ["menagerie init-admin root", "menagerie init-admin root --server zk1:2181"],
@@ -38,6 +42,7 @@ export const initAdminCommand = defineCommand<SessionFlags>({
       const isNew = await initAdmin(client, user, password);
       out(`${user} is the administrator ${isNew ? "now" : "already"}.`);
       out(`Save ${user}:PASSWORD in a private file, and pass that with --auth-file or MENAGERIE_AUTH_FILE.`);
+      out(STAYS_OPEN);
       return { user, created: isNew };
     });
   },

@@ -1,10 +1,11 @@
 import type { DashboardOptions } from "../commands/dashboard.ts";
 import type { DoctorOptions } from "../commands/doctor.ts";
+import type { StatusFlags } from "../commands/ensemble-status.ts";
 import type { TopOptions } from "../commands/top.ts";
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
-import type { AdminFlags } from "../frame/flags.ts";
-import { DATA_LOG_DIR_FLAG, JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
+import { AUTH_FLAGS, DATA_LOG_DIR_FLAG, JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
 import { commaList, repeated, seconds } from "../frame/values.ts";
+import { sessions } from "./sessions.ts";
 
 /** The released way to name the servers. */
 export const SERVERS_ARGUMENT: ArgumentDefinition = {
@@ -12,7 +13,7 @@ export const SERVERS_ARGUMENT: ArgumentDefinition = {
   description: "the same as --server",
 };
 
-/** For a command that polls every member, without credentials. */
+/** For a command that polls every member. */
 export const MEMBER_FLAGS: readonly FlagDefinition[] = [
   ...SERVER_FLAGS,
   {
@@ -54,6 +55,7 @@ const doctor = defineCommand<DoctorOptions & { dataDir?: string }>({
       parse: commaList,
       default: [],
     },
+    { syntax: "--cluster", description: "let the exit code cover all members, and not only the named ones" },
     { syntax: "--list", description: "list all checks" },
     JSON_FLAG,
     { syntax: "--data-dir <directory>", description: "examine this data directory", complete: "directory" },
@@ -65,27 +67,32 @@ const doctor = defineCommand<DoctorOptions & { dataDir?: string }>({
     "menagerie doctor conf/zoo.cfg --advice",
   ],
   async run({ args, flags, variables, output }) {
-    const [{ doctor }, { adminListOf, completedServers, doctorTarget }] = await Promise.all([
+    const [{ doctor }, { doctorTarget }] = await Promise.all([
       import("../commands/doctor.ts"),
       import("../frame/members.ts"),
     ]);
-    const named = doctorTarget(args[0], flags, variables);
-    const isLive = named.isServers && !flags.list;
-    const target = isLive
-      ? await completedServers(named.target, args[0] ?? flags.dataDir, flags, variables)
-      : named.target;
-    const admin = isLive ? await adminListOf(target, flags, variables) : flags.admin;
-    return doctor(target, { ...flags, admin }, variables, output);
+    const { target } = doctorTarget(args[0], flags, variables);
+    // Released: without a target, the exit code covers an ensemble on this machine.
+    const isUnnamed = (args[0] ?? flags.server ?? flags.admin) === undefined;
+    const cluster = flags.cluster || (isUnnamed && /^(localhost|127[.\d]+):\d+$/.test(target));
+    return doctor(target, { ...flags, cluster }, variables, output);
   },
 });
 
-const status = defineCommand<AdminFlags & { json?: boolean }>({
+const status = defineCommand<StatusFlags>({
   name: "status",
   group: "monitor",
   summary: "show the role and progress of each server; fails unless all are serving",
+  details:
+    "The table, the exit code and the JSON field healthy describe the named servers, or with --cluster all members. " +
+    "In both cases the command says when the ensemble is degraded, and sets the JSON field degraded.",
   usageExitCode: NOT_EXAMINED,
-  flags: [JSON_FLAG, ...MEMBER_FLAGS],
-  examples: ["menagerie status --server zk1:2181,zk2:2181,zk3:2181"],
+  flags: [
+    { syntax: "--cluster", description: "check every member, and fail unless all are serving" },
+    JSON_FLAG,
+    ...MEMBER_FLAGS,
+  ],
+  examples: ["menagerie status --server zk1:2181", "menagerie status --server zk1:2181 --cluster"],
   run: async (invocation) => (await import("../commands/ensemble-status.ts")).ensembleStatus(invocation),
 });
 
@@ -96,7 +103,8 @@ const top = defineCommand<TopOptions>({
   details: [
     "Without an AdminServer, allow the four-letter commands `cons` for the client list, `conf` for server IDs, " +
       "`mntr` for watch counts and `dump` for names. The command resets no statistics, and opens a session only " +
-      "to check that you may read the znodes from which it derives names. In the following columns, a dash means " +
+      "to find the members or to check that you may read the znodes from which it derives names. It shows only the " +
+      "paths and users that your credentials let you see. In the following columns, a dash means " +
       "an unknown value. A narrow terminal omits the rightmost columns.",
     "  CONNS              connections, including the one from this command",
     "  QUEUED             requests that are waiting for a reply",
@@ -129,13 +137,13 @@ const top = defineCommand<TopOptions>({
     },
     JSON_FLAG,
     ...MEMBER_FLAGS,
+    ...AUTH_FLAGS,
   ],
   examples: ["menagerie top", "menagerie top --server zk1:2181,zk2:2181,zk3:2181 --once"],
   async run({ args, flags, variables, output }) {
-    const { adminListOf, completedServers, serversOf } = await import("../frame/members.ts");
-    const servers = await completedServers(serversOf(args[0], flags, variables), args[0], flags, variables);
-    const admin = await adminListOf(servers, flags, variables);
-    return (await import("../commands/top.ts")).top(servers, { ...flags, admin }, variables, output);
+    const servers = (await import("../frame/members.ts")).serversOf(args[0], flags, variables);
+    const isNamed = (args[0] ?? flags.server) !== undefined;
+    return (await import("../commands/top.ts")).top(servers, { ...flags, isNamed }, variables, output);
   },
 });
 
@@ -166,17 +174,10 @@ const dashboard = defineCommand<DashboardOptions>({
   ],
   examples: ["menagerie dashboard --server zk1:2181,zk2:2181,zk3:2181"],
   async run({ args, flags, variables, output }) {
-    const { adminListOf, completedServers, serversOf } = await import("../frame/members.ts");
-    const servers = await completedServers(serversOf(args[0], flags, variables), args[0], flags, variables);
-    const admin = await adminListOf(servers, flags, variables, 8080);
-    return (await import("../commands/dashboard.ts")).dashboard(
-      servers,
-      { ...flags, admin },
-      output,
-      variables,
-    );
+    const servers = (await import("../frame/members.ts")).serversOf(args[0], flags, variables);
+    return (await import("../commands/dashboard.ts")).dashboard(servers, flags, output, variables);
   },
 });
 
 /** The commands that observe running servers. */
-export const MONITOR_COMMANDS = [status, top, doctor, dashboard];
+export const MONITOR_COMMANDS = [status, top, sessions, doctor, dashboard];

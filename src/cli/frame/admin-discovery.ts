@@ -3,6 +3,7 @@ import { sleep } from "../../base/real-time.ts";
 import { formatAddress, parseConnectString, type ServerAddress } from "../../client/connect-string.ts";
 import { MisuseError } from "../../client/errors.ts";
 import type { ConnectOptions } from "../../client/options.ts";
+import { isLoopback } from "../../monitor/find-members.ts";
 import { memberAt } from "../../monitor/remote-member.ts";
 import { ADMIN_INSTANCE_PATH, ADMIN_WORD, type AdminLocation } from "../../protocol/admin-location.ts";
 import { CliError } from "./cli-error.ts";
@@ -112,8 +113,4 @@ export function adminUrlOf(server: ServerAddress, location: AdminLocation, usesT
   // A certificate is checked against the name that the user gave.
   const host = scheme === "https" || ["", "0.0.0.0", "::"].includes(address) ? server.host : address;
   return { url: `${scheme}://${formatAddress({ host, port })}/${path.replace(/^\/+|\/+$/g, "")}` };
-}
-
-function isLoopback(host: string): boolean {
-  return /^(localhost|::1|0:0:0:0:0:0:0:1|127(\.\d+){3})$/i.test(host);
 }

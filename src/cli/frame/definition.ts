@@ -83,6 +83,8 @@ export interface CommandDefinition<Flags = never> {
   /** Whole command lines, each with an optional `  # comment`. A test parses them. */
   readonly examples: readonly string[];
   readonly subcommands?: readonly CommandDefinition[];
+  /** The subcommand that runs if only flags follow, or nothing. */
+  readonly defaultSubcommand?: string;
   /** The exit code for an invalid command line, if 1 has another meaning for this command. */
   readonly usageExitCode?: number;
   /** The command imitates a program of Apache's and parses `args` itself, so `flags` only describe it. */

@@ -5,30 +5,12 @@ import { addressesOf, discoverAdmin } from "./admin-discovery.ts";
 import { CliError } from "./cli-error.ts";
 import { serverOf, transportOptionsOf } from "./connection.ts";
 import type { AdminFlags } from "./flags.ts";
-import { withLocalMembers } from "./local-members.ts";
 
 /** The connect string of a command that takes it as an argument or as `--server`. @throws CliError */
 export function serversOf(argument: string | undefined, flags: AdminFlags, variables: Variables): string {
   if (argument !== undefined && flags.server !== undefined)
     throw new CliError("Name the servers once: as an argument or with --server.", 3);
   return argument ?? serverOf(flags, variables);
-}
-
-/** Adds the other members of an ensemble on this machine, unless the command line names the servers. */
-export async function completedServers(
-  connectString: string,
-  argument: string | undefined,
-  flags: AdminFlags,
-  variables: Variables,
-): Promise<string> {
-  if ((argument ?? flags.server ?? flags.admin) !== undefined) return connectString;
-  try {
-    return await withLocalMembers(connectString, transportOptionsOf(flags, variables));
-  } catch (error) {
-    // The command hits the same invalid input, and reports it with its own exit code.
-    if (error instanceof CliError) return connectString;
-    throw error;
-  }
 }
 
 /** What `doctor` examines. A host without a port counts only in `--server`, so that a mistyped file is not looked up. */

@@ -19,6 +19,8 @@ export async function runCommandLine(
   const path = commandPath(program, args);
   const command = path.at(-1)!;
   const [names, rest] = [args.slice(0, path.length - 1), args.slice(path.length - 1)];
+  if (command.defaultSubcommand !== undefined && /^(?!-h$|--help$)(-|$)/.test(rest[0] ?? ""))
+    return runCommandLine(program, [...names, command.defaultSubcommand, ...rest], context);
   // Known before parsing, so that a usage error is JSON too.
   let isJson = splitArgs(command, rest).isJson;
   try {

@@ -1,13 +1,11 @@
 import type { Client } from "../../client/client.ts";
 import { connectLazily } from "../../client/connect.ts";
-import { formatAddress } from "../../client/connect-string.ts";
 import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
 import type { ConnectOptions } from "../../client/options.ts";
-import { memberAt } from "../../monitor/remote-member.ts";
 import type { ChangeLine } from "../../protocol/history.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { addressesOf } from "../frame/admin-discovery.ts";
-import { withLocalMembers } from "../frame/local-members.ts";
+import { EnsembleMembers } from "../frame/ensemble-members.ts";
 import type { QueryHistory } from "./historical-context.ts";
 
 type Origin = Pick<ChangeLine, "users" | "addresses" | "clientName">;
@@ -19,7 +17,7 @@ const MISSES_MAX = 10;
 
 /**
  * Adds the users and addresses that the queried server lacks. Only the member that served a client knows them, so the
- * other servers of the connect string, or of an ensemble on this machine, are queried for each such session.
+ * other members are queried for each such session. Servers that reach each other's AdminServers do that themselves.
  */
 export function withOrigins(
   sendQuery: QueryHistory,
@@ -55,19 +53,14 @@ export function withOrigins(
 async function connectToEach(connectString: string, options: ConnectOptions): Promise<Client[]> {
   // A name for DNS SRV records lists no servers.
   if (connectString.includes("://")) return [];
-  const servers = addressesOf(await withLocalMembers(connectString, options));
+  const named = addressesOf(connectString).map((server) => ({ ...server, adminUrl: undefined }));
+  const servers = await new EnsembleMembers(named, { client: options, variables: {}, admin: "none" }).all();
   if (servers.length < 2) return [];
-  const states = await Promise.all(
-    servers.map((server) =>
-      memberAt({ ...server, adminUrl: undefined }, options)
-        .word("srvr")
-        .catch(() => ""),
-    ),
-  );
+  const states = await Promise.all(servers.map((server) => server.word("srvr").catch(() => "")));
   const chroot = connectString.replace(/^[^/]*/, "");
   return servers
     .filter((_, at) => states[at]!.includes("Mode: "))
-    .map((server) => connectLazily(formatAddress(server) + chroot, options));
+    .map(({ address }) => connectLazily(address + chroot, options));
 }
 
 /** A session on each server. A server that fails is left out from then on. */

@@ -79,6 +79,14 @@ export const adminOptions = {
     importance: "should",
     since: "3.9",
   }),
+  /** Whether HTTPS uses the `ssl.quorum.*` stores, as in Apache, or the `ssl.*` stores of the client port. */
+  tlsStores: passThrough({
+    key: "admin.tlsStores",
+    type: choice({ quorum: "quorum", client: "client" } as const),
+    default: "quorum",
+    importance: "rarely",
+    since: "Menagerie 0.2",
+  }),
   /** The minimum time between two successful `snapshot` commands, and between two `restore` commands. */
   rateLimiterIntervalMs: passThrough({
     key: "admin.rateLimiterIntervalInMS",
@@ -166,6 +174,15 @@ export const adminOptions = {
     key: "admin.trustLocalCallers",
     type: bool(),
     default: false,
+    importance: "rarely",
+    since: "Menagerie 0.2",
+  }),
+  /** The certificate subject, such as `CN=admin`, that alone may change the ACL of `/` in a new ensemble. */
+  initialAdministrator: passThrough({
+    key: "admin.initialAdministrator",
+    type: orNull(text()),
+    default: null,
+    defaultText: "none",
     importance: "rarely",
     since: "Menagerie 0.2",
   }),

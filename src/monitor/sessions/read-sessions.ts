@@ -14,6 +14,8 @@ export interface ConnectionRow {
   readonly last_cxid: number;
   readonly packets_received: number;
   readonly outstanding_requests: number;
+  /** The name that the client gave itself. */
+  readonly client_name?: string;
 }
 
 /** Paths by session id. */

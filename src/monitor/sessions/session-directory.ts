@@ -1,4 +1,4 @@
-import { TOP_ENTRIES_MAX } from "../../admin/top-traffic.ts";
+import { type ClientLabel, TOP_ENTRIES_MAX, type TrafficView } from "../../admin/top-traffic.ts";
 import { forEachPaced, shared } from "../../base/pacing.ts";
 import { wallMs } from "../../base/real-time.ts";
 import { parentOf } from "../../protocol/path.ts";
@@ -29,13 +29,17 @@ const FRESH_MS = 2000;
 /** Names rarely change, so pages that only label sessions accept an older list. */
 const NAMES_FRESH_MS = 10_000;
 
+/** Gives the viewer's permissions for identities. Only a dashboard inside a server is sent any that need them. */
+export type ViewSource = () => Promise<TrafficView | undefined>;
+
 /** What the members have reported about all sessions. */
 interface SessionInventory extends Waits {
   readonly connections: ReadonlyMap<string, ConnectionSummary>;
   /** Whether every member has listed its connections. */
   readonly isComplete: boolean;
+  readonly isListed: boolean;
   readonly names: ReadonlyMap<string, SessionName>;
-  readonly identities: ReadonlyMap<string, string>;
+  readonly identities: ReadonlyMap<string, ClientLabel>;
   readonly ephemerals: PathsBySession | undefined;
   readonly watchesByMember: ReadonlyMap<string, PathsBySession | undefined>;
   readonly ownIds: ReadonlySet<string>;
@@ -50,7 +54,7 @@ export class SessionDirectory {
   readonly #inventory = shared(FRESH_MS, () => this.#listSessions());
   readonly #recentInventory = shared(NAMES_FRESH_MS, () => this.#inventory());
   /** Servers report identities only with the busiest sessions, so each is kept while its session is connected. */
-  #identities = new Map<string, string>();
+  #identities = new Map<string, ClientLabel>();
   /** Servers count pings as activity. So idle time is measured here, as the time for which a cxid has not changed. */
   #activity = new Map<
     string,
@@ -68,6 +72,7 @@ export class SessionDirectory {
     readable: ReadableFilter,
     order: SessionColumn = "state",
     isDescending = true,
+    viewOf?: ViewSource,
   ): Promise<SessionList> {
     const inventory = await this.#inventory();
     const matches = (id: string, name: string | null | undefined): boolean => {
@@ -79,11 +84,12 @@ export class SessionDirectory {
     };
     const candidates = [...inventory.names].filter(([id, { name }]) => matches(id, name));
     const names = await visibleNames(candidates.slice(0, MONITOR_LIMITS.namedMax), readable);
+    const identities = await visibleIdentities(inventory, viewOf);
     const sessions: SessionSummary[] = [];
     await forEachPaced(
       new Set([...inventory.connections.keys(), ...(inventory.ephemerals?.keys() ?? [])]),
       (id) => {
-        const summary = summaryOf(inventory, id, names);
+        const summary = summaryOf(inventory, id, names.get(id) ?? identities.get(id));
         if (summary !== undefined && matches(id, summary.name)) sessions.push(summary);
       },
     );
@@ -91,6 +97,7 @@ export class SessionDirectory {
     return {
       sessions: sessions.slice(0, MONITOR_LIMITS.rowsMax),
       total: sessions.length,
+      isListed: inventory.isListed,
       notes: inventory.notes,
     };
   }
@@ -100,9 +107,10 @@ export class SessionDirectory {
    *
    * @param listable picks the paths whose children the visitor may see
    */
-  async detail(id: string, listable: ReadableFilter): Promise<SessionDetail | null> {
+  async detail(id: string, listable: ReadableFilter, viewOf?: ViewSource): Promise<SessionDetail | null> {
     const inventory = await this.#inventory();
-    const summary = summaryOf(inventory, id, await namesOf(inventory, [id], listable));
+    const name = (await namesOf(inventory, [id], listable)).get(id);
+    const summary = summaryOf(inventory, id, name ?? (await visibleIdentities(inventory, viewOf)).get(id));
     if (summary === undefined) return null;
     const visible = async <T>(all: readonly T[] | undefined, pathOf: (item: T) => string): Promise<T[]> => {
       const items = (all ?? []).slice(0, MONITOR_LIMITS.rowsMax);
@@ -133,12 +141,23 @@ export class SessionDirectory {
     );
   }
 
-  /** The names that the ephemerals of these sessions give them, as far as the viewer may read those. */
+  /** The names that these clients gave themselves, or else those from ephemerals that the viewer may read. */
   async names(ids: readonly string[], readable: ReadableFilter): Promise<Map<string, string>> {
-    return ids.length === 0 ? new Map() : namesOf(await this.#recentInventory(), ids, readable);
+    if (ids.length === 0) return new Map();
+    const names = await namesOf(await this.#recentInventory(), ids, readable);
+    const { connections } = await this.#connections();
+    for (const id of ids) {
+      const name = connections.get(id)?.clientName;
+      if (name) names.set(id, name);
+    }
+    return names;
   }
 
-  async #readConnections(): Promise<{ connections: Map<string, ConnectionSummary>; notes: string[] }> {
+  async #readConnections(): Promise<{
+    connections: Map<string, ConnectionSummary>;
+    notes: string[];
+    isListed: boolean;
+  }> {
     const monitors = await this.#ensemble.monitors();
     const lists = await Promise.all(monitors.map(readConnections));
     const [now, before] = [wallMs(), this.#activity];
@@ -155,6 +174,7 @@ export class SessionDirectory {
         connections.set(id, {
           address: row.remote_socket_address,
           member: monitors[index]!.member.name,
+          clientName: row.client_name,
           connectedMs: Math.max(0, now - row.established),
           timeoutMs: row.session_timeout,
           idleMs: Math.max(0, now - activity.since),
@@ -166,6 +186,7 @@ export class SessionDirectory {
     }
     return {
       connections,
+      isListed: lists.some(Boolean),
       notes: missing(
         "connections",
         "cons",
@@ -175,7 +196,7 @@ export class SessionDirectory {
   }
 
   async #listSessions(): Promise<SessionInventory> {
-    const { connections, notes: connectionNotes } = await this.#connections();
+    const { connections, notes: connectionNotes, isListed } = await this.#connections();
     const notes = [...connectionNotes];
     const serving = (await this.#ensemble.monitors()).filter(({ status }) => status.zxid !== undefined);
     if (serving.length === 0)
@@ -212,10 +233,14 @@ export class SessionDirectory {
       if (name !== undefined) names.set(id, name);
     });
     const { sessions: busiest } = await readTraffic(serving, TOP_ENTRIES_MAX * serving.length);
-    for (const { session, identity } of busiest) if (identity !== "") this.#identities.set(session, identity);
+    // A session that has become idle keeps the paths by which its identity was visible.
+    for (const row of busiest)
+      if (row.identity !== "" && (row.private_paths?.length !== 0 || !this.#identities.has(row.session)))
+        this.#identities.set(row.session, row);
     this.#identities = new Map([...this.#identities].filter(([id]) => connections.has(id)));
     return {
       connections,
+      isListed,
       isComplete: connectionNotes.length === 0,
       names,
       identities: this.#identities,
@@ -226,6 +251,16 @@ export class SessionDirectory {
       ...(await waitsOf(ephemerals ?? new Map())),
     };
   }
+}
+
+async function visibleIdentities(
+  { identities }: SessionInventory,
+  viewOf: ViewSource | undefined,
+): Promise<Map<string, string>> {
+  const isPrivate = ({ private_paths: paths }: ClientLabel): boolean => paths !== undefined;
+  const view = [...identities.values()].some(isPrivate) ? await viewOf?.() : undefined;
+  const shown = [...identities].filter(([, client]) => !isPrivate(client) || view?.showsIdentity(client));
+  return new Map(shown.map(([id, { identity }]) => [id, identity]));
 }
 
 function namesOf(
@@ -240,7 +275,7 @@ function namesOf(
 function missing(what: string, word: string, monitors: readonly MemberMonitor[]): string[] {
   const reasonOf = ({ status }: MemberMonitor): string =>
     status.role === "unreachable"
-      ? "the dashboard cannot reach it"
+      ? "it is unreachable"
       : status.role === "looking"
         ? "it is not serving clients"
         : `enable its AdminServer, or add ${word} to 4lw.commands.whitelist`;
@@ -271,7 +306,7 @@ function othersIn(
 function summaryOf(
   inventory: SessionInventory,
   id: string,
-  names: ReadonlyMap<string, string>,
+  derivedName: string | undefined,
 ): SessionSummary | undefined {
   const connection = inventory.connections.get(id) ?? null;
   const ephemerals = inventory.ephemerals === undefined ? null : (inventory.ephemerals.get(id)?.length ?? 0);
@@ -279,7 +314,7 @@ function summaryOf(
   const elections = inventory.elections.get(id) ?? [];
   return {
     id,
-    name: names.get(id) ?? inventory.identities.get(id) ?? null,
+    name: connection?.clientName || (derivedName ?? null),
     connection,
     isDisconnected: connection === null && inventory.isComplete,
     leads: elections.filter(({ isLeader }) => isLeader).length,

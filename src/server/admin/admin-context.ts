@@ -8,6 +8,8 @@ import type { HoldGate } from "../clients/hold-gate.ts";
 import type { DiskWatch } from "../disk/disk-watch.ts";
 import type { OpenStorage, StoragePorts } from "../disk/open-storage.ts";
 import type { FeedHub } from "../feed/feed-hub.ts";
+import type { HistoryService } from "../history/history-service.ts";
+import type { Lazy } from "../lazy.ts";
 import type { Timeline } from "../observability/timeline.ts";
 import type { TrafficMeter } from "../observability/traffic/traffic-meter.ts";
 import type { ClientEndpoint } from "./client-admission.ts";
@@ -32,6 +34,7 @@ export interface AdminContext {
   readonly timeline: Timeline;
   readonly traffic: TrafficMeter;
   readonly diskWatch: DiskWatch | undefined;
+  readonly history: Lazy<HistoryService>;
   readonly hub: FeedHub;
   readonly backups: Backups;
   readonly metricsPage: () => Promise<{ contentType: string; text: string }>;

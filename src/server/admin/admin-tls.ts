@@ -4,12 +4,12 @@ import type { StoragePorts } from "../disk/open-storage.ts";
 import { ExitCode, ServerFailure } from "../startup/exit-code.ts";
 
 /**
- * Loads the `ssl.quorum.*` stores for the AdminServer, or returns undefined if it serves no HTTPS.
+ * Loads the stores that `admin.tlsStores` names for the AdminServer, or returns undefined if it serves no HTTPS.
  *
  * @throws Error that says which store cannot be used
  */
 export async function openAdminTls(
-  { admin, tls, ensemble }: Config,
+  { admin, tls, ensemble, clients }: Config,
   { disk, clock, timer, log }: Omit<StoragePorts, "rng">,
 ): Promise<AdminTls | undefined> {
   if (admin.needsClientAuth && !admin.forcesHttps) {
@@ -19,23 +19,27 @@ export async function openAdminTls(
     );
   }
   if (!admin.forcesHttps && !admin.isPortUnified) return undefined;
-  if (tls.quorum.keyStoreLocation === null) {
+  const [stores, prefix, reloads] =
+    admin.tlsStores === "client"
+      ? ([tls.client, "ssl.", clients.reloadsCertificates] as const)
+      : ([tls.quorum, "ssl.quorum.", ensemble.reloadsCertificates] as const);
+  if (stores.keyStoreLocation === null) {
     const key = admin.forcesHttps ? "admin.forceHttps" : "admin.portUnification";
-    throw new Error(`${key} needs a key: set ssl.quorum.keyStore.location to a PEM, PKCS#12 or JKS file`);
+    throw new Error(`${key} needs a key: set ${prefix}keyStore.location to a PEM, PKCS#12 or JKS file`);
   }
-  if (admin.needsClientAuth && tls.quorum.trustStoreLocation === null) {
-    throw new Error("admin.needClientAuth needs trusted CAs: set ssl.quorum.trustStore.location");
+  if (admin.needsClientAuth && stores.trustStoreLocation === null) {
+    throw new Error(`admin.needClientAuth needs trusted CAs: set ${prefix}trustStore.location`);
   }
   const { openTlsEndpoint } = await import("../../transport/tls/tls-endpoint.ts");
   const endpoint = await openTlsEndpoint({
     // As in Apache, an operator's certificate need not name the host that the operator calls from.
     settings: {
-      ...tls.quorum,
+      ...stores,
       clientAuth: admin.needsClientAuth ? "need" : "none",
       verifiesClientName: false,
     },
-    prefix: "ssl.quorum.",
-    reloads: ensemble.reloadsCertificates,
+    prefix,
+    reloads,
     readFile: (path) => disk.readFile(path),
     clock,
     timer,

@@ -21,6 +21,8 @@ export interface LoadSources {
   readonly timer: Timer;
   readonly timeline: Timeline;
   readonly stats: ServerStats;
+  /** The failed requests since the start. */
+  readonly errors?: () => number;
   /** How often an operator has reset `stats`. */
   readonly resets: () => number;
   /** The durations of the log's syncs. They are reset after each sample. */
@@ -47,6 +49,7 @@ export class LoadSamples {
   #sampledAtMs: number;
   #pauseMaxMs = 0;
   #handshakes = 0;
+  #errors = 0;
   #isStorm = false;
 
   constructor(sources: LoadSources) {
@@ -89,12 +92,15 @@ export class LoadSamples {
     const reads = this.#addedTo(stats.readLatency);
     const writes = this.#addedTo(stats.updateLatency);
     const lag = this.#addedTo(stats.summaries.propagation_latency);
+    const errors = (this.#sources.errors?.() ?? 0) - this.#errors;
+    this.#errors += errors;
     const at = (values: Histogram, share: number) =>
       values.total === 0 ? null : rounded(values.quantiles([share])[0]!);
     return {
       time,
       reads_per_s: rounded(reads.total / seconds),
       writes_per_s: rounded(writes.total / seconds),
+      errors_per_s: rounded(errors / seconds),
       read_p50_ms: at(reads, 0.5),
       read_p95_ms: at(reads, 0.95),
       read_p99_ms: at(reads, 0.99),

@@ -1,7 +1,9 @@
 import type { LocalAccess } from "../../admin/dashboard-host.ts";
+import { NO_ACCESS } from "../../admin/top-traffic.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import { Perms } from "../../core/auth/perms.ts";
 import { Int64 } from "../../protocol/int64.ts";
+import { trafficView } from "../observability/traffic/traffic-view.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { hasPermissions } from "./authorize-caller.ts";
 import type { RecentChanges } from "./change-feed.ts";
@@ -11,7 +13,7 @@ import { localSessions } from "./local-sessions.ts";
 /** Gives the dashboard the access to the data that its caller would have as a client. */
 export function localAccess(context: AdminContext, feed: RecentChanges): LocalAccess {
   const { config, machine, view } = context;
-  const { idsOf, ...sessions } = localSessions(context);
+  const { idsOf, openOwn: _, ...sessions } = localSessions(context);
   // Any password satisfies the default ACL of `/`, so `world:anyone` counts only for a browser on this machine.
   const isAdministrator = (ids: readonly AuthId[] | undefined, isLocal: boolean): boolean =>
     ids !== undefined &&
@@ -24,6 +26,12 @@ export function localAccess(context: AdminContext, feed: RecentChanges): LocalAc
       const ids = idsOf(session);
       return ids && feed.read(ids, after, withValues, Int64.fromHex(session));
     },
+    trafficView(session) {
+      const ids = idsOf(session);
+      return ids === undefined || !view.isServing()
+        ? NO_ACCESS
+        : trafficView(machine, ids, isAdministrator(ids, false));
+    },
     async transferLeadership(caller, session, successor, isLocal) {
       const ids = idsOf(session);
       const result = isAdministrator(ids, isLocal) ? await view.transferLeadership(successor) : undefined;
@@ -34,13 +42,8 @@ export function localAccess(context: AdminContext, feed: RecentChanges): LocalAc
     async endSession(caller, session, target, isLocal) {
       const [ids, id] = [idsOf(session), Int64.fromHex(target)];
       const isAllowed = isAdministrator(ids, isLocal);
-      const outcome = isAllowed ? await endSession(context, id) : "denied";
+      const outcome = isAllowed ? await endSession(context, id, caller) : "denied";
       view.auditAs("endSession", caller, ids ?? [], outcome === "ended", String(id));
-      if (isAllowed)
-        context.ports.log.info(
-          { session: String(id), ip: caller.address, outcome },
-          "an operator requested the end of a session",
-        );
       return outcome;
     },
   };

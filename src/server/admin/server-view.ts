@@ -297,12 +297,14 @@ export class ServerView implements AdminView {
     caller: HttpCaller,
     credential: AdminCredential | null,
     isSuccess: boolean,
+    session?: string,
   ): void {
     this.auditAs(
       operation,
       caller,
       credential === null ? [] : identitiesOf(credential, this.#machine),
       isSuccess,
+      session,
     );
   }
 

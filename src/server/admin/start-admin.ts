@@ -1,24 +1,37 @@
+import { MemberCalls } from "../../admin/http/member-calls.ts";
 import { type AdminServer, startAdminServer } from "../../admin/http/start-admin-server.ts";
 import type { Insights } from "../../admin/insights.ts";
+import { Int64 } from "../../protocol/int64.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { openAdminTls } from "./admin-tls.ts";
 import { apiAccess } from "./api-access.ts";
 import { RecentChanges } from "./change-feed.ts";
+import { endSession } from "./end-session.ts";
 import { LoadSamples } from "./load-samples.ts";
 import { localAccess } from "./local-access.ts";
 import { memberLocations } from "./member-locations.ts";
 import { settingsInEffect } from "./settings-in-effect.ts";
+import { topTrafficFor } from "./visible-traffic.ts";
 
 /** Starts the AdminServer and everything that only it needs. A server without one never loads this file. */
-export async function startAdmin(context: AdminContext): Promise<AdminServer> {
+export async function startAdmin(
+  context: AdminContext,
+): Promise<AdminServer & { readonly memberCalls: MemberCalls }> {
   const { config, ports, view, hub, backups } = context;
   const { address, port, commandUrl, idleTimeoutMs, dashboardMode } = config.admin;
   const tls = await openAdminTls(config, ports);
   const feed = new RecentChanges(hub);
   const insights = startInsights(context, () => server.port);
+  const memberCalls = new MemberCalls(insights.members, tls);
   const builtIn = async () => (await import("../../dashboard/embedded.ts")).dashboardPlugin;
   const load = dashboardMode === "off" ? undefined : (ports.dashboard ?? builtIn);
+  const { initialAdministrator: subject } = config.admin;
+  const stopInitial =
+    subject === null
+      ? undefined
+      : (await import("./initial-administrator.ts")).startInitialAdministrator(context, subject);
   const stop = (): void => {
+    stopInitial?.();
     tls?.close();
     insights.stop();
   };
@@ -26,6 +39,7 @@ export async function startAdmin(context: AdminContext): Promise<AdminServer> {
     view,
     insights,
     backups,
+    memberCalls,
     dashboard: load === undefined ? undefined : { load, access: localAccess(context, feed) },
     api: {
       load: async () => (await import("../../http-api/plugin.ts")).apiPlugin,
@@ -47,6 +61,7 @@ export async function startAdmin(context: AdminContext): Promise<AdminServer> {
   });
   return {
     ...server,
+    memberCalls,
     close() {
       stop();
       return server.close();
@@ -54,10 +69,8 @@ export async function startAdmin(context: AdminContext): Promise<AdminServer> {
   };
 }
 
-function startInsights(
-  { config, ports, storage, timeline, machine, gateway, view, traffic, diskWatch }: AdminContext,
-  ownPort: () => number,
-): Insights & { stop(): void } {
+function startInsights(context: AdminContext, ownPort: () => number): Insights & { stop(): void } {
+  const { config, ports, storage, timeline, machine, gateway, view, traffic, diskWatch, history } = context;
   const { clock, timer } = ports;
   const load = new LoadSamples({
     clock,
@@ -65,6 +78,7 @@ function startInsights(
     timeline,
     syncs: storage.storageFactory.recentSyncs,
     stats: machine().stats,
+    errors: () => traffic.errorTotals.reduce((sum, [, count]) => sum + count, 0),
     resets: () => view.statisticsResets,
     slowSyncMs: config.storage.fsyncWarningThresholdMs,
     gauges: () => ({
@@ -79,7 +93,9 @@ function startInsights(
     timeline: () => timeline.events(),
     disks: async () => diskWatch?.disks() ?? [],
     loadSamples: () => load.samples,
-    topTraffic: (limit) => traffic.top(limit),
+    topTraffic: (limit, viewer) => topTrafficFor(context, viewer, limit),
+    authors: async (writes) => (await history.load()).authors(writes),
+    endSession: (id, caller) => endSession(context, Int64.fromHex(id), caller),
     settings: () => settingsInEffect(config, view.quorum()?.membership, view.clientLimits()),
     // The list of ignored JVM flags is left out, because the arguments of a Java agent can hold a secret.
     notices: () =>

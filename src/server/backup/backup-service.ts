@@ -51,6 +51,10 @@ export class BackupService implements Backups {
     return "world:anyone is not enough. Create an administrator with `menagerie init-admin USER`, and call as that user";
   }
 
+  get trustsLocalCallers(): boolean {
+    return this.#context.config.admin.trustsLocalCallers;
+  }
+
   snapshot(caller: HttpCaller): Promise<TakenSnapshot> {
     const { config, ports, storage, machine, view, snapshots } = this.#context;
     return this.#run("snapshot", config.admin.allowsSnapshot, caller, async () => {

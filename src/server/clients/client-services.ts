@@ -54,7 +54,7 @@ export function createClientServices(context: ClientServicesContext): ClientServ
   const { config, ports, storage, metrics, machine, stats, step } = context;
   const { timer, log } = ports;
   const audit = new AuditLog(config.audit.isEnabled ? log : undefined);
-  const traffic = new TrafficMeter(config, ports);
+  const traffic = new TrafficMeter(config, ports, machine);
   stats.usage = traffic;
   stats.limitRules = parseLimitRules(config.requests.clientLimits);
   const gateway: Gateway = new Gateway({
@@ -88,7 +88,7 @@ export function createClientServices(context: ClientServicesContext): ClientServ
   const modules = modulesOf(ports);
   const history = new Lazy(async () => {
     const { HistoryService } = await modules.history();
-    return new HistoryService({ config, ports, storage, view, hold, machine, gateway, audit });
+    return new HistoryService({ config, ports, storage, view, hold, machine, gateway, audit, adminEndpoint });
   });
   const feed = new Lazy(async () =>
     (await modules.feed()).startFeed({

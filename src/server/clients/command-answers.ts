@@ -3,9 +3,11 @@ import type { AdminView } from "../../admin/admin-view.ts";
 import { argumentBytesOf, runFourLetterWord } from "../../admin/four-letter-words/run-four-letter-word.ts";
 import { whitelistOf } from "../../admin/four-letter-words/whitelist.ts";
 import { fourLetterWordOf } from "../../admin/four-letter-words/word-table.ts";
+import { listedMembers } from "../../admin/listed-members.ts";
 import type { Log, Timer } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
-import { ADMIN_WORD } from "../../protocol/admin-location.ts";
+import { parseMembershipText } from "../../core/quorum/membership-text.ts";
+import { ADMIN_WORD, type EnsembleListing } from "../../protocol/admin-location.ts";
 import type { FourLetterWordParser } from "../../transport/client-connection.ts";
 import type { AdminEndpoint } from "./admin-endpoint.ts";
 import type { CommandHandler } from "./gateway.ts";
@@ -43,7 +45,8 @@ export function commandAnswers(options: CommandAnswersOptions): {
       };
       try {
         // The command line depends on this word as zkServer.sh does on `srvr`, so the whitelist does not apply.
-        if (word === ADMIN_WORD) await write(`${JSON.stringify(adminEndpoint.location)}\n`);
+        if (word === ADMIN_WORD)
+          await write(`${JSON.stringify({ ...adminEndpoint.location, ...listingOf(view) })}\n`);
         else await runFourLetterWord(word, argument, view, { whitelist, nextTurn }, write);
       } catch (error) {
         log.error(
@@ -53,4 +56,14 @@ export function commandAnswers(options: CommandAnswersOptions): {
       }
     },
   };
+}
+
+function listingOf(view: AdminView): EnsembleListing {
+  const lines = view.quorum()?.membership;
+  if (lines === undefined) return { members: [] };
+  const { servers } = parseMembershipText(lines.join("\n"), {
+    allowsSeveralAddresses: true,
+    hasOracle: false,
+  });
+  return { serverId: view.configuration().serverId, members: listedMembers(servers) };
 }

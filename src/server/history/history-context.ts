@@ -5,6 +5,7 @@ import type { Config } from "../../config/config.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirectory } from "../../storage/directory/data-directory.ts";
+import type { AdminEndpoint } from "../clients/admin-endpoint.ts";
 import type { Gateway } from "../clients/gateway.ts";
 import type { HoldGate } from "../clients/hold-gate.ts";
 import type { AuditLog } from "../logging/audit-log.ts";
@@ -24,5 +25,6 @@ export interface HistoryContext {
   readonly hold?: HoldGate | undefined;
   readonly machine: () => ServerMachine;
   readonly gateway: Pick<Gateway, "get">;
+  readonly adminEndpoint?: Pick<AdminEndpoint, "memberCalls">;
   readonly audit: Pick<AuditLog, "takeWriters">;
 }

@@ -1,3 +1,4 @@
+import type { Author } from "../../admin/insights.ts";
 import { DiskError } from "../../base/ports.ts";
 import { MemoryShortageError, UNLIMITED_MEMORY } from "../../base/working-memory.ts";
 import { ReadPolicy } from "../../core/access/read-policy.ts";
@@ -16,6 +17,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import type { HistoryContext } from "./history-context.ts";
 import { HistoryMaintenance } from "./history-maintenance.ts";
 import { QueryPages } from "./query-pages.ts";
+import { RemoteAuthors } from "./remote-authors.ts";
 import { WireQueries } from "./wire-queries.ts";
 
 /** The most queries that a server runs at once. Each may hold copies of a subtree. */
@@ -31,10 +33,12 @@ export class HistoryService {
   readonly maintenance: HistoryMaintenance;
   readonly wire: WireQueries;
   readonly #context: HistoryContext;
+  readonly #remoteAuthors: RemoteAuthors;
   #running = 0;
 
   constructor(context: HistoryContext) {
     this.#context = context;
+    this.#remoteAuthors = new RemoteAuthors(context.ports.clock);
     this.reader = createReader(context);
     this.maintenance = new HistoryMaintenance(context, this.reader);
     this.wire = new WireQueries(context, (connection, json) => this.open(connection, json));
@@ -49,6 +53,20 @@ export class HistoryService {
     const lines = this.#run(decodeQuery(json), viewer, (error) => pages.abort(error));
     const pages: QueryPages = new QueryPages(this.#context, connection, lines);
     return pages;
+  }
+
+  /** The sessions that wrote these txns through this server, for a query on another member. It checks no ACL. */
+  async authors(
+    writes: readonly (readonly [session: string, zxid: string])[],
+  ): Promise<Record<string, Author>> {
+    await this.maintenance.saveWriters().catch(() => undefined);
+    const find = await this.maintenance.journal.finder();
+    const authors: Record<string, Author> = {};
+    for (const [session, zxid] of writes) {
+      const actor = await find(session, Number(zxid) as Zxid);
+      if (actor !== undefined) authors[session] = { ...actor };
+    }
+    return authors;
   }
 
   /** Runs the query of a client. The last line says whether the result is complete. */
@@ -104,10 +122,10 @@ export class HistoryService {
     viewer: ReadPolicy,
     reader: HistoryReader,
   ): AsyncGenerator<HistoryLine> {
-    const { ports } = this.#context;
+    const { config, ports, adminEndpoint } = this.#context;
     // If the journal cannot be written, the result only lacks some names.
     await this.maintenance.saveWriters().catch(() => undefined);
-    yield* runQuery(query, {
+    const lines = runQuery(query, {
       machine: reader,
       viewer,
       findActor: await this.maintenance.journal.finder(),
@@ -115,6 +133,9 @@ export class HistoryService {
       nowMs: ports.clock.now().wallMs,
       nextTurn: () => new Promise((resolve) => ports.timer.soon(resolve)),
     });
+    const calls =
+      config.audit.isEnabled || config.audit.recordsClients ? adminEndpoint?.memberCalls : undefined;
+    yield* calls?.others().length ? this.#remoteAuthors.completed(lines, calls) : lines;
   }
 }
 

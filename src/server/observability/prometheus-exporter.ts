@@ -2,7 +2,7 @@ import type { AdminView } from "../../admin/admin-view.ts";
 import { ADMIN_LIMITS_DEFAULT } from "../../admin/http/limits.ts";
 import { createMetricsPage } from "../../admin/http/metrics-page.ts";
 import { NEXT_STEPS } from "../../admin/safety-report.ts";
-import { TOP_ENTRIES_MAX } from "../../admin/top-traffic.ts";
+import { NO_ACCESS, TOP_ENTRIES_MAX, visibleTraffic } from "../../admin/top-traffic.ts";
 import { performance } from "../../base/real-time.ts";
 import { Summary } from "../../base/summary.ts";
 import { MENAGERIE_VERSION } from "../../base/version.ts";
@@ -28,7 +28,7 @@ import { openMetricsTls } from "./metrics-tls.ts";
 import type { GaugeSources } from "./server-gauges.ts";
 import { StageTimes } from "./stage-times.ts";
 import type { TrafficMeter } from "./traffic/traffic-meter.ts";
-import { trafficMetrics } from "./traffic/traffic-metrics.ts";
+import { errorMetric, trafficMetrics } from "./traffic/traffic-metrics.ts";
 
 /** How often the lag of the event loop is measured, and a request is picked for the times by stage. */
 const SAMPLE_MS = 100;
@@ -120,7 +120,7 @@ export class PrometheusExporter {
   }
 
   *#metrics(): Iterable<ExportedMetric> {
-    const { config, system, registry, view } = this.#server;
+    const { config, system, registry, view, traffic } = this.#server;
     const isServing = view.isServing();
     for (const family of registry.families()) {
       // Without a quorum there is no current tree, and a `znode_count` of an empty one would look like lost data.
@@ -146,7 +146,13 @@ export class PrometheusExporter {
       stageTimesUs: this.stageTimes.series(),
     });
     yield* system.oversizeMetrics?.exported() ?? [];
-    yield* trafficMetrics(this.#server.traffic.top(TOP_ENTRIES_MAX), config.metrics.pathStats.isEnabled);
+    yield errorMetric(traffic.errorTotals);
+    const top = visibleTraffic(
+      traffic.top(TOP_ENTRIES_MAX),
+      isServing ? traffic.publicView : NO_ACCESS,
+      TOP_ENTRIES_MAX,
+    );
+    yield* trafficMetrics(top, config.metrics.pathStats.isEnabled);
     if (config.metrics.exportsProcess) yield* processMetrics(system.fileDescriptors());
   }
 }

@@ -33,6 +33,10 @@ export interface Finding extends Omit<CheckText, "when"> {
 
 /** The result of examining one target. */
 export interface Examination {
+  /** True for the zoo.cfg of an ensemble that began on Menagerie, to which advice about a migration does not apply. */
+  readonly isNew?: boolean;
+  /** The findings for the named servers alone, if `findings` covers further members. */
+  readonly ofTarget?: readonly Finding[];
   readonly findings: readonly Finding[];
   /** What could not be examined and why, so that missing findings are not mistaken for health. */
   readonly gaps: readonly string[];

@@ -2,6 +2,8 @@ import { shortened } from "../../base/shortened.ts";
 import { printable } from "../printable.ts";
 import { type Examination, type Finding, LEVELS } from "./check.ts";
 
+const EXIT_CODES = { error: 2, warning: 1, advice: 0 } as const;
+
 /** What the operator wants to see. */
 export interface ReportOptions {
   readonly json?: boolean;
@@ -12,7 +14,7 @@ export interface ReportOptions {
 /** The text to print, and the exit code of a Nagios plugin: 0 for healthy, 1 for warnings, 2 for errors. */
 export function reportOf(
   target: string,
-  { findings, gaps }: Examination,
+  { findings, gaps, ofTarget }: Examination,
   options: ReportOptions,
 ): { readonly text: string; readonly exitCode: number } {
   const kept = findings.filter(({ id }) => !options.ignore.includes(id));
@@ -20,18 +22,23 @@ export function reportOf(
     kept.filter(({ level }) => level === wanted),
   );
   const shown = [...errors, ...warnings, ...(options.advice ? advice : [])];
-  const exitCode = errors.length > 0 ? 2 : Math.min(warnings.length, 1);
+  const exitCodeOf = (all: readonly Finding[]): number =>
+    Math.max(0, ...all.map(({ id, level }) => (options.ignore.includes(id) ? 0 : EXIT_CODES[level])));
+  const [worst, exitCode] = [exitCodeOf(findings), exitCodeOf(ofTarget ?? findings)];
   if (options.json) {
     // Scripts read the fix under its released name.
     const listed = shown.map(({ fix, ...finding }) => ({ ...finding, remedy: fix }));
     return { text: `${JSON.stringify({ target, exitCode, findings: listed, gaps })}\n`, exitCode };
   }
   const counts = `${counted(errors.length, "error")} and ${counted(warnings.length, "warning")}`;
+  const subject = ofTarget === undefined ? target : `the ensemble of ${target}`;
   const lines = [
     ...shown.flatMap(linesOf),
     ...gaps.map((gap) => `Not examined: ${gap}`),
-    exitCode === 0 ? verdictOf(target, gaps.length) : `Found ${counts} in ${target}.`,
+    worst === 0 ? verdictOf(subject, gaps.length) : `Found ${counts} in ${subject}.`,
   ];
+  if (worst !== exitCode)
+    lines.push(`The exit code describes only ${target}. With --cluster it covers all members.`);
   if (!options.advice && advice.length > 0)
     lines.push(`--advice shows ${counted(advice.length, "suggestion")}.`);
   return { text: lines.map((line) => `${printable(shortened(line))}\n`).join(""), exitCode };

@@ -26,10 +26,12 @@ export interface TopSample extends Omit<Overview, "events" | "roles"> {
 
 /** Returns a function that reads all servers, and derives rates from its previous reading. */
 export function createSampler(
-  members: readonly Member[],
+  members: readonly Member[] | (() => Promise<readonly Member[]>),
   client: ConnectOptions = {},
 ): () => Promise<TopSample> {
-  const ensemble = new EnsembleMonitor({ members: async () => members });
+  const ensemble = new EnsembleMonitor({
+    members: typeof members === "function" ? members : async () => members,
+  });
   const readNames = clientNames(() => ensemble.monitors(), client);
   let last: TopSample | undefined;
   return async () => {
@@ -41,7 +43,11 @@ export function createSampler(
     const nameOf = (id: string) =>
       names.get(id) ?? (traffic.sessions.find(({ session }) => session === id)?.identity || undefined);
     const rows = lists.flatMap((list = [], at) =>
-      list.map((row) => ({ ...row, server: members[at]!.name, name: nameOf(hexOf(row.session_id)) })),
+      list.map((row) => ({
+        ...row,
+        server: monitors[at]!.member.name,
+        name: row.client_name || nameOf(hexOf(row.session_id)),
+      })),
     );
     const unlisted = overview.members.filter(({ zxid }, at) => zxid !== undefined && lists[at] === undefined);
     last = {

@@ -1,4 +1,11 @@
-import { leadersOf, type TrafficUsage } from "../../admin/top-traffic.ts";
+import {
+  type ClientLabel,
+  type FailedTraffic,
+  type LimitedTraffic,
+  leadersOf,
+  type PathTraffic,
+  type TrafficUsage,
+} from "../../admin/top-traffic.ts";
 import { formatTable } from "../../base/table.ts";
 import { hexOf } from "../../monitor/commands.ts";
 import { znodeCountOf } from "../../monitor/read-status.ts";
@@ -47,6 +54,7 @@ const SERVER_COLUMNS: Columns<MemberStatus> = {
 
 /** The busiest client and path by each of the three measures are shown, or this many by each on a tall screen. */
 const LEADERS_MAX = 3;
+const PROBLEMS_MAX = 5;
 const ROWS_PER_LEADER = 24;
 const NAME_CHARS_MAX = 48;
 const ADVICE_COLUMNS_MAX = 120;
@@ -69,10 +77,35 @@ function trafficLines({ traffic }: TopSample, view: View): Line[] {
     const shown = leadersOf(rows, count);
     return shown.length === 0 ? [] : [...table<Row>(columns, shown, view.columns), { text: "" }];
   };
+  const problems = <Row extends TrafficUsage>(columns: Columns<Row>, rows: readonly Row[] = []) => {
+    const shown = rows.slice(0, count === LEADERS_MAX ? PROBLEMS_MAX : count);
+    const all = { ...columns, "REQ/S": ({ requests }: Row) => rateOf(requests) };
+    return shown.length === 0 ? [] : [...table<Row>(all, shown, view.columns), { text: "" }];
+  };
+  const client = ({ address, identity }: ClientLabel): string => clipped(`${address} ${identity}`.trim());
+  const codes = traffic?.errors.map(({ code, requests }) => `${code} ${rateOf(requests)}`) ?? [];
   return [
-    ...lines("TOP CLIENTS, LAST MINUTE", traffic?.clients ?? [], (row) => `${row.address} ${row.identity}`),
+    ...problems<LimitedTraffic>(
+      { "LIMITED CLIENTS": client, RULE: (row) => clipped(row.rule) },
+      traffic?.limited,
+    ),
+    ...(codes.length === 0 ? [] : [{ text: `Failed requests per second: ${codes.join(", ")}` }]),
+    ...problems<FailedTraffic & PathTraffic>(
+      { "FAILING PATHS": (row) => clipped(row.path), ERROR: (row) => row.code },
+      traffic?.error_paths,
+    ),
+    ...problems<FailedTraffic & ClientLabel>(
+      { "FAILING CLIENTS": client, ERROR: (row) => row.code },
+      traffic?.error_clients,
+    ),
+    ...lines("TOP CLIENTS, LAST MINUTE", traffic?.clients ?? [], client),
     ...lines("TOP PATHS, LAST MINUTE", traffic?.paths ?? [], (row) => row.path),
   ];
+}
+
+/** One failure in a minute must not be rounded to zero. */
+function rateOf(perSecond: number): number {
+  return perSecond < 10 ? Math.round(perSecond * 100) / 100 : Math.round(perSecond);
 }
 
 /** Wraps advice. The screen has room only for that of the worst finding. */

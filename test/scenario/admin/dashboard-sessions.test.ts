@@ -57,7 +57,7 @@ test("the dashboard names a session only after znodes that the visitor may read"
     (await api.call("sessions", { filter, order: "name", direction: "descending" })).sessions.flatMap(
       ({ name }) => name ?? [],
     );
-  expect(await names("")).toEqual(["Kafka broker 1", "digest:ann"]);
+  expect(await names("")).toEqual(["Kafka broker 1"]);
   expect(await names("broker 2")).toEqual([]);
   expect(Object.values(await api.call("addresses", { ids }))).toEqual([
     expect.stringMatching(/^Kafka broker 1 \(127/),

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { CREATOR_ACL, op } from "../../../src/client/index.ts";
 import { memberAt } from "../../../src/monitor/remote-member.ts";
 import { createSampler } from "../../../src/tools/top/sampler.ts";
 import { screenOf } from "../../../src/tools/top/screen.ts";
@@ -32,6 +33,60 @@ test("the admin command, top and Prometheus name the client and the path that ca
   const { values } = await scrape(server.metricsPort);
   expect(values.get('menagerie_top_client_bytes_per_second{address="127.0.0.1"}')).toBeGreaterThan(0);
   expect(values.get('menagerie_top_path_busy_ratio{path="/app"}')).toBeGreaterThan(0);
+});
+
+test("failed requests are counted by code, path and client, and no view names a forbidden path or its user", async () => {
+  const { server, client, command, http } = await startWithAdmin({
+    ...EXPORTER,
+    "pathStats.enabled": "true",
+  });
+  const [ann, other] = [await client({ auth: [{ scheme: "digest", auth: "ann:s3cr3t" }] }), await client()];
+  await ann.create("/secret", { acl: CREATOR_ACL });
+  await ann.create("/secret/customer-4711");
+  await other.exists("/absent");
+  await Promise.allSettled([
+    ...Array.from({ length: 3 }, () => other.get("/shop/config")),
+    other.children("/secret"),
+    other.multi([op.check("/", { version: 7 })]),
+    ann.create("/secret/customer-4711"),
+  ]);
+  const traffic = await command("top_traffic");
+  const counts = (rows: Record<string, unknown>[], label: string) =>
+    rows.map((row) => `${row.code} ${row[label]} ${row.requests}`).sort();
+  expect(counts(traffic.error_paths, "path")).toEqual([
+    "BADVERSION / 1",
+    "NOAUTH /secret 1",
+    "NODEEXISTS /secret 1",
+    "NONODE /shop/config 3",
+  ]);
+  expect(counts(traffic.error_clients, "address")).toContain("NONODE 127.0.0.1 3");
+  const { values } = await scrape(server.metricsPort);
+  expect(values.get('menagerie_request_errors_total{code="NONODE"}')).toBe(3);
+  expect(
+    values.get('menagerie_top_path_errors_per_second{path="/shop/config",code="NONODE"}'),
+  ).toBeGreaterThan(0);
+  expect(JSON.stringify([traffic, [...values.keys()]])).not.toMatch(/customer|digest:ann/);
+  const as = async (headers: Record<string, string>) =>
+    (await http("/commands/top_traffic", { headers })).text();
+  expect(await as({ Authorization: "digest ann:wrong" })).not.toMatch(/customer|digest:ann/);
+  for (const headers of [AS_SUPER, { Authorization: "digest ann:s3cr3t" }])
+    expect(await as(headers)).toMatch(/digest:ann.*customer-4711/s);
+  await ann.deleteAll("/secret");
+  expect(JSON.stringify((await command("top_traffic")).paths)).not.toContain("customer");
+});
+
+test("a local program needs no credentials with admin.trustLocalCallers, and otherwise gets the next step", async () => {
+  for (const [trusts, status] of [
+    ["true", 200],
+    ["false", 401],
+  ] as const) {
+    const { http } = await startWithAdmin({ "admin.trustLocalCallers": trusts });
+    const response = await http("/commands/set_client_limits", { method: "POST", body: '{"rules":[]}' });
+    expect([response.status, (await response.text()).includes("init-admin")]).toEqual([
+      status,
+      status === 401,
+    ]);
+  }
 });
 
 test("an administrator replaces the configured limits without a restart, and each attempt is audited", async () => {

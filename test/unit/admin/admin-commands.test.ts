@@ -225,6 +225,9 @@ describe("every GET command of a standalone server", () => {
       "client_limits",
       "set_client_limits",
       "transfer_leadership",
+      "authors",
+      "confirm_call",
+      "end_session",
     ];
     expect(Object.keys(ADMIN_COMMANDS).sort()).toEqual([...Object.keys(STANDALONE), ...own].sort());
   });
@@ -398,6 +401,7 @@ describe("a server that is not serving", () => {
     const without = Object.keys(ADMIN_COMMANDS).filter((name) => !ADMIN_COMMANDS[name]!.needsServer);
     expect(without).toEqual([
       "client_limits",
+      "confirm_call",
       "environment",
       "get_trace_mask",
       "history",

@@ -7,6 +7,7 @@ import type {
   ServerState,
   ServerStatistics,
 } from "../../../src/admin/admin-view.ts";
+import { MemberCalls } from "../../../src/admin/http/member-calls.ts";
 import type { QuorumStatus } from "../../../src/admin/quorum-view.ts";
 import type { Log } from "../../../src/base/ports.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";
@@ -315,7 +316,14 @@ export const unusedServices = {
       clients: [],
       sessions: [],
       paths: [],
+      errors: [],
+      error_paths: [],
+      error_clients: [],
+      limited: [],
     }),
+    authors: unused,
+    endSession: unused,
   },
+  memberCalls: new MemberCalls(() => [], undefined),
   backups: { rejection: unused, read: unused, snapshot: unused, restore: unused },
 };

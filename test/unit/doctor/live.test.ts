@@ -207,6 +207,11 @@ const REAL: Faults = {
       failingClient(port, "unsuccessful_handshake", { tls: { ca: issuer.pem } }, server.secureClientPort!),
     );
   },
+  "clients-limited": () =>
+    during({ clientLimits: "subtree /slow requests=4" }, async (server) => {
+      const client = await server.connect();
+      await Promise.all(range(0, 8).map(() => client.exists("/slow")));
+    }),
   "requests-shed": () =>
     during({ largeRequestThreshold: "1000", largeRequestMaxBytes: "2000" }, async (server) => {
       await expect((await server.connect()).set("/", Buffer.alloc(5000))).rejects.toThrow();
@@ -304,6 +309,12 @@ describe("the doctor on running servers", () => {
     const examination = await examineFault();
     expect(idsOf(examination, ...UNAVOIDABLE.filter((id) => id !== title))).toEqual(expectedBy(title));
     expect(JSON.stringify(examination)).not.toMatch(/undefined|NaN|\[object/);
+  });
+
+  it("does not blame the CPU for the time that reads have waited for a limit", async () => {
+    const slowReads = { zk_cnt_readlatency: 50, zk_sum_readlatency: 50_000 };
+    const { findings } = await edited("follower", { ...slowReads, zk_client_limit_delays: 50 })();
+    expect(findings.map(({ id }) => id)).not.toContain("reads-slow");
   });
 
   it("has a fault for every check", () => {

@@ -23,7 +23,11 @@ function start(entries: Record<string, string> = {}) {
     },
   };
   const config = virtualConfig({ dataDir: "/data", ...entries });
-  const meter = new TrafficMeter(config, { clock: { now: () => harness.now }, timer, log });
+  const meter = new TrafficMeter(
+    config,
+    { clock: { now: () => harness.now }, timer, log },
+    () => harness.machine,
+  );
   harness.machine.stats.usage = meter;
   return { harness, meter, log, timers };
 }
@@ -80,7 +84,7 @@ describe("the top lists", () => {
     for (let i = 0; i < 40; i++)
       zk.exists(harness.connect(30_000, { peerAddress: `192.0.2.${i}` }), `/n${i}/private`);
     const metrics = trafficMetrics(meter.top(50), false);
-    expect(metrics).toHaveLength(6);
+    expect(metrics).toHaveLength(8);
     for (const { samples } of metrics) expect(samples.length).toBeLessThanOrEqual(15);
     expect(JSON.stringify(metrics)).not.toContain("private");
     expect(JSON.stringify(trafficMetrics(meter.top(50), true))).toContain("private");

@@ -16,6 +16,7 @@ admin.httpApi: {"pattern":"(?i)^(auto|on|readonly|off)?$","allowed":"auto, on, r
 admin.httpApiOrigins: {}
 admin.httpVersion: {}
 admin.idleTimeout: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","min":0,"max":2147483647,"allowed":"a whole number (0 or more ms)"}
+admin.initialAdministrator: {}
 admin.memberUrls: {}
 admin.needClientAuth: {}
 admin.portUnification: {}
@@ -25,6 +26,7 @@ admin.restore.maxBytes: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","m
 admin.serverAddress: {}
 admin.serverPort: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","min":0,"max":65535,"allowed":"a whole number (0..65535)"}
 admin.snapshot.enabled: {}
+admin.tlsStores: {"pattern":"(?i)^(quorum|client)?$","allowed":"quorum, client"}
 admin.trustLocalCallers: {}
 advancedFlowControlEnabled: {}
 allowSaslFailedClients: {}

@@ -1,6 +1,6 @@
 import type { SessionId } from "../../../protocol/session-id.ts";
 import type { AdminView, ExpiryListing, SessionPaths } from "../../admin-view.ts";
-import { getCommand, reply } from "../command.ts";
+import { ADMINISTRATOR, type AdminCommand, getCommand, reply } from "../command.ts";
 import { JsonList, JsonMap, type JsonValue } from "../json.ts";
 
 /** Session ids are decimal here, unlike in the four-letter words. On a follower, the map of expiry times is empty. */
@@ -10,6 +10,33 @@ export const dump = getCommand([], ({ view }) => {
     session_id_to_ephemeral_paths: pathsBySession(view.ephemerals().sessions),
   });
 });
+
+/** Ends the session that the parameter `session` names. */
+export const endSession: AdminCommand = {
+  aliases: [],
+  method: "POST",
+  needsServer: true,
+  requires: ADMINISTRATOR,
+  auditedAs: "endSession",
+  async run({ insights, parameters, caller }) {
+    const id = sessionIn(parameters);
+    if (id === undefined)
+      return reply({ error: "The parameter session must be 0x and up to 16 hexadecimal digits" }, 400);
+    const outcome = await insights.endSession(id, caller);
+    if (outcome === "ended") return reply({ outcome, session: id });
+    if (outcome === "unknown") {
+      const error = `There is no session ${id}. It has ended, or it is local to another server`;
+      return reply({ outcome: "nosession", error }, 404);
+    }
+    const error = "No leader confirmed the request in time. Check whether the session still exists";
+    return reply({ outcome, error }, 504);
+  },
+};
+
+/** The parameter `session`, if it is a valid id. */
+export function sessionIn(parameters: ReadonlyMap<string, string>): string | undefined {
+  return /^0x[\da-f]{1,16}$/.exec(parameters.get("session")?.toLowerCase() ?? "")?.[0];
+}
 
 /** `{ session id: [paths] }`. */
 export function pathsBySession(sessions: Iterable<SessionPaths>): JsonMap {

@@ -6,10 +6,10 @@ export const topTraffic: AdminCommand = {
   aliases: ["top"],
   method: "GET",
   needsServer: false,
-  run({ insights, parameters }) {
+  async run({ insights, parameters, viewer }) {
     const text = parameters.get("limit") ?? String(TOP_ENTRIES_DEFAULT);
     const limit = /^\d+$/.test(text) ? Number(text) : 0;
-    if (limit >= 1 && limit <= TOP_ENTRIES_MAX) return reply(insights.topTraffic(limit));
+    if (limit >= 1 && limit <= TOP_ENTRIES_MAX) return reply(insights.topTraffic(limit, await viewer()));
     return reply({ error: `The parameter limit must be from 1 to ${TOP_ENTRIES_MAX}, not "${text}"` }, 400);
   },
 };

@@ -10,4 +10,8 @@ export interface UsageObserver {
    * @param nowMs the time at which the current turn began
    */
   served(request: Request, connection: Connection, bytes: number, cost: number, nowMs: number): void;
+  /** A request has been answered with an error, or a multi has failed. {@link served} is called for it too. */
+  failed(request: Request, connection: Connection, error: number, nowMs: number): void;
+  /** A limit has delayed or rejected a request. `rule` names that limit for an operator. */
+  limited(connection: Connection, rule: string, nowMs: number): void;
 }

@@ -19,6 +19,8 @@ const ERR_AT = 16;
  * in the length and the error code, so the body never has to be copied.
  */
 export class Replies {
+  /** The error code of the latest reply that had one. Whoever reads it resets it. */
+  lastError = 0;
   readonly #outbox: Outbox;
   readonly #stats: ServerStats;
   #start = 0;
@@ -56,7 +58,10 @@ export class Replies {
     const writer = this.#outbox.writer(connection);
     const bytes = writer.length - this.#start;
     writer.setInt(this.#start, bytes - LENGTH_BYTES);
-    if (err !== 0) writer.setInt(this.#start + ERR_AT, err);
+    if (err !== 0) {
+      writer.setInt(this.#start + ERR_AT, err);
+      this.lastError = err;
+    }
     this.#countPacket(connection);
     this.#stats.counters.response_bytes += bytes - LENGTH_BYTES;
     this.#stats.countResponse(bytes - LENGTH_BYTES);

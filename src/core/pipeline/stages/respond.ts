@@ -28,7 +28,8 @@ export class Respond implements Stage {
     const events = txn === null ? 0 : this.#takeEvents();
     // There is no one to reply to: the request is internal or came from another server's client.
     if (connection === null) return;
-    const { database, stats } = this.#context;
+    const { database, replies, stats } = this.#context;
+    replies.lastError = ErrorCode.OK;
     const { visits } = database.tree;
     const isRejected = rejection !== ErrorCode.OK || txn?.body.type === OpCode.error;
     if (!isRejected) stats.countOperation(operation);
@@ -47,6 +48,8 @@ export class Respond implements Stage {
         ? readCost(request, replyBytes, database.tree.visits - visits)
         : writeCost(request, txn.body, events);
     this.#charge(request, connection, replyBytes, cost);
+    const error = replies.lastError || (request.result?.err ?? ErrorCode.OK);
+    if (error !== ErrorCode.OK) stats.usage?.failed(request, connection, error, this.#context.turn.elapsedMs);
     stats.observer?.reached("reply", request);
   }
 

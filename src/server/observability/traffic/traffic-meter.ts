@@ -1,13 +1,23 @@
-import { leadersOf, sumBy, type TopTraffic, type TrafficUsage, totalOf } from "../../../admin/top-traffic.ts";
+import {
+  type ClientLabel,
+  mergedTraffic,
+  sumBy,
+  type TopTraffic,
+  type TrafficUsage,
+  totalOf,
+} from "../../../admin/top-traffic.ts";
 import type { Clock, Log, Timer } from "../../../base/ports.ts";
 import type { Config } from "../../../config/config.ts";
+import type { AccessSource } from "../../../core/access/read-policy.ts";
 import type { UsageObserver } from "../../../core/pipeline/accounting/usage-observer.ts";
 import type { Connection, Request } from "../../../core/pipeline/connections/connection.ts";
 import { OpCode, opName } from "../../../protocol/opcode.ts";
 import { CostSampler } from "./cost-sampler.ts";
 import { PathStats } from "./path-stats.ts";
+import { ProblemMeter } from "./problem-meter.ts";
 import { coarserPath, identityLabel, pathLabel } from "./request-labels.ts";
 import { TimeSlots } from "./time-slots.ts";
+import { type AccessView, trafficView } from "./traffic-view.ts";
 import { type UsageRow, UsageTable } from "./usage-table.ts";
 
 const SLOTS = 6;
@@ -16,6 +26,9 @@ const SLOT_MS = 10_000;
 const COST_TO_READ_CLOCK = 100;
 /** When the disk stalls, every write is slow. The log gets this many lines a second, and the number of the others. */
 const SLOW_LINES_MAX = 10;
+/** The limits of {@link Slot.privatePaths}. Further identities are shown only to administrators. */
+const IDENTITIES_MAX = 2048;
+const PRIVATE_PATHS_MAX = 4;
 
 /** The usage during one slot of time. */
 class Slot {
@@ -23,6 +36,8 @@ class Slot {
   readonly clients = new UsageTable<{ address: string; identity: string }>();
   readonly sessions = new UsageTable<{ session: string; address: string; port: number; identity: string }>();
   readonly paths = new UsageTable(coarserPath);
+  /** For each identity that has used a path: some of its paths that not everybody may read. */
+  readonly privatePaths = new Map<string, Set<string>>();
 }
 
 interface MeterPorts {
@@ -33,6 +48,8 @@ interface MeterPorts {
 
 /** Finds the clients and paths that cause the most load, and logs slow requests (docs/guides/overload.md). */
 export class TrafficMeter implements UsageObserver {
+  /** What an anonymous client may see. */
+  readonly publicView: AccessView;
   readonly #ports: MeterPorts;
   readonly #pathOptions: Config["metrics"]["pathStats"];
   readonly #slowMs: number;
@@ -40,11 +57,18 @@ export class TrafficMeter implements UsageObserver {
   readonly #sampler = new CostSampler();
   readonly #slots = new TimeSlots(SLOTS, SLOT_MS, () => new Slot());
   readonly #pathStats: PathStats | undefined;
+  readonly #problems: ProblemMeter;
   #slowSecond = 0;
   #slowLines = 0;
   #slowOmitted = 0;
 
-  constructor({ metrics, requests }: Pick<Config, "metrics" | "requests">, ports: MeterPorts) {
+  constructor(
+    { metrics, requests }: Pick<Config, "metrics" | "requests">,
+    ports: MeterPorts,
+    server: () => AccessSource,
+  ) {
+    this.publicView = trafficView(server, []);
+    this.#problems = new ProblemMeter(SLOTS, SLOT_MS, metrics.pathStats.depthMax);
     this.#ports = ports;
     this.#pathOptions = metrics.pathStats;
     this.#slowMs = requests.slowRequestThresholdMs || Number.POSITIVE_INFINITY;
@@ -63,6 +87,19 @@ export class TrafficMeter implements UsageObserver {
     if (endMs - request.receivedAtMs >= this.#slowMs) this.#logSlow(request, connection, bytes, cost, endMs);
   }
 
+  failed(request: Request, connection: Connection, error: number, nowMs: number): void {
+    this.#problems.failed(request, connection, error, nowMs);
+  }
+
+  limited(connection: Connection, rule: string, nowMs: number): void {
+    this.#problems.limited(connection, rule, nowMs);
+  }
+
+  /** The failed requests since the start, by the name of the error. */
+  get errorTotals(): readonly [code: string, count: number][] {
+    return this.#problems.totals;
+  }
+
   #count(request: Request, connection: Connection, usage: TrafficUsage, slot: Slot): void {
     const { peerAddress: address, peerPort: port } = connection;
     const identity = identityLabel(connection.ids);
@@ -71,7 +108,18 @@ export class TrafficMeter implements UsageObserver {
     slot.clients.add(`${address} ${identity}`, { address, identity }, usage);
     slot.sessions.add(`${session} ${identity}`, { session, address, port, identity }, usage);
     const path = pathLabel(request, this.#pathOptions.depthMax);
-    if (path !== undefined) slot.paths.add(path, undefined, usage);
+    if (path === undefined) return;
+    slot.paths.add(path, undefined, usage);
+    if (identity !== "") this.#recordAccess(identity, request, slot);
+  }
+
+  #recordAccess(identity: string, request: Request, { privatePaths }: Slot): void {
+    if (!privatePaths.has(identity) && privatePaths.size < IDENTITIES_MAX)
+      privatePaths.set(identity, new Set());
+    const paths = privatePaths.get(identity);
+    if (paths === undefined || paths.size >= PRIVATE_PATHS_MAX) return;
+    const path = pathLabel(request, Number.POSITIVE_INFINITY)!;
+    if (!this.publicView.mayRead(path)) paths.add(path);
   }
 
   #logSlow(request: Request, connection: Connection, bytes: number, cost: number, endMs: number): void {
@@ -100,25 +148,47 @@ export class TrafficMeter implements UsageObserver {
     this.#ports.log.info(fields, "slow request");
   }
 
-  /** The `limit` top entries by each measure, during the last 50 to 60 seconds. */
+  /** The `limit` top entries by each measure, during the last 50 to 60 seconds. Show them only through a view. */
   top(limit: number): TopTraffic {
     const nowMs = this.#ports.clock.now().elapsedMs;
     const slots = this.#slots.values(nowMs);
-    const leaders = <Label>(rows: UsageRow<Label>[], keyOf = ({ key }: UsageRow<Label>) => key) =>
-      leadersOf(sumBy(rows, keyOf), limit);
-    const clients = leaders(slots.flatMap((slot) => [...slot.clients.rows]));
+    const sums = <Label>(rows: UsageRow<Label>[], keyOf = ({ key }: UsageRow<Label>) => key) =>
+      sumBy(rows, keyOf);
     // A session that has logged in meanwhile has two rows. The later one has its identity.
-    const sessions = leaders(
+    const sessions = sums(
       slots.flatMap((slot) => [...slot.sessions.rows]),
       ({ label }) => label.session,
     );
-    const paths = leaders(slots.flatMap((slot) => [...slot.paths.rows]));
+    const top: TopTraffic = mergedTraffic(
+      {
+        window_ms: Math.max(1, Math.round(nowMs - Math.max(this.#startedMs, this.#slots.startMs(nowMs)))),
+        total: rounded(totalOf(slots.map(({ total }) => total))),
+        clients: sums(slots.flatMap((slot) => [...slot.clients.rows])).map((row) => ({
+          ...row.label,
+          ...rounded(row),
+        })),
+        sessions: sessions.map((row) => ({ ...row.label, ...rounded(row) })),
+        paths: sums(slots.flatMap((slot) => [...slot.paths.rows])).map((row) => ({
+          path: row.key,
+          ...rounded(row),
+        })),
+        ...this.#problems.rows(nowMs),
+      },
+      limit,
+    );
+    const marked = <Row extends ClientLabel>(row: Row): Row => {
+      const sets = slots.flatMap(({ privatePaths }) => privatePaths.get(row.identity) ?? []);
+      const paths = [...new Set(sets.flatMap((each) => [...each]))];
+      return row.identity === "" || (sets.length > 0 && paths.length === 0)
+        ? row
+        : { ...row, private_paths: paths };
+    };
     return {
-      window_ms: Math.max(1, Math.round(nowMs - Math.max(this.#startedMs, this.#slots.startMs(nowMs)))),
-      total: rounded(totalOf(slots.map(({ total }) => total))),
-      clients: clients.map((row) => ({ ...row.label, ...rounded(row) })),
-      sessions: sessions.map((row) => ({ ...row.label, ...rounded(row) })),
-      paths: paths.map((row) => ({ path: row.key, ...rounded(row) })),
+      ...top,
+      clients: top.clients.map(marked),
+      sessions: top.sessions.map(marked),
+      error_clients: top.error_clients.map(marked),
+      limited: top.limited.map(marked),
     };
   }
 

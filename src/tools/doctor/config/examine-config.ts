@@ -47,9 +47,10 @@ export async function examineConfig(
     const facts = { membership, ownId: config.files.serverId, hasOracle: oraclePath !== null };
     findings.push(...runChecks(MEMBERSHIP_CHECKS, facts));
   }
-  if (!options.withData) return { findings, gaps: [] };
+  const origin = config.admin.initialAdministrator === null ? {} : { isNew: true };
+  if (!options.withData) return { findings, gaps: [], ...origin };
   const data = await examineData({ ...config.files, config }, machine);
-  return { findings: [...findings, ...data.findings], gaps: data.gaps };
+  return { findings: [...findings, ...data.findings], gaps: data.gaps, ...origin };
 }
 
 /** Does what `menagerie check` does, and keeps the messages. */

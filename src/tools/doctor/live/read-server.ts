@@ -1,9 +1,11 @@
+import type { LimitedTraffic } from "../../../admin/top-traffic.ts";
 import { OptionReader } from "../../../config/option-reader.ts";
 import type { FileSettings } from "../../../config/settings.ts";
 import { ignoreFailure, queryCommand } from "../../../monitor/commands.ts";
 import type { Member } from "../../../monitor/member.ts";
 import { MemberMonitor } from "../../../monitor/member-monitor.ts";
 import { readSettings } from "../../../monitor/read-settings.ts";
+import { readTraffic } from "../../../monitor/read-traffic.ts";
 import {
   isApache,
   readPairs,
@@ -24,19 +26,22 @@ export interface ServerDetails extends ServerReport {
   /** The system properties of an Apache server that concern the JVM, such as a JMX port. */
   readonly jvmProperties: ReadonlyMap<string, string>;
   readonly connections: readonly ConnectionRow[] | undefined;
+  /** The clients that a limit has held back during the last minute. */
+  readonly limited?: readonly LimitedTraffic[] | undefined;
 }
 
 /** Reads the state of a server, and also its settings, environment and connections. */
 export async function readDetails(member: Member): Promise<ServerDetails> {
   const monitor = new MemberMonitor(withCachedResponses(member));
   const state = await stateOf(monitor);
-  const [settings, environment, connections, properties] = await Promise.all([
+  const [settings, environment, connections, properties, traffic] = await Promise.all([
     settingsOf(monitor),
     readPairs(monitor, "environment", "envi", "="),
     readConnections(monitor),
     isApache(state)
       ? queryCommand<object>(monitor.member, "system_properties").catch(ignoreFailure)
       : undefined,
+    isApache(state) ? undefined : readTraffic([monitor]),
   ]);
   return {
     ...state,
@@ -45,6 +50,7 @@ export async function readDetails(member: Member): Promise<ServerDetails> {
     environment,
     jvmProperties: new Map(Object.entries(properties ?? {}).filter(([name]) => JVM_PROPERTY.test(name))),
     connections,
+    limited: traffic?.limited,
   };
 }
 

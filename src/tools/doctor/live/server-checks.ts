@@ -141,6 +141,14 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     find: slow("fsynctime", 100, "A sync"),
   },
   {
+    id: "clients-limited",
+    level: "warning",
+    when: "A limit has delayed or rejected requests in the last minute. Slow reads and writes are then not reported.",
+    meaning: "These clients wait by design, and their waiting counts in the server's average latency.",
+    fix: "Correct the client, or raise its limit. menagerie top shows who is limited.",
+    find: limitedClients,
+  },
+  {
     id: "writes-slow",
     level: "warning",
     when: "Writes take over 500 ms on average.",
@@ -282,6 +290,15 @@ function growth({ numbers, before }: ServerFacts, name: string): number {
   return (numbers[name] ?? Number.NaN) - (before.numbers[name] ?? Number.NaN);
 }
 
+/** Without an AdminServer, only a counter shows that a limit is in effect. */
+function limitedClients(server: ServerFacts): string[] {
+  const named = (server.limited ?? []).map(
+    ({ address, identity, rule }) => `${`${address} ${identity}`.trim()} is held back by "${rule}".`,
+  );
+  const counted = rising("client_limit_delays")(server);
+  return named.length > 0 || !counted ? named : [counted];
+}
+
 function rising(name: string, perSecondMax = 0): (server: ServerFacts) => string | false {
   return (server) =>
     growth(server, name) > perSecondMax * server.seconds &&
@@ -292,6 +309,11 @@ function rising(name: string, perSecondMax = 0): (server: ServerFacts) => string
 function slow(name: string, limitMs: number, subject: string): (server: ServerFacts) => string | false {
   return (server) => {
     const isBusy = growth(server, `cnt_${name}`) >= 10;
+    const isLimited = isBusy
+      ? limitedClients(server).length > 0
+      : (server.numbers.client_limit_delays ?? 0) > 0;
+    // Latencies include the time for which a limit has delayed a request.
+    if (isLimited && name.endsWith("latency")) return false;
     const [sum = 0, count = 0] = [`sum_${name}`, `cnt_${name}`].map((key) =>
       isBusy ? growth(server, key) : server.numbers[key],
     );

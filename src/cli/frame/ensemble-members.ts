@@ -1,0 +1,150 @@
+import { shared } from "../../base/pacing.ts";
+import { performance } from "../../base/real-time.ts";
+import { formatAddress, type ServerAddress } from "../../client/connect-string.ts";
+import type { ConnectOptions } from "../../client/options.ts";
+import { ignoreFailure } from "../../monitor/commands.ts";
+import {
+  addressKey,
+  type LocatedMember,
+  type OtherMembers,
+  otherMembers,
+  readListing,
+  type ServerListing,
+} from "../../monitor/find-members.ts";
+import type { Member } from "../../monitor/member.ts";
+import { type MemberEndpoints, memberAt } from "../../monitor/remote-member.ts";
+import type { Variables } from "../script-environment.ts";
+import { discoverAdmin } from "./admin-discovery.ts";
+import { rememberedMembers, rememberMembers } from "./remembered-members.ts";
+
+/** How often a running command looks for new members, and for AdminServers that have appeared or moved. */
+const REFRESH_MS = 10_000;
+
+/** How {@link EnsembleMembers} reaches the servers. */
+export interface MemberSearch {
+  readonly client: ConnectOptions;
+  readonly variables: Variables;
+  /** The value of `--admin`. It describes the named servers, and `none` or a single port applies to all. */
+  readonly admin?: string | undefined;
+  /** Whether a session may be opened to read the members of a server that reports them in no other way. */
+  readonly opensSession?: boolean;
+}
+
+/** All members of an ensemble, found from any of them. The servers that the user has named come first. */
+export class EnsembleMembers {
+  readonly named: readonly Member[];
+  readonly #addresses: readonly ServerAddress[];
+  readonly #search: MemberSearch;
+  readonly #refresh = shared(REFRESH_MS, () => this.#find());
+  #found: OtherMembers | undefined;
+  #others: Member[] = [];
+  #hasSearched = false;
+
+  constructor(named: readonly MemberEndpoints[], search: MemberSearch) {
+    this.#addresses = named;
+    this.#search = search;
+    this.named = named.map((server) => this.#memberAt(server, search.admin === undefined));
+  }
+
+  /** The members besides the named ones, or undefined if no server has listed them. Call {@link all} first. */
+  get found(): OtherMembers | undefined {
+    return this.#found;
+  }
+
+  /** The current members. Only the first call waits for the servers. Never rejects. */
+  async all(): Promise<readonly Member[]> {
+    const refresh = this.#refresh();
+    if (!this.#hasSearched) await refresh;
+    return [...this.named, ...this.#others];
+  }
+
+  async #find(): Promise<void> {
+    const found = await this.#ask();
+    this.#hasSearched = true;
+    if (found === undefined) return;
+    this.#found = found;
+    this.#others = found.others.map(
+      (server) =>
+        this.#others.find(({ address }) => address === formatAddress(server)) ?? this.#otherAt(server),
+    );
+    if (found.others.length > 0 && this.#addresses.length === 1)
+      rememberMembers([...this.#addresses, ...found.others], this.#search.variables);
+  }
+
+  async #ask(): Promise<OtherMembers | undefined> {
+    const { client, variables } = this.#search;
+    const usesTls = client.tls !== undefined;
+    const named = await this.#listings(this.#addresses);
+    const found = otherMembers(named, usesTls);
+    if (found !== undefined) return found;
+    const keys = this.#addresses.map(addressKey);
+    const isNamed = (server: ServerAddress): boolean => keys.includes(addressKey(server));
+    const earlier =
+      this.#found?.others ?? this.#addresses.flatMap((each) => rememberedMembers(each, variables));
+    const candidates = new Map(
+      earlier.filter((each) => !isNamed(each)).map((each) => [addressKey(each), each]),
+    );
+    for (const witness of await this.#listings([...candidates.values()])) {
+      const seen = otherMembers([witness], usesTls);
+      // An address that was remembered may belong to another ensemble by now.
+      if (seen === undefined || !seen.others.some(isNamed)) continue;
+      const { host, port } = witness.server;
+      const others = [{ id: witness.listing?.serverId ?? 0, host, port }, ...seen.others];
+      return { ...seen, others: others.filter((each) => !isNamed(each)).sort((a, b) => a.id - b.id) };
+    }
+    return undefined;
+  }
+
+  #listings(servers: readonly ServerAddress[]): Promise<ServerListing[]> {
+    const { client, opensSession } = this.#search;
+    // Each session is a txn, so a command that keeps running opens one only at its start.
+    const session = opensSession && !this.#hasSearched ? client : undefined;
+    return Promise.all(
+      servers.map(async (server) => {
+        const member = memberAt({ ...server, adminUrl: undefined }, client);
+        return { server, listing: await readListing(member, session).catch(ignoreFailure) };
+      }),
+    );
+  }
+
+  #otherAt(server: LocatedMember): Member {
+    const { admin = "" } = this.#search;
+    const isAlone =
+      [...this.#addresses, ...this.#found!.others].filter(({ host }) => host === server.host).length === 1;
+    const adminUrl =
+      /^\d+$/.test(admin) && isAlone
+        ? `http://${formatAddress({ ...server, port: Number(admin) })}/commands`
+        : undefined;
+    const member = this.#memberAt({ ...server, adminUrl }, adminUrl === undefined && admin !== "none");
+    return { ...member, serverId: server.id || undefined };
+  }
+
+  /** @param discovers whether to ask the server for its AdminServer when that is unknown or fails */
+  #memberAt(server: MemberEndpoints, discovers: boolean): Member {
+    const { client } = this.#search;
+    let member = memberAt(server, client);
+    if (!discovers) return member;
+    let isWorking = server.adminUrl !== undefined;
+    // A named server has just been asked.
+    let nextSearchMs = "id" in server ? 0 : performance.now() + REFRESH_MS;
+    let search: Promise<void> | undefined;
+    return {
+      ...member,
+      async command(command) {
+        if (!isWorking && performance.now() >= nextSearchMs) {
+          nextSearchMs = performance.now() + REFRESH_MS;
+          search = discoverAdmin(server, client).then(({ url }) => {
+            if (url !== undefined) member = memberAt({ ...server, adminUrl: url }, client);
+          });
+        }
+        await search;
+        const response = member.command(command);
+        isWorking = await response.then(
+          () => true,
+          () => false,
+        );
+        return response;
+      },
+    };
+  }
+}

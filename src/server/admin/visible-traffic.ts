@@ -1,0 +1,32 @@
+import type { CommandViewer } from "../../admin/insights.ts";
+import { NO_ACCESS, TOP_ENTRIES_MAX, type TopTraffic, visibleTraffic } from "../../admin/top-traffic.ts";
+import { hasRequiredLogin, whyNotAdmitted } from "../../core/access/admission-policy.ts";
+import { Perms } from "../../core/auth/perms.ts";
+import { trafficView } from "../observability/traffic/traffic-view.ts";
+import type { AdminContext } from "./admin-context.ts";
+import { hasPermissions, identitiesOf } from "./authorize-caller.ts";
+import { portRules } from "./client-admission.ts";
+
+/** The top lists for a caller of the AdminServer, who has the identities that it would have on a client port. */
+export function topTrafficFor(
+  { config, machine, endpoints, traffic, view }: AdminContext,
+  viewer: CommandViewer,
+  limit: number,
+): TopTraffic {
+  if (viewer === "member") return traffic.top(limit);
+  const { caller, credential } = viewer;
+  const peer = { credential: null, remoteHost: caller.address, certificate: caller.encryption?.certificate };
+  const ids = [
+    { ...peer, scheme: "ip" },
+    { ...peer, scheme: "x509" },
+    ...(credential ? [credential] : []),
+  ].flatMap((each) => identitiesOf(each, machine()));
+  const isAdministrator = hasPermissions(ids, Perms.ALL, "/", machine(), ({ id }) => id.scheme !== "world");
+  const isAdmitted =
+    whyNotAdmitted(caller, portRules(config, endpoints())) === undefined &&
+    hasRequiredLogin(config.auth.requiredSchemes, ids);
+  // An administrator can download all data through this port anyway. Without a quorum there are no ACLs to check.
+  const hasAccess = (isAdministrator && !config.auth.skipsAcl) || (isAdmitted && view.isServing());
+  const own = hasAccess ? trafficView(machine, ids, isAdministrator) : NO_ACCESS;
+  return visibleTraffic(traffic.top(TOP_ENTRIES_MAX), own, limit);
+}
