@@ -7,6 +7,7 @@ import { COORDINATION_COMMANDS } from "./coordination.ts";
 import { DATA_COMMANDS } from "./data.ts";
 import { FILE_COMMANDS } from "./files.ts";
 import { HISTORY_COMMAND_DEFINITIONS } from "./history.ts";
+import { init } from "./init.ts";
 import { leader } from "./leader.ts";
 import { member } from "./member.ts";
 import { migrate } from "./migrate.ts";
@@ -45,6 +46,7 @@ export const PROGRAM: CommandDefinition = {
     ...COORDINATION_COMMANDS,
     ...HISTORY_COMMAND_DEFINITIONS,
     ...SERVER_COMMANDS,
+    init,
     ...MONITOR_COMMANDS,
     ...BACKUP_COMMANDS,
     leader,

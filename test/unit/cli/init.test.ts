@@ -1,0 +1,113 @@
+import { execFileSync } from "node:child_process";
+import { X509Certificate } from "node:crypto";
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { loadConfig } from "../../../src/config/load.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { temporaryDirectory } from "../../support/servers/test-server.ts";
+
+function workspace(name = "ensemble") {
+  const root = temporaryDirectory("init");
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const directory = join(root, name);
+  const paths = () => readdirSync(directory, { recursive: true, encoding: "utf8" }).sort();
+  const read = (path: string) => readFileSync(join(directory, path), "utf8");
+  return {
+    directory,
+    paths,
+    read,
+    init: (...args: string[]) => runMenagerie(["init", "--dir", directory, ...args]),
+    contents: () =>
+      Object.fromEntries(
+        paths().flatMap((path) => (statSync(join(directory, path)).isFile() ? [[path, read(path)]] : [])),
+      ),
+  };
+}
+
+test("each host gets its own keys and no CA's, and nobody else may read anything", async () => {
+  const { directory, init, paths, read } = workspace();
+  expect((await init("zk1.example", "ZK2.example", "2001:db8::3")).code).toBe(0);
+  expect(paths().filter((path) => statSync(join(directory, path)).mode & 0o077)).toEqual([]);
+  expect(read("zk2.example/myid")).toBe("2\n");
+  expect(read("2001-db8--3/zoo.cfg")).toContain("server.3=[2001:db8::3]:2888:3888\n");
+  const own = paths().filter((path) => /^zk1.example.*pem$/.test(path));
+  for (const ca of ["certs", "quorum-certs"])
+    expect(own.filter((path) => read(path).includes(read(`${ca}/authority/key.pem`)))).toEqual([]);
+  const trusts = (store: string, holder: string) =>
+    new X509Certificate(read(holder)).verify(new X509Certificate(read(store)).publicKey);
+  expect(trusts("zk1.example/quorum-tls/truststore.pem", "zk2.example/quorum-tls/keystore.pem")).toBe(true);
+  expect(trusts("zk1.example/quorum-tls/truststore.pem", "certs/admin/keystore.pem")).toBe(false);
+  execFileSync("sh", ["-n", join(directory, "zk1.example/install.sh")]);
+});
+
+test("the unit has every setting of the one in deploy/", async () => {
+  const { init, read } = workspace();
+  await init("zk1.example");
+  const shipped = readFileSync(new URL("../../../deploy/zookeeper.service", import.meta.url), "utf8").split(
+    "\n",
+  );
+  // install.sh creates the data directory, which may be anywhere.
+  const settings = shipped.filter((line) => !/^(#|StateDirectory)/.test(line));
+  expect(read("zk1.example/zookeeper.service").split("\n")).toEqual(expect.arrayContaining(settings));
+});
+
+test("nothing is overwritten, and an added host gets the next id and the saved settings", async () => {
+  const { directory, init, contents, read } = workspace();
+  await init("a.example", "b.example", "c.example", "--data-dir", "/srv/zk", "--backup-to", "s3://bucket/zk");
+  const before = contents();
+  expect(await init("d.example")).toMatchObject({ code: 1, err: expect.stringContaining("--add") });
+  expect((await init("--add", "d.example", "b.example")).err).toContain(
+    "b.example is in the ensemble already",
+  );
+  expect((await init("--add", "d.example", "--ports", "2001,2002,2003,2004,2005")).code).toBe(1);
+  expect(contents()).toEqual(before);
+  expect((await init("--add", "d.example")).out).toContain(
+    "menagerie member add 4 'd.example:2888:3888;;2281'",
+  );
+  expect(contents()).toMatchObject(before);
+  expect(read("d.example/zoo.cfg")).toMatch(
+    /^dataDir=\/srv\/zk\n.*server.4=d.example:2888:3888:observer;;2281\n.*s3:/s,
+  );
+  // The folders with keys may be deleted once they have been copied.
+  rmSync(join(directory, "d.example"), { recursive: true });
+  await init("--add", "e.example");
+  expect(read("e.example/myid")).toBe("5\n");
+  writeFileSync(join(directory, "settings.json"), "{");
+  expect(await init("--add", "f.example")).toMatchObject({
+    code: 2,
+    err: expect.stringContaining("settings.json"),
+  });
+});
+
+test("a directory name stays text in zoo.cfg and in the shell", async () => {
+  const { directory, init } = workspace("it's $HOME ü 5%");
+  await init("localhost");
+  expect(loadConfig(join(directory, "localhost/zoo.cfg")).files.dataDir).toBe(join(directory, "localhost"));
+  const script = '. "$1" && printf %s "$MENAGERIE_CA"';
+  const printed = execFileSync("sh", ["-c", script, "sh", join(directory, "admin.env")], {
+    encoding: "utf8",
+  });
+  expect(printed).toBe(join(directory, "certs/admin/truststore.pem"));
+});
+
+test.each([
+  [["zk1:2181"], "--ports"],
+  [["../zk1"], "not the name"],
+  [["zk1\nskipACL=yes"], "not the name"],
+  [["0.0.0.0"], "not the name"],
+  [["1.2.3"], "not the name"],
+  [["admin"], "another file"],
+  [["zk1", "ZK1"], "already"],
+  [["localhost", "127.0.0.1"], "already"],
+  [["localhost", "zk2"], "could not reach"],
+  [["zk1", "--ports", "2281,2281,3888,8443,7443"], "five different"],
+  [["zk1", "--data-dir", "data"], "absolute"],
+  [["zk1", "--data-dir", "/"], "absolute"],
+  [["zk1", "--backup-to", "/a; rm b"], "absolute"],
+  [["zk1", "--add"], "no ensemble"],
+])("%j is rejected before anything is written", async (args, problem) => {
+  const { directory, init } = workspace();
+  expect(await init(...args)).toMatchObject({ code: 1, err: expect.stringContaining(problem) });
+  expect(existsSync(directory)).toBe(false);
+});
