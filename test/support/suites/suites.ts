@@ -10,6 +10,7 @@ export interface Suite {
 
 /** Modules whose tests need real servers, sockets or child processes. They are too slow for the inner loop. */
 const UNITS_WITH_IO = [
+  "unit/actions",
   "unit/backup",
   "unit/doctor",
   "unit/history",

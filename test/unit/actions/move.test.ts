@@ -1,0 +1,131 @@
+import { describe, expect, test } from "vitest";
+import { type MoveOptions, moveSubtree } from "../../../src/actions/move.ts";
+import type { Client } from "../../../src/client/index.ts";
+import {
+  ABORTED,
+  actionWorld,
+  intercept,
+  LOST,
+  lose,
+  NEVER_ABORTED,
+  once,
+} from "../../support/clients/action-world.ts";
+
+const world = actionWorld();
+const move = (client: Client, source: string, destination: string, options: Partial<MoveOptions> = {}) =>
+  moveSubtree(client, source, destination, { signal: NEVER_ABORTED, dryRun: false, ...options });
+
+/** Calls `change` just before the original of `path` is deleted. */
+const beforeDeleting = (path: string, change: () => unknown) =>
+  intercept(world.zk, "multi", ([, last]) => last?.type === "delete" && last.path === path && change());
+
+test("a move reports its progress, also for more znodes than one batch holds", async () => {
+  const names = Array.from({ length: 201 }, (_, at) => `/n${1000 + at}`);
+  const root = await world.plant(...names);
+  const seen = new Set<string>();
+  const result = await move(world.zk, root, `${root}-new`, {
+    onProgress: ({ copied, deleted }) => seen.add(`${copied} ${deleted}`),
+  });
+  expect(result).toEqual({
+    total: 202,
+    bytes: 201 * 12,
+    ephemerals: 0,
+    copied: 202,
+    deleted: 202,
+    kept: [],
+    warnings: [],
+  });
+  expect([...seen].slice(-4)).toEqual(["202 0", "202 200", "202 201", "202 202"]);
+  expect([await world.size(root), await world.size(`${root}-new`)]).toEqual([0, 202]);
+});
+
+test("a copy keeps its source, even one that may not be deleted, and may lie inside it", async () => {
+  const root = await world.plant("/a", "/a/b");
+  await world.protect(`${root}/a`, "cra");
+  await move(world.zk, root, `${root}/copy`, { keepsSource: true });
+  expect(await world.size(root)).toBe(6);
+});
+
+test("a move passes on the warnings of its import", async () => {
+  const root = await world.plant("/n-1000000000");
+  expect((await move(world.zk, root, `${root}-new`)).warnings).toEqual([
+    expect.stringContaining("1000000000 or more"),
+  ]);
+});
+
+test.each([
+  ["ROOT/a", "ROOT/b", "NODEEXISTS", "already exists"],
+  ["ROOT/a", "ROOT/secret", "NODEEXISTS", "already exists"],
+  ["ROOT/a", "ROOT/missing/a", "NONODE", "Create it first"],
+  ["ROOT/a", "ROOT/a/below", "BADARGUMENTS", "into itself"],
+  ["ROOT/a", "/zookeeper/a", "BADARGUMENTS", "belong to the servers"],
+  ["/zookeeper/quota", "ROOT/new", "BADARGUMENTS", "belong to the servers"],
+  ["ROOT/lock", "ROOT/new", "BADARGUMENTS", "is ephemeral"],
+  ["ROOT", "ROOT-new", "NOAUTH", "may not read all"],
+])("a move from %s to %s changes nothing", async (source, destination, code, reason) => {
+  const root = await world.plant("/a", "/b", "/secret");
+  await world.zk.create(`${root}/lock`, { mode: "ephemeral" });
+  await world.protect(`${root}/secret`, "c");
+  await expect(
+    move(world.zk, source.replace("ROOT", root), destination.replace("ROOT", root)),
+  ).rejects.toMatchObject({
+    code,
+    message: expect.stringContaining(reason),
+  });
+  expect(await world.size(root)).toBe(5);
+});
+
+test("a destination that appears while the source is read is not merged into", async () => {
+  const root = await world.plant("/a");
+  const client = intercept(
+    world.zk,
+    "get",
+    once(() => world.ann.create(`${root}-new`)),
+  );
+  await expect(move(client, root, `${root}-new`)).rejects.toMatchObject({ code: "NODEEXISTS" });
+});
+
+test("an interrupted move reads no further", async () => {
+  const root = await world.plant();
+  const moving = move(world.zk, root, `${root}-new`, {
+    signal: ABORTED,
+    onProgress: () => expect.unreachable(),
+  });
+  await expect(moving).rejects.toBe(ABORTED.reason);
+});
+
+describe("an original stays if, after it was copied,", () => {
+  test.each<[string, (original: string, copy: string) => Promise<unknown>, string]>([
+    ["its data changes", (original) => world.ann.set(original, "new"), "it was changed during the move"],
+    ["its copy changes", (_, copy) => world.ann.set(copy, "new"), "its copy was changed or deleted"],
+    ["it gets a child", (original) => world.ann.create(`${original}/child`), "it still has children"],
+  ])("%s", async (_, change, reason) => {
+    const root = await world.plant();
+    const client = beforeDeleting(root, () => change(root, `${root}-new`));
+    expect(await move(client, root, `${root}-new`)).toMatchObject({
+      deleted: 0,
+      kept: [{ path: root, reason }],
+    });
+    expect(await world.zk.exists(root)).not.toBeNull();
+  });
+
+  test.each<[string, (path: string) => Promise<unknown>, number]>([
+    ["its ACL changes", (path) => world.protect(path, "r"), 1],
+    ["it is replaced", (path) => world.ann.delete(path).then(() => world.ann.create(path)), 1],
+    ["it is deleted, there is nothing to report", (path) => world.ann.delete(path), 0],
+  ])("%s", async (_, change, keptCount) => {
+    const root = await world.plant();
+    const client = intercept(world.zk, "create", () => change(root));
+    expect((await move(client, root, `${root}-new`)).kept).toHaveLength(keptCount);
+    expect(await world.size(root)).toBe(keptCount);
+  });
+});
+
+test("a move that fails at its first delete says that the copy is complete", async () => {
+  const root = await world.plant("/a");
+  await expect(move(beforeDeleting(`${root}/a`, lose), root, `${root}-new`)).rejects.toMatchObject({
+    message: `At least 0 of 2 znodes of ${root} were deleted after all had been copied to ${root}-new.`,
+    path: root,
+    cause: LOST,
+  });
+});

@@ -1,0 +1,177 @@
+import { describe, expect, test, vi } from "vitest";
+import { addToPlan, dropReachedCounters, emptyPlan } from "../../../src/actions/undo/undo-plan.ts";
+import { scheduleUndo, type Write } from "../../../src/actions/undo/undo-schedule.ts";
+import { batchesOf, StalePlanError, UndoWriter } from "../../../src/actions/undo/undo-writer.ts";
+import { aclToEntries } from "../../../src/actions/znode-values.ts";
+import { op } from "../../../src/client/index.ts";
+import type { StepLine } from "../../../src/protocol/history.ts";
+import { ABORTED, actionWorld, NEVER_ABORTED } from "../../support/clients/action-world.ts";
+
+const world = actionWorld();
+const [OPEN, WRITE_ONLY] = [["world:anyone:cdrwa"], ["world:anyone:cdwa"]];
+
+const stateOf = (fields: object = {}, dataLength = 3) => ({
+  data: "old",
+  mode: "persistent",
+  acl: OPEN,
+  stat: { dataLength, version: 4 },
+  ...fields,
+});
+const stepOf = (kind: string, path: string, before: object | null, after: object | null) =>
+  ({ type: "step", op: kind, path, before, after }) as StepLine;
+const creating = (path: string, fields: object = {}) => stepOf("create", path, null, stateOf(fields));
+
+/** A step that changes a znode as it is now. */
+async function changing(kind: string, path: string, after: object | null): Promise<StepLine> {
+  const { stat, acl } = await world.ann.getAcl(path);
+  return stepOf(kind, path, { stat, acl: aclToEntries(acl) }, after);
+}
+
+async function prepared(steps: StepLine[], signal = NEVER_ABORTED) {
+  const [schedule, onProgress] = [scheduleUndo(steps, new Map()), vi.fn()];
+  const writer = new UndoWriter(world.ann, signal, onProgress);
+  await writer.verify(steps);
+  const run = () =>
+    writer.run(batchesOf(schedule.early, world.ann), batchesOf(schedule.late, world.ann), schedule);
+  return { writer, run, onProgress };
+}
+
+describe("a plan is stale", () => {
+  const CHANGES: [string, (path: string) => Promise<unknown>][] = [
+    ["has new data", (path) => world.zk.set(path, "theirs")],
+    ["has a new ACL", (path) => world.protect(path, "r")],
+    ["is gone", (path) => world.zk.delete(path)],
+    ["was replaced", (path) => world.zk.delete(path).then(() => world.zk.create(path))],
+  ];
+
+  test.each(CHANGES)("if a znode %s before the check, or before its write", async (_, change) => {
+    const [early, late] = [await world.plant(), await world.plant()];
+    const steps = [await changing("setData", early, stateOf())];
+    const { writer, run } = await prepared([await changing("setData", late, stateOf())]);
+    for (const path of [early, late]) await change(path);
+    await expect(prepared(steps)).rejects.toThrow(`another client has changed ${early} since`);
+    await expect(run()).rejects.toThrow(StalePlanError);
+    expect(writer.hasWritten).toBe(false);
+  });
+
+  test("if a znode to create exists, or its parent has a new ACL", async () => {
+    const root = await world.plant("/a");
+    await expect(prepared([creating(`${root}/a`)])).rejects.toThrow(`${root}/a since`);
+    const parent = await world.zk.exists(root);
+    await world.protect(root, "cr");
+    await expect(prepared([{ ...creating(`${root}/b`), parent } as never])).rejects.toThrow(`${root} since`);
+  });
+
+  test("if a znode that is to gain readers has got a child", async () => {
+    const root = await world.plant();
+    await world.protect(root, "c");
+    const steps = [await changing("setACL", root, stateOf())];
+    await world.zk.create(`${root}/secret`);
+    await expect(prepared(steps)).rejects.toThrow(StalePlanError);
+  });
+});
+
+test("an undo reports each batch and each ACL, and does neither after an interruption", async () => {
+  const root = await world.plant("/a");
+  const steps = [
+    await changing("setACL", root, stateOf({ acl: ["world:anyone:ra"] })),
+    await changing("delete", `${root}/a`, null),
+  ];
+  for (const step of steps)
+    await expect((await prepared([step], ABORTED)).run()).rejects.toBe(ABORTED.reason);
+  const acl = await prepared([steps[0]!].map((step) => ({ ...step, after: step.before })));
+  await acl.run();
+  expect([acl.writer.hasWritten, acl.onProgress.mock.calls]).toEqual([true, [[1]]]);
+  const batch = await prepared([steps[1]!]);
+  await batch.run();
+  expect([batch.writer.hasWritten, batch.onProgress.mock.calls]).toEqual([true, [[1]]]);
+});
+
+test("batches that must be split never separate writes that belong together", () => {
+  const client = { batches: (operations: unknown[]) => [operations.slice(0, 3)] };
+  const sizesOf = (marks: string) => {
+    const writes: Write[] = [...marks].map((mark) => ({
+      operation: op.check("/"),
+      staysWithNext: mark === "+",
+    }));
+    return batchesOf(writes, client as never).map(({ length }) => length);
+  };
+  expect(["", "..+", ".++.", "++++.", "....+"].map(sizesOf)).toEqual([[], [3], [1, 3], [3, 2], [3, 2]]);
+});
+
+test("a plan keeps only the counters that are still too low", async () => {
+  const [low, reached] = [await world.plant(), await world.plant("/a")];
+  const plan = emptyPlan();
+  for (const path of [low, reached, "/gone", "/restored"])
+    addToPlan(plan, { type: "note", text: "", path, counter: 1 } as never);
+  const range = { type: "range", from: "0x1", to: "0x2" } as const;
+  for (const line of [creating("/restored"), range, { type: "hidden", path: "/h" }])
+    addToPlan(plan, line as never);
+  await dropReachedCounters(plan, world.zk);
+  expect([[...plan.counters.keys()], plan.range, plan.hasHidden]).toEqual([[low, "/restored"], range, true]);
+});
+
+describe("a schedule", () => {
+  const textOf = (writes: Write[]) =>
+    writes.map(
+      ({ operation: { type, path }, raise, staysWithNext }) =>
+        `${raise ? "mark" : `${type} ${path}`}${staysWithNext ? "+" : ""}`,
+    );
+  const closing = (acl: string[]) => stepOf("setACL", "/p", stateOf(), stateOf({ acl }));
+
+  test("restores names, their counter and data only after a closing ACL", () => {
+    const steps = [
+      closing(WRITE_ONLY),
+      stepOf("setData", "/p", stateOf(), stateOf()),
+      creating("/p/a"),
+      creating("/p/a/b"),
+    ];
+    const { early, late, finalAcls } = scheduleUndo(steps, new Map([["/p", 9]]));
+    expect([early, textOf(late), finalAcls]).toEqual([
+      [],
+      ["set /p", "mark+", "mark+", "create /p/a", "create /p/a/b"],
+      [],
+    ]);
+  });
+
+  test.each<[string, string, StepLine, Map<string, number>]>([
+    ["data", "cda", stepOf("setData", "/p", stateOf(), stateOf()), new Map()],
+    ["a child", "wda", creating("/p/a"), new Map()],
+    ["a counter", "cwa", creating("/p/a"), new Map([["/p", 9]])],
+  ])("uses a temporary ACL to restore %s under the permissions %s", (_, perms, step, counters) => {
+    const acl = closing([`world:anyone:${perms}`]);
+    expect(scheduleUndo([acl, step], counters).finalAcls).toMatchObject([{ step: acl, opens: false }]);
+  });
+
+  test("empties a znode while its ACL both gains and loses readers, unless one of its values is empty", () => {
+    const swap = stepOf(
+      "setACL",
+      "/p",
+      stateOf({ acl: ["ip:192.0.2.1:cdrwa"] }),
+      stateOf({ acl: ["ip:192.0.2.2:cdrwa"] }),
+    );
+    const phasesOf = (now: number, old: number) => {
+      const { early, late } = scheduleUndo(
+        [swap, stepOf("setData", "/p", stateOf({}, now), stateOf({}, old))],
+        new Map(),
+      );
+      return [early, late].map((writes) => writes.map(({ operation }) => operation));
+    };
+    expect(phasesOf(3, 3)).toMatchObject([[{ data: "", version: 4 }], [{ version: 5 }]]);
+    expect(phasesOf(0, 3)).toMatchObject([[], [{ version: 4 }]]);
+    expect(phasesOf(3, 0)).toMatchObject([[{ version: 4 }], []]);
+  });
+
+  test("keeps a container with its first child, and raises a counter only if children do not", () => {
+    const scheduleFor = (child: string, counter: number) =>
+      scheduleUndo(
+        [creating("/p", { mode: "container" }), creating(`/p/${child}`)],
+        new Map([["/p", counter]]),
+      ).early;
+    expect(textOf(scheduleFor("a", 1))).toEqual(["create /p+", "create /p/a"]);
+    expect(textOf(scheduleFor("a", 2))).toEqual(["create /p+", "mark+", "mark+", "create /p/a"]);
+    expect(["0000000001", "0000000002"].map((child) => scheduleFor(child, 2)[1]!.raise!.isEssential)).toEqual(
+      [true, false],
+    );
+  });
+});
