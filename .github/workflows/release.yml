@@ -37,10 +37,11 @@ jobs:
             exit 1
           fi
       - run: npm ci
-      - name: Pack, with the repository that npm's provenance requires
+      - name: Pack both packages, with the repository that npm's provenance requires
         run: |
           npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
           npm pack --ignore-scripts --pack-destination "$RUNNER_TEMP/release"
+          node scripts/build/client-package.mjs "$RUNNER_TEMP/release"
           cp dist/sbom.cdx.json "$RUNNER_TEMP/release"
       - uses: actions/upload-artifact@v7
         with:
@@ -64,7 +65,8 @@ jobs:
         with:
           node-version: 26
           package-manager-cache: false
-      - run: npm publish ./*.tgz --provenance --access public
+      - name: Publish both packages
+        run: for tarball in ./*.tgz; do npm publish "$tarball" --provenance --access public; done
       - name: Create the GitHub release
         env:
           GH_TOKEN: ${{ github.token }}
