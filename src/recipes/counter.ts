@@ -1,9 +1,10 @@
 import { type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
+import type { ValueCodec } from "./codecs.ts";
 import { checkClientAndPath, number } from "./internal/argument-schemas.ts";
 import { WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { textOf, utf8 } from "./internal/znode-path.ts";
-import { SharedValue, type ValueCodec } from "./shared-value.ts";
+import { SharedValue } from "./shared-value.ts";
 
 export const COUNTER = options({
   /** The value to start from if the znode does not exist yet. Default: 0. */

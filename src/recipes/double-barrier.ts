@@ -5,7 +5,7 @@ import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, count, layout } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { createOwned, type OwnedZnode } from "./internal/owned-znode.ts";
+import { createOwned, type OwnedZnode, watchIfThere } from "./internal/owned-znode.ts";
 import {
   deleteEphemeral,
   deleteOnce,
@@ -70,7 +70,7 @@ export class DoubleBarrier {
     }
   }
 
-  /** Makes one attempt to enter. Resolves with undefined if the session expired, which deletes our znode. */
+  /** Makes one attempt to enter. Resolves with undefined if our znode was deleted, with the session or otherwise. */
   async #enterOnce(deadline: Deadline): Promise<OwnedZnode | undefined> {
     const { layout, data } = this.#options;
     const create =
@@ -90,11 +90,9 @@ export class DoubleBarrier {
       const own = await createOwned(this.#client, this.path, create, deadline);
       const stop = wakeup.notifyOnEnd(this.#client);
       try {
-        while (
-          !isOpen &&
-          !(await this.#isReady(watch, deadline)) &&
-          !(await this.#complete(deadline, () => isOpen))
-        ) {
+        while (!isOpen && !(await this.#isReady(watch, deadline))) {
+          if (!(await watchIfThere(this.#client, own.path, deadline, wakeup)) && !isOpen) return undefined;
+          if (isOpen || (await this.#complete(deadline, () => isOpen))) break;
           await wakeup.wait(deadline);
           if (!isOpen && !isSession(this.#client, own.stat.ephemeralOwner)) return undefined;
         }
@@ -123,16 +121,15 @@ export class DoubleBarrier {
   async #complete(deadline: Deadline, isOpen: () => boolean): Promise<boolean> {
     if ((await this.#members(deadline)).length < this.#options.members) return false;
     if (isOpen()) return true;
-    await this.#createReady(childOf(this.path, READY), deadline);
-    return true;
-  }
-
-  async #createReady(ready: string, deadline: Deadline): Promise<void> {
     try {
-      await retryAcrossSessions(this.#client, () => this.#client.create(ready, deadline.options));
+      await retryAcrossSessions(this.#client, () =>
+        this.#client.create(childOf(this.path, READY), deadline.options),
+      );
     } catch (error) {
+      if (isCode(error, "NONODE")) return false;
       if (!isCode(error, "NODEEXISTS")) throw error;
     }
+    return true;
   }
 
   /**
@@ -158,7 +155,7 @@ export class DoubleBarrier {
       }
       const other = lowest === own.name ? members.at(-1)! : lowest;
       // If that member has already left, check again without waiting.
-      if (!(await this.#watch(other, wakeup, deadline))) wakeup.notify();
+      if (!(await watchIfThere(this.#client, childOf(this.path, other), deadline, wakeup))) wakeup.notify();
       return false;
     });
     // Delete `ready` last, even though kazoo deletes it first: a kazoo member that is still entering includes it in its
@@ -174,19 +171,6 @@ export class DoubleBarrier {
       while (!(await isDone(wakeup))) await wakeup.wait(deadline);
     } finally {
       stop();
-    }
-  }
-
-  async #watch(name: string, wakeup: Wakeup, deadline: Deadline): Promise<boolean> {
-    const path = childOf(this.path, name);
-    try {
-      await retryAcrossSessions(this.#client, () =>
-        this.#client.get(path, { watch: wakeup.at(path), ...deadline.options }),
-      );
-      return true;
-    } catch (error) {
-      if (isCode(error, "NONODE")) return false;
-      throw error;
     }
   }
 

@@ -2,12 +2,12 @@ import { type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import { type Client, type Data, MisuseError } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { childOf } from "../protocol/path.ts";
+import type { CacheEvent } from "./cached-node.ts";
 import { ChildrenCache } from "./children-cache.ts";
 import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ERRORS } from "./internal/report.ts";
 import { PersistentNode } from "./persistent-node.ts";
-import type { CacheEvent } from "./tree-cache.ts";
 
 export const GROUP_MEMBER = options({
   /** The data that other members see for this member. Default: empty. */

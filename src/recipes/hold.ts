@@ -123,6 +123,12 @@ export class Hold implements AsyncDisposable {
     await this.#released;
   }
 
+  /** @internal Releases a hold whose znode the holder has deleted in a txn of its own. */
+  releaseDeleted(): void {
+    this.#released ??= Promise.resolve();
+    this.abandon();
+  }
+
   /** @internal Watches for the deletion of the znode at once, for a hold that is expected to last. */
   watchNow(): void {
     this.#deletion.start();

@@ -5,17 +5,22 @@
 
 export { AtomicLong, type AtomicLongOptions } from "./atomic-long.ts";
 export { Barrier, type BarrierCloseOptions } from "./barrier.ts";
+export type { CachedNode, CacheEvent, NodeOf, TypedNode } from "./cached-node.ts";
 export { ChildrenCache } from "./children-cache.ts";
+export { jsonCodec, textCodec, type ValueCodec } from "./codecs.ts";
 export { type Counted, Counter, type CounterOptions } from "./counter.ts";
 export { DoubleBarrier, type DoubleBarrierOptions } from "./double-barrier.ts";
 export { type DubboCategory, DubboRegistry } from "./dubbo-registry.ts";
 export { GroupMember, type GroupMemberOptions } from "./group-member.ts";
 export { Hold, type HoldOptions } from "./hold.ts";
 export type { Layout } from "./internal/argument-schemas.ts";
+export type { DeadLetter } from "./internal/dead-letters.ts";
 export type { WaitOptions } from "./internal/deadline.ts";
 export type { PutOptions, TakeOptions } from "./internal/item-store.ts";
+export type { Item } from "./internal/item-values.ts";
 export type { QueueLayoutName } from "./internal/queue-layout.ts";
 export type { ErrorListener, ErrorOptions } from "./internal/report.ts";
+export type { ValueOptions } from "./internal/value-format.ts";
 export { type LeaderEvent, LeaderLatch, type LeaderLatchOptions } from "./leader-latch.ts";
 export {
   LeaderSelector,
@@ -23,8 +28,9 @@ export {
   type LeaderSelectorRunOptions,
 } from "./leader-selector.ts";
 export { Lease, type LeaseOptions, MultiLease, type MultiLeaseOptions } from "./lease.ts";
+export { LiveConfig, type LiveConfigOptions, liveConfig } from "./live-config.ts";
 export { type AcquireOptions, Lock, type LockOptions } from "./lock.ts";
-export { LockingQueue, type LockingQueuePutOptions, TakenItem } from "./locking-queue.ts";
+export { LockingQueue, type LockingQueuePutOptions } from "./locking-queue.ts";
 export { type LossReason, LostError } from "./lost-error.ts";
 export { MemberQueue, type MemberQueueJoinOptions, type MemberQueueOptions } from "./member-queue.ts";
 export { MultiHold, MultiLock } from "./multi-lock.ts";
@@ -33,19 +39,25 @@ export { Party, type PartyOptions } from "./party.ts";
 export { PersistentNode, type PersistentNodeOptions } from "./persistent-node.ts";
 export { PersistentTtlNode, type PersistentTtlNodeOptions } from "./persistent-ttl-node.ts";
 export { PriorityQueue, type PriorityQueueOptions, Queue, type QueueOptions } from "./queue.ts";
+export {
+  type Job,
+  type JobHandler,
+  QueueWorker,
+  type WorkerEvent,
+  type WorkOptions,
+} from "./queue-worker.ts";
 export { ReadWriteLock } from "./read-write-lock.ts";
 export { Semaphore, type SemaphoreOptions } from "./semaphore.ts";
+export { Registration, ServiceDiscovery } from "./service-discovery.ts";
 export {
   formatInstance,
   parseInstance,
-  Registration,
   type ServiceChanges,
   type ServiceDescription,
-  ServiceDiscovery,
   type ServiceInstance,
   type ServiceType,
   type UriSpec,
-} from "./service-discovery.ts";
+} from "./service-instance.ts";
 export {
   type Partition,
   type PartitionRule,
@@ -53,8 +65,9 @@ export {
   SetPartitioner,
   type SetPartitionerOptions,
 } from "./set-partitioner.ts";
-export { type Change, SharedValue, type ValueCodec, type Versioned } from "./shared-value.ts";
-export { type CachedNode, type CacheEvent, TreeCache, type TreeCacheOptions } from "./tree-cache.ts";
+export { type Change, SharedValue, type Versioned } from "./shared-value.ts";
+export { TakenItem } from "./taken-item.ts";
+export { TreeCache, type TreeCacheOptions } from "./tree-cache.ts";
 export { TwoPhaseCommit, type Vote } from "./two-phase-commit.ts";
 export {
   UniqueIds,
@@ -63,3 +76,4 @@ export {
   WorkerIds,
   type WorkerIdsOptions,
 } from "./unique-ids.ts";
+export { WorkerQueue } from "./worker-queue.ts";

@@ -5,7 +5,7 @@ import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, count } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { createOwned, type OwnedZnode } from "./internal/owned-znode.ts";
+import { createOwned, type OwnedZnode, watchIfThere } from "./internal/owned-znode.ts";
 import { deleteEphemeral, isSession, isSessionRenewed, retryAcrossSessions } from "./internal/retry.ts";
 import { Wakeup } from "./internal/wakeup.ts";
 
@@ -30,7 +30,7 @@ const START = "start";
  * A rendezvous for a fixed number of processes: each one joins and then waits until all have joined.
  *
  * Layout (the "synchronising queue" of ZooKeeper tutorials): ephemeral sequential znodes `<path>/member-<uuid>-<seq>`.
- * The member that completes the group creates the persistent znode `<path>/start`, which is the only one watched.
+ * The member that completes the group creates the persistent znode `<path>/start`, which all members watch.
  */
 export class MemberQueue {
   /** The parent path of the members' znodes. */
@@ -81,7 +81,7 @@ export class MemberQueue {
     }
   }
 
-  /** Waits until enough members have joined. Returns false if the session expired, which deletes our znode. */
+  /** Waits until enough members have joined. Returns false if our znode was deleted, with the session or otherwise. */
   async #gathered(own: OwnedZnode, leave: () => Promise<void>, deadline: Deadline): Promise<boolean> {
     const start = childOf(this.path, START);
     const wakeup = new Wakeup();
@@ -92,6 +92,7 @@ export class MemberQueue {
         const call = { watch: wakeup.at(start), ...deadline.options };
         const isStarted = () => this.#client.exists(start, call);
         if ((await retryAcrossSessions(this.#client, isStarted)) !== null) return true;
+        if (!(await watchIfThere(this.#client, own.path, deadline, wakeup))) return false;
         const list = () => this.#client.children(this.path, deadline.options);
         const { children } = await retryAcrossSessions(this.#client, list);
         if (children.filter((name) => name !== START).length >= this.#members) break;
@@ -99,6 +100,7 @@ export class MemberQueue {
         if (!isSession(this.#client, own.stat.ephemeralOwner)) return false;
       }
     } catch (error) {
+      if (isCode(error, "NONODE")) return false;
       void leave().catch(() => {});
       throw error;
     } finally {
@@ -107,6 +109,7 @@ export class MemberQueue {
     try {
       await retryAcrossSessions(this.#client, () => this.#client.create(start, deadline.options));
     } catch (error) {
+      if (isCode(error, "NONODE")) return false;
       if (!isCode(error, "NODEEXISTS")) throw error;
     }
     return true;

@@ -2,7 +2,8 @@ import { integer, type OptionsOf, oneOf, options, type Schema } from "../base/ar
 import type { Client } from "../client/index.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { ItemStore, itemData, PUT, type PutOptions, TAKE, type TakeOptions } from "./internal/item-store.ts";
+import { ItemStore, PUT, type PutOptions, TAKE, type TakeOptions } from "./internal/item-store.ts";
+import { type Item, ItemValues } from "./internal/item-values.ts";
 import {
   curatorPriorityQueue,
   curatorQueue,
@@ -10,6 +11,7 @@ import {
   kazooQueue,
   zookeeperQueue,
 } from "./internal/queue-layout.ts";
+import { OPTIONAL_VALUES, type ValueOptions } from "./internal/value-format.ts";
 
 const FIFO_LAYOUTS = { zookeeper: zookeeperQueue, kazoo: kazooQueue, curator: curatorQueue } as const;
 const PRIORITY_LAYOUTS = { kazoo: kazooQueue, curator: curatorPriorityQueue } as const;
@@ -23,9 +25,12 @@ export const QUEUE = options({
    * "kazoo" for kazoo's Queue, or "curator" for Curator's DistributedQueue and its item format. Default: "zookeeper".
    */
   layout: oneOf("zookeeper", "kazoo", "curator").default("zookeeper"),
+  ...OPTIONAL_VALUES.fields,
 });
 /** Options for {@link Queue}. */
-export interface QueueOptions extends OptionsOf<typeof QUEUE> {}
+export interface QueueOptions<T = Uint8Array>
+  extends Pick<OptionsOf<typeof QUEUE>, "layout">,
+    ValueOptions<T> {}
 
 /**
  * A distributed FIFO queue for any number of producers and consumers. A consumer takes an item by deleting its znode,
@@ -34,35 +39,38 @@ export interface QueueOptions extends OptionsOf<typeof QUEUE> {}
  * Layout: persistent sequential znodes `<path>/qn-<seq>`, `<path>/entry-100-<seq>` or `<path>/queue-<seq>`.
  * @example
  * ```ts
- * const jobs = new Queue(zk, "/jobs");
+ * const jobs = new Queue(zk, "/jobs", { codec: textCodec });
  * await jobs.put("resize image 7");
- * console.log(new TextDecoder().decode(await jobs.take()));
+ * console.log(await jobs.take());
  * ```
  */
-export class Queue {
+export class Queue<T = Uint8Array> {
   /** The parent path of the items' znodes. */
   readonly path: string;
-  readonly #items: ItemStore;
+  readonly #values: ItemValues<T>;
+  readonly #items: ItemStore<T>;
 
-  constructor(client: Client, path: string, options: QueueOptions = {}) {
+  constructor(client: Client, path: string, options: QueueOptions<T> = {}) {
     checkClientAndPath("Queue", client, path);
     this.path = path;
-    this.#items = new ItemStore(client, path, FIFO_LAYOUTS[QUEUE.read(options, "Queue").layout]);
+    const { layout, ...values } = QUEUE.read(options, "Queue");
+    this.#values = new ItemValues(path, values);
+    this.#items = new ItemStore(client, path, FIFO_LAYOUTS[layout], this.#values);
   }
 
   /** Appends an item; resolves with its path. */
-  async put(data: Uint8Array | string, options: PutOptions = {}): Promise<string> {
-    itemData.check(data, "Queue.put", "data");
-    return this.#items.put(data, KAZOO_PRIORITY, PUT.given(options, "Queue.put"));
+  async put(data: Item<T>, options: PutOptions = {}): Promise<string> {
+    const given = PUT.given(options, "Queue.put");
+    return this.#values.store("Queue.put", data, (bytes) => this.#items.put(bytes, KAZOO_PRIORITY, given));
   }
 
-  /** Removes the first item and resolves with its data, waiting for an item if the queue is empty. */
-  async take(options: TakeOptions = {}): Promise<Uint8Array> {
+  /** Removes the first item and resolves with it, waiting for an item if the queue is empty. */
+  async take(options: TakeOptions = {}): Promise<T> {
     return this.#items.take(TAKE.given(options, "Queue.take"));
   }
 
-  /** Removes the first item and resolves with its data, or with undefined if the queue is empty. */
-  async poll(options: TakeOptions = {}): Promise<Uint8Array | undefined> {
+  /** Removes the first item and resolves with it, or with undefined if the queue is empty. */
+  async poll(options: TakeOptions = {}): Promise<T | undefined> {
     return this.#items.poll(TAKE.given(options, "Queue.poll"));
   }
 
@@ -79,9 +87,12 @@ export const PRIORITY_QUEUE = options({
    * Curator's DistributedPriorityQueue, with signed 32-bit priorities. Default: "kazoo".
    */
   layout: oneOf("kazoo", "curator").default("kazoo"),
+  ...OPTIONAL_VALUES.fields,
 });
 /** Options for {@link PriorityQueue}. */
-export interface PriorityQueueOptions extends OptionsOf<typeof PRIORITY_QUEUE> {}
+export interface PriorityQueueOptions<T = Uint8Array>
+  extends Pick<OptionsOf<typeof PRIORITY_QUEUE>, "layout">,
+    ValueOptions<T> {}
 
 const PRIORITIES = {
   kazoo: kazooPriorities,
@@ -93,37 +104,39 @@ const PRIORITIES = {
  *
  * Layout: persistent sequential znodes `<path>/entry-<ppp>-<seq>` (kazoo) or `<path>/queue-<s><8 hex><seq>` (Curator).
  */
-export class PriorityQueue {
+export class PriorityQueue<T = Uint8Array> {
   /** The parent path of the items' znodes. */
   readonly path: string;
   readonly #priorities: Schema<number>;
-  readonly #items: ItemStore;
+  readonly #values: ItemValues<T>;
+  readonly #items: ItemStore<T>;
 
-  constructor(client: Client, path: string, options: PriorityQueueOptions = {}) {
+  constructor(client: Client, path: string, options: PriorityQueueOptions<T> = {}) {
     checkClientAndPath("PriorityQueue", client, path);
-    const { layout } = PRIORITY_QUEUE.read(options, "PriorityQueue");
+    const { layout, ...values } = PRIORITY_QUEUE.read(options, "PriorityQueue");
     this.path = path;
     this.#priorities = PRIORITIES[layout];
-    this.#items = new ItemStore(client, path, PRIORITY_LAYOUTS[layout]);
+    this.#values = new ItemValues(path, values);
+    this.#items = new ItemStore(client, path, PRIORITY_LAYOUTS[layout], this.#values);
   }
 
   /**
    * Adds an item and resolves with its path.
    * @throws MisuseError if the priority is outside the layout's range
    */
-  async put(data: Uint8Array | string, priority: number, options: PutOptions = {}): Promise<string> {
-    itemData.check(data, "PriorityQueue.put", "data");
+  async put(data: Item<T>, priority: number, options: PutOptions = {}): Promise<string> {
     this.#priorities.check(priority, "PriorityQueue.put", "priority");
-    return this.#items.put(data, priority, PUT.given(options, "PriorityQueue.put"));
+    const given = PUT.given(options, "PriorityQueue.put");
+    return this.#values.store("PriorityQueue.put", data, (bytes) => this.#items.put(bytes, priority, given));
   }
 
-  /** Removes the first item and resolves with its data, waiting for an item if the queue is empty. */
-  async take(options: TakeOptions = {}): Promise<Uint8Array> {
+  /** Removes the first item and resolves with it, waiting for an item if the queue is empty. */
+  async take(options: TakeOptions = {}): Promise<T> {
     return this.#items.take(TAKE.given(options, "PriorityQueue.take"));
   }
 
-  /** Removes the first item and resolves with its data, or with undefined if the queue is empty. */
-  async poll(options: TakeOptions = {}): Promise<Uint8Array | undefined> {
+  /** Removes the first item and resolves with it, or with undefined if the queue is empty. */
+  async poll(options: TakeOptions = {}): Promise<T | undefined> {
     return this.#items.poll(TAKE.given(options, "PriorityQueue.poll"));
   }
 

@@ -65,14 +65,15 @@ export class Semaphore {
   /** Waits for a free lease and resolves with a {@link Hold}, which the caller must release. */
   async acquire(options: WaitOptions = {}): Promise<Hold> {
     const deadline = new Deadline(`the semaphore ${this.path}`, WAIT.given(options, "Semaphore.acquire"));
-    await this.#check(deadline);
     for (;;) {
       try {
+        await this.#check(deadline);
         const guard = await this.#guard.acquire(deadline.options);
         const lease = await this.#under(guard, deadline, () => this.#lease(deadline, guard));
         if (lease !== undefined) return new Hold(this.#client, lease, this.#options);
       } catch (error) {
-        if (!isSessionExpired(error)) throw error;
+        // NONODE means that the semaphore's znode was deleted while it was being checked.
+        if (!isSessionExpired(error) && !isCode(error, "NONODE")) throw error;
       }
       await deadline.until(this.#client.when("connected"));
     }

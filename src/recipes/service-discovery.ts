@@ -1,167 +1,37 @@
-import {
-  anything,
-  boolean,
-  integer,
-  isIntegerText,
-  isNullish,
-  listOf,
-  type OptionsOf,
-  oneOf,
-  options,
-  parts,
-  type Schema,
-  string,
-} from "../base/arguments/index.ts";
-import { type Client, MisuseError } from "../client/index.ts";
-import { childOf, validatePath } from "../protocol/path.ts";
-import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
+import { options, string } from "../base/arguments/index.ts";
+import { decodeJson } from "../base/values/codecs.ts";
+import { type Client, InvalidDataError, MisuseError } from "../client/index.ts";
+import { childOf } from "../protocol/path.ts";
+import type { CacheEvent, TypedNode } from "./cached-node.ts";
+import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { DECODE_WITH } from "./internal/node-decoder.ts";
 import { ERRORS, type ErrorOptions } from "./internal/report.ts";
-import { textOf } from "./internal/znode-path.ts";
+import { OPTIONAL_VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
+import { textOf, utf8 } from "./internal/znode-path.ts";
 import { PersistentNode } from "./persistent-node.ts";
-import { type CacheEvent, TreeCache } from "./tree-cache.ts";
+import {
+  CHANGES,
+  completed,
+  formatInstance,
+  parseInstance,
+  SERVICE,
+  type ServiceChanges,
+  type ServiceDescription,
+  type ServiceInstance,
+} from "./service-instance.ts";
+import { TreeCache } from "./tree-cache.ts";
 
-/**
- * The lifetime of a registration. A `DYNAMIC` instance disappears with its session, while `STATIC` and `PERMANENT` ones
- * stay until they are removed. `DYNAMIC_SEQUENTIAL` instances can be read but not registered.
- */
-export type ServiceType = "DYNAMIC" | "STATIC" | "PERMANENT" | "DYNAMIC_SEQUENTIAL";
-
-/** One running copy of a service; the fields are those of Curator's JSON. */
-export interface ServiceInstance {
-  /** The name of the service. */
-  readonly name: string;
-  /** The instance's id, unique within the service. It is a random UUID unless one was given. */
-  readonly id: string;
-  /** Host name or IP address. */
-  readonly address: string;
-  /** The plaintext port, or null if there is none. */
-  readonly port: number | null;
-  /** The TLS port, or null if there is none. */
-  readonly sslPort: number | null;
-  /** Application data. Java programs expect an object with its class name in `@class`. */
-  readonly payload: unknown;
-  /** The time of registration, in milliseconds since 1970. */
-  readonly registrationTimeUTC: number;
-  /** A DYNAMIC instance disappears with its process. STATIC and PERMANENT instances outlive it. */
-  readonly serviceType: ServiceType;
-  /** A template for building the instance's URI, or null if there is none. */
-  readonly uriSpec: UriSpec | null;
-  /** False if the instance is registered but should not be used. */
-  readonly enabled: boolean;
-}
-
-/** Curator's template of a URI. */
-export interface UriSpec {
-  /** The parts of the URI in order. If `variable` is true, `value` names a field of the instance. */
-  readonly parts: readonly { readonly value: string; readonly variable: boolean }[];
-}
-
-const uriSpec: Schema<UriSpec> = parts({
-  parts: listOf(
-    parts({ value: string.required(), variable: boolean.required() }),
-    "parts { value, variable }",
-  ).required(),
+export const SERVICE_DISCOVERY = options({
+  /** Validates the instances' payloads and gives them their type. An instance with an invalid one is not listed. */
+  schema: OPTIONAL_VALUES.fields.schema,
+  /** Converts between payloads and their JSON text, which becomes part of the instance's JSON. */
+  codec: OPTIONAL_VALUES.fields.codec,
+  ...ERRORS.fields,
 });
-// Other programs read these fields, and some use -1 for "no port".
-const port = integer({ from: 0, to: 65_535 }).tolerating(
-  (value) => Number.isInteger(value) || isIntegerText(value),
-);
-const address = string.tolerating(isNullish);
-/** A name with slashes is stored in deeper znodes, where {@link ServiceDiscovery.instances} does not look. */
-const storedName = znodeName.tolerating(
-  (value) => typeof value === "string" && value !== "" && validatePath(`/${value}`) === undefined,
-);
 
-const CHANGES = options({
-  /** Host name or IP address. */
-  address,
-  /** The plaintext port, or null if there is none. Default: null. */
-  port: port.orNull().default(null, "null"),
-  /** The TLS port, or null if there is none. Default: null. */
-  sslPort: port.orNull().default(null, "null"),
-  /** Any JSON value. Java programs expect an object with its class name in `@class`. Default: null. */
-  payload: anything.default(null, "null"),
-  /** The time of registration, in milliseconds since 1970. Default: now. */
-  registrationTimeUTC: integer().tolerating(Number.isFinite).defaultText("now"),
-  /** A template for building the instance's URI, or null if there is none. Default: null. */
-  uriSpec: uriSpec.orNull().default(null, "null"),
-  /** False if the instance is registered but should not be used. Default: true. */
-  enabled: boolean.default(true),
-});
-/** The fields that {@link Registration.update} can change. */
-export interface ServiceChanges extends OptionsOf<typeof CHANGES> {}
-
-export const SERVICE = options({
-  /** The name of the service. */
-  name: storedName.required(),
-  /** The instance's id, unique within the service. Default: a random UUID. */
-  id: storedName.defaultText("a random UUID"),
-  ...CHANGES.fields,
-  /** Host name or IP address. */
-  address: address.required(),
-  /** A DYNAMIC instance disappears with its process. STATIC and PERMANENT instances outlive it. Default: "DYNAMIC". */
-  serviceType: oneOf("DYNAMIC", "STATIC", "PERMANENT", "DYNAMIC_SEQUENTIAL").default("DYNAMIC"),
-});
-/** Describes an instance to register. Only `name` and `address` are required. */
-export interface ServiceDescription extends OptionsOf<typeof SERVICE> {}
-
-const INSTANCE = options({ ...SERVICE.fields, id: storedName.required() });
-
-/**
- * Serialises an instance as Curator's JsonInstanceSerializer does, with the same field order. Older Curator versions
- * reject unknown fields, so `enabled` is omitted when it is true, as it is by default in Curator.
- */
-export function formatInstance(instance: ServiceInstance): string {
-  INSTANCE.given(instance, "formatInstance");
-  const { name, id, address, port, sslPort, payload, registrationTimeUTC } = instance;
-  const { serviceType, uriSpec, enabled } = instance;
-  const fields = {
-    name,
-    id,
-    address,
-    port,
-    sslPort,
-    payload,
-    registrationTimeUTC,
-    serviceType,
-    uriSpec,
-    ...(enabled ? {} : { enabled }),
-  };
-  return JSON.stringify(fields);
-}
-
-/**
- * Parses an instance from Curator's JSON. Missing fields get their defaults, and unknown fields are dropped.
- * @throws MisuseError if the text is not JSON, or lacks `name` or `id`
- */
-export function parseInstance(text: string): ServiceInstance {
-  string.check(text, "parseInstance", "text");
-  let fields: Partial<ServiceInstance>;
-  try {
-    fields = JSON.parse(text) as Partial<ServiceInstance>;
-  } catch (cause) {
-    throw new MisuseError(`not the JSON of a service instance: ${(cause as Error).message}`);
-  }
-  if (typeof fields?.name !== "string" || typeof fields.id !== "string")
-    throw new MisuseError("the JSON of a service instance needs the string fields name and id");
-  return completed({ ...fields, name: fields.name, address: fields.address ?? "" }, 0);
-}
-
-function completed(given: ServiceDescription, now: number): ServiceInstance {
-  return {
-    name: given.name,
-    id: given.id ?? crypto.randomUUID(),
-    address: given.address,
-    port: given.port ?? null,
-    sslPort: given.sslPort ?? null,
-    payload: given.payload ?? null,
-    registrationTimeUTC: given.registrationTimeUTC ?? now,
-    serviceType: given.serviceType ?? "DYNAMIC",
-    uriSpec: given.uriSpec ?? null,
-    enabled: given.enabled ?? true,
-  };
-}
+/** Returns the JSON of an instance. */
+type InstanceWriter<T> = (instance: ServiceInstance<T>) => string | Promise<string>;
 
 /**
  * A service registry. Processes register their instances, and clients look them up by service name.
@@ -176,20 +46,24 @@ function completed(given: ServiceDescription, now: number): ServiceInstance {
  * console.log(services.pick("web")?.address);
  * ```
  */
-export class ServiceDiscovery implements AsyncDisposable {
+export class ServiceDiscovery<T = unknown> implements AsyncDisposable {
   /** The base path of the registry. */
   readonly path: string;
   readonly #client: Client;
   readonly #options: ErrorOptions;
-  readonly #registered = new Set<Registration>();
-  readonly #cache: TreeCache;
+  readonly #registered = new Set<Pick<Registration, "unregister">>();
+  readonly #cache: TreeCache<ServiceInstance<T>>;
+  readonly #payloads: ValueFormat<T> | undefined;
 
-  constructor(client: Client, path: string, options: ErrorOptions = {}) {
+  constructor(client: Client, path: string, options: ValueOptions<T> = {}) {
     checkClientAndPath("ServiceDiscovery", client, path);
     this.path = path;
     this.#client = client;
-    this.#options = ERRORS.given(options, "ServiceDiscovery");
-    this.#cache = new TreeCache(client, path, { depth: 2 });
+    const given = SERVICE_DISCOVERY.given(options, "ServiceDiscovery");
+    this.#options = given;
+    this.#payloads = ValueFormat.ifGiven(given);
+    this.#cache = new TreeCache(client, path, { depth: 2, onError: given.onError });
+    this.#cache[DECODE_WITH](this.#payloads && { decode: (at, data) => this.#read(at, data) }, 2);
   }
 
   /**
@@ -206,25 +80,53 @@ export class ServiceDiscovery implements AsyncDisposable {
    * expiry, until it is unregistered or this object is closed.
    * @throws MisuseError if the description is invalid or its type is DYNAMIC_SEQUENTIAL
    */
-  async register(service: ServiceDescription, options: WaitOptions = {}): Promise<Registration> {
+  async register(service: ServiceDescription<T>, options: WaitOptions = {}): Promise<Registration<T>> {
     const given = WAIT.given(options, "ServiceDiscovery.register");
     SERVICE.given(service, "ServiceDiscovery.register");
-    const instance = completed(service, Date.now());
+    const instance = completed(service, Date.now()) as ServiceInstance<T>;
     if (instance.serviceType === "DYNAMIC_SEQUENTIAL")
       throw new MisuseError("DYNAMIC_SEQUENTIAL instances can be read, not registered: use DYNAMIC");
     const path = childOf(childOf(this.path, instance.name), instance.id);
+    const write = this.#writerFor(path);
+    const written = write(instance);
+    const data = typeof written === "string" ? written : await written;
     const node = new PersistentNode(this.#client, path, {
-      data: formatInstance(instance),
+      data,
       mode: instance.serviceType === "DYNAMIC" ? "ephemeral" : "persistent",
       onClose: instance.serviceType === "PERMANENT" ? "leave" : "delete",
       onError: this.#options.onError,
     });
-    const registration = new Registration(instance, node, () => this.#registered.delete(registration));
+    const registration: Registration<T> = new Registration(instance, node, write, () =>
+      this.#registered.delete(registration),
+    );
     this.#registered.add(registration);
     await node.start(given);
     // A persistent znode may be left from an earlier registration, with a stale address.
-    if (instance.serviceType !== "DYNAMIC") await node.setData(formatInstance(instance), given);
+    if (instance.serviceType !== "DYNAMIC") await node.setData(data, given);
     return registration;
+  }
+
+  #writerFor(path: string): InstanceWriter<T> {
+    const payloads = this.#payloads;
+    if (payloads === undefined) return formatInstance;
+    return async (instance) =>
+      formatInstance({
+        ...instance,
+        payload: decodeJson(path, await payloads.encode(path, instance.payload)),
+      });
+  }
+
+  async #read(path: string, data: Uint8Array | null): Promise<ServiceInstance<T>> {
+    let instance: ServiceInstance;
+    try {
+      instance = parseInstance(textOf(data));
+    } catch (cause) {
+      throw new InvalidDataError(`${path}: the data is not a service instance`, path, [], cause);
+    }
+    return {
+      ...instance,
+      payload: await this.#payloads!.decode(path, utf8(JSON.stringify(instance.payload))),
+    };
   }
 
   /** Names of the services that have been registered. */
@@ -232,13 +134,15 @@ export class ServiceDiscovery implements AsyncDisposable {
     return this.#cache.children();
   }
 
-  /** Returns the current instances of a service, including disabled ones. Znodes with invalid JSON are skipped. */
-  instances(name: string): ServiceInstance[] {
+  /** Returns the current instances of a service, including disabled ones. Znodes with invalid data are skipped. */
+  instances(name: string): ServiceInstance<T>[] {
     string.check(name, "ServiceDiscovery.instances", "name");
     const service = childOf(this.path, name);
     return this.#cache.children(service).flatMap((id) => {
+      const { data, value, error } = this.#cache.get(childOf(service, id)) as TypedNode<ServiceInstance<T>>;
+      if (this.#payloads !== undefined) return value === undefined || error !== undefined ? [] : [value];
       try {
-        return [parseInstance(textOf(this.#cache.get(childOf(service, id))?.data ?? null))];
+        return [parseInstance(textOf(data)) as ServiceInstance<T>];
       } catch {
         return [];
       }
@@ -246,7 +150,7 @@ export class ServiceDiscovery implements AsyncDisposable {
   }
 
   /** Returns an enabled instance of a service, chosen round robin, or undefined if there is none. */
-  pick(name: string): ServiceInstance | undefined {
+  pick(name: string): ServiceInstance<T> | undefined {
     const enabled = this.instances(name).filter((instance) => instance.enabled);
     const turn = (this.#turns.get(name) ?? -1) + 1;
     this.#turns.set(name, turn);
@@ -276,30 +180,55 @@ export class ServiceDiscovery implements AsyncDisposable {
   }
 }
 
+const FIXED = ["name", "id", "serviceType"] as const;
+
 /** One instance that this process has registered. */
-export class Registration implements AsyncDisposable {
-  #instance: ServiceInstance;
+export class Registration<T = unknown> implements AsyncDisposable {
+  #instance: ServiceInstance<T>;
+  readonly #write: InstanceWriter<T>;
   readonly #node: PersistentNode;
   readonly #forget: () => void;
 
   /** @internal */
-  constructor(instance: ServiceInstance, node: PersistentNode, forget: () => void) {
+  constructor(
+    instance: ServiceInstance<T>,
+    node: PersistentNode,
+    write: InstanceWriter<T>,
+    forget: () => void,
+  ) {
+    this.#write = write;
     this.#instance = instance;
     this.#node = node;
     this.#forget = forget;
   }
 
   /** The current description of the instance. */
-  get instance(): ServiceInstance {
+  get instance(): ServiceInstance<T> {
     return this.#instance;
   }
 
   /** Updates fields of the instance. Its name, id and type cannot be changed. */
-  async update(changes: ServiceChanges): Promise<void> {
-    const given = Object.entries(CHANGES.given(changes, "Registration.update"));
-    const defined = given.filter(([, value]) => value !== undefined);
-    this.#instance = { ...this.#instance, ...Object.fromEntries(defined) };
-    await this.#node.setData(formatInstance(this.#instance));
+  async update(changes: ServiceChanges<T>): Promise<void> {
+    const before = this.#instance;
+    // The changes may be a copy of the whole instance, which deserves no warning.
+    const isCopy = FIXED.every(
+      (field) => (changes as Partial<ServiceInstance> | null)?.[field] === before[field],
+    );
+    const own = isCopy ? { ...changes, name: undefined, id: undefined, serviceType: undefined } : changes;
+    const defined = Object.entries(CHANGES.given(own, "Registration.update")).filter(
+      ([, value]) => value !== undefined,
+    );
+    const after = { ...before, ...Object.fromEntries(defined) };
+    this.#instance = after;
+    let data: string | Promise<string>;
+    try {
+      data = this.#write(after);
+      if (typeof data !== "string") data = await data;
+    } catch (error) {
+      if (this.#instance === after) this.#instance = before;
+      throw error;
+    }
+    await this.#node.setData(data);
   }
 
   /** Removes the instance from the registry. A PERMANENT instance stays registered. */

@@ -1,4 +1,4 @@
-import { bytes, callable, isText, parts, type Schema } from "../base/arguments/index.ts";
+import { bytes, isText, type Schema } from "../base/arguments/index.ts";
 import { queueMicrotask } from "../base/real-time.ts";
 import {
   type Client,
@@ -11,10 +11,12 @@ import {
 } from "../client/index.ts";
 import { version, znodeData } from "../protocol/argument-schemas.ts";
 import { isCode } from "../protocol/is-code.ts";
+import type { ValueCodec } from "./codecs.ts";
 import { aFunction, checkClientAndPath, ownData } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ERRORS, type ErrorOptions, report } from "./internal/report.ts";
 import { isConnectionLost, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./internal/retry.ts";
+import { aCodec, VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
 
 /** A value together with its version. */
 export interface Versioned<T> {
@@ -23,16 +25,6 @@ export interface Versioned<T> {
   /** The znode's version, which can be passed to {@link SharedValue.trySet}. */
   readonly version: number;
 }
-
-/** Converts between a value and the bytes stored in a znode. */
-export interface ValueCodec<T> {
-  /** Encodes a value. If it throws, the call rejects with that error and nothing is written. */
-  readonly encode: (value: T) => Uint8Array;
-  /** Decodes a value. It is not called for an empty znode, which reads as the initial value. */
-  readonly decode: (data: Uint8Array) => T;
-}
-
-const aCodec: Schema<object> = parts({ encode: callable().required(), decode: callable().required() });
 
 /** A codec may return text, such as that of `JSON.stringify`. Undefined is rejected, because it would erase the value. */
 const encoded: Schema<Uint8Array> = bytes.tolerating((value) => value === null || isText(value));
@@ -44,7 +36,8 @@ export type Change<T> = (value: T) => T;
  * A value that several processes share through a znode. Updates use the znode's version for optimistic locking, so none
  * is lost.
  *
- * `initial` is the value while the znode is missing or empty. Without a `codec`, values are bytes.
+ * `initial` is the value while the znode is missing or empty. The last argument is a codec, or options with a
+ * `schema` or a `codec`. Without it, values are bytes.
  *
  * Layout (Curator's SharedValue): the persistent znode `<path>` stores the value. It is created with the initial value.
  */
@@ -53,6 +46,9 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
   readonly path: string;
   readonly #client: Client;
   readonly #codec: ValueCodec<T>;
+  /** Set instead of the codec if the constructor was given options. */
+  readonly #format: ValueFormat<T> | undefined;
+  readonly #errors: ErrorOptions = {};
   readonly #initial: T;
   readonly #watches = new Set<Watch>();
 
@@ -60,15 +56,19 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     client: Client,
     path: string,
     initial: T,
-    codec: ValueCodec<T> = RAW as unknown as ValueCodec<T>,
+    codec: ValueCodec<T> | ValueOptions<T> = RAW as unknown as ValueCodec<T>,
   ) {
     checkClientAndPath("SharedValue", client, path);
-    aCodec.check(codec, "SharedValue", "codec");
+    if (isOptions(codec)) {
+      const given = VALUES.given(codec, "SharedValue");
+      this.#format = new ValueFormat(given);
+      this.#errors = given;
+    } else aCodec.check(codec, "SharedValue", "codec");
     if ((codec as unknown) === RAW) znodeData.check(initial, "SharedValue", "initial");
     this.path = path;
     this.#client = client;
     this.#initial = (codec as unknown) === RAW ? (ownData(initial as Data) as T) : initial;
-    this.#codec = codec;
+    this.#codec = codec as ValueCodec<T>;
   }
 
   /** Resolves with the value and version as the connected server sees them. Creates the znode if it is missing. */
@@ -80,13 +80,15 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
   async trySet(value: T, expected: number, options: WaitOptions = {}): Promise<boolean> {
     version.check(expected, "SharedValue.trySet", "version");
     const deadline = new Deadline(`setting ${this.path}`, WAIT.given(options, "SharedValue.trySet"));
-    return (await this.#write(this.#encoded(value), expected, deadline)) !== undefined;
+    const data = this.#encoded(value);
+    return (await this.#write(data instanceof Promise ? await data : data, expected, deadline)) !== undefined;
   }
 
   /** Sets the value unconditionally and resolves with it and its new version. */
   async set(value: T, options: WaitOptions = {}): Promise<Versioned<T>> {
     const deadline = new Deadline(`setting ${this.path}`, WAIT.given(options, "SharedValue.set"));
-    this.#encoded(value);
+    const data = this.#encoded(value);
+    if (data instanceof Promise) await data;
     const own = (this.#codec as unknown) === RAW ? (ownData(value as Data) as T) : value;
     return (await this.#update(() => own, deadline)).after;
   }
@@ -116,7 +118,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
         throw new MisuseError(
           `SharedValue ${this.path}: what \`change\` returns must be the value, not a Promise`,
         );
-      const stat = await this.#write(this.#encoded(value), before.version, deadline);
+      const stat = await this.#write(await this.#encoded(value), before.version, deadline);
       if (stat !== undefined) return { before, after: { value, version: stat.version } };
     }
   }
@@ -131,13 +133,13 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     options: ErrorOptions = {},
   ): Promise<() => Promise<void>> {
     aFunction.check(listener, "SharedValue.watch", "listener");
-    const given = ERRORS.given(options, "SharedValue.watch");
+    const given = { onError: ERRORS.given(options, "SharedValue.watch").onError ?? this.#errors.onError };
     let seen: Zxid | undefined;
     const probe = async (): Promise<void> => {
       const { data, stat } = await this.#load(new Deadline(`watching ${this.path}`));
       if (stat.mzxid === seen || watch.isClosed) return;
       seen = stat.mzxid;
-      const value = this.#decoded(data, stat);
+      const value = await this.#decoded(data, stat);
       queueMicrotask(() => listener(value));
     };
     const watch = await this.#client.watch(this.path, { mode: "persistent" });
@@ -183,13 +185,15 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     return this.#decoded(data, stat);
   }
 
-  #decoded(data: Uint8Array | null, { version }: Stat): Versioned<T> {
+  async #decoded(data: Uint8Array | null, { version }: Stat): Promise<Versioned<T>> {
     // kazoo creates the path without data, so an empty znode stands for the initial value.
-    const isEmpty = data === null || data.length === 0;
-    return { value: isEmpty ? this.#initial : this.#codec.decode(data), version };
+    if (data === null || data.length === 0) return { value: this.#initial, version };
+    if (this.#format === undefined) return { value: this.#codec.decode(data), version };
+    return { value: await this.#format.decode(this.path, data), version };
   }
 
-  #encoded(value: T): Data {
+  #encoded(value: T): Data | Promise<Data> {
+    if (this.#format !== undefined) return this.#format.encode(this.path, value);
     const data: Data = this.#codec.encode(value);
     if ((this.#codec as unknown) === RAW) znodeData.check(data, `SharedValue ${this.path}`, "the value");
     else encoded.check(data, `SharedValue ${this.path}`, "what codec.encode returns");
@@ -208,7 +212,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
   }
 
   async #create(deadline: Deadline): Promise<void> {
-    const data = this.#encoded(this.#initial);
+    const data = await this.#encoded(this.#initial);
     try {
       await retryAcrossSessions(this.#client, () =>
         this.#client.createAll(this.path, { data, ...deadline.options }),
@@ -242,6 +246,15 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
       throw error instanceof ZooKeeperError ? error.withOutcome("unknown") : error;
     }
   }
+}
+
+function isOptions(value: unknown): value is ValueOptions<unknown> {
+  return (
+    typeof value === "object" &&
+    value !== null &&
+    !("decode" in value) &&
+    ("schema" in value || "codec" in value)
+  );
 }
 
 const RAW: ValueCodec<Uint8Array> = { encode: (value) => value, decode: (data) => data };

@@ -1,42 +1,18 @@
 import { isNumber, mustBe, type OptionsOf, options, Schema, string } from "../base/arguments/index.ts";
 import { batches } from "../base/batches.ts";
 import { inParallel, readAhead } from "../base/concurrency.ts";
-import {
-  type Client,
-  type GapEvent,
-  MisuseError,
-  type Stat,
-  type Watch,
-  type WatchEvent,
-} from "../client/index.ts";
+import { type Client, type GapEvent, MisuseError, type Watch, type WatchEvent } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
+import type { CachedNode, CacheEvent, NodeOf, TypedNode } from "./cached-node.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { Emitter } from "./internal/emitter.ts";
 import { mapCalls } from "./internal/map-calls.ts";
+import { DECODE_WITH, typedNode } from "./internal/node-decoder.ts";
+import type { ErrorOptions } from "./internal/report.ts";
 import { retryAcrossSessions } from "./internal/retry.ts";
-
-/** A znode as the cache knows it. */
-export interface CachedNode {
-  /** The path of the znode. */
-  readonly path: string;
-  /** The znode's data. It is shared with the cache, so do not modify it. */
-  readonly data: Uint8Array | null;
-  /** The Stat that was read with the data, or a newer one if only the children have changed since. */
-  readonly stat: Stat;
-}
-
-/**
- * An event from a cache. `added`, `changed` and `removed` report a change to one znode. `repaired` means that the cache
- * has caught up after it may have missed changes. `failed` means that a refresh failed.
- */
-export type CacheEvent =
-  | { readonly type: "added"; readonly node: CachedNode }
-  | { readonly type: "changed"; readonly node: CachedNode; readonly before: CachedNode }
-  | { readonly type: "removed"; readonly before: CachedNode }
-  | { readonly type: "repaired"; readonly read: number; readonly kept: number }
-  | { readonly type: "failed"; readonly error: unknown };
+import { OPTIONAL_VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
 
 const levels = "a number of levels from 0";
 
@@ -48,9 +24,12 @@ export const TREE_CACHE = options({
     Number.POSITIVE_INFINITY,
     "all",
   ),
+  ...OPTIONAL_VALUES.fields,
 });
 /** Options for {@link TreeCache}. */
-export interface TreeCacheOptions extends OptionsOf<typeof TREE_CACHE> {}
+export interface TreeCacheOptions<T = never>
+  extends Pick<OptionsOf<typeof TREE_CACHE>, "depth">,
+    ValueOptions<T> {}
 
 /**
  * Keeps a copy of a subtree in memory, updated through one recursive watch. The cache may lag behind the server, but
@@ -67,23 +46,34 @@ export interface TreeCacheOptions extends OptionsOf<typeof TREE_CACHE> {}
  * console.log(config.get("/config/db/url")?.data);
  * ```
  */
-export class TreeCache implements AsyncDisposable {
+export class TreeCache<T = never> implements AsyncDisposable {
   /** The root path of the cached subtree. */
   readonly path: string;
   readonly #client: Client;
   readonly #depth: number;
   readonly #nodes = new Map<string, CachedNode>();
   readonly #events = new Emitter<CacheEvent>();
+  readonly #options: ErrorOptions;
+  /** How znodes are decoded, and from which level on. Undefined if the cache holds only bytes. */
+  #decoding: { readonly format: Pick<ValueFormat<T>, "decode">; readonly fromDepth: number } | undefined;
   #watch: Watch | undefined;
   #isClosed = false;
   /** Refreshes happen one after the other, in the order of the events. */
   #work: Promise<void> = Promise.resolve();
 
-  constructor(client: Client, path: string, options: TreeCacheOptions = {}) {
+  constructor(client: Client, path: string, options: TreeCacheOptions<T> = {}) {
     checkClientAndPath("TreeCache", client, path);
     this.path = path;
     this.#client = client;
-    this.#depth = TREE_CACHE.read(options, "TreeCache").depth;
+    const { depth, ...values } = TREE_CACHE.read(options, "TreeCache");
+    this.#depth = depth;
+    this.#options = values;
+    this[DECODE_WITH](ValueFormat.ifGiven(values), 0);
+  }
+
+  /** @internal Decodes the znodes from level `fromDepth` on. Call it before {@link start}. */
+  [DECODE_WITH](format: Pick<ValueFormat<T>, "decode"> | undefined, fromDepth: number): void {
+    this.#decoding = format && { format, fromDepth };
   }
 
   /**
@@ -97,7 +87,9 @@ export class TreeCache implements AsyncDisposable {
     // Add the watch before reading, so that no change during the initial load is missed.
     const mode = this.#depth === 0 ? "persistent" : "persistent-recursive";
     // Do not pass the caller's signal: aborting it later would close the watch of a running cache.
-    const watching = this.#client.watch(this.path, { mode, ...FOR_EVER });
+    const watching = retryAcrossSessions(this.#client, () =>
+      this.#client.watch(this.path, { mode, ...FOR_EVER }),
+    );
     try {
       this.#watch = await deadline.until(watching);
     } catch (error) {
@@ -113,9 +105,9 @@ export class TreeCache implements AsyncDisposable {
   }
 
   /** Returns the cached znode at `path` (by default the root), or undefined if there is none. */
-  get(path: string = this.path): CachedNode | undefined {
+  get(path: string = this.path): NodeOf<T> | undefined {
     string.check(path, "TreeCache.get", "path");
-    return this.#nodes.get(path);
+    return this.#nodes.get(path) as NodeOf<T> | undefined;
   }
 
   /** Names of the cached children, sorted. */
@@ -131,8 +123,8 @@ export class TreeCache implements AsyncDisposable {
   }
 
   /** All cached znodes. */
-  nodes(): IterableIterator<CachedNode> {
-    return this.#nodes.values();
+  nodes(): IterableIterator<NodeOf<T>> {
+    return this.#nodes.values() as IterableIterator<NodeOf<T>>;
   }
 
   /** How many znodes are cached. */
@@ -141,8 +133,8 @@ export class TreeCache implements AsyncDisposable {
   }
 
   /** Calls `listener` for each {@link CacheEvent}. Returns a function that removes the listener. */
-  on(listener: (event: CacheEvent) => void): () => void {
-    return this.#events.on(listener);
+  on(listener: (event: CacheEvent<NodeOf<T>>) => void): () => void {
+    return this.#events.on(listener as (event: CacheEvent) => void);
   }
 
   /** Resolves once every watch event received so far has been applied to the cache. */
@@ -183,7 +175,8 @@ export class TreeCache implements AsyncDisposable {
   async #refresh(path: string): Promise<void> {
     try {
       const { data, stat } = await retryAcrossSessions(this.#client, () => this.#client.get(path, FOR_EVER));
-      this.#keep({ path, data, stat });
+      const node = { path, data, stat };
+      this.#keep(this.#decoding === undefined ? node : await this.#decoded(node));
     } catch (error) {
       if (!isCode(error, "NONODE")) throw error;
       this.#forget(path);
@@ -200,9 +193,11 @@ export class TreeCache implements AsyncDisposable {
     let level = top === undefined || top.stat.numChildren === 0 ? [] : [top];
     for (let at = depth; at < this.#depth && level.length > 0 && !this.#isClosed; at++) {
       const parents: CachedNode[] = [];
-      const keep = (node: CachedNode): void => {
-        this.#keep(node);
-        if (node.stat.numChildren > 0) parents.push(node);
+      const keep = async (nodes: readonly CachedNode[]): Promise<void> => {
+        for (const node of nodes) {
+          this.#keep(this.#decoding === undefined ? node : await this.#decoded(node));
+          if (node.stat.numChildren > 0) parents.push(node);
+        }
       };
       for (const batch of batches(level, {
         count: STEP_ZNODES,
@@ -214,22 +209,27 @@ export class TreeCache implements AsyncDisposable {
     }
   }
 
-  async #loadChildren({ path, stat }: CachedNode, keep: (node: CachedNode) => void): Promise<void> {
+  async #loadChildren(
+    { path, stat }: CachedNode,
+    keep: (nodes: readonly CachedNode[]) => Promise<void>,
+  ): Promise<void> {
     const client = this.#client;
     try {
       if (stat.numChildren <= STEP_ZNODES) {
         const { children } = await retryAcrossSessions(client, () => client.childrenWithData(path, FOR_EVER));
-        for (const { name, data, stat } of children) keep({ path: childOf(path, name), data, stat });
+        await keep(children.map(({ name, data, stat }) => ({ path: childOf(path, name), data, stat })));
         return;
       }
       const read = async (names: string[]): Promise<void> => {
         if (this.#isClosed) return;
         const paths = names.map((name) => childOf(path, name));
         const results = await retryAcrossSessions(client, () => client.getMany(paths, FOR_EVER));
+        const nodes: CachedNode[] = [];
         for (const [at, result] of results.entries()) {
-          if (result.isOk) keep({ path: paths[at]!, data: result.data, stat: result.stat });
+          if (result.isOk) nodes.push({ path: paths[at]!, data: result.data, stat: result.stat });
           else if (result.error.code !== "NONODE") throw result.error;
         }
+        await keep(nodes);
       };
       let cursor: string | undefined;
       await retryAcrossSessions(client, async () => {
@@ -287,6 +287,12 @@ export class TreeCache implements AsyncDisposable {
     const unknown = paths.filter((child) => !this.#nodes.has(child));
     for (const child of unknown) await this.#walk(child, depth + 1);
     return unknown.length;
+  }
+
+  async #decoded(node: CachedNode): Promise<CachedNode> {
+    const { format, fromDepth } = this.#decoding!;
+    if (this.#depthOf(node.path) < fromDepth) return node;
+    return typedNode(node, this.#nodes.get(node.path) as TypedNode<T> | undefined, format, this.#options);
   }
 
   #keep(node: CachedNode): void {

@@ -94,7 +94,7 @@ export class TwoPhaseCommit {
 
   /**
    * Waits for the votes, stores the decision and resolves with it. The coordinator calls this. If the wait times out or
-   * its signal is aborted, the decision is `abort`.
+   * its signal is aborted, the decision is `abort`. A vote whose znode was deleted counts as not yet cast.
    */
   async decide(options: WaitOptions = {}): Promise<Vote> {
     const deadline = new Deadline(`the votes of ${this.path}`, WAIT.given(options, "TwoPhaseCommit.decide"));
@@ -117,7 +117,7 @@ export class TwoPhaseCommit {
       const call = { watch: wakeup.at(decision), ...deadline.options };
       if ((await retryAcrossSessions(this.#client, () => this.#client.exists(decision, call))) === null)
         return undefined;
-      return this.#read(deadline);
+      return this.#read(deadline).catch(unlessDeleted);
     }, deadline);
   }
 
@@ -148,7 +148,7 @@ export class TwoPhaseCommit {
   async #write(vote: Vote, deadline: Deadline): Promise<Vote> {
     try {
       await retryAcrossSessions(this.#client, () =>
-        this.#client.create(childOf(this.path, DECISION), { data: vote, ...deadline.options }),
+        this.#client.createAll(childOf(this.path, DECISION), { data: vote, ...deadline.options }),
       );
       return vote;
     } catch (error) {
@@ -158,18 +158,33 @@ export class TwoPhaseCommit {
   }
 
   async #count(deadline: Deadline): Promise<Vote> {
-    const { children } = await retryAcrossSessions(this.#client, () =>
-      this.#client.children(this.path, deadline.options),
-    );
-    const sites = children.filter((name) => name.startsWith("s_")).map((name) => name.slice(2));
+    const list = async (): Promise<string[]> => {
+      const { children } = await retryAcrossSessions(this.#client, () =>
+        this.#client.children(this.path, deadline.options),
+      );
+      return children.filter((name) => name.startsWith("s_")).map((name) => name.slice(2));
+    };
+    // A site is never removed from this set, or deleting its znode would make the other votes unanimous.
+    const sites = new Set(await list());
     return this.#pollUntil(async (wakeup) => {
       const read = async (site: string): Promise<string> => {
         const path = this.#siteOf(site);
         const call = { watch: wakeup.at(path), ...deadline.options };
-        const { data } = await retryAcrossSessions(this.#client, () => this.#client.get(path, call));
-        return textOf(data);
+        const found = await retryAcrossSessions(this.#client, () => this.#client.get(path, call)).catch(
+          unlessDeleted,
+        );
+        if (found !== undefined) return textOf(found.data);
+        if ((await retryAcrossSessions(this.#client, () => this.#client.exists(path, call))) !== null)
+          wakeup.notify();
+        return "";
       };
-      const votes = await mapCalls(sites, read);
+      const votes = await mapCalls([...sites], read);
+      // The transaction may have been deleted and begun again with more sites.
+      for (const site of (await list().catch(unlessDeleted)) ?? []) sites.add(site);
+      if (sites.size > votes.length) {
+        wakeup.notify();
+        return undefined;
+      }
       if (votes.includes("abort")) return "abort";
       return votes.every((vote) => vote === "commit") ? "commit" : undefined;
     }, deadline);
@@ -188,6 +203,10 @@ export class TwoPhaseCommit {
       stop();
     }
   }
+}
+
+function unlessDeleted(error: unknown): undefined {
+  if (!isCode(error, "NONODE")) throw error;
 }
 
 const DECISION = "decision";

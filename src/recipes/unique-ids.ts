@@ -1,13 +1,14 @@
 import { integer, type OptionsOf, options } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
+import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { INT64 } from "./counter.ts";
 import { HOLD, Hold, type HoldOptions } from "./hold.ts";
 import { checkClientAndPath, count, znodeName } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { createOwned, ensurePersistent } from "./internal/owned-znode.ts";
+import { childrenEnsured, createOwned } from "./internal/owned-znode.ts";
 import { tryCreateOwned } from "./internal/ownership-state.ts";
-import { isConnectionLost, isSessionRenewed, retry } from "./internal/retry.ts";
+import { isConnectionLost, isSessionRenewed } from "./internal/retry.ts";
 import { hexGuid } from "./internal/znode-path.ts";
 import { SharedValue } from "./shared-value.ts";
 
@@ -114,10 +115,19 @@ export class WorkerIds {
    */
   async claim(options: WaitOptions = {}): Promise<{ readonly id: number; readonly hold: Hold }> {
     const deadline = new Deadline(`a worker id of ${this.path}`, WAIT.given(options, "WorkerIds.claim"));
-    await ensurePersistent(this.#client, this.path, deadline);
+    for (;;) {
+      try {
+        return await this.#claim(deadline);
+      } catch (error) {
+        // The parent was deleted after it had been listed.
+        if (!isCode(error, "NONODE")) throw error;
+      }
+    }
+  }
+
+  async #claim(deadline: Deadline): Promise<{ readonly id: number; readonly hold: Hold }> {
     const guid = hexGuid();
-    const { children } = await retry(() => this.#client.children(this.path, deadline.options));
-    const taken = new Set(children);
+    const taken = new Set(await childrenEnsured(this.#client, this.path, deadline));
     for (let id = 0; id < this.#count; id++) {
       if (taken.has(String(id))) continue;
       const znode = await tryCreateOwned(this.#client, childOf(this.path, String(id)), guid, deadline);

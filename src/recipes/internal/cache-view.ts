@@ -1,20 +1,25 @@
 import type { Client } from "../../client/index.ts";
-import { type CacheEvent, TreeCache } from "../tree-cache.ts";
+import type { CacheEvent, NodeOf } from "../cached-node.ts";
+import { TreeCache } from "../tree-cache.ts";
 import { checkClientAndPath } from "./argument-schemas.ts";
 import type { WaitOptions } from "./deadline.ts";
+import { DECODE_WITH } from "./node-decoder.ts";
+import { OPTIONAL_VALUES, ValueFormat, type ValueOptions } from "./value-format.ts";
 
 /** The base class of `NodeCache` and `ChildrenCache`. It wraps a {@link TreeCache} of limited depth. */
-export abstract class CacheView implements AsyncDisposable {
+export abstract class CacheView<T> implements AsyncDisposable {
   /** The path of the cached znode. */
   readonly path: string;
   /** @internal */
-  protected readonly cache: TreeCache;
+  protected readonly cache: TreeCache<T>;
 
   /** @internal */
-  constructor(name: string, client: Client, path: string, depth: number) {
+  constructor(name: string, client: Client, path: string, depth: number, options: ValueOptions<T>) {
     checkClientAndPath(name, client, path);
     this.path = path;
-    this.cache = new TreeCache(client, path, { depth });
+    const given = OPTIONAL_VALUES.given(options, name);
+    this.cache = new TreeCache<T>(client, path, { depth, onError: given.onError });
+    this.cache[DECODE_WITH](ValueFormat.ifGiven(given), depth);
   }
 
   /**
@@ -27,7 +32,7 @@ export abstract class CacheView implements AsyncDisposable {
   }
 
   /** Calls `listener` for each {@link CacheEvent}. Returns a function that removes the listener. */
-  on(listener: (event: CacheEvent) => void): () => void {
+  on(listener: (event: CacheEvent<NodeOf<T>>) => void): () => void {
     return this.cache.on(listener);
   }
 

@@ -1,19 +1,11 @@
-import {
-  isBytes,
-  isNullish,
-  isText,
-  mustBe,
-  type OptionsOf,
-  oneOf,
-  options,
-  Schema,
-} from "../../base/arguments/index.ts";
+import { type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { ownData } from "./argument-schemas.ts";
 import { Deadline, WAIT } from "./deadline.ts";
-import { ensurePersistent } from "./owned-znode.ts";
+import type { ItemValues } from "./item-values.ts";
+import { childrenEnsured, ensurePersistent } from "./owned-znode.ts";
 import { itemBytes, type QueueLayout } from "./queue-layout.ts";
 import { deleteOnce, isConnectionLost, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./retry.ts";
 import { isCounterAtEnd, isEndSuffix, sequenceEndError } from "./sequence-end.ts";
@@ -42,22 +34,17 @@ export const TAKE = options({
 /** Options for taking an item from a queue. */
 export interface TakeOptions extends OptionsOf<typeof TAKE> {}
 
-const ITEM = "a Buffer, a Uint8Array or a string";
-
-/** Validates the data of a queue item. */
-export const itemData: Schema<Uint8Array | string> = new Schema(ITEM, (value) =>
-  isText(value) || isBytes(value) || isNullish(value) ? undefined : mustBe(ITEM, value),
-);
-
 /** Stores items as persistent sequential znodes. The queue recipes are built on it. */
-export class ItemStore {
+export class ItemStore<T> {
   readonly path: string;
   readonly #client: Client;
   readonly #layout: QueueLayout;
   /** Items not delivered yet from a znode that contained several. */
-  readonly #rest: Uint8Array[] = [];
+  readonly #rest: T[] = [];
+  readonly #values: ItemValues<T>;
 
-  constructor(client: Client, path: string, layout: QueueLayout) {
+  constructor(client: Client, path: string, layout: QueueLayout, values: ItemValues<T>) {
+    this.#values = values;
     this.path = path;
     this.#client = client;
     this.#layout = layout;
@@ -105,7 +92,7 @@ export class ItemStore {
   }
 
   /** Removes and returns the first item, waiting for one if the queue is empty. */
-  async take(options: TakeOptions): Promise<Uint8Array> {
+  async take(options: TakeOptions): Promise<T> {
     const deadline = new Deadline(`taking from ${this.path}`, options);
     const wakeup = new Wakeup();
     const stop = wakeup.notifyOnEnd(this.#client);
@@ -121,7 +108,7 @@ export class ItemStore {
   }
 
   /** Removes and returns the first item, or undefined if the queue is empty. */
-  poll(options: TakeOptions): Promise<Uint8Array | undefined> {
+  poll(options: TakeOptions): Promise<T | undefined> {
     return this.#takeNow(new Deadline(`taking from ${this.path}`, options), options);
   }
 
@@ -152,56 +139,65 @@ export class ItemStore {
     return isItem(name) ? isEndSuffix(name.slice(-10)) : isItem(name.replace(/-(\d{10})$/, "$1"));
   }
 
-  async #children(deadline: Deadline, wakeup?: Wakeup): Promise<readonly string[]> {
-    for (;;) {
-      try {
-        const options = { ...deadline.options, watch: wakeup?.at(this.path) };
-        const { children } = await retryAcrossSessions(this.#client, () =>
-          this.#client.children(this.path, options),
-        );
-        return children;
-      } catch (error) {
-        if (!isCode(error, "NONODE")) throw error;
-        if (wakeup === undefined) return [];
-        await ensurePersistent(this.#client, this.path, deadline);
-      }
+  /** Resolves once the queue has no items. */
+  async drained(deadline: Deadline): Promise<void> {
+    const wakeup = new Wakeup();
+    const stop = wakeup.notifyOnEnd(this.#client);
+    try {
+      while ((await this.namesToTake(deadline, wakeup)).length > 0) await wakeup.wait(deadline);
+    } finally {
+      stop();
     }
   }
 
-  async #takeNow(deadline: Deadline, options: TakeOptions, wakeup?: Wakeup): Promise<Uint8Array | undefined> {
+  async #children(deadline: Deadline, wakeup?: Wakeup): Promise<readonly string[]> {
+    if (wakeup !== undefined) return childrenEnsured(this.#client, this.path, deadline, wakeup);
+    try {
+      return (
+        await retryAcrossSessions(this.#client, () => this.#client.children(this.path, deadline.options))
+      ).children;
+    } catch (error) {
+      if (isCode(error, "NONODE")) return [];
+      throw error;
+    }
+  }
+
+  async #takeNow(deadline: Deadline, options: TakeOptions, wakeup?: Wakeup): Promise<T | undefined> {
     const rest = this.#rest.shift();
     if (rest !== undefined) return rest;
     // Other consumers may take every listed item first. The watch then wakes the caller to list the queue again.
     for (const name of await this.namesToTake(deadline, wakeup)) {
-      const data = await this.#remove(childOf(this.path, name), deadline, options);
-      if (data === undefined) continue;
-      const [first, ...others] = this.#layout.decode(data);
+      const [first, ...others] = await this.#remove(childOf(this.path, name), deadline, options);
       this.#rest.push(...others);
       if (first !== undefined) return first;
     }
     return undefined;
   }
 
-  /** Reads and deletes an item. Resolves with its data, or with undefined if another consumer took it. */
-  async #remove(path: string, deadline: Deadline, options: TakeOptions): Promise<Uint8Array | undefined> {
+  /** Reads and deletes a znode. Resolves with its items, or with none if it is invalid or another consumer took it. */
+  async #remove(path: string, deadline: Deadline, options: TakeOptions): Promise<T[]> {
     let isUncertain = false;
     try {
-      const { data } = await retryAcrossSessions(this.#client, () =>
+      const { data, stat } = await retryAcrossSessions(this.#client, () =>
         this.#client.get(path, deadline.options),
       );
+      const items = (): Uint8Array[] => this.#layout.decode(data ?? new Uint8Array(0));
+      // A typed item is decoded before its znode is deleted, so an invalid one is not lost.
+      const values = this.#values.isTyped ? await this.#values.read(path, stat.mzxid, items) : undefined;
+      if (this.#values.isTyped && values === undefined) return [];
       for (;;) {
         try {
           await this.#client.delete(path, deadline.options);
-          return data ?? new Uint8Array(0);
+          break;
         } catch (error) {
-          if (isCode(error, "NONODE") && isUncertain && options.onLoss !== "drop")
-            return data ?? new Uint8Array(0);
+          if (isCode(error, "NONODE") && isUncertain && options.onLoss !== "drop") break;
           if (!isConnectionLost(error) && !isSessionRenewed(this.#client, error)) throw error;
           isUncertain ||= outcomeOf(error) === "unknown";
         }
       }
+      return values ?? (items() as T[]);
     } catch (error) {
-      if (isCode(error, "NONODE")) return undefined;
+      if (isCode(error, "NONODE")) return [];
       throw error;
     }
   }

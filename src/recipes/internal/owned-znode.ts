@@ -18,6 +18,7 @@ import {
   retry,
   retryAcrossSessions,
 } from "./retry.ts";
+import type { Wakeup } from "./wakeup.ts";
 import { parentPath } from "./znode-path.ts";
 
 /** A znode that this process created and can recognise by a GUID. */
@@ -129,6 +130,43 @@ export async function ensureContainer(client: Client, path: string, deadline: De
 /** Creates `path` and its ancestors as persistent znodes if they are missing, as kazoo does. */
 export async function ensurePersistent(client: Client, path: string, deadline: Deadline): Promise<void> {
   await retryAcrossSessions(client, () => client.ensurePath(path, deadline.options));
+}
+
+/** Lists the children of `path`, which is created again whenever it is missing. With `wakeup`, also watches the list. */
+export async function childrenEnsured(
+  client: Client,
+  path: string,
+  deadline: Deadline,
+  wakeup?: Wakeup,
+): Promise<string[]> {
+  for (;;) {
+    try {
+      const list = () => client.children(path, { ...deadline.options, watch: wakeup?.at(path) });
+      return (await retryAcrossSessions(client, list)).children;
+    } catch (error) {
+      if (!isCode(error, "NONODE")) throw error;
+      await ensurePersistent(client, path, deadline);
+    }
+  }
+}
+
+/** Resolves with whether a znode with a unique name exists, and watches it if so. */
+export async function watchIfThere(
+  client: Client,
+  path: string,
+  deadline: Deadline,
+  wakeup: Wakeup,
+): Promise<boolean> {
+  try {
+    // `exists` would leave a watch on a name that is never created again.
+    await retryAcrossSessions(client, () =>
+      client.get(path, { ...deadline.options, watch: wakeup.at(path) }),
+    );
+    return true;
+  } catch (error) {
+    if (isCode(error, "NONODE")) return false;
+    throw error;
+  }
 }
 
 function ignore(): void {}

@@ -6,9 +6,11 @@ import { DOUBLE_BARRIER } from "../../../src/recipes/double-barrier.ts";
 import { GROUP_MEMBER } from "../../../src/recipes/group-member.ts";
 import { PUT, TAKE } from "../../../src/recipes/internal/item-store.ts";
 import { ERRORS } from "../../../src/recipes/internal/report.ts";
+import { OPTIONAL_VALUES, VALUES } from "../../../src/recipes/internal/value-format.ts";
 import { LEADER_LATCH } from "../../../src/recipes/leader-latch.ts";
 import { LEADER_SELECTOR, LEADER_SELECTOR_RUN } from "../../../src/recipes/leader-selector.ts";
 import { LEASE, MULTI_LEASE } from "../../../src/recipes/lease.ts";
+import { LIVE_CONFIG } from "../../../src/recipes/live-config.ts";
 import { ACQUIRE, LOCK } from "../../../src/recipes/lock.ts";
 import { LOCKING_QUEUE_PUT } from "../../../src/recipes/locking-queue.ts";
 import { MEMBER_QUEUE, MEMBER_QUEUE_JOIN } from "../../../src/recipes/member-queue.ts";
@@ -16,8 +18,10 @@ import { PARTY } from "../../../src/recipes/party.ts";
 import { PERSISTENT_NODE } from "../../../src/recipes/persistent-node.ts";
 import { PERSISTENT_TTL_NODE } from "../../../src/recipes/persistent-ttl-node.ts";
 import { PRIORITY_QUEUE, QUEUE } from "../../../src/recipes/queue.ts";
+import { WORK } from "../../../src/recipes/queue-worker.ts";
 import { SEMAPHORE } from "../../../src/recipes/semaphore.ts";
-import { SERVICE } from "../../../src/recipes/service-discovery.ts";
+import { SERVICE_DISCOVERY } from "../../../src/recipes/service-discovery.ts";
+import { SERVICE } from "../../../src/recipes/service-instance.ts";
 import { SET_PARTITIONER } from "../../../src/recipes/set-partitioner.ts";
 import { TREE_CACHE } from "../../../src/recipes/tree-cache.ts";
 import { UNIQUE_IDS, WORKER_IDS } from "../../../src/recipes/unique-ids.ts";
@@ -67,8 +71,13 @@ export const TABLES: Readonly<Record<string, Readonly<Record<string, readonly Ta
       ["new Party(client, path, options)", "party", "PARTY", PARTY],
     ],
     ServiceDiscovery: [
-      ["new ServiceDiscovery(client, path, options)", "internal/report", "ERRORS", ERRORS],
-      ["register(service)", "service-discovery", "SERVICE", SERVICE],
+      [
+        "new ServiceDiscovery(client, path, options)",
+        "service-discovery",
+        "SERVICE_DISCOVERY",
+        SERVICE_DISCOVERY,
+      ],
+      ["register(service)", "service-instance", "SERVICE", SERVICE],
     ],
     "PersistentNode and PersistentTtlNode": [
       ["new PersistentNode(client, path, options)", "persistent-node", "PERSISTENT_NODE", PERSISTENT_NODE],
@@ -84,15 +93,28 @@ export const TABLES: Readonly<Record<string, Readonly<Record<string, readonly Ta
     ],
   },
   queues: {
+    WorkerQueue: [
+      ["new WorkerQueue(client, path, options)", "internal/value-format", "VALUES", VALUES],
+      ["work(handler, options)", "queue-worker", "WORK", WORK],
+    ],
     "Queue and PriorityQueue": [
       ["new Queue(client, path, options)", "queue", "QUEUE", QUEUE],
       ["new PriorityQueue(client, path, options)", "queue", "PRIORITY_QUEUE", PRIORITY_QUEUE],
       ["put(data, options)", "internal/item-store", "PUT", PUT],
       ["take(options), poll(options)", "internal/item-store", "TAKE", TAKE],
     ],
-    LockingQueue: [["put(data, options)", "locking-queue", "LOCKING_QUEUE_PUT", LOCKING_QUEUE_PUT]],
+    LockingQueue: [
+      [
+        "new LockingQueue(client, path, options)",
+        "internal/value-format",
+        "OPTIONAL_VALUES",
+        OPTIONAL_VALUES,
+      ],
+      ["put(data, options)", "locking-queue", "LOCKING_QUEUE_PUT", LOCKING_QUEUE_PUT],
+    ],
   },
   "shared-data": {
+    "Live configuration": [["liveConfig(client, path, options)", "live-config", "LIVE_CONFIG", LIVE_CONFIG]],
     Caches: [["new TreeCache(client, path, options)", "tree-cache", "TREE_CACHE", TREE_CACHE]],
     SharedValue: [["watch(listener, options)", "internal/report", "ERRORS", ERRORS]],
     "Counter and AtomicLong": [
@@ -131,7 +153,9 @@ export const CLASSES: Readonly<Record<string, readonly string[]>> = {
   ],
   SetPartitioner: ["set-partitioner#SetPartitioner"],
   "Queue and PriorityQueue": ["queue#Queue", "queue#PriorityQueue"],
-  LockingQueue: ["locking-queue#LockingQueue", "locking-queue#TakenItem"],
+  LockingQueue: ["locking-queue#LockingQueue", "taken-item#TakenItem"],
+  WorkerQueue: ["worker-queue#WorkerQueue", "queue-worker#QueueWorker"],
+  "Live configuration": ["live-config#LiveConfig"],
   Caches: ["node-cache#NodeCache", "children-cache#ChildrenCache", "tree-cache#TreeCache"],
   SharedValue: ["shared-value#SharedValue"],
   "Counter and AtomicLong": ["counter#Counter", "atomic-long#AtomicLong"],

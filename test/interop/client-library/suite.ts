@@ -8,6 +8,7 @@ import { lostConnectionsSuite } from "./suite/lost-connections.ts";
 import { operationsSuite } from "./suite/operations.ts";
 import { sessionsSuite } from "./suite/sessions.ts";
 import type { SuiteOptions, SuiteServer, SuiteWorld } from "./suite/suite-world.ts";
+import { typedRecipesSuite } from "./suite/typed-recipes.ts";
 import { watchesSuite } from "./suite/watches.ts";
 
 /** The client's observable behaviour, which must be the same on every server. */
@@ -59,6 +60,7 @@ export function clientSuite(name: string, options: SuiteOptions): void {
     operationsSuite(world);
     bulkSuite(world);
     conveniencesSuite(world);
+    typedRecipesSuite(world);
     accessSuite(world);
     watchesSuite(world);
     sessionsSuite(world);

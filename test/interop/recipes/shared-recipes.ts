@@ -6,6 +6,7 @@ import {
   Counter,
   DoubleBarrier,
   GroupMember,
+  type Job,
   LeaderLatch,
   LeaderSelector,
   Lease,
@@ -18,6 +19,7 @@ import {
   ReadWriteLock,
   Semaphore,
   SetPartitioner,
+  WorkerQueue,
 } from "../../../src/recipes/index.ts";
 import { appears, BASE, type PeerLibrary, readHolders, section, text } from "./shared-world.ts";
 
@@ -172,6 +174,35 @@ async function lockingQueue(context: RecipeContext): Promise<void> {
   await putting;
 }
 
+/** Leaves a job that has had an attempt for kazoo. */
+async function failFirstJob({ zk }: Pick<RecipeContext, "zk">): Promise<void> {
+  const queue = new WorkerQueue(zk, `${BASE}/to-peer`);
+  await queue.put("failed");
+  const worker = queue.work(() => Promise.reject(new Error("failed")), { backoff: { initialMs: 60_000 } });
+  await new Promise((resolve) => worker.on(resolve));
+  await worker.stop();
+}
+
+/** kazoo's jobs are JSON numbers. The first attempt at every tenth one fails. */
+async function workerQueue(context: RecipeContext): Promise<void> {
+  const { zk } = context;
+  const rounds = Math.min(context.rounds, 50);
+  const [from, to] = [
+    new WorkerQueue<number>(zk, `${BASE}/to-node`),
+    new WorkerQueue<number>(zk, `${BASE}/to-peer`),
+  ];
+  const done: number[] = [];
+  const handler = (round: number, { attempt }: Job): void => {
+    if (round % 10 === 0 && attempt === 1) throw new Error("the first attempt fails");
+    done.push(round);
+  };
+  await using _ = from.work(handler, { concurrency: 4, backoff: { initialMs: 1 } });
+  for (let round = 0; round < rounds; round++) await to.put(round);
+  await context.peer;
+  await from.drained();
+  expect(done.sort((a, b) => a - b)).toEqual(Array.from({ length: rounds }, (_, round) => round));
+}
+
 async function counter(context: RecipeContext, layout: Layout): Promise<void> {
   const { zk } = context;
   const shared = new Counter(zk, RECIPE, { layout });
@@ -306,6 +337,7 @@ export const KAZOO: readonly SharedRecipe[] = [
   { name: "double_barrier", peer: "kazoo", run: (context) => doubleBarrier(context, "kazoo") },
   { name: "queue", peer: "kazoo", run: (context) => queue(context, { layout: "kazoo" }) },
   { name: "locking_queue", peer: "kazoo", run: lockingQueue },
+  { name: "worker_queue", peer: "kazoo", prepare: failFirstJob, run: workerQueue },
   { name: "counter", peer: "kazoo", run: (context) => counter(context, "kazoo") },
   { name: "counter_of_curator", peer: "kazoo", run: (context) => counter(context, "curator") },
   { name: "party", peer: "kazoo", run: party },

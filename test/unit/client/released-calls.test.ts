@@ -1,7 +1,7 @@
 // Calls that worked with version 0.1.0, and that argument validation must therefore accept.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, describe, expect, expectTypeOf, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, expectTypeOf, it, vi } from "vitest";
 import { type Fields, Options } from "../../../src/base/arguments/index.ts";
 import { type Client, connectLazily, MisuseError, op, READ_ACL } from "../../../src/client/index.ts";
 import * as recipes from "../../../src/recipes/index.ts";
@@ -28,6 +28,12 @@ beforeEach(async () => {
   ({ path } = await zk.create("/n", { mode: "persistent-sequential", data: "old" }));
 });
 afterAll(() => server.close());
+
+// Many of these calls warn of the options that they ignore.
+beforeEach(() => {
+  const warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  return () => warnings.mockRestore();
+});
 
 /** A value that only a JavaScript program can pass. */
 const untyped = (value: unknown): never => value as never;

@@ -72,7 +72,7 @@ const CLASSES: Readonly<Record<string, Subject>> = {
   },
   ChildrenCache: {
     constructor: [PATH, given()],
-    methods: { ...CACHE, names: [], get: [one("name", "a", ...TEXT)], nodes: [] },
+    methods: { ...CACHE, names: [], get: [one("name", "a", ...TEXT)], nodes: [], values: [] },
   },
   Counter: {
     constructor: [PATH, given({ initial: [...NUMBER, "negative"], layout: [] })],
@@ -160,7 +160,7 @@ const CLASSES: Readonly<Record<string, Subject>> = {
   },
   LockingQueue: {
     constructor: [PATH, given()],
-    methods: { put: [ITEM, given({ ...PUT, priority: NUMBER })], take: WAITS, size: WAITS },
+    methods: { put: [ITEM, given({ ...PUT, priority: NUMBER })], take: WAITS, size: WAITS, drained: WAITS },
   },
   MemberQueue: {
     constructor: [PATH, given({ members: ONE_ON }, { members: 2 })],
@@ -251,14 +251,41 @@ const CLASSES: Readonly<Record<string, Subject>> = {
     },
   },
   UniqueIds: { constructor: [PATH, given({ blockSize: ONE_ON })], methods: { next: WAITS } },
+  WorkerQueue: {
+    constructor: [PATH, given({ schema: [], codec: [], ...ERRORS })],
+    methods: {
+      put: [one("value", 1, ...ALL), given({ ...PUT, priority: NUMBER })],
+      work: [one("handler", () => {}, "function"), given({ concurrency: ONE_ON })],
+      size: WAITS,
+      drained: WAITS,
+      deadLetters: WAITS,
+      retry: [one("id", "a", ...TEXT), ...WAITS],
+      discard: [one("id", "a", ...TEXT), ...WAITS],
+    },
+  },
   WorkerIds: { constructor: [PATH, given({ count: ONE_ON, ...HOLD })], methods: { claim: WAITS } },
 };
 
 /** Classes that only the recipes create. Their methods take no arguments, or are covered by another test. */
-const RESULTS = ["Hold", "LostError", "MultiHold", "Registration", "TakenItem"];
+const RESULTS = [
+  "Hold",
+  "LiveConfig",
+  "LostError",
+  "MultiHold",
+  "QueueWorker",
+  "Registration",
+  "TakenItem",
+  "textCodec",
+];
 
 const FUNCTIONS: Readonly<Record<string, readonly Argument[]>> = {
   formatInstance: [{ ...given(INSTANCE, { name: "web", address: "10.0.0.1", id: "1" }), takes: [] }],
+  jsonCodec: [],
+  liveConfig: [
+    one("client", undefined, "object"),
+    PATH,
+    given({ ...WAIT, ...ERRORS, schema: [], codec: [] }),
+  ],
   parseInstance: [one("text", '{"name":"a","id":"b"}', "text", "path", "empty")],
   partition: [
     one("identifier", "a", "text", "path", "empty"),

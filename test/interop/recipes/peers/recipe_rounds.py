@@ -101,6 +101,15 @@ def locking_queue():
         assert back.consume()
 
 
+def worker_queue():
+    out, back = zk.LockingQueue(BASE + "/to-node"), zk.LockingQueue(BASE + "/to-peer")
+    jobs = [str(i).encode() for i in range(min(rounds, 50))]
+    out.put_all(jobs, priority=7)
+    for job in [b'"failed"', *jobs]:
+        assert back.get() == job
+        assert back.consume()
+
+
 def counter():
     shared = zk.Counter(BASE + "/recipe")
     for _ in range(rounds):

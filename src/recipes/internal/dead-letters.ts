@@ -1,0 +1,123 @@
+import { type Client, type KeeperError, op, zxidToHex } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
+import { childOf, nameOf } from "../../protocol/path.ts";
+import type { TakenItem } from "../taken-item.ts";
+import type { Deadline } from "./deadline.ts";
+import { mapCalls } from "./map-calls.ts";
+import { ensurePersistent } from "./owned-znode.ts";
+import { isConnectionLost, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./retry.ts";
+import type { ValueFormat } from "./value-format.ts";
+import { textOf } from "./znode-path.ts";
+
+/** A job that has failed too often, or whose data is invalid. */
+export interface DeadLetter<T> {
+  /** Identifies it for `retry` and `discard`. */
+  readonly id: string;
+  /** The job, or undefined if its data is invalid. */
+  readonly value: T | undefined;
+  /** The job's data as it was stored. */
+  readonly data: Uint8Array;
+  /** How often a handler was started for it. */
+  readonly attempts: number;
+  /** The message of the last error. */
+  readonly error: string;
+  /** When it became a dead letter, in milliseconds since 1970. */
+  readonly failedAtMs: number;
+}
+
+const FAILURE = "failure";
+const MESSAGE_LENGTH_MAX = 1000;
+/** Captures the part of an entry's name before the sequence number, which holds the priority. */
+const ID = /^(entry-\d{3}-)\d{10}-[0-9a-f]+$/;
+
+/** Keeps a worker queue's dead letters. Each move from or to the queue is one txn, so no job is lost or doubled. */
+export class DeadLetters<T> {
+  readonly #client: Client;
+  readonly #path: string;
+  readonly #entries: string;
+  readonly #format: ValueFormat<T>;
+
+  constructor(client: Client, queue: string, format: ValueFormat<T>) {
+    this.#client = client;
+    this.#path = childOf(queue, "dead");
+    this.#entries = childOf(queue, "entries");
+    this.#format = format;
+  }
+
+  /** Resolves with false if the item is no longer ours. */
+  async add(item: TakenItem, attempts: number, error: unknown, deadline: Deadline): Promise<boolean> {
+    await ensurePersistent(this.#client, this.#path, deadline);
+    // An entry's name is used again if `entries` is deleted, but its czxid is not.
+    const path = childOf(this.#path, `${nameOf(item.path)}-${zxidToHex(item.stat.czxid)}`);
+    const message = String(error instanceof Error ? error.message : error).slice(0, MESSAGE_LENGTH_MAX);
+    const failure = op.create(childOf(path, FAILURE), { data: JSON.stringify({ attempts, error: message }) });
+    return item.consumeWith([op.create(path, { data: item.data }), failure], deadline);
+  }
+
+  async list(deadline: Deadline): Promise<DeadLetter<T>[]> {
+    const listed = await this.#unlessMissing(() => this.#client.children(this.#path, deadline.options));
+    const ids = listed?.children.filter((id) => ID.test(id)) ?? [];
+    const letters = await mapCalls(ids, (id) => this.#read(id, deadline));
+    return letters
+      .filter((letter) => letter !== undefined)
+      .sort((a, b) => a.failedAtMs - b.failedAtMs || (a.id < b.id ? -1 : 1));
+  }
+
+  /** Removes a dead letter, and with `isRetried` appends it to the queue. Resolves with false if there is none. */
+  async remove(id: string, isRetried: boolean, deadline: Deadline): Promise<boolean> {
+    const prefix = ID.exec(id)?.[1];
+    if (prefix === undefined) return false;
+    const path = childOf(this.#path, id);
+    const stored = await this.#unlessMissing(() => this.#client.get(path, deadline.options));
+    if (stored === undefined) return false;
+    const entry = op.create(childOf(this.#entries, prefix), {
+      data: stored.data,
+      mode: "persistent-sequential",
+    });
+    const failure = stored.stat.numChildren > 0 ? [op.delete(childOf(path, FAILURE))] : [];
+    const deletions = [...failure, op.delete(path)];
+    for (let isUncertain = false; ; ) {
+      try {
+        await this.#client.multi(isRetried ? [...deletions, entry] : deletions, deadline.options);
+        return true;
+      } catch (error) {
+        if (isCode(error, "NONODE") && (error as KeeperError).index! < deletions.length) return isUncertain;
+        if (isCode(error, "NONODE")) await ensurePersistent(this.#client, this.#entries, deadline);
+        else if (!isConnectionLost(error) && !isSessionRenewed(this.#client, error)) throw error;
+        isUncertain ||= outcomeOf(error) === "unknown";
+      }
+    }
+  }
+
+  async #read(id: string, deadline: Deadline): Promise<DeadLetter<T> | undefined> {
+    const path = childOf(this.#path, id);
+    const [failure, stored] = await Promise.all(
+      [childOf(path, FAILURE), path].map((at) =>
+        this.#unlessMissing(() => this.#client.get(at, deadline.options)),
+      ),
+    );
+    if (stored === undefined) return undefined;
+    const data = stored.data ?? new Uint8Array(0);
+    const { attempts = 0, error = "" } = (await unlessInvalid(() => JSON.parse(textOf(failure!.data)))) ?? {};
+    const value = await unlessInvalid(() => this.#format.decode(path, data));
+    return { id, value, data, attempts, error, failedAtMs: stored.stat.ctime };
+  }
+
+  async #unlessMissing<R>(read: () => Promise<R>): Promise<R | undefined> {
+    try {
+      return await retryAcrossSessions(this.#client, read);
+    } catch (error) {
+      if (isCode(error, "NONODE")) return undefined;
+      throw error;
+    }
+  }
+}
+
+/** One damaged znode must not hide the other dead letters. */
+async function unlessInvalid<R>(decode: () => R | Promise<R>): Promise<R | undefined> {
+  try {
+    return await decode();
+  } catch {
+    return undefined;
+  }
+}

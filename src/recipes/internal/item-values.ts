@@ -1,0 +1,61 @@
+import { isBytes, isNullish, isText, mustBe, Schema } from "../../base/arguments/index.ts";
+import type { Zxid } from "../../client/index.ts";
+import { type ErrorOptions, report } from "./report.ts";
+import { ValueFormat } from "./value-format.ts";
+
+/** What a queue of `T` accepts. A queue of bytes also accepts strings. */
+export type Item<T> = [T] extends [Uint8Array] ? T | Uint8Array | string : T;
+
+const ITEM = "a Buffer, a Uint8Array or a string";
+
+/** Validates the data of a queue item. */
+const itemData: Schema<Uint8Array | string> = new Schema(ITEM, (value) =>
+  isText(value) || isBytes(value) || isNullish(value) ? undefined : mustBe(ITEM, value),
+);
+
+/** How many invalid items a queue remembers, so that it reports each only once. */
+const REPORTED_MAX = 10_000;
+
+/** Converts a queue's items, which are bytes unless its options give a codec or a schema. */
+export class ItemValues<T> {
+  readonly #path: string;
+  readonly #format: ValueFormat<T> | undefined;
+  readonly #options: ErrorOptions;
+  readonly #reported = new Set<string>();
+
+  constructor(path: string, options: ConstructorParameters<typeof ValueFormat>[0] & ErrorOptions) {
+    this.#path = path;
+    this.#format = ValueFormat.ifGiven(options);
+    this.#options = options;
+  }
+
+  get isTyped(): boolean {
+    return this.#format !== undefined;
+  }
+
+  /** Calls `put` with the item's data. That happens at once unless the schema is asynchronous, so puts keep their order. */
+  store(call: string, item: unknown, put: (data: Uint8Array | string) => Promise<string>): Promise<string> {
+    if (this.#format === undefined) {
+      itemData.check(item, call, "data");
+      return put(item);
+    }
+    const data = this.#format.encode(this.#path, item as T);
+    return data instanceof Promise ? data.then(put) : put(data);
+  }
+
+  /** Resolves with the values of a znode's items. If one is invalid, it reports that and resolves with undefined. */
+  async read(path: string, mzxid: Zxid, items: () => readonly Uint8Array[]): Promise<T[] | undefined> {
+    try {
+      const values: T[] = [];
+      for (const data of items()) values.push(await this.#format!.decode(path, data));
+      return values;
+    } catch (error) {
+      const key = `${mzxid} ${path}`;
+      if (this.#reported.has(key)) return undefined;
+      if (this.#reported.size >= REPORTED_MAX) this.#reported.clear();
+      this.#reported.add(key);
+      report("an invalid item stays in its queue", error, this.#options);
+      return undefined;
+    }
+  }
+}
