@@ -37,9 +37,9 @@ export function machineOptionsOf(
   };
 }
 
-function saslStartOf(
+export function saslStartOf(
   sasl: ResolvedOptions["sasl"],
-  { md5, rng }: ClientPorts,
+  { md5, rng }: Pick<ClientPorts, "md5" | "rng">,
 ): ClientMachineOptions["startSasl"] {
   if (sasl === undefined) return undefined;
   if (sasl.mechanism !== "DIGEST-MD5") return "external";

@@ -7,7 +7,7 @@ export interface ConnectionLimits {
   /** `maxCnxns`: connections altogether. */
   readonly totalMax: number;
   /** Shared with the server's other listeners. */
-  readonly sockets?: SocketBudget;
+  readonly sockets?: Pick<SocketBudget, "take" | "release">;
 }
 
 /** The connections of one listener, counted by client address. */

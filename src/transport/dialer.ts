@@ -1,6 +1,6 @@
 import { connect as connectTcp, type Socket } from "node:net";
 import type { DialOptions, TlsConnectionOptions } from "./dial-options.ts";
-import { type Link, type LinkHandler, SocketLink } from "./socket-link.ts";
+import { type LinkHandler, SocketLink } from "./socket-link.ts";
 
 const READ_BYTES = 64 * 1024;
 /**
@@ -13,7 +13,7 @@ let readBuffer: Buffer | undefined;
  * Opens a connection. The name is resolved again each time, so a server that moved is found. Its addresses are tried in
  * the order of the lookup, until one accepts (Node's happy eyeballs).
  */
-export function dial(options: DialOptions, handler: LinkHandler): Link {
+export function dial(options: DialOptions, handler: LinkHandler): SocketLink {
   const link = new SocketLink(handler);
   if (options.tls === undefined) link.adopt(dialPlain(options, link));
   else void dialTls(options, options.tls, link);

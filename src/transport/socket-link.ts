@@ -80,6 +80,35 @@ export class SocketLink implements Link {
     if (written !== bytes.length) socket.write(bytes.subarray(written));
   }
 
+  /** Drops the connection with its unsent output, and reports `failure`. */
+  abort(failure: DialFailure): void {
+    this.#socket?.destroy();
+    this.failed(failure);
+  }
+
+  /** Bytes that were written, and that the operating system has not taken yet. */
+  get outputBytes(): number {
+    return this.#socket?.writableLength ?? 0;
+  }
+
+  /** Calls back once the output has been taken. Call it only while {@link outputBytes} is 64 KiB or more. */
+  whenDrained(callback: () => void): void {
+    this.#socket?.once("drain", callback);
+  }
+
+  get isPaused(): boolean {
+    return this.#socket?.isPaused() === true;
+  }
+
+  /** Stops reading until {@link resume}. */
+  pause(): void {
+    this.#socket?.pause();
+  }
+
+  resume(): void {
+    if (!this.#isDone) this.#socket?.resume();
+  }
+
   close(): void {
     if (this.#isDone) return;
     this.#isDone = true;

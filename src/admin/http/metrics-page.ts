@@ -11,8 +11,15 @@ export interface MetricsPage {
   close(): void;
 }
 
-/** Serves what `render` returns at `/metrics`, with the limits of the AdminServer. */
-export function createMetricsPage(contentType: string, render: () => string): MetricsPage {
+/**
+ * Serves what `render` returns at `/metrics`, with the limits of the AdminServer.
+ * @param checks health checks by path, which are answered with 200 or 503
+ */
+export function createMetricsPage(
+  contentType: string,
+  render: () => string,
+  checks: ReadonlyMap<string, () => boolean> = new Map(),
+): MetricsPage {
   const limits = {
     maxHeaderSize: LIMITS.headerBytesMax,
     headersTimeout: LIMITS.headerTimeoutMs,
@@ -22,10 +29,13 @@ export function createMetricsPage(contentType: string, render: () => string): Me
   };
   const server = createServer(limits, ({ url = "", method }, response) => {
     response.setHeader("content-type", contentType).setHeader("x-content-type-options", "nosniff");
-    if (url.split("?")[0] !== "/metrics")
+    const path = url.split("?")[0]!;
+    const isHealthy = checks.get(path)?.();
+    if (path !== "/metrics" && isHealthy === undefined)
       response.writeHead(404).end("Not found. The metrics are at /metrics.\n");
     else if (method !== "GET" && method !== "HEAD") response.writeHead(405, { allow: "GET, HEAD" }).end();
-    else response.end(render());
+    else if (isHealthy === undefined) response.end(render());
+    else response.writeHead(isHealthy ? 200 : 503).end(isHealthy ? "ok\n" : "not ready\n");
   });
   server.timeout = IDLE_MS;
   // Node begins to enforce the time limits at this event, and this server never binds a port of its own.

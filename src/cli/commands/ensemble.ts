@@ -10,6 +10,7 @@ import {
   type LocalMember,
   makeEnsemble,
 } from "../ensemble/ensemble-directory.ts";
+import type { LocalProxy } from "../ensemble/local-proxy.ts";
 import { MemberProcess } from "../ensemble/member-process.ts";
 import { addressesOf } from "../frame/admin-discovery.ts";
 import { rememberMembers } from "../frame/remembered-members.ts";
@@ -21,6 +22,8 @@ import { SERVER_MAIN, serverProgram, serverScript } from "../server-command.ts";
 export interface EnsembleFlags {
   readonly dir: string;
   readonly basePort?: string;
+  readonly proxy?: boolean;
+  readonly proxyPort?: string;
 }
 
 const SIZE_MAX = 9;
@@ -38,15 +41,17 @@ const SHOWN_LINES = 4;
  */
 export async function ensemble(
   sizeText: string,
-  { dir, basePort }: EnsembleFlags,
+  { dir, basePort, proxy: hasProxy, proxyPort }: EnsembleFlags,
   output: Output,
 ): Promise<number> {
   let processes: MemberProcess[];
+  let proxy: LocalProxy | undefined;
   try {
     if (dir === "") throw new LocalEnsembleError("--data-dir is empty: name a directory");
     const size = numberIn(sizeText, 1, SIZE_MAX, "the number of servers");
     const port =
       basePort === undefined ? undefined : numberIn(basePort, 1, PORT_MAX - 1707 - SIZE_MAX, "--base-port");
+    const listen = proxyPort === undefined ? undefined : numberIn(proxyPort, 0, PORT_MAX, "--proxy-port");
     const found = findEnsemble(dir, size);
     const members = found ?? (await newEnsemble(dir, size, port));
     const [first] = members;
@@ -56,12 +61,14 @@ export async function ensemble(
       );
     }
     if (found !== undefined) await requireFree(dir, found);
+    if (hasProxy || listen !== undefined)
+      proxy = await (await import("../ensemble/local-proxy.ts")).startLocalProxy(members, listen);
     processes = members.map((member) => new MemberProcess(member, [...serverProgram(), SERVER_MAIN]));
   } catch (error) {
     output.err(`${problemIn(error, dir)}\n`);
     return 2;
   }
-  return run(processes, output);
+  return run(processes, proxy, output);
 }
 
 async function newEnsemble(
@@ -91,10 +98,16 @@ function numberIn(text: string, min: number, max: number, what: string): number 
 }
 
 /** Reports the servers' status until the user stops them or all have exited. Resolves with the exit code. */
-async function run(processes: readonly MemberProcess[], output: Output): Promise<number> {
+async function run(
+  processes: readonly MemberProcess[],
+  proxy: LocalProxy | undefined,
+  output: Output,
+): Promise<number> {
   const members = processes.map(({ member }) => member);
   rememberMembers(addressesOf(connectStringOf(members)), process.env);
   output.out(`Connect clients to ${connectStringOf(members)}\n`);
+  if (proxy !== undefined)
+    output.out(`Or to the proxy at ${proxy.address}, to stay connected when a server stops\n`);
   for (const { member, pid } of processes) {
     output.out(`server ${member.sid}: process ${pid}, everything in ${member.directory}\n`);
   }
@@ -118,6 +131,7 @@ async function run(processes: readonly MemberProcess[], output: Output): Promise
   const watched = processes.map((each) => watch(each, output, end));
   await Promise.race([stopped, Promise.all(processes.map(({ ended }) => ended))]);
   end.isOver = true;
+  await proxy?.stop();
   await Promise.all(processes.map((each) => each.stop()));
   const othersRan = await Promise.all(watched);
   output.out(othersRan.includes(true) ? "The others have ended.\n" : "All servers have ended.\n");

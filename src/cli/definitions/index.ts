@@ -12,6 +12,7 @@ import { leader } from "./leader.ts";
 import { member } from "./member.ts";
 import { migrate } from "./migrate.ts";
 import { MONITOR_COMMANDS } from "./monitor.ts";
+import { proxy } from "./proxy.ts";
 import { rule } from "./rule.ts";
 import { SECURITY_COMMANDS } from "./security.ts";
 import { SERVER_COMMANDS } from "./servers.ts";
@@ -47,6 +48,7 @@ export const PROGRAM: CommandDefinition = {
     ...HISTORY_COMMAND_DEFINITIONS,
     ...SERVER_COMMANDS,
     init,
+    proxy,
     ...MONITOR_COMMANDS,
     ...BACKUP_COMMANDS,
     leader,

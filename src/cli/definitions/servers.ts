@@ -84,8 +84,18 @@ const ensemble = defineCommand<Omit<EnsembleFlags, "dir"> & { dataDir: string }>
       description:
         "the client port of server 1, at the first start; quorum and election ports are 707 and 1707 higher (default: 2181 if free)",
     },
+    { syntax: "--proxy", description: "also run a proxy, whose clients stay connected when a server stops" },
+    {
+      syntax: "--proxy-port <port>",
+      description:
+        "the port of the proxy; implies --proxy (default: the port below that of server 1, if free)",
+    },
   ],
-  examples: ["menagerie ensemble 3", "menagerie ensemble 5 --data-dir ./five --base-port 3181"],
+  examples: [
+    "menagerie ensemble 3",
+    "menagerie ensemble 3 --proxy",
+    "menagerie ensemble 5 --data-dir ./five --base-port 3181",
+  ],
   async run({ args, flags: { dataDir, ...flags }, output }) {
     return (await import("../commands/ensemble.ts")).ensemble(args[0]!, { ...flags, dir: dataDir }, output);
   },

@@ -23,6 +23,12 @@ export const EXCEPTIONS: readonly Exception[] = [
     why: "is what runs this test",
   },
   {
+    page: "docs/guides/proxy.md",
+    command: "menagerie proxy --server zk1:2181,zk2:2181,zk3:2181 --listen 127.0.0.1:2181",
+    why: "runs until Ctrl-C and needs those servers; test/interop/clients/proxy.test.ts runs it",
+    instead: "menagerie proxy --help",
+  },
+  {
     page: "docs/guides/dashboard.md",
     command: "menagerie dashboard zk1:2181,zk2:2181,zk3:2181",
     why: "runs until Ctrl-C and needs those servers; test/interop/dashboard runs it",

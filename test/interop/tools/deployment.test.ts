@@ -176,13 +176,21 @@ test("a member without a quorum reports readiness to systemd, and its status fol
   await until("it reports the loss of the quorum", hasStatus("Not serving"), TIMEOUT_MS);
 });
 
-test("the systemd unit passes systemd-analyze, and a misspelled one does not", () => {
-  const unit = read("deploy/zookeeper.service");
-  const verify = (text: string) => {
-    const file = join(image.root, "menagerie-test.service");
-    writeFileSync(file, text.replaceAll("/opt/menagerie", image.home));
-    return spawnSync("systemd-analyze", ["verify", "--recursive-errors=no", file], { encoding: "utf8" });
-  };
-  expect(verify(unit)).toMatchObject({ status: 0, stderr: expect.not.stringContaining("menagerie-test") });
-  expect(verify(unit.replace("RestartSec", "RestartSecs")).stderr).toContain("RestartSecs");
+test("the proxy's sidecar in the guide fits the Kubernetes schemas", () => {
+  const [, pod] = /^```yaml\n(.*?)^```$/ms.exec(read("docs/guides/proxy.md"))!;
+  expect(validate(pod!, "1.37")).toMatchObject({ status: 0 });
 });
+
+test.each(["zookeeper", "menagerie-proxy"])(
+  "%s.service passes systemd-analyze, unless it is misspelled",
+  (name) => {
+    const unit = read(`deploy/${name}.service`);
+    const verify = (text: string) => {
+      const file = join(image.root, "menagerie-test.service");
+      writeFileSync(file, text.replaceAll("/opt/menagerie", image.home));
+      return spawnSync("systemd-analyze", ["verify", "--recursive-errors=no", file], { encoding: "utf8" });
+    };
+    expect(verify(unit)).toMatchObject({ status: 0, stderr: expect.not.stringContaining("menagerie-test") });
+    expect(verify(unit.replace("RestartSec", "RestartSecs")).stderr).toContain("RestartSecs");
+  },
+);

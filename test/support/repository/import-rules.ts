@@ -31,6 +31,7 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
   monitor: ["base", "protocol", "core", "transport", "admin", "client"],
   dashboard: ["base", "protocol", "core", "transport", "admin", "client", "actions", "monitor"],
   client: ["base", "protocol", "transport"],
+  proxy: ["base", "protocol", "transport", "metrics", "admin", "client"],
   actions: ["base", "protocol", "client"],
   recipes: ["base", "protocol", "client"],
   testing: [
@@ -55,6 +56,7 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
     "dashboard",
     "testing",
     "tools",
+    "proxy",
   ],
   sim: [
     "base",

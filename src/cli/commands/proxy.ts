@@ -1,0 +1,164 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Log } from "../../base/ports.ts";
+import { dialOptions } from "../../client/connect.ts";
+import { formatAddress, parseConnectString, type ServerAddress } from "../../client/connect-string.ts";
+import { isLoopback } from "../../proxy/membership.ts";
+import { type ProxyCredentials, SessionProxy } from "../../proxy/proxy.ts";
+import { ProcessLog } from "../../server/logging/process-log.ts";
+import { nodeClock, nodeRng, nodeTimer } from "../../server/node-ports.ts";
+import { fileDescriptors } from "../../storage/node-disk.ts";
+import { cannotListen } from "../../transport/listen.ts";
+import { stopSignals } from "../end-on-signal.ts";
+import { CliError, CliExit } from "../frame/cli-error.ts";
+import { connectOptionsOf, serverOf } from "../frame/connection.ts";
+import { LogOutput, standardStream } from "../log-output.ts";
+import { type Output, processOutput } from "../output.ts";
+import type { ProxyFlags } from "../proxy-flags.ts";
+import type { Variables } from "../script-environment.ts";
+import { SystemdNotifier } from "../systemd-notifier.ts";
+
+/** How often the files with certificates and passwords are read again. */
+const RELOAD_MS = 30_000;
+/** The open files that sessions cannot have. */
+const FILES_RESERVED = 256;
+/** A session has a socket on each side, and during a move one that is still closing. */
+const FILES_PER_SESSION = 3;
+
+/** A proxy that {@link startProxy} has started. */
+export interface RunningProxy {
+  readonly proxy: SessionProxy;
+  /** The address for clients. */
+  readonly address: string;
+  /** Reads the files with certificates and passwords again. Files that cannot be used change nothing. */
+  reload(): Promise<void>;
+  stop(): Promise<void>;
+}
+
+/** `menagerie proxy`: serves clients until a signal arrives. Resolves with the exit code. */
+export async function proxy(flags: ProxyFlags, variables: Variables, output: Output): Promise<number> {
+  // A slow reader of the log must not delay the clients.
+  const stream = output === processOutput ? new LogOutput(standardStream(1)) : undefined;
+  const write = (line: string): void => (stream === undefined ? output.out(line) : stream.write(line));
+  const processLog = new ProcessLog({ level: "info", format: flags.logFormat, serverId: null, write });
+  const { log } = processLog;
+  const signalled = new Promise<string>((resolve) => {
+    for (const signal of stopSignals(process.env)) process.once(signal, resolve);
+  });
+  try {
+    const running = await startProxy(flags, variables, log);
+    new SystemdNotifier(variables, log, () => running.proxy.status().isReady).start();
+    log.info({ signal: await signalled }, "the proxy is shutting down");
+    await running.stop();
+    return CliExit.ok;
+  } finally {
+    processLog.flush();
+    stream?.flush();
+  }
+}
+
+/** @throws CliError if a flag is invalid, or a file or a port cannot be used */
+export async function startProxy(flags: ProxyFlags, variables: Variables, log: Log): Promise<RunningProxy> {
+  const servers = serversOf(serverOf(flags, variables));
+  const listen = addressOf(flags.listen, "--listen");
+  const http = flags.http === undefined ? undefined : addressOf(flags.http, "--http");
+  if (servers.some(({ host, port }) => port === listen.port && isLoopback(host) && isLoopback(listen.host)))
+    throw unusable(`--server names the proxy's own address ${flags.listen}: give the ensemble's addresses`);
+  let credentials = await credentialsOf(flags, variables);
+  const proxy = new SessionProxy(
+    {
+      servers,
+      listen,
+      credentials,
+      followsMembership: flags.fixedServers !== true,
+      connectionsMax: connectionsMaxOf(flags),
+      frameBytesMax: flags.maxFrameBytes,
+    },
+    { clock: nodeClock, timer: nodeTimer, rng: nodeRng, log },
+  );
+  const httpPort =
+    http &&
+    (await (
+      await import("../../proxy/http-port.ts")
+    )
+      .openHttpPort(proxy, http, log, fileDescriptors)
+      .catch((error) => portFailure(http, "--http", error)));
+  await proxy.start().catch(async (error) => {
+    await httpPort?.close();
+    portFailure(listen, "--listen", error);
+  });
+  const address = formatAddress({ host: listen.host, port: proxy.port });
+  if (!isLoopback(listen.host)) {
+    const risk = "they get its address, its certificate and its login, and their traffic is not encrypted";
+    log.warn({}, `other machines can reach the proxy: ${risk}`);
+  }
+  const fields = { http: http && httpPort && formatAddress({ host: http.host, port: httpPort.port }) };
+  log.info(fields, `the proxy listens on ${address}`);
+  const reload = async (): Promise<void> => {
+    try {
+      const read = await credentialsOf(flags, variables, credentials);
+      if (read === credentials) return;
+      credentials = read;
+      proxy.useCredentials(read);
+      log.info({}, "new connections to the servers use the changed certificates or passwords");
+    } catch (error) {
+      log.warn({}, `the earlier certificates and passwords stay in use: ${(error as Error).message}`);
+    }
+  };
+  const reloading = setInterval(reload, RELOAD_MS);
+  const stop = async (): Promise<void> => {
+    clearInterval(reloading);
+    await proxy.stop(flags.stopTimeout * 1000);
+    await httpPort?.close();
+  };
+  return { proxy, address, reload, stop };
+}
+
+function unusable(message: string): CliError {
+  return new CliError(message, CliExit.badConfiguration);
+}
+
+function portFailure({ host, port }: ServerAddress, flag: string, error: NodeJS.ErrnoException): never {
+  throw unusable(`${cannotListen(host, port, error)}. Choose another ${flag}`);
+}
+
+function serversOf(text: string): readonly ServerAddress[] {
+  try {
+    const { servers, chroot } = parseConnectString(text);
+    if (chroot === "") return servers;
+    throw new Error(`the chroot ${chroot} belongs into the application's connect string`);
+  } catch (error) {
+    throw unusable(`--server cannot be used: ${(error as Error).message}`);
+  }
+}
+
+/** Parses `PORT` or `HOST:PORT`. A missing host never means all addresses. */
+function addressOf(text: string, flag: string): ServerAddress {
+  const [, ipv6, name, digits] = /^(?:(?:\[([^\]]+)\]|([^\s:[\]]+)):)?(\d{1,5})$/.exec(text) ?? [];
+  if (Number(digits) <= 65_535) return { host: ipv6 ?? name ?? "localhost", port: Number(digits) };
+  throw unusable(`${flag} must be a port or an address such as 127.0.0.1:2181, not "${text}"`);
+}
+
+/** Clients must not take the last descriptors, or no session could move. */
+function connectionsMaxOf({ maxConnections }: ProxyFlags): number {
+  const filesMax = fileDescriptors()?.max ?? -1;
+  if (filesMax < 0) return maxConnections;
+  const files = Math.max(filesMax - FILES_RESERVED, filesMax / 2);
+  return Math.min(maxConnections, Math.floor(files / FILES_PER_SESSION));
+}
+
+/** Reads and checks the credentials. Returns `known` if they equal it. @throws CliError */
+async function credentialsOf(
+  flags: ProxyFlags,
+  variables: Variables,
+  known?: ProxyCredentials,
+): Promise<ProxyCredentials> {
+  const { tls, sasl, auth } = connectOptionsOf(flags, variables);
+  const read = { tls, sasl, auth };
+  if (isDeepStrictEqual(read, known)) return known!;
+  if (tls === undefined) return read;
+  const { clientTlsOf } = await import("../../transport/dialer-tls.ts");
+  await clientTlsOf(dialOptions(tls)).catch(({ message }: Error) => {
+    throw unusable(`the TLS options cannot be used: ${message}`);
+  });
+  return read;
+}

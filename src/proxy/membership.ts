@@ -1,0 +1,64 @@
+import type { Log } from "../base/ports.ts";
+import type { Client } from "../client/client.ts";
+import { connectLazily } from "../client/connect.ts";
+import { formatAddress, type ServerAddress } from "../client/connect-string.ts";
+import type { EnsembleConfig } from "../client/ensemble-config.ts";
+import type { ConnectOptions } from "../client/options.ts";
+
+/** Whether only this machine can reach `host`. */
+export function isLoopback(host: string): boolean {
+  return /^(localhost|127(\.\d+){3}|::1|0:0:0:0:0:0:0:1)$/i.test(host);
+}
+
+/**
+ * Returns the client addresses of all members, or none if the configuration cannot replace the given servers: it lacks
+ * the address of a member, or has one that means another machine to the servers than to the proxy.
+ */
+export function memberAddresses(
+  { members }: Pick<EnsembleConfig, "members">,
+  given: readonly ServerAddress[],
+  usesTls: boolean,
+): ServerAddress[] {
+  const isLocal = given.some(({ host }) => isLoopback(host));
+  const addresses = members
+    .flatMap((member) => (usesTls ? member.secureClientAddress : undefined) ?? member.clientAddress ?? [])
+    .filter(({ host }) => isLocal || !isLoopback(host));
+  return addresses.length === members.length ? addresses : [];
+}
+
+/** Watches `/zookeeper/config` in a session of its own, and reports each new list of members. Close the result. */
+export function followMembership(
+  given: readonly ServerAddress[],
+  options: ConnectOptions,
+  log: Log,
+  changed: (members: readonly ServerAddress[]) => void,
+): Client {
+  const client = connectLazily(given.map(formatAddress).join(), options);
+  let listed = "";
+  const adopt = (config: EnsembleConfig): void => {
+    const members = memberAddresses(config, given, options.tls !== undefined);
+    const names = members.map(formatAddress).join();
+    if (names === listed) return;
+    listed = names;
+    log.info({ members: names }, "the ensemble's members have been read");
+    client.updateServerList([...members, ...given]);
+    changed(members);
+  };
+  const refresh = (): void => {
+    client
+      .config({ watch: refresh })
+      .then(adopt)
+      .catch(({ message, code }: Error & { code?: string }) =>
+        log[client.state === "connected" ? "warn" : "debug"](
+          { code },
+          `the ensemble's members cannot be read: ${message}`,
+        ),
+      );
+  };
+  client.on("state", (state) => {
+    if (state === "connected") refresh();
+    if (state === "authFailed")
+      log.warn({}, "the ensemble's members cannot be read: a server requires a login, or has refused it");
+  });
+  return client;
+}

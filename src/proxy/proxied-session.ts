@@ -1,0 +1,322 @@
+import { Buffer } from "node:buffer";
+import type { Clock, Log, Timer } from "../base/ports.ts";
+import { nextTick } from "../base/real-time.ts";
+import type { ClientLink, ClientLinkHandler, ExternalLogin } from "../client/client-ports.ts";
+import type { LinkFailure } from "../client/machine/ready.ts";
+import type { DialTarget } from "../client/machine/server-list.ts";
+import { MovingLink } from "../client/move/moving-link.ts";
+import { ErrorCode } from "../protocol/error-code.ts";
+import { FrameLengthError, FrameReader } from "../protocol/frame.ts";
+import { decodeConnectResponse, encodeConnectRequest } from "../protocol/handshake.ts";
+import { JuteWriter } from "../protocol/jute-writer.ts";
+import { OpCode, Xid } from "../protocol/opcode.ts";
+import type { ClientConnection } from "../transport/client-connection.ts";
+import type { SocketLink } from "../transport/socket-link.ts";
+import type { FrameBatch, FrameSink } from "./frame-batch.ts";
+import type { OwnLogin } from "./own-login.ts";
+import type { ProxyCounters } from "./proxy-status.ts";
+import type { ServerDialer } from "./server-dialer.ts";
+import type { PooledServer, ServerPool } from "./server-pool.ts";
+
+/** The proxy stops reading from a client whose unanswered requests take more memory than this. */
+export const REQUEST_BYTES_TO_PAUSE = 4 * 1024 * 1024;
+/** The memory that an unanswered request takes besides its bytes. */
+const REQUEST_OVERHEAD_BYTES = 200;
+/** The proxy stops reading from the server while more than this waits for the client. */
+export const REPLY_BYTES_TO_PAUSE = 1024 * 1024;
+/** A session whose watched paths take more than this can no longer move. */
+const WATCH_BYTES_MAX = 64 * 1024 * 1024;
+
+const REQUEST_HEADER_BYTES = 8;
+const LAST_ZXID_AT = 4;
+const REPLY_HEADER_BYTES = 16;
+const REPLY_ERROR_AT = 12;
+
+/** What the sessions of a proxy share. */
+export interface SessionContext {
+  readonly clock: Clock;
+  readonly timer: Timer;
+  readonly log: Log;
+  readonly pool: ServerPool<ProxiedSession>;
+  readonly dialer: ServerDialer;
+  readonly counters: ProxyCounters;
+  readonly requests: FrameBatch;
+  readonly replies: FrameBatch;
+  readonly frameBytesMax: number;
+  login: OwnLogin;
+}
+
+/**
+ * Joins a client's connection to a {@link MovingLink}, which makes every decision about a move. This class chooses the
+ * servers, adds the proxy's credentials and applies back pressure.
+ */
+export class ProxiedSession {
+  readonly #client: ClientConnection;
+  readonly #context: SessionContext;
+  readonly #login: OwnLogin;
+  readonly #sasl: ExternalLogin | undefined;
+  readonly #replies: FrameReader;
+  #link: MovingLink;
+  /** The server's answer to the handshake, while the client may still replace the proxy's SASL login by its own. */
+  #granted: Buffer | undefined;
+  #server: PooledServer<ProxiedSession> | undefined;
+  #socket: SocketLink | undefined;
+  /** Whether the current server has sent anything. */
+  #hasHeard = false;
+  /** The server to which the session was last asked to move. */
+  #destination: DialTarget | undefined;
+  #phase: "new" | "connecting" | "reconnecting" | "connected" | "closing" | "ended" = "new";
+  /** Requests with an ordinary xid that have no reply yet. */
+  #unanswered = 0;
+  /** The replies to the proxy's own auth packets that are still to come. The client must not see them. */
+  #ownReplies = 0;
+  #lastZxidSeen = 0;
+  #isDraining = false;
+  #awaitsDrain = false;
+
+  constructor(client: ClientConnection, first: PooledServer<ProxiedSession>, context: SessionContext) {
+    this.#client = client;
+    this.#context = context;
+    this.#login = context.login;
+    this.#sasl = context.login.newSasl?.();
+    this.#replies = new FrameReader(context.frameBytesMax);
+    this.#link = this.#openLink(first.target, this.#sasl);
+  }
+
+  #openLink(server: DialTarget, sasl: ExternalLogin | undefined): MovingLink {
+    const { clock, timer, pool, frameBytesMax } = this.#context;
+    return new MovingLink(
+      {
+        server,
+        servers: () => pool.ranked().map(({ target }) => target),
+        triesOthersFirst: true,
+        marksResume: true,
+        requestBytesMax: frameBytesMax,
+        replyBytesMax: frameBytesMax,
+        watchBytesMax: WATCH_BYTES_MAX,
+        login: sasl && { start: () => sasl, onFirst: true },
+      },
+      { clock, timer, dial: (target, handler) => this.#dial(target, handler) },
+      {
+        opened() {},
+        received: (bytes) => this.#fromServer(bytes),
+        closed: (failure) => this.#serverLost(failure),
+        moved: (_, pauseMs) => this.#moved(pauseMs),
+      },
+    );
+  }
+
+  get isMovable(): boolean {
+    return this.#link.isMovable;
+  }
+
+  /** Whether the server owes the session an answer. */
+  get isWaiting(): boolean {
+    return !this.#hasHeard || (this.#unanswered > 0 && this.#socket?.isPaused === false);
+  }
+
+  /** Treats the connection to the server as broken, unless the client would notice that. */
+  abandonServer(): void {
+    if (!this.#hasHeard || this.isMovable)
+      this.#socket?.abort({ kind: "timeout", message: "does not answer" });
+  }
+
+  /** Moves the session at its next quiet point. Returns false if it cannot move. */
+  moveTo({ target }: PooledServer<ProxiedSession>): boolean {
+    this.#destination = target;
+    return this.#link.moveTo(target);
+  }
+
+  /** Accepts no more requests, and closes the connection once the accepted ones have been answered. */
+  drain(): void {
+    this.#isDraining = true;
+    this.#regulate();
+  }
+
+  // Requests
+
+  fromClient(frame: Buffer): void {
+    const { requests, counters } = this.#context;
+    counters.requests++;
+    if (requests.isEmpty) nextTick(requests.flush);
+    if (this.#phase === "new") {
+      this.#phase = "connecting";
+      if (frame.length >= LAST_ZXID_AT + 8) this.#lastZxidSeen = Number(frame.readBigInt64BE(LAST_ZXID_AT));
+      // The proxy's credentials must precede the first request.
+      if (this.#login.authPackets.length > 0) this.#client.pauseReading();
+    } else if (frame.length >= REQUEST_HEADER_BYTES) {
+      const type = frame.readInt32BE(4);
+      if (this.#granted !== undefined && type !== OpCode.ping) this.#chooseLogin(this.#granted, type);
+      // The reply to a ping has a reserved xid, whichever the request had.
+      if (frame.readInt32BE(0) >= 0 && type !== OpCode.ping) this.#unanswered++;
+      if (type === OpCode.closeSession && this.#phase === "connected") this.#phase = "closing";
+    }
+    requests.add(this.#toServer, frame);
+  }
+
+  /** A connection can have only one SASL login. If the client begins its own, its session gets a new connection. */
+  #chooseLogin(granted: Buffer, firstType: number): void {
+    this.#granted = undefined;
+    if (firstType !== OpCode.sasl || this.#server === undefined) return;
+    this.#link.close();
+    this.#replies.takeRest();
+    this.#phase = "reconnecting";
+    this.#destination = this.#server.target;
+    this.#link = this.#openLink(this.#destination, undefined);
+    const writer = new JuteWriter(64);
+    writer.writeBuffer(
+      encodeConnectRequest({ ...decodeConnectResponse(granted).record, lastZxidSeen: this.#lastZxidSeen }),
+    );
+    this.#link.write(writer.bytes());
+  }
+
+  readonly #toServer: FrameSink = (frames) => {
+    if (this.#phase === "ended") return true;
+    // The link keeps the requests until they are answered.
+    this.#link.write(Buffer.from(frames));
+    this.#regulate();
+    return true;
+  };
+
+  /** Pauses or resumes the client, according to the memory that its requests take. */
+  #regulate(): void {
+    if (this.#phase === "ended") return;
+    if (this.#isDraining && this.#unanswered <= 0) {
+      this.#end();
+      return;
+    }
+    const unsentBytes = this.#socket?.outputBytes ?? 0;
+    const bytes = this.#link.bufferedBytes + unsentBytes + this.#unanswered * REQUEST_OVERHEAD_BYTES;
+    const awaitsLogin = this.#phase === "connecting" && this.#login.authPackets.length > 0;
+    if (bytes > REQUEST_BYTES_TO_PAUSE || awaitsLogin || this.#isDraining) this.#client.pauseReading();
+    else this.#client.resumeReading();
+    if (unsentBytes <= REQUEST_BYTES_TO_PAUSE / 4 || this.#awaitsDrain) return;
+    this.#awaitsDrain = true;
+    this.#socket!.whenDrained(() => {
+      this.#awaitsDrain = false;
+      this.#regulate();
+    });
+  }
+
+  // Replies
+
+  #fromServer(bytes: Uint8Array): void {
+    const { replies, counters } = this.#context;
+    const wasConnecting = this.#phase === "connecting" || this.#phase === "reconnecting";
+    this.#replies.push(bytes);
+    try {
+      for (let frame = this.#replies.next(); frame !== undefined; frame = this.#replies.next()) {
+        if (!this.#isForClient(frame)) continue;
+        counters.replies++;
+        replies.add(this.#toClient, frame);
+      }
+    } catch (error) {
+      if (!(error instanceof FrameLengthError)) throw error;
+      this.#serverLost({ message: `sent a frame of ${error.length} bytes (see --max-frame-bytes)` });
+    }
+    replies.flush();
+    if (wasConnecting && this.#phase === "connected") this.#connected();
+    this.#regulate();
+  }
+
+  #isForClient(frame: Buffer): boolean {
+    if (this.#phase === "connecting" || this.#phase === "reconnecting") {
+      const isFirst = this.#phase === "connecting";
+      if (isFirst && this.#sasl !== undefined) this.#granted = Buffer.from(frame);
+      this.#phase = "connected";
+      return isFirst;
+    }
+    if (frame.length >= REPLY_HEADER_BYTES) {
+      const xid = frame.readInt32BE(0);
+      if (xid >= 0) this.#unanswered--;
+      else if (xid === Xid.auth && this.#ownReplies > 0) {
+        this.#ownReplies--;
+        if (frame.readInt32BE(REPLY_ERROR_AT) === ErrorCode.OK) return false;
+        this.#warn("a server has refused the credentials of the proxy");
+      }
+    }
+    return true;
+  }
+
+  readonly #toClient: FrameSink = (frames) => {
+    const isReusable = this.#client.send(frames);
+    const socket = this.#socket;
+    if (this.#client.outputBytes > REPLY_BYTES_TO_PAUSE && socket?.isPaused === false) {
+      socket.pause();
+      this.#client.whenTaken(() => socket.resume());
+    }
+    return isReusable;
+  };
+
+  #connected(): void {
+    this.#context.pool.accepted(this.#server);
+    this.#ownReplies = this.#login.authPackets.length;
+    for (const packet of this.#login.authPackets) this.#link.write(packet);
+  }
+
+  // Servers
+
+  #dial(target: DialTarget, handler: ClientLinkHandler): ClientLink {
+    const { pool, dialer } = this.#context;
+    this.#leaveServer(target !== this.#destination);
+    this.#destination = undefined;
+    const server = (this.#server = pool.servers.find((each) => each.target === target));
+    server?.sessions.add(this);
+    this.#socket = dialer.dial(target, {
+      opened: () => handler.opened(),
+      received: (bytes) => {
+        this.#hasHeard = true;
+        if (server !== undefined) server.hasSent = true;
+        handler.received(bytes);
+      },
+      closed: (failure) => handler.closed(failure),
+    });
+    return this.#socket;
+  }
+
+  #leaveServer(hasFailed: boolean): void {
+    if (hasFailed && this.#server !== undefined) this.#context.pool.suspect(this.#server);
+    this.#server?.sessions.delete(this);
+    this.#server = this.#socket = undefined;
+    this.#hasHeard = this.#awaitsDrain = false;
+  }
+
+  #moved(pauseMs: number): void {
+    this.#context.pool.accepted(this.#server);
+    this.#context.counters.moved(pauseMs / 1000);
+    this.#regulate();
+  }
+
+  #serverLost({ message }: Pick<LinkFailure, "message">): void {
+    const server = this.#server?.name ?? "the server";
+    if (this.#phase === "connecting") this.#warn(`a client gets no session: ${server} ${message}`);
+    if (this.#phase === "connected" && this.#link.sessionId !== undefined) {
+      this.#context.counters.failedMoves++;
+      this.#context.pool.recheck();
+      this.#warn(`a client loses its connection: ${server} ${message}`);
+    }
+    this.#end();
+  }
+
+  /** The client's connection has closed. Its session stays open on the servers. */
+  clientClosed(): void {
+    this.#context.requests.flush();
+    this.#end();
+  }
+
+  #end(): void {
+    if (this.#phase === "ended") return;
+    this.#phase = "ended";
+    this.#link.close();
+    this.#sasl?.close();
+    this.#leaveServer(!this.#hasHeard);
+    this.#context.replies.flush();
+    this.#client.release();
+  }
+
+  #warn(message: string): void {
+    const { peerAddress, peerPort } = this.#client;
+    const fields = { peer: `${peerAddress}:${peerPort}`, session: this.#link.sessionId?.toString() };
+    this.#context.log.warn(fields, message);
+  }
+}

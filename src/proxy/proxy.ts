@@ -1,0 +1,255 @@
+import type { Clock, Log, Rng, Timer } from "../base/ports.ts";
+import type { Client } from "../client/client.ts";
+import { dialOptions } from "../client/connect.ts";
+import type { ServerAddress } from "../client/connect-string.ts";
+import type { ConnectOptions } from "../client/options.ts";
+import type { ClientConnection, ClientHandler } from "../transport/client-connection.ts";
+import { type ClientListener, listenForClients } from "../transport/client-listener.ts";
+import { answerWord, WORDS } from "./four-letter-words.ts";
+import { FrameBatch } from "./frame-batch.ts";
+import { followMembership } from "./membership.ts";
+import { ownLoginOf } from "./own-login.ts";
+import { ProxiedSession, type SessionContext } from "./proxied-session.ts";
+import { ProxyCounters, type ProxyStatus } from "./proxy-status.ts";
+import { ServerDialer } from "./server-dialer.ts";
+import { type Rebalancing, ServerPool } from "./server-pool.ts";
+
+/** The interval of health checks and rebalancing. */
+const TICK_MS = 100;
+/** A server that leaves requests unanswered for this many ticks is checked. */
+const QUIET_TICKS = 5;
+/** At most this many sessions move between two servers in each tick, so that rebalancing causes no burst of connections. */
+const MOVES_PER_TICK_MAX = 20;
+/** A connection that has sent neither a handshake nor a four-letter word by then is closed. */
+const GREETING_MS = 10_000;
+
+/** How the proxy proves its identity to the servers, and checks theirs. */
+export type ProxyCredentials = Pick<ConnectOptions, "tls" | "sasl" | "auth">;
+
+export interface ProxyOptions {
+  readonly servers: readonly ServerAddress[];
+  /** Port 0 lets the system choose. */
+  readonly listen: ServerAddress;
+  readonly credentials: ProxyCredentials;
+  /** Whether the members of `/zookeeper/config` replace `servers`. */
+  readonly followsMembership: boolean;
+  readonly connectionsMax: number;
+  /** The largest request and the largest reply. */
+  readonly frameBytesMax: number;
+}
+
+export interface ProxyPorts {
+  readonly clock: Clock;
+  readonly timer: Timer;
+  readonly rng: Rng;
+  readonly log: Log;
+}
+
+/** Accepts ZooKeeper clients and connects each to a server. Their sessions move when that server stops or fails. */
+export class SessionProxy {
+  readonly #options: ProxyOptions;
+  readonly #rng: Rng;
+  readonly #context: SessionContext;
+  readonly #sessions = new Map<ClientConnection, ProxiedSession>();
+  /** The connections without a session, each with the function that cancels its deadline. */
+  readonly #others = new Map<ClientConnection, () => void>();
+  #listener: ClientListener | undefined;
+  #membership: Client | undefined;
+  #cancelTick: (() => void) | undefined;
+  #ticks = 0;
+  #isStopping = false;
+  #allClosed: (() => void) | undefined;
+
+  constructor(options: ProxyOptions, ports: ProxyPorts) {
+    this.#options = options;
+    this.#rng = ports.rng;
+    const pool = new ServerPool<ProxiedSession>(options.servers, ports.rng, ({ name, problem }) =>
+      ports.log[problem === "" ? "info" : "warn"]({}, `server ${name} ${problem || "is serving"}`),
+    );
+    this.#context = {
+      ...ports,
+      pool,
+      dialer: new ServerDialer(ports.timer, ports.rng, (host, addresses) => pool.resolved(host, addresses)),
+      counters: new ProxyCounters(),
+      frameBytesMax: options.frameBytesMax,
+      requests: new FrameBatch(),
+      replies: new FrameBatch(),
+      login: { authPackets: [] },
+    };
+  }
+
+  /** The port on which clients are accepted. */
+  get port(): number {
+    return this.#listener!.port;
+  }
+
+  /**
+   * Opens the port, and resolves once a server serves or all have been checked. The servers need not be running.
+   * @throws the system's error if the port cannot be opened
+   */
+  async start(): Promise<void> {
+    const { listen, connectionsMax, frameBytesMax, credentials } = this.#options;
+    const { timer, log, counters, pool } = this.#context;
+    let connections = 0;
+    this.#listener = await listenForClients({
+      ...listen,
+      backlog: -1,
+      hasTcpKeepAlive: true,
+      perAddressMax: 0,
+      totalMax: 0,
+      sockets: connectionLimit(connectionsMax),
+      frameBytesMax,
+      outputBytesMax: 2 * frameBytesMax + 16 * 1024 * 1024,
+      words: WORDS,
+      handler: this.#handler(),
+      timer,
+      log,
+      nextConnectionId: () => ++connections,
+      rejected: () => counters.rejectedConnections++,
+      failed: (error) => log.error({}, `the client port failed: ${error.message}`),
+    });
+    this.useCredentials(credentials);
+    const checks = this.#checkServers();
+    this.#tick();
+    await new Promise<unknown>((resolve) => {
+      for (const check of checks) void check.then(() => pool.has("serving") && resolve(undefined));
+      void Promise.all(checks).then(resolve);
+    });
+  }
+
+  /** Uses these credentials for every connection to a server that is opened from now on. */
+  useCredentials(credentials: ProxyCredentials): void {
+    const context = this.#context;
+    context.login = ownLoginOf(credentials, this.#rng);
+    context.dialer.tls = credentials.tls && dialOptions(credentials.tls);
+    if (!this.#options.followsMembership || this.#isStopping) return;
+    void this.#membership?.close();
+    this.#membership = followMembership(this.#options.servers, credentials, context.log, (members) =>
+      context.pool.setMembers(members),
+    );
+  }
+
+  status(): ProxyStatus {
+    const { pool, counters } = this.#context;
+    // Someone is watching, so the next answer should be current.
+    pool.recheck();
+    let movableSessions = 0;
+    for (const session of this.#sessions.values()) if (session.isMovable) movableSessions++;
+    return {
+      isReady: !this.#isStopping && pool.has("serving"),
+      connections: this.#sessions.size,
+      movableSessions,
+      servers: pool.servers,
+      counters,
+    };
+  }
+
+  /**
+   * Accepts no more connections or requests, and closes each connection once its requests have been answered, or after
+   * `timeoutMs`. The sessions stay open, so that their clients can resume them.
+   */
+  async stop(timeoutMs: number): Promise<void> {
+    const { timer } = this.#context;
+    this.#isStopping = true;
+    await this.#listener?.stop();
+    const allClosed = new Promise<void>((resolve) => {
+      this.#allClosed = resolve;
+    });
+    let cancel = (): void => {};
+    const timeout = new Promise<void>((resolve) => {
+      cancel = timer.after(timeoutMs, resolve);
+    });
+    for (const connection of this.#others.keys()) connection.close();
+    for (const session of this.#sessions.values()) session.drain();
+    await Promise.race([
+      timeout,
+      Promise.all([this.#membership?.close(), this.#sessions.size > 0 && allClosed]),
+    ]);
+    cancel();
+    this.#cancelTick?.();
+    for (const connection of this.#sessions.keys()) connection.destroy();
+    if (this.#sessions.size > 0) await allClosed;
+  }
+
+  #handler(): ClientHandler {
+    const context = this.#context;
+    const words = { ...context, status: () => this.status() };
+    return {
+      opened: (connection) =>
+        this.#others.set(
+          connection,
+          context.timer.after(GREETING_MS, () => connection.destroy()),
+        ),
+      frame: (connection, bytes) =>
+        (this.#sessions.get(connection) ?? this.#begin(connection))?.fromClient(bytes),
+      command: (connection, word, argument) => {
+        this.#others.get(connection)?.();
+        answerWord(words, connection, word, argument);
+      },
+      closed: (connection) => {
+        this.#forgetOther(connection);
+        this.#sessions.get(connection)?.clientClosed();
+        this.#sessions.delete(connection);
+        if (this.#sessions.size === 0) this.#allClosed?.();
+      },
+    };
+  }
+
+  #begin(connection: ClientConnection): ProxiedSession | undefined {
+    this.#forgetOther(connection);
+    const [server] = this.#context.pool.ranked();
+    if (server === undefined) return void connection.destroy();
+    const session = new ProxiedSession(connection, server, this.#context);
+    this.#sessions.set(connection, session);
+    return session;
+  }
+
+  #forgetOther(connection: ClientConnection): void {
+    this.#others.get(connection)?.();
+    this.#others.delete(connection);
+  }
+
+  #tick(): void {
+    const { pool, clock, timer } = this.#context;
+    this.#cancelTick = timer.after(TICK_MS, () => this.#tick());
+    if (++this.#ticks % QUIET_TICKS === 0) pool.checkQuiet((session) => session.isWaiting);
+    this.#checkServers();
+    if (this.#isStopping) return;
+    rebalance(pool.rebalancing(clock.now().elapsedMs));
+  }
+
+  #checkServers(): Promise<void>[] {
+    const { pool, clock, dialer } = this.#context;
+    return pool.takeDueChecks(clock.now().elapsedMs).map(async (server) => {
+      const { health, problem } = await dialer.check(server.target);
+      pool.checked(server, health, problem, clock.now().elapsedMs);
+      // Each session would find out by itself, but only after half of its timeout.
+      if (health === "silent" && !server.hasSent && pool.has("serving"))
+        for (const session of [...server.sessions]) session.abandonServer();
+    });
+  }
+}
+
+/** A session that still waits for a quiet point is chosen again in the next tick, so no more move than should. */
+function rebalance(plan: readonly Rebalancing<ProxiedSession>[]): void {
+  const asked = new Set<ProxiedSession>();
+  for (const { from, to, count } of plan) {
+    const limit = asked.size + Math.min(count, MOVES_PER_TICK_MAX);
+    for (const session of from.sessions) {
+      if (asked.size === limit) break;
+      if (!asked.has(session) && session.moveTo(to)) asked.add(session);
+    }
+  }
+}
+
+function connectionLimit(max: number): { take(): string | undefined; release(): void } {
+  let open = 0;
+  return {
+    take() {
+      if (open >= max) return `too many connections: the limit is ${max} (--max-connections, ulimit -n)`;
+      open++;
+      return undefined;
+    },
+    release: () => void open--,
+  };
+}

@@ -1,0 +1,77 @@
+import { Buffer } from "node:buffer";
+import type { Rng, Timer } from "../base/ports.ts";
+import type { DialTarget } from "../client/machine/server-list.ts";
+import { AddressOrder } from "../transport/address-order.ts";
+import type { TlsConnectionOptions } from "../transport/dial-options.ts";
+import { dial } from "../transport/dialer.ts";
+import type { LinkHandler, SocketLink } from "../transport/socket-link.ts";
+import type { ServerHealth } from "./server-pool.ts";
+
+/** How long a server may take to answer a health check. */
+const CHECK_MS = 2_000;
+/** The reply to `srvr` has about 250 characters. */
+const CHECK_CHARACTERS_MAX = 4096;
+
+/** What a health check has found out. */
+export interface CheckResult {
+  readonly health: ServerHealth;
+  readonly problem: string;
+}
+
+/** Opens the proxy's connections to the servers. */
+export class ServerDialer {
+  /** Applies to the connections that are opened from now on. */
+  tls: TlsConnectionOptions | undefined;
+  readonly #order: AddressOrder;
+  readonly #timer: Timer;
+  readonly #resolved: (host: string, addresses: number) => void;
+
+  /** @param resolved is told how many servers a name stands for */
+  constructor(timer: Timer, rng: Rng, resolved: (host: string, addresses: number) => void) {
+    this.#order = new AddressOrder(rng.uint32);
+    this.#timer = timer;
+    this.#resolved = resolved;
+  }
+
+  dial({ host, port, addressIndex = 0 }: DialTarget, handler: LinkHandler): SocketLink {
+    const lookup = this.#order.lookupFrom(addressIndex, (addresses) => this.#resolved(host, addresses));
+    return dial({ host, port, tls: this.tls, lookup }, handler);
+  }
+
+  /** Sends `srvr`, which is the only four-letter word that servers allow by default. Never rejects. */
+  check(server: DialTarget): Promise<CheckResult> {
+    return new Promise((resolve) => {
+      let answer = "";
+      const done = (result: CheckResult): void => {
+        cancel();
+        link.close();
+        resolve(result);
+      };
+      // If this process was paused, the answer may be waiting to be read.
+      const cancel = this.#timer.after(CHECK_MS, () =>
+        this.#timer.soon(() =>
+          done(answer === "" ? { health: "silent", problem: "does not answer" } : resultOf(answer)),
+        ),
+      );
+      const link = this.dial(server, {
+        opened: () => link.write(Buffer.from("srvr")),
+        received(bytes) {
+          answer += Buffer.from(bytes).toString();
+          if (answer.length > CHECK_CHARACTERS_MAX) done(resultOf(answer));
+        },
+        closed: ({ message }) =>
+          done(answer === "" ? { health: "down", problem: message } : resultOf(answer)),
+      });
+    });
+  }
+}
+
+function resultOf(answer: string): CheckResult {
+  const mode = /^Mode: (\S+)/m.exec(answer)?.[1];
+  if (mode === "proxy") return { health: "proxy", problem: "is a proxy, not a server" };
+  if (mode === "read-only") return { health: "readOnly", problem: "is read-only" };
+  // A server that refuses the word is at least running, and a handshake will show the rest.
+  if (mode !== undefined || answer.includes("not in the whitelist"))
+    return { health: "serving", problem: "" };
+  return { health: "down", problem: "is not serving requests" };
+}

@@ -1,0 +1,45 @@
+import { spawn } from "node:child_process";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { expect, onTestFinished, test } from "vitest";
+import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
+import { fourLetterWord } from "../../support/servers/apache.ts";
+import { ProxyProcess } from "../../support/servers/proxy-process.ts";
+import { until } from "../../support/until.ts";
+import { peers, REPOSITORY } from "../support/peers.ts";
+
+// The drills of reliability/drills/named/proxy.ts have the other libraries, the leader, and many more faults.
+test("kazoo behind the proxy does not notice that its server is killed or stopped", async () => {
+  await using ensemble = await EnsembleProcesses.start({
+    members: ["menagerie", "menagerie", "menagerie"],
+    config: { tickTime: 2000 },
+  });
+  await using proxy = await ProxyProcess.start(ensemble.connectString);
+  const kazoo = spawn("python3", [join(REPOSITORY, "bench/leader-changes/client_probe.py")], {
+    env: { ...process.env, PYTHONPATH: peers().pythonPath },
+    stdio: ["pipe", "pipe", "inherit"],
+  });
+  onTestFinished(() => void kazoo.kill("SIGKILL"));
+  const lines = createInterface({ input: kazoo.stdout })[Symbol.asyncIterator]();
+  const send = async (command: string): Promise<string> => {
+    kazoo.stdin.write(`${command}\n`);
+    return (await lines.next()).value;
+  };
+  for (const path of ["/a", "/b", "/c"]) await send(`open ${path} ${proxy.address}`);
+  const leader = await ensemble.leader();
+  const follower = ensemble.members.find((each) => each !== leader)!;
+  for (const fault of ["kill", "stop"] as const) {
+    if (!follower.isRunning) await ensemble.startMembers(follower.sid);
+    const hasSession = async () =>
+      (await fourLetterWord(proxy.port, "srvr")).includes(`${follower.address}: is serving; sessions: 1`);
+    await until("a session is on the follower", hasSession, 60_000, 100);
+    await send("report").then((report) => expect(report, proxy.log).toMatch(UNDISTURBED));
+    await follower[fault]();
+    expect(await send("report"), proxy.log).toMatch(UNDISTURBED);
+  }
+  expect(await proxy.figure("Moves")).toBeGreaterThan(1);
+  expect(await proxy.end("SIGTERM")).toBe(0);
+}, 240_000);
+
+/** For each session its path, its longest pause, and six counts of 0. */
+const UNDISTURBED = /^(\/\w \S+( 0){6};?){3}$/;

@@ -1,0 +1,43 @@
+import { expect, test } from "vitest";
+import { FrameBatch, type FrameSink } from "../../../src/proxy/frame-batch.ts";
+import { frame } from "../../support/clients/wire-client.ts";
+
+const bytes = (text: string) => Buffer.from(text);
+const framed = (...texts: string[]) => Buffer.concat(texts.map((text) => frame(bytes(text))));
+
+/** A sink that keeps the memory that it is given. */
+function keeper() {
+  const writes: Buffer[] = [];
+  const sink: FrameSink = (frames) => writes.push(frames) === 0;
+  return { writes, sink };
+}
+
+test("joins the frames of one connection, and never overwrites memory that a socket holds", () => {
+  const [batch, one, other] = [new FrameBatch(), keeper(), keeper()];
+  batch.add(one.sink, bytes("a"));
+  batch.add(one.sink, bytes("bb"));
+  batch.add(other.sink, bytes("c"));
+  batch.flush();
+  expect([one.writes, other.writes]).toEqual([[framed("a", "bb")], [framed("c")]]);
+});
+
+test("keeps the order around frames that do not fit", () => {
+  const [batch, { writes, sink }] = [new FrameBatch(), keeper()];
+  const texts = ["a".repeat(100_000), "b".repeat(100_000), "c".repeat(200_000), "d"];
+  for (const text of texts) batch.add(sink, bytes(text));
+  batch.flush();
+  expect(Buffer.concat(writes).equals(framed(...texts))).toBe(true);
+});
+
+test("does not give a connection the frames that another adds while it is flushed", () => {
+  const [batch, other] = [new FrameBatch(), keeper()];
+  const writes: Buffer[] = [];
+  const resuming: FrameSink = (frames) => {
+    if (writes.push(Buffer.from(frames)) === 1) batch.add(resuming, bytes("b"));
+    return true;
+  };
+  batch.add(resuming, bytes("a"));
+  batch.add(other.sink, bytes("c"));
+  batch.flush();
+  expect([writes, other.writes]).toEqual([[framed("a"), framed("b")], [framed("c")]]);
+});
