@@ -1,5 +1,5 @@
 /** The first command-line argument. */
-export type SuiteName = "standalone" | "ensemble" | "growth" | "scale" | "client" | "bulk" | "tls";
+export type SuiteName = "standalone" | "ensemble" | "growth" | "scale" | "client" | "bulk" | "tls" | "proxy";
 
 /** The servers that can be measured. `baseline` is another build of Menagerie. */
 export type SubjectName = "apache" | "baseline" | "menagerie";
@@ -13,8 +13,9 @@ export const SIZES = {
   sessions: [10_000, "sessions that idle or reconnect"],
   points: [5, "growth: measure only the first n points of each axis"],
   kills: [7, "ensemble: leaders killed on each side"],
-  changes: [50, "ensemble: changes of our leader in each workload of the group leader"],
-  apacheChanges: [5, "ensemble: the same for Apache, whose servers restart slowly"],
+  changes: [50, "ensemble: changes of our leader in each workload of the group leader; proxy: kills"],
+  apacheChanges: [5, "ensemble, proxy: the same for Apache, whose servers restart slowly"],
+  restarts: [20, "proxy: rolling restarts of our ensemble"],
   clients: [5000, "tls: clients that connect at once in the storm"],
   tick: [2000, "tickTime in ms"],
   failoverTick: [500, "ensemble: tickTime of the failover workload in ms"],

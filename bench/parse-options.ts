@@ -20,6 +20,7 @@ const QUICK = {
   kills: 1,
   changes: 1,
   apacheChanges: 1,
+  restarts: 1,
 };
 const CLIENT_SIZES: Partial<Sizes> = { seconds: 0.5, warmup: 1, rounds: 9 };
 

@@ -14,7 +14,6 @@ async function bundle() {
       load: "bench/load/main.ts",
       "stall-probe": "bench/servers/stall-probe.ts",
       "metrics-server": "bench/metrics-server.ts",
-      "client-probe": "bench/leader-changes/client-probe.ts",
       measure: "bench/client/measure.ts",
     },
     outdir,

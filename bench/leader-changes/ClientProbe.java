@@ -7,11 +7,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.framework.recipes.cache.CuratorCache;
 import org.apache.curator.framework.recipes.leader.LeaderLatch;
 import org.apache.curator.framework.recipes.leader.LeaderLatchListener;
 import org.apache.curator.framework.state.ConnectionState;
 import org.apache.curator.retry.RetryNTimes;
+import org.apache.zookeeper.AddWatchMode;
 import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher.Event;
 import org.apache.zookeeper.ZooDefs;
@@ -23,13 +26,21 @@ public class ClientProbe extends Thread {
   private static final int WRITES = 4, REST_MS = 5, EVENT_TIMEOUT_MS = 5000, SESSION_MS = 30_000;
   private static final int PAUSE_US = 0, DISCONNECTS = 1, SUSPENDED = 2, LATCH = 3, FAILED = 4, WRONG = 5, MISSED = 6;
 
+  /** In a thorough run, all sessions of Java and Curator write this znode and watch it persistently. */
+  private static final String SHARED = "/shared";
+  private static boolean isThorough;
+
   private final AtomicLongArray figures = new AtomicLongArray(MISSED + 1);
   private final String path;
   private final ZooKeeper zk;
   private final AutoCloseable client;
   private volatile boolean isClosing;
   private volatile long begun, succeeded;
-  private int version, unknown;
+  private volatile int version;
+  private int unknown;
+  /** The version of the shared znode according to its events. Only the event thread uses it. */
+  private int sharedVersion = Integer.MIN_VALUE;
+  private CuratorCache cache;
 
   ClientProbe(String path, String servers, boolean usesCurator) throws Exception {
     this.path = path;
@@ -37,11 +48,42 @@ public class ClientProbe extends Thread {
       CuratorFramework curator = leadingCurator(servers);
       zk = curator.getZookeeperClient().getZooKeeper();
       client = curator;
+      if (isThorough) (cache = CuratorCache.build(curator, path)).start();
     } else {
       client = zk = new ZooKeeper(servers, SESSION_MS, this::countDisconnect);
     }
     zk.create(path, new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+    if (isThorough) watchShared();
     start();
+  }
+
+  private void watchShared() throws Exception {
+    try {
+      zk.create(SHARED, new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+    } catch (KeeperException.NodeExistsException createdByAnother) {
+      // Any session may be the first.
+    }
+    zk.addWatch(SHARED, event -> {
+      if (event.getType() == Event.EventType.NodeDataChanged) sharedVersion++;
+    }, AddWatchMode.PERSISTENT);
+  }
+
+  /** The event of each write precedes the reply, so a lost or doubled event shows as another version. */
+  private void writeShared() {
+    zk.setData(SHARED, new byte[1], -1, (code, at, context, stat) -> {
+      if (code != 0) return;
+      if (sharedVersion >= 0) figures.addAndGet(MISSED, Math.abs(stat.getVersion() - sharedVersion));
+      sharedVersion = stat.getVersion();
+    }, null);
+  }
+
+  private void awaitCache() throws InterruptedException {
+    int wanted = version;
+    for (int waitedMs = 0; waitedMs < EVENT_TIMEOUT_MS; waitedMs++) {
+      if (cache.get(path).filter(node -> node.getStat().getVersion() >= wanted).isPresent()) return;
+      sleep(1);
+    }
+    figures.incrementAndGet(MISSED);
   }
 
   private void countDisconnect(WatchedEvent event) {
@@ -49,9 +91,9 @@ public class ClientProbe extends Thread {
   }
 
   private CuratorFramework leadingCurator(String servers) throws Exception {
-    // The ensemble tracker would replace the given servers with all three.
+    // The ensemble tracker replaces the given servers with all three after a reconnect.
     CuratorFramework curator = CuratorFrameworkFactory.builder().connectString(servers)
-        .sessionTimeoutMs(SESSION_MS).ensembleTracker(false).retryPolicy(new RetryNTimes(3, 100)).build();
+        .sessionTimeoutMs(SESSION_MS).ensembleTracker(isThorough).retryPolicy(new RetryNTimes(3, 100)).build();
     curator.getCuratorListenable().addListener((source, event) -> {
       if (event.getWatchedEvent() != null) countDisconnect(event.getWatchedEvent());
     });
@@ -74,6 +116,7 @@ public class ClientProbe extends Thread {
 
   String report() throws InterruptedException {
     for (long before = begun; succeeded <= before; ) sleep(1);
+    if (cache != null) awaitCache();
     String line = path + " " + figures.getAndSet(PAUSE_US, 0) / 1000.0;
     for (int i = DISCONNECTS; i <= MISSED; i++) line += " " + figures.getAndSet(i, 0);
     return line;
@@ -98,6 +141,7 @@ public class ClientProbe extends Thread {
 
   private boolean burst() throws Exception {
     begun++;
+    if (isThorough) writeShared();
     CountDownLatch fired = new CountDownLatch(1);
     CompletableFuture<Boolean> read = new CompletableFuture<>();
     zk.getData(path, event -> {
@@ -128,6 +172,7 @@ public class ClientProbe extends Thread {
   }
 
   public static void main(String[] args) throws Exception {
+    isThorough = Boolean.parseBoolean(args[1]);
     List<ClientProbe> sessions = new ArrayList<>();
     for (Scanner input = new Scanner(System.in); input.hasNextLine(); ) {
       String[] command = input.nextLine().split(" ");

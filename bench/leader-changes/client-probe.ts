@@ -1,5 +1,5 @@
 // A client probe uses one client library and counts what its sessions observe. This one uses ours;
-// ClientProbe.java and client_probe.py do the same. Each command on standard input gets a one-line reply:
+// ClientProbe.java, client_probe.py and client_probe.c do the same. Each command on standard input gets a one-line reply:
 //
 //   open PATH SERVERS   opens a session that keeps writing to the new znode PATH
 //   report              waits until each session works, and prints `PATH PAUSE-MS COUNT...` for each, separated by

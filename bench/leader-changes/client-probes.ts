@@ -2,7 +2,8 @@ import { type ChildProcessWithoutNullStreams, execFileSync, spawn } from "node:c
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { bundled, REPOSITORY } from "../paths.ts";
+import { buildSync } from "esbuild";
+import { REPOSITORY } from "../paths.ts";
 
 /** What a client probe counts, in the order of its report. The second and third apply to Curator only. */
 export const COUNTS = [
@@ -59,19 +60,34 @@ class ProbeProcess {
   }
 }
 
+function compiledC(scratch: string): string {
+  const program = join(scratch, "client-probe");
+  const source = join(SOURCES, "client_probe.c");
+  execFileSync("cc", ["-O1", "-DTHREADED", "-o", program, source, "-lzookeeper_mt", "-lpthread"], {
+    stdio: "pipe",
+  });
+  return program;
+}
+
 /** Apache's Java client, Curator with a LeaderLatch, kazoo and our client, each in a process that outlives its sessions. */
 export class ClientProbes implements AsyncDisposable {
   readonly #processes: readonly ProbeProcess[];
   readonly #portsByPath = new Map<string, readonly number[]>();
 
-  /** @param scratch a directory for the compiled Java program */
-  constructor(scratch: string) {
+  /**
+   * @param scratch a directory for the compiled programs
+   * @param isThorough adds the C client, persistent watches, a CuratorCache and Curator's ensemble tracker
+   */
+  constructor(scratch: string, isThorough = false) {
     if (!["maven", "python"].every((name) => existsSync(join(PEERS, name))))
       throw new Error("Curator and kazoo are not installed; run: npm run test:interop -- --install-only");
     const classPath = `${scratch}:${PEERS}/maven/*`;
     execFileSync("javac", ["-cp", classPath, "-d", scratch, join(SOURCES, "ClientProbe.java")], {
       stdio: "pipe",
     });
+    const ours = join(scratch, "client-probe.mjs");
+    const entryPoints = [join(SOURCES, "client-probe.ts")];
+    buildSync({ entryPoints, outfile: ours, bundle: true, platform: "node", format: "esm" });
     // The optimizing compiler would compete with the servers for the processors.
     const flags = [
       "-XX:TieredStopAtLevel=1",
@@ -80,21 +96,28 @@ export class ClientProbes implements AsyncDisposable {
     ];
     this.#processes = [
       ...["java", "curator"].map(
-        (name) => new ProbeProcess(name, "java", ...flags, "-cp", classPath, "ClientProbe", name),
+        (name) =>
+          new ProbeProcess(name, "java", ...flags, "-cp", classPath, "ClientProbe", name, `${isThorough}`),
       ),
       new ProbeProcess("kazoo", "python3", join(SOURCES, "client_probe.py")),
-      new ProbeProcess("menagerie", process.execPath, bundled("client-probe")),
+      new ProbeProcess("menagerie", process.execPath, ours),
+      ...(isThorough ? [new ProbeProcess("c", compiledC(scratch))] : []),
     ];
   }
 
   /** Opens one session of each library on any of these servers, and starts its load. */
-  async open(ports: readonly number[]): Promise<void> {
-    const servers = ports.map((port) => `127.0.0.1:${port}`).join();
+  open(ports: readonly number[]): Promise<void> {
+    return this.openAt(ports.map((port) => `127.0.0.1:${port}`).join());
+  }
+
+  /** The same with a connect string, and optionally another one for our client. */
+  async openAt(servers: string, ourServers = servers): Promise<void> {
+    const ports = servers.split(",").map((address) => Number(address.split(":")[1]));
     await Promise.all(
       this.#processes.map((each) => {
         const path = `/${each.library}-${this.#portsByPath.size}`;
         this.#portsByPath.set(path, ports);
-        return each.send(`open ${path} ${servers}`);
+        return each.send(`open ${path} ${each.library === "menagerie" ? ourServers : servers}`);
       }),
     );
   }

@@ -43,11 +43,20 @@ const TARGETS: Record<string, Record<string, Record<string, number>>> = {
     "leader-transfer": { "longest pause": 0.05 },
     ...TAILS,
   },
+  proxy: { restart: { "longest pause": 0.1 }, kill: { "longest pause": 0.1 }, "get-8x32": { rate: 1 } },
+};
+
+/** The highest figure of the proxy's own costs, which Apache does not have. */
+const PROXY_COSTS_MAX: Record<string, number> = {
+  "added by the proxy": 0.2,
+  "idle RSS": 80,
+  "busy peak RSS": 80,
 };
 
 /** Returns whether a figure meets its target, or undefined if it has none. */
 export function meetsTarget({ suite, name }: StoredResult, metric: MetricReport): boolean | undefined {
   if (metric.name === "longest stall") return Math.max(...metric.menagerie!) <= STALL_MS_MAX;
+  if (metric.name in PROXY_COSTS_MAX) return Math.max(...metric.menagerie!) <= PROXY_COSTS_MAX[metric.name]!;
   if (COUNTS.some((each) => each === metric.name)) return Math.max(...metric.menagerie!) === 0;
   const target = suite === "client" ? 1 : TARGETS[suite]?.[name]?.[metric.name];
   if (target === undefined || metric.ratio === undefined) return undefined;

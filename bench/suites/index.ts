@@ -1,5 +1,6 @@
 import { CLIENT_WORKLOADS } from "../client/workloads.ts";
 import type { SuiteName } from "../options.ts";
+import { PROXY_WORKLOADS } from "../proxy/workloads.ts";
 import { TLS_WORKLOADS } from "../tls/workloads.ts";
 import type { Workload } from "../workloads.ts";
 import { BULK_WORKLOADS } from "./bulk.ts";
@@ -26,6 +27,7 @@ export const SUITES = {
   client: CLIENT_WORKLOADS,
   bulk: BULK_WORKLOADS,
   tls: TLS_WORKLOADS,
+  proxy: PROXY_WORKLOADS,
 } satisfies Record<SuiteName, readonly Workload[]>;
 
 export const SUITE_NAMES = Object.keys(SUITES) as SuiteName[];

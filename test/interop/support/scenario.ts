@@ -37,14 +37,21 @@ async function endSession(client: ScenarioClient): Promise<void> {
   client.connection.destroy();
 }
 
-/** Runs one scenario on one server, restores the server's state, and returns what its clients saw. */
-export async function runScenario(each: Scenario, subject: Subject): Promise<readonly TranscriptStep[]> {
+/**
+ * Runs one scenario on one server, restores the server's state, and returns what its clients saw.
+ * @param port where its clients connect
+ */
+export async function runScenario(
+  each: Scenario,
+  subject: Subject,
+  port = subject.port,
+): Promise<readonly TranscriptStep[]> {
   const driver = await ScenarioDriver.enter(subject.port);
   await driver.prepare();
   const transcript = new Transcript(await driver.lastZxid());
   const clients: ScenarioClient[] = [];
   const open = async (name: string): Promise<ScenarioClient> => {
-    const client = new ScenarioClient(name, transcript, subject.port, await RawConnection.open(subject.port));
+    const client = new ScenarioClient(name, transcript, port, await RawConnection.open(port));
     clients.push(client);
     return client;
   };

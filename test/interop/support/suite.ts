@@ -6,6 +6,7 @@ import {
   type SubjectOptions,
   startSubject,
 } from "../../support/servers/apache.ts";
+import { ProxyProcess, USES_PROXY } from "../../support/servers/proxy-process.ts";
 import { DIVERGENCES, GENERAL_DIVERGENCES } from "../client-visible/divergences.ts";
 import { Comparison, explain } from "./compare.ts";
 import { runScenario, type Scenario, SUPER_DIGEST } from "./scenario.ts";
@@ -47,20 +48,26 @@ export function defineDifferentialSuite(
     const config = { ...COMMON_CONFIG, ...options.config };
     const systemProperties = { ...NO_CLEANUP, ...options.systemProperties };
     const subjects: Subject[] = [];
+    let proxy: ProxyProcess | undefined;
 
     beforeAll(async () => {
       const kinds = [SUBJECT, ...peers.filter((peer) => peer !== SUBJECT)];
       const start = (kind: SubjectKind) => startSubject(kind, { ...options, config, systemProperties });
       subjects.push(...(await Promise.all(kinds.map(start))));
+      // The session that follows the membership would show in the zxids.
+      if (USES_PROXY) proxy = await ProxyProcess.start(subjects[0]!.address, "--fixed-servers");
     }, 60_000);
 
     afterAll(async () => {
+      await proxy?.end("SIGKILL");
       await Promise.all(subjects.map((subject) => subject.dispose()));
     });
 
     for (const each of scenarios) {
       test(each.name, async () => {
-        const [ours, ...others] = await Promise.all(subjects.map((subject) => runScenario(each, subject)));
+        const [ours, ...others] = await Promise.all(
+          subjects.map((subject, index) => runScenario(each, subject, index === 0 ? proxy?.port : undefined)),
+        );
         expect(ours!.length).toBeGreaterThan(0);
         const problems: string[] = [];
         for (const [index, theirs] of others.entries()) {

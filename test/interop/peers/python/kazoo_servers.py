@@ -6,6 +6,7 @@ KAZOO_SERVER  the server program
 KAZOO_LOGS    the directory for the servers' output
 KAZOO_SHARD   "2/4" runs the third of four parts of the tests
 KAZOO_PORTS   the first of 30 consecutive ports that are reserved for this run
+INTEROP_PROXY with 1, a `menagerie proxy` for all servers takes the plain client port of each
 """
 
 import os
@@ -22,6 +23,12 @@ LOOPBACK_KEYS = ("clientPortAddress", "secureClientPortAddress", "admin.serverAd
 # These stop one server and continue on another, or change the members of the ensemble.
 NEED_AN_ENSEMBLE = ("::test_update_host_list", "::TestReadOnlyMode::", "::TestReconfig::")
 
+USES_PROXY = os.environ.get("INTEROP_PROXY") == "1"
+# The harness gives each server ten ports, and uses the first five.
+PORTS_PER_SERVER = 10
+BEHIND_PROXY = 5
+proxies = {}
+
 pytest_plugins = ["kazoo_races"]
 
 
@@ -30,6 +37,8 @@ def start_server(args):
     path = args[-1]
     with open(path, "a") as file:
         file.writelines(f"{key}=127.0.0.1\n" for key in LOOPBACK_KEYS)
+    if USES_PROXY:
+        put_behind_proxy(path)
     properties = [word for word in args if word.startswith("-D")]
     name = os.path.basename(os.path.dirname(path))
     with open(os.path.join(os.environ["KAZOO_LOGS"], f"{name}.log"), "a") as log:
@@ -39,14 +48,39 @@ def start_server(args):
             stdout=log,
             stderr=log,
         )
-    await_listening(server, path)
+    await_listening(server, configured_port(path, "secureClientPort"))
     return server
 
 
-def await_listening(server, path):
-    """Some tests allow five seconds for a restart. On a busy machine, starting the process must not count."""
+def configured_port(path, key):
     with open(path) as file:
-        port = int(re.search(r"^secureClientPort=(\d+)", file.read(), re.MULTILINE)[1])
+        return int(re.search(rf"^{key}=(\d+)", file.read(), re.MULTILINE)[1])
+
+
+def put_behind_proxy(path):
+    """Moves the server to another port. The proxy on the old one keeps running when the server stops."""
+    port = configured_port(path, "clientPort")
+    with open(path) as file:
+        text = file.read()
+    with open(path, "w") as file:
+        file.write(text.replace(f"\nclientPort={port}\n", f"\nclientPort={port + BEHIND_PROXY}\n"))
+    if port in proxies:
+        return
+    first = int(os.environ["KAZOO_PORTS"]) + BEHIND_PROXY
+    count = int(os.environ["ZOOKEEPER_CLUSTER_SIZE"])
+    servers = ",".join(f"127.0.0.1:{first + at * PORTS_PER_SERVER}" for at in range(count))
+    program = os.path.join(os.path.dirname(os.environ["KAZOO_SERVER"]), "menagerie.js")
+    with open(os.path.join(os.environ["KAZOO_LOGS"], f"proxy-{port}.log"), "a") as log:
+        proxies[port] = subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", "node", program, "proxy", "--server", servers, "--listen", f"127.0.0.1:{port}"],
+            stdout=log,
+            stderr=log,
+        )
+    await_listening(proxies[port], port)
+
+
+def await_listening(server, port):
+    """Some tests allow five seconds for a restart. On a busy machine, starting the process must not count."""
     while server.poll() is None:
         with socket.socket() as probe:
             if probe.connect_ex(("127.0.0.1", port)) == 0:
