@@ -3,6 +3,8 @@ import { defineCommand } from "../frame/definition.ts";
 import { JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
 import type { SessionFlags } from "../znodes/session.ts";
 
+const CONNECT_TIMEOUT_MS = 30_000;
+
 const STAYS_OPEN =
   "The data stays open: any client that can connect can still read, change and delete znodes with an open ACL. " +
   "Restrict subtrees with `menagerie rule`, and require certificates as `menagerie init` does.";
@@ -38,7 +40,9 @@ export const initAdminCommand = defineCommand<SessionFlags>({
     if (password === undefined) throw new CliError("No password was given, and nothing was changed.");
     // Credentials from the environment would be further identities of the session.
     const own = { ...variables, MENAGERIE_AUTH: undefined, MENAGERIE_AUTH_FILE: undefined };
-    return withSession({ ...invocation, variables: own }, async ({ client, out }) => {
+    return withSession({ ...invocation, variables: own }, async ({ client, connection, out }) => {
+      // The login comes first, and alone it would wait for a connection without ever failing.
+      await connection.ready(CONNECT_TIMEOUT_MS);
       const isNew = await initAdmin(client, user, password);
       out(`${user} is the administrator ${isNew ? "now" : "already"}.`);
       out(`Save ${user}:PASSWORD in a private file, and pass that with --auth-file or MENAGERIE_AUTH_FILE.`);

@@ -37,10 +37,16 @@ export function pemOf(
   if (key && !cert) throw new CliError("--key needs --cert");
   if (!ca && !cert && !flags.tls && !isTlsOn(variables.MENAGERIE_TLS)) return undefined;
   const text = (name: string, flag: string) => decodeText(readFile(name, flag));
-  return {
-    ...(ca && { ca: text(ca, "--ca") }),
-    ...(cert && { cert: text(cert, "--cert"), key: text(key || cert, "--key") }),
-  };
+  const trusted = ca ? { ca: text(ca, "--ca") } : {};
+  if (!cert) return trusted;
+  const own = { cert: text(cert, "--cert"), key: text(key || cert, "--key") };
+  // The client would take this for a failed connection, and keep trying.
+  if (!own.key.includes("PRIVATE KEY"))
+    throw new CliError(
+      `${key || cert} has no PEM private key: name one with --key`,
+      CliExit.badConfiguration,
+    );
+  return { ...trusted, ...own };
 }
 
 /** A misspelt value is an error, because it must not turn encryption off. */
