@@ -19,6 +19,8 @@ export interface CampaignContext {
   readonly progress: CampaignProgress;
   /** The CPU time budget of one mutant in one tier of test files. */
   readonly budgetMs: number;
+  /** Whether a failure must repeat before it counts. Without that, a search for gaps takes a third of the time. */
+  readonly confirms: boolean;
   save(): void;
 }
 
@@ -71,7 +73,9 @@ async function tryMutant(campaign: CampaignContext, mutant: Mutant, batches: Bat
     if (spentMs > campaign.budgetMs) return;
     spentMs += batch.cpuMs;
     if (tried.includes(batch.key)) continue;
-    const failure = await notice(campaign.runner, batch.trial);
+    const failure = campaign.confirms
+      ? await notice(campaign.runner, batch.trial)
+      : (await campaign.runner.run(batch.trial)).failure;
     if (failure !== undefined) {
       campaign.progress.noticed[mutant.id] = `${batch.trial.file}: ${failure.text}`;
       return;
@@ -92,7 +96,7 @@ export async function tryTestGroup(
     await tryMutant(campaign, mutant, batches);
     campaign.save();
     const by = noticed[mutant.id]?.split(":")[0];
-    if (by !== undefined)
-      console.log(`${mutant.file}:${mutant.line} (${mutant.operator}) is noticed by ${by}`);
+    const outcome = by === undefined ? "survives these tests" : `is noticed by ${by}`;
+    console.log(`${mutant.file}:${mutant.line} (${mutant.operator}) ${outcome}`);
   }
 }

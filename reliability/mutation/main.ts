@@ -5,13 +5,16 @@ import { seconds, wholeNumber } from "../reports/command.ts";
 import { type CampaignProgress, tryTestGroup } from "./campaign.ts";
 import { drawMutants, hashOf, type Mutant } from "./mutants.ts";
 import { coverageOf, type TestFileCoverage } from "./reach.ts";
-import { report, reportUnreached } from "./report.ts";
-import { filesUnder, possibleMutants, TEST_GROUPS } from "./scope.ts";
+import { report, reportUnreached, type Sample } from "./report.ts";
+import { AREAS, type AreaName, FEATURE_AREAS, filesUnder, possibleMutants } from "./scope.ts";
 import { makeScratchCopy } from "./scratch-copy.ts";
 import { TestProcess } from "./test-process.ts";
 
 interface Options {
+  readonly area: readonly AreaName[];
+  readonly confirm: boolean;
   readonly seed: number;
+  readonly except?: readonly (readonly [seed: number, count: number])[];
   readonly count: number;
   readonly budget: number;
   readonly all?: RegExp;
@@ -30,9 +33,24 @@ function pattern(text: string): RegExp {
   }
 }
 
+function areaNames(text: string): AreaName[] {
+  const names = text.split(",");
+  if (names.length > 1 && names.includes("durability"))
+    throw new InvalidArgumentError("The area durability has other operators, so run it alone.");
+  if (names.every((name) => name in AREAS)) return names as AreaName[];
+  throw new InvalidArgumentError(`Give some of ${Object.keys(AREAS).join(",")}.`);
+}
+
+function earlierDraws(text: string): number[][] {
+  if (/^\d+:\d+(,\d+:\d+)*$/.test(text)) return text.split(",").map((draw) => draw.split(":").map(Number));
+  throw new InvalidArgumentError("Give seeds, each with its count for one area, such as 1:40,2:20.");
+}
+
 const command = new Command("npm run prove -- mutation")
+  .option("--area <names>", "the areas to mutate, separated by commas", areaNames, FEATURE_AREAS)
   .option("--seed <number>", "the seed of the draw", wholeNumber(1), 2)
-  .option("--count <number>", "how many mutants to draw", wholeNumber(1), 200)
+  .option("--count <number>", "how many mutants to draw, in equal shares from the areas", wholeNumber(1), 120)
+  .option("--except <draws>", "leave out the mutants of earlier draws, such as 1:40", earlierDraws)
   .option(
     "--budget <duration>",
     "processor time of tests for one mutant in one test group, in seconds or with a unit",
@@ -45,6 +63,7 @@ const command = new Command("npm run prove -- mutation")
     pattern,
   )
   .option("--tests <pattern>", "use only the test files that match this regular expression", pattern)
+  .option("--no-confirm", "count the first failure as a kill; for finding gaps, not for a score")
   .option("--unreached", "try nothing, and list the places that no test runs through")
   .option("--keep-reach", "record which places a test reaches only for changed test files")
   .option("--resume", "continue the last run of these mutants, and try its survivors against changed tests")
@@ -52,18 +71,21 @@ const command = new Command("npm run prove -- mutation")
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));
 const options = command.parse().opts<Options>();
 
-function chosenMutants(): Mutant[] {
-  const { all, seed, quick, count } = options;
-  if (all === undefined) return drawMutants(places, seed, quick ? 12 : count);
-  return places.filter(({ operator, file, line, id }) =>
-    [operator, `${file}:${line}`, id].some((text) => all.test(text)),
-  );
+function sampleOf(area: AreaName): Sample {
+  const { all, seed, quick, count, except = [] } = options;
+  const seen = new Set(except.flatMap((draw) => drawMutants(places.get(area)!, ...draw)));
+  const own = places.get(area)!.filter((mutant) => !seen.has(mutant));
+  if (all === undefined)
+    return { area, mutants: drawMutants(own, seed, quick ? 12 : Math.ceil(count / areas.length)) };
+  const matches = ({ operator, file, line, id }: Mutant) =>
+    [operator, `${file}:${line}`, id].some((text) => all.test(text));
+  return { area, mutants: own.filter(matches) };
 }
 
-function chosenGroups(): string[][] {
+function groupsOf(area: string): string[][] {
   const only = options.tests ?? (options.quick ? /unit\/core\/watch|watch-model/ : undefined);
-  const files = filesUnder("test", ".test.ts");
-  return (only === undefined ? TEST_GROUPS : [only]).map((group) => files.filter((file) => group.test(file)));
+  const groups = only === undefined ? AREAS[area as AreaName].tests : [only];
+  return groups.map((group) => testFiles.filter((file) => group.test(file)));
 }
 
 async function coveragesOf(files: readonly string[]): Promise<TestFileCoverage[]> {
@@ -75,40 +97,47 @@ async function coveragesOf(files: readonly string[]): Promise<TestFileCoverage[]
 
 async function tryMutants(): Promise<boolean> {
   const name =
-    options.all === undefined ? `seed-${options.seed}-${mutants.length}` : hashOf(options.all.source);
-  const path = `${cache}/${name}.json`;
+    options.all === undefined ? `seed-${options.seed}-${options.count}` : hashOf(options.all.source);
+  const path = `${cache}/${areas.join("-")}-${name}.json`;
   const isResumed = options.resume && existsSync(path);
   const progress: CampaignProgress = isResumed
     ? JSON.parse(readFileSync(path, "utf8"))
     : { noticed: {}, tried: {} };
   const save = (): void => writeFileSync(path, JSON.stringify(progress));
-  const campaign = { runner, progress, budgetMs: options.budget * 1000, save };
-  for (const files of groups) {
-    const alive = mutants.filter(({ id }) => !(id in progress.noticed));
-    if (alive.length === 0) break;
-    console.log(
-      `Trying ${alive.length} of ${places.length} possible mutants against ${files.length} test files.`,
-    );
-    await tryTestGroup(campaign, alive, await coveragesOf(files));
+  const campaign = { runner, progress, budgetMs: options.budget * 1000, confirms: options.confirm, save };
+  for (const { area, mutants } of samples) {
+    for (const files of groupsOf(area)) {
+      const alive = mutants.filter(({ id }) => !(id in progress.noticed));
+      if (alive.length === 0) break;
+      const possible = places.get(area as AreaName)!.length;
+      console.log(
+        `${area}: trying ${alive.length} of ${possible} possible mutants against ${files.length} test files.`,
+      );
+      await tryTestGroup(campaign, alive, await coveragesOf(files));
+    }
   }
   progress.firstPass ??= Object.keys(progress.noticed);
   save();
   console.log(`${path} lists the test that killed each mutant.`);
-  return report(mutants, progress, JSON.parse(readFileSync("reliability/mutation/reasons.json", "utf8")));
+  const reasons = JSON.parse(readFileSync("reliability/mutation/reasons.json", "utf8"));
+  return report(samples, progress, reasons, Math.min(...areas.map((area) => AREAS[area].scoreMin)));
 }
 
-const places = possibleMutants().filter(({ file }) => !options.quick || file.startsWith("src/core/watch/"));
-const mutants = chosenMutants();
-const groups = chosenGroups();
-if (mutants.length === 0)
+const areas: readonly AreaName[] = options.quick ? ["durability"] : options.area;
+const isChosen = ({ file }: Mutant): boolean => !options.quick || file.startsWith("src/core/watch/");
+const places = new Map(areas.map((area) => [area, possibleMutants(AREAS[area]).filter(isChosen)]));
+const allPlaces = [...places.values()].flat();
+const samples = areas.map(sampleOf);
+const testFiles = filesUnder("test", ".test.ts");
+const usedFiles = [...new Set(areas.flatMap(groupsOf).flat())];
+if (samples.every(({ mutants }) => mutants.length === 0))
   command.error("No mutant matches --all. Give an operator, a path under src/ or an id.");
-if (groups.flat().length === 0)
-  command.error("No test file matches --tests. Give a part of a path under test/.");
+if (usedFiles.length === 0) command.error("No test file matches --tests. Give a part of a path under test/.");
 
 const cache = `.cache/reliability/mutation${options.quick ? "-quick" : ""}`;
-const reachDirectory = `${cache}/reach`;
+const reachDirectory = `${cache}/reach-${areas.join("-")}`;
 if (!options.keepReach && !options.resume) rmSync(reachDirectory, { recursive: true, force: true });
-const tree = makeScratchCopy(places);
+const tree = makeScratchCopy(allPlaces);
 const runner = new TestProcess(tree);
 process.on("exit", () => {
   runner.stop();
@@ -116,7 +145,7 @@ process.on("exit", () => {
 });
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(130));
 
-if (options.unreached) reportUnreached(places, await coveragesOf(groups.flat()));
+if (options.unreached) reportUnreached(allPlaces, await coveragesOf(usedFiles));
 else process.exitCode = (await tryMutants()) ? 0 : 1;
 runner.stop();
 console.log(`The tests used ${Math.round(runner.spentMs / 1000)} s of processor time.`);

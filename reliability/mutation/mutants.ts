@@ -1,7 +1,7 @@
 // Finds the mutation sites in the production code, samples them by seed, and applies the mutants.
 import { createHash } from "node:crypto";
 import { parseAst } from "rolldown/parseAst";
-import { OPERATORS, type OperatorName, type SyntaxNode } from "./operators.ts";
+import { OPERATORS, type OperatorName, type OperatorSet, type SyntaxNode } from "./operators.ts";
 
 /** One deliberate fault: `original`, from `start` to `end` of `file`, becomes `replacement`. */
 export interface Mutant {
@@ -14,24 +14,31 @@ export interface Mutant {
   readonly end: number;
   readonly original: string;
   readonly replacement: string;
+  /** The name of the shorthand property that the site is. */
+  readonly key?: string | undefined;
 }
 
 /** A short hash of `text`. */
 export const hashOf = (text: string): string => createHash("sha256").update(text).digest("hex").slice(0, 8);
 
-function walk(value: unknown, visit: (node: SyntaxNode) => void): void {
+function walk(
+  value: unknown,
+  visit: (node: SyntaxNode, ancestors: readonly SyntaxNode[]) => void,
+  ancestors: readonly SyntaxNode[] = [],
+): void {
   if (typeof value !== "object" || value === null) return;
-  if ("type" in value) visit(value as SyntaxNode);
-  for (const child of Object.values(value)) walk(child, visit);
+  if ("type" in value) visit(value as SyntaxNode, ancestors);
+  const above = "type" in value ? [value as SyntaxNode, ...ancestors] : ancestors;
+  for (const child of Object.values(value)) walk(child, visit, above);
 }
 
 /** Every mutant that the operators can generate from `source`. */
-export function findMutants(file: string, source: string): Mutant[] {
+export function findMutants(file: string, source: string, operators: OperatorSet): Mutant[] {
   const mutants: Mutant[] = [];
   const textOf = (node: SyntaxNode): string => source.slice(node.start, node.end);
-  walk(parseAst(source, { lang: "ts" }), (node) => {
-    for (const operator of Object.keys(OPERATORS) as OperatorName[]) {
-      const edit = OPERATORS[operator].edit(node, textOf);
+  walk(parseAst(source, { lang: "ts" }), (node, ancestors) => {
+    for (const operator of Object.keys(operators) as OperatorName[]) {
+      const edit = operators[operator]!.edit(node, textOf, ancestors);
       if (edit === undefined) continue;
       const { start, end } = edit.node;
       const original = textOf(edit.node);
@@ -40,7 +47,8 @@ export function findMutants(file: string, source: string): Mutant[] {
       );
       const id = hashOf([file, operator, original, duplicates.length].join("\n"));
       const line = source.slice(0, start).split("\n").length;
-      mutants.push({ id, operator, file, line, start, end, original, replacement: edit.replacement });
+      const { replacement, key } = edit;
+      mutants.push({ id, operator, file, line, start, end, original, replacement, key });
     }
   });
   return mutants;
@@ -77,10 +85,10 @@ function switchAround(replacement: string, isOn: string): [string, string] {
 export function plantMutants(file: string, source: string, all: readonly Mutant[]): string {
   const insertions = all.flatMap((mutant, index) => {
     if (mutant.file !== file) return [];
-    const { start, end, replacement } = mutant;
+    const { start, end, replacement, key } = mutant;
     const [before, after] = switchAround(replacement, `globalThis.isMutantOn?.(${index})`);
     return [
-      { at: start, order: -index, text: before },
+      { at: start, order: -index, text: key === undefined ? before : `${key}: ${before}` },
       { at: end, order: index, text: after },
     ];
   });

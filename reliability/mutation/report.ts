@@ -3,7 +3,14 @@ import type { Mutant } from "./mutants.ts";
 import { OPERATORS } from "./operators.ts";
 import type { TestFileCoverage } from "./reach.ts";
 
-const SCORE_MIN = 0.95;
+/** Begins the reason for a mutant that no test could notice, because it changes no result. */
+const EQUIVALENT = "Equivalent: ";
+
+/** The mutants of one area. */
+export interface Sample {
+  readonly area: string;
+  readonly mutants: readonly Mutant[];
+}
 
 /** Formats the score of some mutants. The first pass is named if tests that came later have improved on it. */
 function scoreOf(mutants: readonly Mutant[], { noticed, firstPass }: CampaignProgress): string {
@@ -28,13 +35,15 @@ export function reportUnreached(places: readonly Mutant[], coverages: readonly T
 
 /**
  * Prints survivors and scores. Returns whether the score is high enough and every survivor has a reason. A survivor
- * with a reason still lowers the score.
+ * with a reason still lowers the score, unless it is equivalent to the original.
  */
 export function report(
-  mutants: readonly Mutant[],
+  samples: readonly Sample[],
   progress: CampaignProgress,
   reasons: Readonly<Record<string, string>>,
+  scoreMin: number,
 ): boolean {
+  const mutants = samples.flatMap((sample) => sample.mutants);
   const { noticed } = progress;
   const survivors = mutants.filter(({ id }) => !(id in noticed));
   for (const { id, file, line, original, replacement } of survivors) {
@@ -46,7 +55,12 @@ export function report(
     const own = mutants.filter((mutant) => mutant.operator === operator);
     if (own.length > 0) console.log(`${operator}: ${scoreOf(own, progress)}`);
   }
+  for (const { area, mutants: own } of samples)
+    if (own.length > 0) console.log(`${area}: ${scoreOf(own, progress)}`);
   console.log(`The tests notice ${scoreOf(mutants, progress)}.`);
-  const score = (mutants.length - survivors.length) / mutants.length;
-  return score >= SCORE_MIN && survivors.every(({ id }) => id in reasons);
+  const counted = mutants.filter(({ id }) => id in noticed || !reasons[id]?.startsWith(EQUIVALENT));
+  if (counted.length < mutants.length)
+    console.log(`Without the equivalent mutants, they notice ${scoreOf(counted, progress)}.`);
+  const score = counted.filter(({ id }) => id in noticed).length / counted.length;
+  return score >= scoreMin && survivors.every(({ id }) => id in reasons);
 }

@@ -1,18 +1,65 @@
 // Which code is mutated, and which tests run against the mutants.
 import { readdirSync, readFileSync } from "node:fs";
 import { findMutants, type Mutant } from "./mutants.ts";
+import { DURABILITY_OPERATORS, type OperatorSet, SLIP_OPERATORS } from "./operators.ts";
 
-const GUARDS_OF_DATA =
-  /^src\/(core\/|storage\/|server\/(ensemble\/|replica|disk\/(log-worker|snapshot-(worker|interval))))/;
+/** A part of the production code. */
+export interface Area {
+  /** Its files, with the operators that apply to them. */
+  readonly sources: readonly (readonly [RegExp, OperatorSet])[];
+  /** Its test files in tiers, from near to far. Only the survivors of one tier run against the next. CI runs all. */
+  readonly tests: readonly RegExp[];
+  /** The share of the mutants that the tests must kill. */
+  readonly scoreMin: number;
+}
 
-/**
- * The test files in tiers, from near to far. Only the survivors of one tier run against the next. CI runs all of them.
- */
-export const TEST_GROUPS = [
-  /^test\/(unit\/(core|storage|server|metrics)\/|fault\/.*(cuts|errors)|golden\/(?!shell|quorum-stream))/,
-  /^test\/scenario\/(ensemble\/(election|foreign-peers)|data\/(change-feed|feed-of)|client\/suite|security\/quorum-security|admin\/(ensemble|backup))/,
-  /^test\/(property\/(?!client|config|protocol)|unit\/(history|backup|config|doctor)\/|simulation\/(repair|damage|disk|doubtful))/,
-];
+function feature(sources: RegExp, ...tests: RegExp[]): Area {
+  return { sources: [[sources, SLIP_OPERATORS]], tests, scoreMin: 0.9 };
+}
+
+const FRONT_END_TESTS =
+  /^test\/(scenario\/(cli\/(?!lock)|data\/export-import)|unit\/history\/(commands|operations|undo))/;
+
+export const AREAS = {
+  hold: feature(
+    /^src\/core\/(zab\/client-hold|pipeline\/hold\/)/,
+    /^test\/unit\/core\/.*(client-hold|held-clients)/,
+    /^test\/unit\/core\/zab\/(?!client-hold|held-clients).*(transfer|lease|detection|silent)/,
+  ),
+  fairness: feature(
+    /^src\/core\/pipeline\/fairness\//,
+    /^test\/unit\/core\/pipeline\/(client-limits|fair|sliced-reads)/,
+  ),
+  memory: feature(/^src\/core\/memory\//, /^test\/unit\/(core\/memory\/|server\/memory)/),
+  membership: feature(/^src\/core\/members\//, /^test\/unit\/core\/members\//),
+  actions: feature(/^src\/actions\//, /^test\/unit\/actions\//, FRONT_END_TESTS),
+  // What runs inside a command of `menagerie`. A mutant cannot be switched on in a child process, such as a server.
+  cli: feature(
+    /^src\/cli\/(frame|znodes|views|history|member|backup)\//,
+    /^test\/unit\/(cli\/(?!shell)|backup\/(backups|damaged-source))/,
+    FRONT_END_TESTS,
+  ),
+  durability: {
+    sources: [
+      [
+        /^src\/(core\/|storage\/|server\/(ensemble\/|replica|disk\/(log-worker|snapshot-(worker|interval))))/,
+        DURABILITY_OPERATORS,
+      ],
+      [/^src\/backup\//, { "sync left out": DURABILITY_OPERATORS["sync left out"] }],
+    ],
+    tests: [
+      /^test\/(unit\/(core|storage|server|metrics)\/|fault\/.*(cuts|errors)|golden\/(?!shell|quorum-stream))/,
+      /^test\/scenario\/(ensemble\/(election|foreign-peers)|data\/(change-feed|feed-of)|client\/suite|security\/quorum-security|admin\/(ensemble|backup))/,
+      /^test\/(property\/(?!client|config|protocol)|unit\/(history|backup|config|doctor)\/|simulation\/(repair|damage|disk|doubtful))/,
+    ],
+    scoreMin: 0.95,
+  },
+} satisfies Record<string, Area>;
+
+export type AreaName = keyof typeof AREAS;
+
+/** The areas of a run that names none. */
+export const FEATURE_AREAS: AreaName[] = ["hold", "fairness", "memory", "membership", "actions", "cli"];
 
 /** The sorted paths of the files below `directory` whose names have this suffix. */
 export function filesUnder(directory: string, ending: string): string[] {
@@ -23,10 +70,12 @@ export function filesUnder(directory: string, ending: string): string[] {
     .sort();
 }
 
-/** Every mutant of the code that guards data, and the syncs of backups. */
-export function possibleMutants(): Mutant[] {
-  const mutantsOf = (file: string): Mutant[] => findMutants(file, readFileSync(file, "utf8"));
-  const guards = filesUnder("src", ".ts").filter((file) => GUARDS_OF_DATA.test(file));
-  const ofBackups = filesUnder("src/backup", ".ts").flatMap(mutantsOf);
-  return [...guards.flatMap(mutantsOf), ...ofBackups.filter(({ operator }) => operator === "sync left out")];
+/** Every mutant of an area. */
+export function possibleMutants({ sources }: Area): Mutant[] {
+  const files = filesUnder("src", ".ts");
+  return sources.flatMap(([pattern, operators]) =>
+    files
+      .filter((file) => pattern.test(file))
+      .flatMap((file) => findMutants(file, readFileSync(file, "utf8"), operators)),
+  );
 }

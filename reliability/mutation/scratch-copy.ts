@@ -1,4 +1,12 @@
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { type Mutant, plantMutants } from "./mutants.ts";
@@ -19,6 +27,8 @@ const COPIED = [
 export function makeScratchCopy(mutants: readonly Mutant[]): string {
   const tree = mkdtempSync(join(tmpdir(), "mutation-"));
   for (const name of COPIED) cpSync(name, join(tree, name), { recursive: true });
+  // With the transpiled sources of the last test run, only the mutated files are transpiled again.
+  if (existsSync(".cache/native")) cpSync(".cache/native", join(tree, ".cache/native"), { recursive: true });
   symlinkSync(resolve("node_modules"), join(tree, "node_modules"));
   mkdirSync(join(tree, "tmp"));
   writeFileSync(join(tree, "mutant-ids.json"), JSON.stringify(mutants.map(({ id }) => id)));

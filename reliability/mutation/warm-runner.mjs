@@ -6,6 +6,7 @@ import { resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { getFn, startTests } from "@vitest/runner";
 import { TestRunner, vi } from "vitest";
+import { confineToOwnPorts } from "../../test/support/own-ports.ts";
 
 // Tests may replace the globals with fake timers.
 const { setInterval, clearInterval, performance } = globalThis;
@@ -95,6 +96,8 @@ class OneTrial extends TestRunner {
 export default class WarmRunner extends TestRunner {
   async onBeforeCollect() {
     let current;
+    // A mutant that drops an address must not reach a server that happens to run on the default port.
+    confineToOwnPorts();
     for (const event of ["uncaughtException", "unhandledRejection"])
       process.on(event, (error) => current?.fail(error));
     const socket = connect(process.env.MUTATION_SOCKET);

@@ -1,8 +1,11 @@
 import { runInNewContext } from "node:vm";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { drawMutants, findMutants, plantMutants } from "../../../reliability/mutation/mutants.ts";
+import { drawMutants, findMutants as findWith, plantMutants } from "../../../reliability/mutation/mutants.ts";
+import { DURABILITY_OPERATORS, SLIP_OPERATORS } from "../../../reliability/mutation/operators.ts";
 import { report } from "../../../reliability/mutation/report.ts";
 import { notice } from "../../../reliability/mutation/trial.ts";
+
+const findMutants = (file: string, source: string) => findWith(file, source, DURABILITY_OPERATORS);
 
 const SOURCE = `(() => {
   file.sync();
@@ -93,7 +96,9 @@ test.each([
     tried: {},
     firstPass: [mutants[0]!.id],
   };
-  expect(report(mutants, progress, hasReasons ? Object.fromEntries(texts) : {})).toBe(passes);
+  expect(report([{ area: "a", mutants }], progress, hasReasons ? Object.fromEntries(texts) : {}, 0.95)).toBe(
+    passes,
+  );
   expect(print).toHaveBeenLastCalledWith(
     `The tests notice ${count} of 20 (${count * 5}.0 %), 1 in the first pass.`,
   );
@@ -104,4 +109,41 @@ test("a test that fails on every second run detects no mutant", async () => {
   const run = async () => ({ passed: [], failure: runs++ % 2 === 0 ? { text: "wrong" } : undefined });
   const trial = { file: "a.test.ts", mutant: "m", cpuMsMax: 1, idleMsMax: 1 };
   expect(await notice({ run, stop() {} }, trial)).toBeUndefined();
+});
+
+test("each slip is planted behind its own switch, and module-level code is left alone", () => {
+  const source = `note(0 < 1, "loaded");
+  ((version) => {
+    if (version >= 2) note("set", { version });
+    note("end", version);
+  })(2)`;
+  const mutants = findWith("a.ts", source, SLIP_OPERATORS);
+  const notesWith = (on: number): string => {
+    const notes: unknown[] = [];
+    runInNewContext(plantMutants("a.ts", source, mutants), {
+      note: (...args: unknown[]) => notes.push(args),
+      isMutantOn: (index: number) => index === on,
+    });
+    return JSON.stringify(notes.slice(1)).replaceAll('"', "");
+  };
+  expect(notesWith(-1)).toBe("[[set,{version:2}],[end,2]]");
+  expect(mutants.map(({ operator }, index) => `${operator} ${notesWith(index)}`)).toEqual([
+    "statement dropped [[end,2]]",
+    "boundary changed [[end,2]]",
+    "statement dropped [[end,2]]",
+    "argument dropped [[set,{}],[end,2]]",
+    "statement dropped [[set,{version:2}]]",
+    "argument dropped [[set,{version:2}],[end,null]]",
+  ]);
+});
+
+test.each([
+  ["Equivalent: it changes no result.", true],
+  ["It needs a terminal.", false],
+])("a survivor with the reason %j leaves the score at 100 %%: %s", (reason, passes) => {
+  const print = vi.spyOn(console, "log").mockImplementation(() => {});
+  onTestFinished(() => print.mockRestore());
+  const mutants = findMutants("a.ts", "a < b; c < d;");
+  const progress = { noticed: { [mutants[0]!.id]: "text" }, tried: {} };
+  expect(report([{ area: "a", mutants }], progress, { [mutants[1]!.id]: reason }, 1)).toBe(passes);
 });
