@@ -38,9 +38,14 @@ export function localZone(): string | undefined {
   return process.env.TZ;
 }
 
+/** The timer of {@link sleep}. A test replaces it to observe and skip the pauses of a command. */
+export const pauseTimer = {
+  start: (callback: () => void, ms: number): void => void setTimeout(callback, ms),
+};
+
 /** Resolves after `ms` milliseconds of real time. */
 export function sleep(ms: number): Promise<void> {
-  return new Promise((resolve) => void setTimeout(resolve, ms));
+  return new Promise((resolve) => pauseTimer.start(resolve, ms));
 }
 
 /** The longest delay of Node's timers. A longer one would fire at once. */

@@ -5,6 +5,10 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { IncompleteError } from "../../../src/actions/action-error.ts";
 import { deleteSubtree } from "../../../src/actions/delete.ts";
+import { exportLines } from "../../../src/actions/export/export-file.ts";
+import type { SubtreeExport } from "../../../src/actions/export/export-format.ts";
+import { applyImport, planImport } from "../../../src/actions/import/import-plan.ts";
+import type { ImportTarget } from "../../../src/actions/import/import-target.ts";
 import { type MoveProgress, moveSubtree } from "../../../src/actions/move.ts";
 import { cliErrorOf } from "../../../src/cli/session/failure.ts";
 import { MENAGERIE_WORDING } from "../../../src/cli/znodes/wording.ts";
@@ -12,6 +16,7 @@ import { type Client, formatAcl, op, parseAcl } from "../../../src/client/index.
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { runShell } from "../../support/cli/run-shell.ts";
+import { collect, NEVER_ABORTED } from "../../support/clients/action-world.ts";
 import { apiClient } from "../../support/clients/api-client.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { startWithDashboard } from "../../support/dashboard/in-process.ts";
@@ -113,6 +118,103 @@ const MOVES: Record<string, (path: string, destination: string) => Promise<boole
     succeeds(dashboard.pieces("copy", { ...(await seen(path)), destination, mode: "move", run: "write" })),
 };
 
+/** One znode through a front end. A write resolves with its error message, or with undefined. */
+interface ValueAccess {
+  read(path: string): Promise<Buffer>;
+  write(path: string, text: string, version: number): Promise<string | undefined>;
+}
+
+const errorOf = async (run: ReturnType<typeof shell>) => ((await byExit(run)) ? undefined : (await run).err);
+
+const VALUES: Record<string, ValueAccess> = {
+  menagerie: {
+    async read(path) {
+      const chunks: Uint8Array[] = [];
+      const output = { out: (bytes: string | Uint8Array) => chunks.push(Buffer.from(bytes)), err() {} };
+      await runMenagerie(["get", path, "--server", server.address], { output });
+      return Buffer.concat(chunks);
+    },
+    write: (path, text, version) => errorOf(menagerie("set", path, text, "--if-version", `${version}`)),
+  },
+  shell: {
+    read: async (path) =>
+      Buffer.from((await shell("get", "-b", path)).out.trimEnd().split("\n").at(-1)!, "base64"),
+    write: (path, text, version) => errorOf(shell("set", "-v", `${version}`, path, text)),
+  },
+  dashboard: {
+    read: async (path) => Buffer.from((await dashboard.call("znode", { path })).data!, "base64"),
+    write: async (path, text, version) =>
+      dashboard.call("set", { ...(await seen(path)), version, data: btoa(text) }).then(
+        () => undefined,
+        (error: Error) => error.message,
+      ),
+  },
+  "HTTP API": {
+    read: async (path) =>
+      Buffer.from(await (await fetch(`http://127.0.0.1:${server.port}/v1/znodes${path}?raw`)).arrayBuffer()),
+    write: async (path, data, version) =>
+      (await apiClient(server.port)(`PUT /v1/znodes${path}`, { data, version })).message,
+  },
+};
+
+const IMPORTS: Record<string, (exported: SubtreeExport) => Promise<boolean>> = {
+  menagerie: (exported) => byExit(menagerie("import", fileOf(exported))),
+  shell: (exported) => byExit(shell("import", fileOf(exported), exported.root)),
+  async dashboard(exported) {
+    const target: ImportTarget = {
+      inspect: (znodes) => dashboard.call("importInspect", { znodes }),
+      trial: (znodes) => dashboard.call("importTrial", { znodes }),
+      write: (znodes) => dashboard.call("importWrite", { znodes }),
+    };
+    const plan = planImport(target, exported, {
+      root: exported.root,
+      existing: "keep",
+      signal: NEVER_ABORTED,
+    });
+    return succeeds(plan.then((each) => collect(applyImport(target, each, NEVER_ABORTED))));
+  },
+};
+
+function fileOf(exported: SubtreeExport): string {
+  writeFileSync(join(directory, "import.json"), exportLines(exported).join(""));
+  return join(directory, "import.json");
+}
+
+describe.each(Object.entries(VALUES))("a value through the %s", (_name, { read, write }) => {
+  test("keeps every byte", async () => {
+    const [path, data] = [await newTree(0), Buffer.from(Array.from({ length: 256 }, (_, byte) => byte))];
+    await zk.set(path, data);
+    expect(await read(path)).toEqual(data);
+  });
+
+  test("is written only at the expected version", async () => {
+    const path = await newTree(0);
+    expect([await write(path, "stale", 1), await write(path, "new", 0)]).toEqual([
+      expect.any(String),
+      undefined,
+    ]);
+    expect(await zk.getText(path)).toMatchObject({ value: "new", stat: { version: 1 } });
+  });
+
+  test("that is too large is rejected with the limit", async () => {
+    const path = await newTree(0);
+    expect(await write(path, "x".repeat(1_100_000), 0)).toMatch(/1,?048,?575/);
+    expect(await zk.exists(path)).toMatchObject({ version: 0 });
+  });
+});
+
+describe.each(Object.entries(IMPORTS))("an import through the %s", (_name, importAll) => {
+  test.each([
+    ["writes nothing if its last znode may not be created", "r", false, 12],
+    ["writes all of it otherwise", "cr", true, 14],
+  ])("%s", async (_case, perms, isDone, znodes) => {
+    const root = await newTree(1);
+    await protect(`${root}/b0/n9`, perms);
+    const exported = { root, znodes: ["/a", "/b0/n9/z"].map((path) => ({ path, data: "new" })) };
+    expect([await importAll(exported), await size(root)]).toEqual([isDone, znodes]);
+  });
+});
+
 describe.each(Object.entries(DELETES))("a recursive delete through the %s", (name, remove) => {
   test.each([
     ["a branch that may not be read", "/b0", "cdw"],
@@ -143,6 +245,14 @@ describe.each(Object.entries(DELETES))("a recursive delete through the %s", (nam
     await zk.ensurePath("/zookeeper/quota/kept");
     const before = await size("/");
     expect([await remove(path), await size("/")]).toEqual([false, before]);
+  });
+
+  test("takes a few txns for a deep chain, and not one for each level", async () => {
+    const root = await newTree(0);
+    await zk.multi(Array.from({ length: 300 }, (_, at) => op.create(root + "/d".repeat(at + 1))));
+    const before = zk.lastZxid;
+    expect([await remove(root), await size(root)]).toEqual([true, 0]);
+    expect(zk.lastZxid - before).toBeLessThan(20);
   });
 
   test("is undone as a whole by any of its zxids", async () => {
