@@ -39,8 +39,8 @@ export class Journal {
   readonly blocks = new Fifo<JournalBlock>();
   /** It holds every txn that this server has applied after this zxid. */
   after: Zxid;
-  /** The total size of all records so far, including those that have been dropped. */
-  writtenBytes = 0;
+  /** The total size of all records so far. Forgetting them all counts as much as filling the journal. */
+  turnoverBytes = 0;
   readonly bytesMax: number;
   readonly #tree: DataTree;
   /** The keys of the sessions that may be able to move. */
@@ -118,7 +118,7 @@ export class Journal {
     const bytes = length + DECODED_BYTES * (1 + this.#changes);
     block.bytes += bytes;
     this.#bytes += bytes;
-    this.writtenBytes += bytes;
+    this.turnoverBytes += bytes;
   }
 
   #isTooLarge(writer: JuteWriter, moreChanges: number): boolean {
@@ -153,6 +153,7 @@ export class Journal {
   #restart(zxid: Zxid): false {
     this.after = zxid;
     if (this.#current === undefined) return false;
+    this.turnoverBytes += this.bytesMax;
     this.blocks.drain();
     this.#current = undefined;
     this.#bytes = 0;

@@ -4,7 +4,7 @@ import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { KEEPER_STATE_SYNC_CONNECTED, type WatchEventCode } from "../../watch/watch-types.ts";
 import type { ServerStats } from "../accounting/server-stats.ts";
 import type { Connection } from "../connections/connection.ts";
-import { forbidMove } from "../move/move-state.ts";
+import { forbidMove } from "../move/forbid-move.ts";
 import type { Outbox } from "./outbox.ts";
 
 /** The size of the length prefix plus the reply header (xid, zxid, err). */

@@ -8,7 +8,7 @@ import { ExpiryBuckets } from "../../session/expiry-buckets.ts";
 import type { WatchManager } from "../../watch/watch-manager.ts";
 import type { ServerStats } from "../accounting/server-stats.ts";
 import type { Outbox } from "../answers/outbox.ts";
-import { forbidMove } from "../move/move-state.ts";
+import { forbidMove } from "../move/forbid-move.ts";
 import type { Turn } from "../turn.ts";
 import type { BackPressure } from "./back-pressure.ts";
 import { Connection, type Request } from "./connection.ts";

@@ -1,8 +1,7 @@
-import { type MoveIntent, MoveNotice, type Resume, writeMoveNotice } from "../../../protocol/move-wire.ts";
+import type { MoveIntent, Resume } from "../../../protocol/move-wire.ts";
 import type { WatchSet } from "../../../protocol/watch-set.ts";
 import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
-import type { Outbox } from "../answers/outbox.ts";
-import type { Connection, Request } from "../connections/connection.ts";
+import type { TxnResult } from "../../tree/tree-types.ts";
 
 /** What the client of a session that is moving here has sent so far. */
 export interface Arrival {
@@ -16,8 +15,8 @@ export interface Arrival {
 /** The part of a connection that concerns moves. It passes from role to role with the connection. */
 export class MoveState {
   readonly intent: MoveIntent;
-  /** The txn of the handshake, until it is applied. No write of an earlier connection can commit after it. */
-  fence: Request | undefined;
+  /** The request of the handshake, until it is applied. No write of an earlier connection can commit after it. */
+  fence: { readonly result: TxnResult | null } | undefined;
   arrival: Arrival | undefined;
   /** Whether the client has been told its position, and has not been told to stay. */
   isMovable = false;
@@ -29,13 +28,4 @@ export class MoveState {
   constructor(intent: MoveIntent) {
     this.intent = intent;
   }
-}
-
-/** Tells the connection's client that its application must see the next connection loss. */
-export function forbidMove(outbox: Outbox, connection: Connection): void {
-  const { move } = connection;
-  if (move === null || move.isForbidden || connection.phase !== "open") return;
-  move.isForbidden = true;
-  move.isMovable = false;
-  writeMoveNotice(outbox.writer(connection), MoveNotice.stay, ZXID_ZERO, 0);
 }

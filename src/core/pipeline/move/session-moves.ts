@@ -19,7 +19,8 @@ import { Declined } from "../../move/replay.ts";
 import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import { Arrivals } from "./arrivals.ts";
-import { type Arrival, forbidMove, MoveState } from "./move-state.ts";
+import { forbidMove } from "./forbid-move.ts";
+import { type Arrival, MoveState } from "./move-state.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 /** How often a busy client gets a new lease, as a fraction of its session timeout. */
@@ -156,7 +157,7 @@ export class SessionMoves {
     const journal = this.#journal;
     if (
       journal !== undefined &&
-      journal.writtenBytes - this.#told.journalBytes > journal.bytesMax * JOURNAL_TURNOVER
+      journal.turnoverBytes - this.#told.journalBytes > journal.bytesMax * JOURNAL_TURNOVER
     )
       this.#tellPositions();
   }
@@ -199,12 +200,12 @@ export class SessionMoves {
       const { move, repliedZxid, isOutputFull } = connection;
       if (move === null) continue;
       clients++;
-      const isBehind = zxid > move.toldZxid && zxid > repliedZxid && !isOutputFull;
+      const isBehind = !move.isMovable || (zxid > move.toldZxid && zxid > repliedZxid && !isOutputFull);
       if (isBehind && this.#isReady(connection, move)) this.#tell(connection, move, MoveNotice.position, 0);
     }
     this.#hasClients = clients > 0 || this.#fenced.length > 0;
     const nextMs = turn.elapsedMs + Math.max(POSITION_INTERVAL_MS, clients);
-    this.#told = { zxid, journalBytes: this.#journal?.writtenBytes ?? 0, nextMs };
+    this.#told = { zxid, journalBytes: this.#journal?.turnoverBytes ?? 0, nextMs };
   }
 
   /** Asks the movable sessions to leave. */

@@ -13,7 +13,7 @@ import { AuditTrail } from "../accounting/audit-trail.ts";
 import { countExpired, countWritten } from "../accounting/write-counts.ts";
 import type { Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
-import { forbidMove } from "../move/move-state.ts";
+import { forbidMove } from "../move/forbid-move.ts";
 import { isMoveRecord } from "../sources/move-record.ts";
 import type { Stage } from "../stage.ts";
 

@@ -1,0 +1,13 @@
+import { MoveNotice, writeMoveNotice } from "../../../protocol/move-wire.ts";
+import { ZXID_ZERO } from "../../../protocol/zxid.ts";
+import type { Outbox } from "../answers/outbox.ts";
+import type { Connection } from "../connections/connection.ts";
+
+/** Tells the connection's client that its application must see the next connection loss. */
+export function forbidMove(outbox: Outbox, connection: Connection): void {
+  const { move } = connection;
+  if (move === null || move.isForbidden || connection.phase !== "open") return;
+  move.isForbidden = true;
+  move.isMovable = false;
+  writeMoveNotice(outbox.writer(connection), MoveNotice.stay, ZXID_ZERO, 0);
+}
