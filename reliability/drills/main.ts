@@ -23,6 +23,7 @@ async function main(): Promise<number> {
     .option("--generate <n>", "run this many generated drills instead of the named ones", wholeNumber(1))
     .option("--seed <n>", "the seed of the first generated drill", wholeNumber(0), 1)
     .option("--no-shrink", "print a generated drill that fails as it is")
+    .option("--shrink-for <time>", "stop shrinking a drill after this time (default: no limit)", seconds)
     .option("--subject <product>", "a commit, or the directory of a built checkout", ".")
     .option("--jobs <n>", "how many drills run side by side", wholeNumber(1), 1)
     .option("--only <side>", "run on `menagerie` or `apache` alone, and print the raw result")
@@ -36,7 +37,7 @@ async function main(): Promise<number> {
       `by how much a time may be worse (default: ${TOLERANCE_MS / 1000}s)`,
       seconds,
     )
-    .option("--update-manual", "put the comparison into the manual's page about drills")
+    .option("--update-manual", "replace the results of these drills in the manual's page about drills")
     .option("--no-namespaces", "run all servers on loopback, even where namespaces are allowed")
     .parse();
   const options = command.opts();
@@ -69,7 +70,8 @@ async function main(): Promise<number> {
   );
   if (options.generate !== undefined) {
     const seeds = Array.from({ length: options.generate }, (_, index) => options.seed + index);
-    return Number((await searchSeeds(runner, seeds, options.jobs, options.shrink)) > 0);
+    const shrinkMs = options.shrink ? 1000 * (options.shrinkFor ?? Number.POSITIVE_INFINITY) : 0;
+    return Number((await searchSeeds(runner, seeds, options.jobs, shrinkMs)) > 0);
   }
   if (options.only !== undefined) {
     const outcomes = await inParallel(
@@ -98,7 +100,11 @@ async function main(): Promise<number> {
   };
   await inParallel(drills, compare, options.jobs);
   const comparisons = inOrder();
-  if (options.updateManual) updateManual(comparisonText(comparisons));
+  if (options.updateManual)
+    updateManual(
+      comparisons,
+      all.map(({ name }) => name),
+    );
   console.log(
     `\n${comparisonText(comparisons)}\nThis report, the timelines and the servers' logs are in ${options.out}`,
   );

@@ -88,7 +88,9 @@ async function assess(op: Operator): Promise<DrillOutcome> {
     longestOutageMs: Math.round(op.load.longestOutageMs),
     foreignVoteOutageMs: Math.round(op.load.longestOutageMs - op.load.longestUnexcusedOutageMs),
     intervention: INTERVENTIONS.findLast((each) => each === left || each === op.intervention)!,
-    hasHalted: servers.some((server) => HALT.test(server.log())),
+    hasHalted:
+      servers.some((server) => HALT.test(server.log())) &&
+      !servers.some((server) => HALT.test(server.foreignLog())),
     areOnlyForeignOut: out.length > 0 && !isDivided && out.every(({ isForeign }) => isForeign),
     figures: op.figures,
     unmet: op.unmet,

@@ -4,7 +4,7 @@ import { BASELINE, RELEASED_COMMITS } from "../products.ts";
 import type { RestartOrder } from "./actions.ts";
 import type { DrillPlan, PlannedStep } from "./plan.ts";
 
-const EPISODES = 2;
+const EPISODES = 3;
 const DAY_SECONDS = 86_400;
 const OTHER_PRODUCTS = [BASELINE, ...RELEASED_COMMITS];
 
@@ -23,7 +23,7 @@ class PlanGenerator {
   constructor(seed: number) {
     this.#random = new SeededRandom(seed);
     this.#voters = this.#random.oneIn(4) ? 5 : 3;
-    const observers = Number(this.#random.oneIn(3));
+    const observers = Number(this.#random.oneIn(2));
     this.#ids = Array.from({ length: this.#voters + observers }, (_, index) => index + 1);
   }
 
@@ -55,22 +55,23 @@ class PlanGenerator {
     return { setup, steps };
   }
 
+  /** Mistakes have the most weight, because the simulator already combines outages and hazards by the thousand. */
   #episode(): PlannedStep[] {
     return this.#random.weighted<PlannedStep[]>(
-      [7, () => this.#filesMistake()],
-      [4, () => this.#configurationMistake()],
-      [3, () => [this.#goDown(), ...this.#comeUp()]],
-      [4, () => this.#hazard()],
-      [2, () => [["start", this.#ids], this.#maintenance(), ["write"]]],
+      [10, () => this.#filesMistake()],
+      [6, () => this.#configurationMistake()],
+      [1, () => [this.#goDown(), ...this.#comeUp()]],
+      [2, () => this.#hazard()],
+      [1, () => [["start", this.#ids], this.#maintenance(), ["write"]]],
     );
   }
 
   #goDown(): PlannedStep {
     const random = this.#random;
     return random.weighted<PlannedStep>(
-      [2, () => ["failDuringWrite"]],
+      [4, () => ["failDuringWrite"]],
       [2, () => [random.pick(["stop", "kill"]), this.#ids]],
-      [3, () => [random.pick(["stop", "kill"]), this.#some()]],
+      [2, () => [random.pick(["stop", "kill"]), this.#some()]],
     );
   }
 
@@ -78,7 +79,7 @@ class PlanGenerator {
   #comeUp(): PlannedStep[] {
     const random = this.#random;
     if (random.oneIn(4)) return [["start", this.#ids], ...this.#maybeWrite()];
-    if (random.oneIn(3)) return [["startAllButLeader"], ...this.#maybeWrite(), ["start", this.#ids]];
+    if (random.oneIn(2)) return [["startAllButLeader"], ...this.#maybeWrite(), ["start", this.#ids]];
     const first = this.#majority();
     const steps: PlannedStep[] = [["start", first], ...this.#maybeWrite()];
     return [...steps, random.oneIn(4) ? ["stop", first] : ["start", this.#ids]];
@@ -95,7 +96,7 @@ class PlanGenerator {
       [1, () => ["deleteOwnFiles", this.#some()]],
       [1, () => ["swapDirectories", a, b, false]],
     );
-    return [...(random.oneIn(3) ? [] : [this.#goDown()]), mistake, ...this.#comeUp()];
+    return [...(random.oneIn(4) ? [] : [this.#goDown()]), mistake, ...this.#comeUp()];
   }
 
   /** A mistake that the operator notices and corrects. */

@@ -17,34 +17,40 @@ const BY_SEVERITY: readonly Shortfall[] = [
   "error",
 ];
 
-/** Runs the drill of each seed, and prints those that fail as source code. Returns how many failed. */
+/**
+ * Runs the drill of each seed, and prints those that fail as source code. Returns how many failed.
+ * @param shrinkMs how long each of them is shrunk at most
+ */
 export async function searchSeeds(
   runner: DrillRunner,
   seeds: readonly number[],
   jobs: number,
-  shouldShrink: boolean,
+  shrinkMs: number,
 ): Promise<number> {
-  const failures = await inParallel(seeds, (seed) => trySeed(runner, seed, shouldShrink), jobs);
+  const failures = await inParallel(seeds, (seed) => trySeed(runner, seed, shrinkMs), jobs);
   const failed = failures.filter(Boolean).length;
   console.log(`${seeds.length - failed} of ${seeds.length} generated drills passed.`);
   return failed;
 }
 
-async function trySeed(runner: DrillRunner, seed: number, shouldShrink: boolean): Promise<boolean> {
+async function trySeed(runner: DrillRunner, seed: number, shrinkMs: number): Promise<boolean> {
   let plan = generatePlan(seed);
   const first = await compareIfWorse(runner, plan, plan.name, FLAWLESS);
   console.error(`${plan.name}: ${first === undefined ? "passed" : verdictText(first)}`);
   if (first === undefined || first.findings.length === 0) return false;
 
   let last = first;
-  if (shouldShrink) {
+  if (shrinkMs > 0) {
+    const endMs = performance.now() + shrinkMs;
     const shortfall = BY_SEVERITY.find((each) => shows(first, each))!;
     let attempts = 0;
     plan = await shrinkPlan(plan, async (candidate) => {
+      if (performance.now() > endMs) return false;
       const name = `${plan.name}/shrink-${++attempts}`;
       const comparison = await compareIfWorse(runner, candidate, name, last.apache, shortfall);
       if (comparison === undefined || !shows(comparison, shortfall)) return false;
       last = comparison;
+      console.error(`${plan.name}: still fails with ${candidate.steps.length} steps`);
       return true;
     });
   }

@@ -10,6 +10,7 @@ import {
   serveWithoutAcknowledgedWrites,
   useSeeds,
 } from "../procedures.ts";
+import { SAMPLE_TIMING } from "../setup.ts";
 import { copyFiles, USUAL_DIRECTORY } from "../site/drill-server.ts";
 
 async function correctWrongDataDir(op: Operator, order: "leader last" | "leader first"): Promise<void> {
@@ -112,6 +113,29 @@ export const DRILLS: readonly Drill[] = [
         await op.wait(1500);
         if (!(await op.start(3))) break;
       }
+    },
+  },
+  {
+    name: "foreign-files-of-apache",
+    summary: "A voter starts with a younger ensemble's files, which lack Menagerie's extra ones.",
+    async run(op) {
+      await op.restart(1, async (server) => {
+        await op.giveForeignFiles(1);
+        server.deleteFiles(/^safety\./);
+      });
+      await op.write();
+      if (!op.isApache)
+        op.expect(/other-ensemble/.test(await op.server(1).ask("srvr")), "server 1 stays out");
+    },
+  },
+  {
+    name: "new-disk-without-third-voter",
+    summary: "With the sample timing, a quorum needs a member with a new disk while the third voter is down.",
+    config: SAMPLE_TIMING,
+    async run(op) {
+      await op.kill(1, 2);
+      op.server(1).empty();
+      await op.start(1);
     },
   },
   {

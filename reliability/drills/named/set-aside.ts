@@ -1,6 +1,8 @@
 // Ordinary truncations and snapshots must cost no more than Apache's, although the old history is kept.
+import { readFileSync } from "node:fs";
 import type { Drill } from "../drill.ts";
 import type { Operator } from "../operator.ts";
+import { eventually, monitored, must, newestLog } from "../procedures.ts";
 
 const MIB = 2 ** 20;
 
@@ -25,6 +27,31 @@ export const DRILLS: readonly Drill[] = [
       const isSetAside = [1, 2, 3].some((id) => op.server(id).log().includes("is set aside in version-2"));
       op.expect(isSetAside, "a former leader has set its uncommitted txns aside");
       await expectNoAlarm(op);
+    },
+  },
+  {
+    name: "doubtful-txns-on-a-full-disk",
+    summary: "A former leader returns with 3 MiB of doubtful txns and 1 MiB of free space.",
+    sessions: { count: 0 },
+    async run(op) {
+      await op.pauseLoad();
+      await op.withClient(3, async (client) => {
+        await op.awaitLogged(client);
+        op.freeze(1, 2);
+        for (let count = 0; count < 24; count++)
+          client.create(`/doubtful-${count}`, { data: Buffer.alloc(MIB / 8, 1) }).catch(() => {});
+        const isLogged = (): boolean => readFileSync(newestLog(op.server(3))).includes("/doubtful-23");
+        must(await eventually(op, isLogged), "logging the writes");
+        await op.kill();
+      });
+      op.server(1).empty();
+      await op.start(1, 2);
+      op.resumeLoad();
+      op.hazards.fillDisk(3, MIB);
+      await op.start(3);
+      op.measure("exits for lack of space", Number(!op.server(3).isRunning));
+      if (!op.isApache)
+        op.expect((await monitored(op.server(3), "set_aside_doubtful")) === 1, "the txns are reported");
     },
   },
   {

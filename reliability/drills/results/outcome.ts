@@ -21,7 +21,7 @@ export interface DrillOutcome {
   /** How much shorter it is without the times in which a quorum needed the vote of a foreign member. */
   readonly foreignVoteOutageMs: number;
   readonly intervention: Intervention;
-  /** Whether a server reported a safety halt. */
+  /** Whether a server reported a safety halt, and none with foreign data took part in one. */
   readonly hasHalted: boolean;
   /** Whether members are out at the end, and all of them were given foreign data or another server's identity. */
   readonly areOnlyForeignOut: boolean;

@@ -19,6 +19,8 @@ const COLUMNS: Readonly<Record<string, (outcome: DrillOutcome) => string | numbe
   "A person restores": ({ intervention }) => (intervention === "nothing" ? "–" : intervention),
 };
 
+const FIGURE_COLUMNS = ["Drill", "Figure", "Result"];
+
 export function verdictText({ findings, exceptions }: DrillVerdict): string {
   if (findings.length > 0) return "**FAILED**";
   return exceptions.length > 0 ? `exception: ${exceptions.join(", ")}` : "passed";
@@ -26,6 +28,11 @@ export function verdictText({ findings, exceptions }: DrillVerdict): string {
 
 /** The comparison in Markdown. Each cell has Menagerie's result, then Apache's. */
 export function comparisonText(comparisons: readonly DrillComparison[]): string {
+  return textOf(rowsOf(comparisons), comparisons);
+}
+
+/** The rows of both tables. Each begins with the drill's name. */
+function rowsOf(comparisons: readonly DrillComparison[]): string[][] {
   const rows = comparisons.map((each) => [
     `\`${each.name}\``,
     ...Object.values(COLUMNS).map((cell) => `${cell(each.ours)} / ${cell(each.apache)}`),
@@ -38,23 +45,35 @@ export function comparisonText(comparisons: readonly DrillComparison[]): string 
       `${value} / ${apache.figures[figure] ?? "–"}`,
     ]),
   );
+  return [...rows, ...figures];
+}
+
+function textOf(allRows: readonly string[][], comparisons: readonly DrillComparison[]): string {
+  const figures = allRows.filter((row) => row.length === FIGURE_COLUMNS.length);
+  const rows = allRows.filter((row) => !figures.includes(row));
   const findings = comparisons.flatMap(({ name, findings }) =>
     findings.map(({ text }) => `- \`${name}\`: ${text}`),
   );
   const parts = [
     "Each cell shows Menagerie / Apache ZooKeeper.",
     table(["Drill", ...Object.keys(COLUMNS), "Verdict"], rows),
-    figures.length > 0 ? table(["Drill", "Figure", "Result"], figures) : "",
+    figures.length > 0 ? table(FIGURE_COLUMNS, figures) : "",
     findings.join("\n"),
   ];
   return `${parts.filter((part) => part !== "").join("\n\n")}\n`;
 }
 
-export function updateManual(comparison: string): void {
+/** Replaces the results of these drills, and keeps those of the others. @param names all drills, in their order */
+export function updateManual(comparisons: readonly DrillComparison[], names: readonly string[]): void {
   const page = join(REPOSITORY, "docs/internals/reliability/drills.md");
   const section = /(?<=<!-- begin results -->\n)[\s\S]*(?=<!-- end results -->)/;
-  writeFileSync(
-    page,
-    readFileSync(page, "utf8").replace(section, () => `\n${comparison}\n`),
-  );
+  const merged = (text: string): string => {
+    const old = [...text.matchAll(/^\| (`.*) \|$/gm)].map(([, cells]) => cells!.split(" | "));
+    const rows = names.flatMap((name) => {
+      const fresh = comparisons.filter((each) => each.name === name);
+      return fresh.length > 0 ? rowsOf(fresh) : old.filter(([first]) => first === `\`${name}\``);
+    });
+    return `\n${textOf(rows, comparisons)}\n`;
+  };
+  writeFileSync(page, readFileSync(page, "utf8").replace(section, merged));
 }

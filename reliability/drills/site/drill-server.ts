@@ -58,8 +58,6 @@ export class DrillServer {
   wrapper: readonly string[] = [];
   /** Whether the operator counts on it. Only members get load, and only they are judged at the end. */
   isMember = true;
-  /** Whether the operator has given it the data of another ensemble, or the identity of another server. */
-  isForeign = false;
   /** Whether the operator has started it and not stopped it. It may have exited since. */
   isWanted = false;
   isFrozen = false;
@@ -69,6 +67,8 @@ export class DrillServer {
   readonly #place: ServerPlace;
   #faults: MachineFaults = {};
   #subject: Subject | undefined;
+  /** The lengths of its log at which it became foreign and ceased to be, in turn. */
+  readonly #foreignBounds: number[] = [];
 
   constructor(place: ServerPlace) {
     this.#place = place;
@@ -92,6 +92,21 @@ export class DrillServer {
   /** The directory of the logs, snapshots and epoch files. */
   get files(): string {
     return join(this.dataDir, "version-2");
+  }
+
+  /** Whether the operator has given it the data of another ensemble, or the identity of another server. */
+  get isForeign(): boolean {
+    return this.#foreignBounds.length % 2 === 1;
+  }
+
+  set isForeign(isForeign: boolean) {
+    if (isForeign !== this.isForeign) this.#foreignBounds.push(this.log().length);
+  }
+
+  /** The parts of its log that it wrote while it was foreign. */
+  foreignLog(): string {
+    const bounds = this.#foreignBounds;
+    return bounds.map((start, at) => (at % 2 === 0 ? this.log().slice(start, bounds[at + 1]) : "")).join("");
   }
 
   get isRunning(): boolean {
