@@ -11,7 +11,7 @@ import {
   UNKNOWN_DROP,
   unlessMissing,
 } from "../set-aside/set-aside.ts";
-import { setName } from "../set-aside/set-names.ts";
+import { type SetFiles, setName } from "../set-aside/set-names.ts";
 import { LOG_HEADER_BYTES, writeLogHeader } from "./log-format.ts";
 import { filesFrom, LogFileReader } from "./log-reader.ts";
 import { replaceLog } from "./log-replace.ts";
@@ -37,12 +37,13 @@ export class TruncationError extends Error {
   override readonly name = "CannotTruncate";
 }
 
-/** The records that a file loses: they start with `zxid` at `offset`, and end at `end` or with the file. */
+/** The records that a file loses. They end at `end`, or with the file. */
 interface Cut {
   readonly name: string;
-  readonly zxid: Zxid;
-  readonly offset: number;
+  readonly records: readonly { readonly zxid: Zxid; readonly offset: number }[];
   readonly end: number | undefined;
+  /** An earlier set may have a hard link to this file, and would lose the same records if it were cut in place. */
+  readonly isShared: boolean;
 }
 
 /** `empty` lists the files to delete, newest first. */
@@ -57,6 +58,9 @@ type Plan = LogTail & { readonly cut?: Cut };
  * cut comes last. A crash in between therefore leaves a valid log that is merely too long. The log must be closed, and
  * the database must be recovered again afterwards.
  *
+ * If the disk has no room for a copy of all removed records, they move in pieces from the end, each freeing the space
+ * for the next one.
+ *
  * @throws TruncationError if truncation is impossible. Nothing has been changed in that case.
  * @throws DiskError if an operation fails partway
  */
@@ -69,18 +73,23 @@ export async function truncateLog(options: TruncateOptions): Promise<void> {
       `cannot truncate to ${zxidText(zxid)}: ${snapDir} has no snapshot at or below it to start from`,
     );
   }
-  const plan = await planCut(options);
+  const sets = await listSets(options);
+  const plan = await planCut(options, sets);
   const { cut } = plan;
   const newer = snapshots.filter((snapshot) => snapshot.zxid > zxid);
-  const sets = await listSets(options);
+  const set = options.set ?? new SetAside(options, setName("dropped", Date.now(), sets));
+  const giveUp = (error: unknown): undefined => {
+    if (!isDiskFull(error) || drop.state !== "uncommitted") throw error;
+    options.onDiskFull?.();
+  };
+  let rest: Cut | undefined;
   if (cut !== undefined || newer.length + plan.empty.length > 0) {
-    const set = options.set ?? new SetAside(options, setName("dropped", Date.now(), sets));
-    await keepHistory(options, set, drop, snapshots, plan).catch(async (error: unknown) => {
-      if (!isDiskFull(error)) throw error;
-      const begun = (await listSets(options)).find(({ name }) => name === set.name);
-      await set.remove(begun?.files ?? []);
-      if (drop.state !== "uncommitted") throw error;
-      options.onDiskFull?.();
+    rest = await keepHistory(options, set, drop, snapshots, plan).catch(async (error: unknown) => {
+      const begun = isDiskFull(error)
+        ? (await listSets(options)).find(({ name }) => name === set.name)
+        : undefined;
+      if (begun !== undefined) await set.remove(begun.files);
+      return giveUp(error);
     });
   }
   for (const { name } of newer) await disk.remove(pathIn(snapDir, name));
@@ -89,55 +98,71 @@ export async function truncateLog(options: TruncateOptions): Promise<void> {
     await disk.remove(pathIn(logDir, name));
     await disk.syncDirectory(logDir);
   }
-  if (cut === undefined || !sets.some(({ files }) => files.includes(cut.name))) {
-    await clearLogTail(disk, logDir, { ...plan, empty: [] });
-    return;
+  while (rest !== undefined) {
+    await clearLogTail(disk, logDir, { ...plan, empty: [], torn: [{ name: rest.name, offset: rest.end! }] });
+    rest = await keepRecords(options, set, rest).catch(giveUp);
   }
-  // An earlier set may have a hard link to this file, and would lose the same records.
+  if (!cut?.isShared) return await clearLogTail(disk, logDir, { ...plan, empty: [] });
   await replaceLog(options, cut.name, (file) =>
-    copyBytes(disk, pathIn(logDir, cut.name), file, { end: cut.offset }),
+    copyBytes(disk, pathIn(logDir, cut.name), file, { end: cut.records[0]!.offset }),
   );
 }
 
 /**
  * Makes `set` a complete copy of the history, which no purge affects. Only the records behind the cut are written. The
  * rest consists of hard links. Without those, the files that the member keeps are copied only for doubtful txns.
+ * Returns the records for which there was no room yet.
  */
 async function keepHistory(
-  { disk, directory: { logDir }, zxid }: TruncateOptions,
+  options: TruncateOptions,
   set: SetAside,
   drop: Drop,
   snapshots: readonly SnapshotName[],
   { cut, empty }: Plan,
-): Promise<void> {
+): Promise<Cut | undefined> {
+  const { disk, directory, zxid } = options;
   const newer = snapshots.filter((snapshot) => snapshot.zxid > zxid);
   const base = snapshots.slice(newer.length, newer.length + BASE_SNAPSHOTS);
-  const logs = filesFrom(logNames(await disk.list(logDir)), base.at(-1)!.zxid);
+  const logs = filesFrom(logNames(await disk.list(directory.logDir)), base.at(-1)!.zxid);
   for (const name of [...newer.map((snapshot) => snapshot.name), ...empty])
     if (!(await set.link(name))) await set.copy(name);
   const keepBase = async (name: string): Promise<void> => {
     if (await set.link(name)) return;
-    if (drop.state === "doubtful") await set.copy(name, name === cut?.name ? cut.offset : undefined);
+    if (drop.state === "doubtful")
+      await set.copy(name, name === cut?.name ? cut.records[0]!.offset : undefined);
   };
   // A concurrent purge may delete the older ones.
   for (const { name } of [...base, ...logs])
     if (!empty.includes(name)) await keepBase(name).catch(unlessMissing);
-  if (cut !== undefined) {
-    const header = Buffer.alloc(LOG_HEADER_BYTES);
-    writeLogHeader(header, 0);
-    await set.write(logName(cut.zxid), async (file) => {
-      await file.write(header, 0);
-      await copyBytes(disk, pathIn(logDir, cut.name), file, {
-        start: cut.offset,
-        end: cut.end,
-        at: header.length,
-      });
-    });
-  }
+  const rest = cut && (await keepRecords(options, set, cut));
   await set.mark(drop);
+  return rest;
 }
 
-async function planCut(options: TruncateOptions): Promise<Plan> {
+/** Copies as many of the last records as fit into a log of the set, and returns the others. */
+async function keepRecords(
+  { disk, directory }: ServerFiles,
+  set: SetAside,
+  cut: Cut,
+): Promise<Cut | undefined> {
+  const { name, records, end } = cut;
+  const header = Buffer.alloc(LOG_HEADER_BYTES);
+  writeLogHeader(header, 0);
+  for (let count = records.length; ; count >>= 1) {
+    const { zxid, offset: start } = records.at(-count)!;
+    try {
+      await set.write(logName(zxid), async (file) => {
+        await file.write(header, 0);
+        await copyBytes(disk, pathIn(directory.logDir, name), file, { start, end, at: header.length });
+      });
+      return count === records.length ? undefined : { ...cut, records: records.slice(0, -count), end: start };
+    } catch (error) {
+      if (!isDiskFull(error) || cut.isShared || count === 1) throw error;
+    }
+  }
+}
+
+async function planCut(options: TruncateOptions, sets: readonly SetFiles[]): Promise<Plan> {
   const { disk, directory, zxid, recordBytesMax } = options;
   const empty: string[] = [];
   for (const { name } of logNames(await disk.list(directory.logDir)).reverse()) {
@@ -149,8 +174,9 @@ async function planCut(options: TruncateOptions): Promise<Plan> {
         continue;
       }
       if (next !== undefined) {
-        const cut = { name, ...next, end: await endOfRecords(file) };
-        return { lastZxid, torn: [{ name, offset: cut.offset }], unterminated: [], empty, cut };
+        const isShared = sets.some(({ files }) => files.includes(name));
+        const cut = { name, isShared, ...(await restOf(file, next)) };
+        return { lastZxid, torn: [{ name, offset: next.offset }], unterminated: [], empty, cut };
       }
       const { kind, offset } = file.end!;
       const at = [{ name, offset }];
@@ -183,10 +209,15 @@ async function findCut(file: LogFileReader, zxid: Zxid) {
   );
 }
 
-/** Where the preallocated zeros begin, or undefined if the file does not end cleanly. */
-async function endOfRecords(file: LogFileReader): Promise<number | undefined> {
+/** The records from `first` on, and where the preallocated zeros begin if the file ends cleanly. */
+async function restOf(
+  file: LogFileReader,
+  first: Cut["records"][number],
+): Promise<Pick<Cut, "records" | "end">> {
+  const records = [first];
   do {
-    while (file.next() !== undefined);
+    for (let record = file.next(); record !== undefined; record = file.next())
+      records.push({ zxid: record.zxid, offset: record.offset });
   } while (await file.read());
-  return file.end!.kind === "clean" ? file.end!.offset : undefined;
+  return { records, end: file.end!.kind === "clean" ? file.end!.offset : undefined };
 }

@@ -61,6 +61,21 @@ describe("a truncation", () => {
     expect(await zxidsInSet(files.disk, setsOn(files.disk)[0]!)).toEqual(ALL);
   });
 
+  it("moves doubtful txns in pieces if the disk has room for only a few of them", async () => {
+    const files = await writeHistory([20, 40]);
+    const { disk } = files;
+    const large = (zxid: number) => payloadOf(zxid, Buffer.alloc(20_000, zxid));
+    disk.put(`${DIR}/log.2e`, logBytes(range(46, 60), large));
+    disk.capacityBytes = disk.usedBytes + 100_000;
+    await truncateLog({ ...files, zxid: zx(46), drop: drop("doubtful") });
+    const [set] = setsOn(disk);
+    expect(set!.state).toBe("doubtful");
+    expect(set!.files.filter((file) => file > "log.2e" && file.startsWith("log.")).length).toBeGreaterThan(2);
+    expect(Buffer.from(disk.get(`${DIR}/log.2e`)!)).toEqual(logBytes([46], large));
+    disk.capacityBytes = Number.POSITIVE_INFINITY;
+    expect(await zxidsInSet(disk, set!)).toEqual(ALL);
+  });
+
   it("on a full disk drops uncommitted txns as Apache does, and never others", async () => {
     const files = await writeHistory([20, 40]);
     const { disk } = files;
