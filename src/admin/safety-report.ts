@@ -48,6 +48,11 @@ export function safetyFields(safety: SafetyStatus | undefined): [name: string, v
   });
 }
 
+/** The labels of the Prometheus gauge. */
+export function safetyLabels({ state, reason, server }: SafetyStatus): Record<string, string | number> {
+  return { state, reason, server, next_step: NEXT_STEPS[state] };
+}
+
 /** The lines that `mntr` adds. */
 export function safetyMetrics(safety: SafetyStatus | undefined): string[] {
   return safetyFields(safety).map(([name, value]) => `zk_${name}\t${value}\n`);

@@ -1,4 +1,4 @@
-import { createServer } from "node:http";
+import { createServer, type ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import { ADMIN_LIMITS_DEFAULT as LIMITS } from "./limits.ts";
 
@@ -11,6 +11,10 @@ export interface MetricsPage {
   close(): void;
 }
 
+function notFound(_path: string, response: ServerResponse): void {
+  response.writeHead(404).end("Not found. The metrics are at /metrics.\n");
+}
+
 /**
  * Serves what `render` returns at `/metrics`, with the limits of the AdminServer.
  * @param checks health checks by path, which are answered with 200 or 503
@@ -19,6 +23,7 @@ export function createMetricsPage(
   contentType: string,
   render: () => string,
   checks: ReadonlyMap<string, () => boolean> = new Map(),
+  otherPage = notFound,
 ): MetricsPage {
   const limits = {
     maxHeaderSize: LIMITS.headerBytesMax,
@@ -31,8 +36,7 @@ export function createMetricsPage(
     response.setHeader("content-type", contentType).setHeader("x-content-type-options", "nosniff");
     const path = url.split("?")[0]!;
     const isHealthy = checks.get(path)?.();
-    if (path !== "/metrics" && isHealthy === undefined)
-      response.writeHead(404).end("Not found. The metrics are at /metrics.\n");
+    if (path !== "/metrics" && isHealthy === undefined) otherPage(path, response);
     else if (method !== "GET" && method !== "HEAD") response.writeHead(405, { allow: "GET, HEAD" }).end();
     else if (isHealthy === undefined) response.end(render());
     else response.writeHead(isHealthy ? 200 : 503).end(isHealthy ? "ok\n" : "not ready\n");

@@ -43,9 +43,11 @@ export interface OwnReadings {
   readonly stageTimesUs: Iterable<readonly [Labels, Summary]>;
 }
 
-/** The metrics that Apache does not have. Unlike summaries, histograms can be added up across servers. */
-export function ownMetrics(readings: OwnReadings): ExportedMetric[] {
-  const { version, serverId, role, highSequenceCounter, disks = [] } = readings;
+/** The metrics that need no open data directory. */
+export function stateMetrics(
+  readings: Pick<OwnReadings, "version" | "serverId" | "role" | "safety">,
+): ExportedMetric[] {
+  const { version, serverId, role } = readings;
   return [
     {
       name: "menagerie_info",
@@ -65,6 +67,14 @@ export function ownMetrics(readings: OwnReadings): ExportedMetric[] {
       type: "gauge",
       samples: readings.safety === undefined ? [] : [{ labels: readings.safety, value: 1 }],
     },
+  ];
+}
+
+/** The metrics that Apache does not have. Unlike summaries, histograms can be added up across servers. */
+export function ownMetrics(readings: OwnReadings): ExportedMetric[] {
+  const { highSequenceCounter, disks = [] } = readings;
+  return [
+    ...stateMetrics(readings),
     {
       name: "menagerie_high_sequence_counter",
       help: "the highest sequence counter of any znode, or 0 while all are below 1,000,000,000",

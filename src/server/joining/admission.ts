@@ -106,7 +106,12 @@ class Admission {
   async run(): Promise<Config> {
     const context = this.#context;
     const waitingPorts = new WaitingPorts(context.config, this.#ports, () => this.#isNew, this.#copy);
+    let closePages: (() => Promise<unknown>) | undefined;
     try {
+      if (this.#copy !== undefined) {
+        const { openStayOutPages } = await import("./stay-out-pages.ts");
+        closePages = await openStayOutPages(context.config, this.#ports, this.#copy);
+      }
       await waitingPorts.open();
       this.#ports.waiting?.();
       while (!context.isStopped) {
@@ -116,7 +121,7 @@ class Admission {
       }
       throw new ServerFailure(ExitCode.unexpected, "the start was aborted while the server waited to join");
     } finally {
-      await waitingPorts.close();
+      await Promise.all([waitingPorts.close(), closePages?.()]);
     }
   }
 

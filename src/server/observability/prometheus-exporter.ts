@@ -1,7 +1,7 @@
 import type { AdminView } from "../../admin/admin-view.ts";
 import { ADMIN_LIMITS_DEFAULT } from "../../admin/http/limits.ts";
 import { createMetricsPage } from "../../admin/http/metrics-page.ts";
-import { NEXT_STEPS } from "../../admin/safety-report.ts";
+import { safetyLabels } from "../../admin/safety-report.ts";
 import { NO_ACCESS, TOP_ENTRIES_MAX, visibleTraffic } from "../../admin/top-traffic.ts";
 import { performance } from "../../base/real-time.ts";
 import { Summary } from "../../base/summary.ts";
@@ -128,12 +128,7 @@ export class PrometheusExporter {
     }
     const safety = view.quorum()?.safety;
     yield* ownMetrics({
-      safety: safety && {
-        state: safety.state,
-        reason: safety.reason,
-        server: safety.server,
-        next_step: NEXT_STEPS[safety.state],
-      },
+      safety: safety && safetyLabels(safety),
       version: MENAGERIE_VERSION,
       serverId: config.files.serverId,
       role: isServing ? view.serverState() : null,

@@ -125,7 +125,35 @@ it("keeps a copy of a member's directory with its own member.address out of the 
   await original.logs("has joined");
   await (await original.server).close();
   cpSync(entries(home).dataDir, entries(away).dataDir, { recursive: true });
-  await start("copy", entries(away)).logs("stays out because the data directory belongs to server 1");
+  const [admin, metrics] = [away + 3, await ports()];
+  const monitored = {
+    "admin.enableServer": "true",
+    "admin.serverAddress": "127.0.0.1",
+    "admin.serverPort": String(admin),
+    "metricsProvider.className": "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
+    "metricsProvider.httpHost": "127.0.0.1",
+    "metricsProvider.httpPort": String(metrics),
+  };
+  await start("copy", { ...entries(away), ...monitored }).logs(
+    "stays out because the data directory belongs to server 1",
+  );
+  const get = async (port: number, path: string) => {
+    const response = await fetch(`http://127.0.0.1:${port}${path}`);
+    return `${response.status} ${await response.text()}`;
+  };
+  const title = "Server 1 stays out of the ensemble";
+  expect(await get(admin, "/health/live")).toBe('200 {"live":true}');
+  for (const path of ["/health/ready", "/commands/monitor"])
+    expect(await get(admin, path)).toMatch(
+      /^503 .*"safety_reason":"other-identity","safety_server":1,.*Delete no/,
+    );
+  expect(await get(admin, "/")).toContain(`503 ${title}`);
+  for (const port of [admin, metrics])
+    expect(await get(port, "/metrics")).toContain(
+      'menagerie_safety_state{state="staying-out",reason="other-identity"',
+    );
+  for (const command of [["status", "--server"], ["doctor"]])
+    expect((await runMenagerie([...command, `127.0.0.1:${away}`])).out).toContain(title);
   // The copy has left the original's ports free.
   await (await start("original", entries(home)).server).ready();
 }, 120_000);
