@@ -46,6 +46,24 @@ describe("a new voter does not halt the ensemble", { timeout: 120_000 }, () => {
       await startOutsider(ensemble, ensemble.members[3]!);
     }));
 
+  it("with its own files from a test ensemble, if it was added to the configuration later", () =>
+    withEnsemble(3, [], async (ensemble) => {
+      const founders = ensemble.members.slice(0, 2);
+      await restart(ensemble, ensemble.members);
+      await ensemble.write();
+      for (const member of ensemble.members) member.kill();
+      for (const member of founders) await ensemble.replace(member, new Map());
+      const configs = founders.map(({ disk }) => Buffer.from(disk.get(CONFIG_FILE)!).toString());
+      for (const [at, member] of founders.entries())
+        member.configure(configs[at]!.replace(/^server\.3.*$/m, ""));
+      ensemble.writes = [];
+      await restart(ensemble, founders);
+      await ensemble.write();
+      for (const [at, member] of founders.entries()) member.configure(configs[at]!);
+      await restart(ensemble, founders);
+      await startOutsider(ensemble, ensemble.members[2]!);
+    }));
+
   it("after it was started as an ensemble of its own", () =>
     withEnsemble(3, [], async (ensemble) => {
       const added = ensemble.members[2]!;
@@ -95,5 +113,51 @@ it.each([2, 3])(
       await ensemble.settle([first, second]);
       await ensemble.cluster.clock.advance(2_000);
       await ensemble.settle([first, second]);
+    }),
+);
+
+it.each([
+  ["a lineage", /^$/],
+  ["no lineage either", /^safety\./],
+])(
+  "younger foreign files without a lineage stay out of an ensemble that has %s",
+  { timeout: 120_000 },
+  (_, removed) =>
+    withEnsemble(3, [], async (ensemble) => {
+      const filesOf = (member: VirtualMember, names: RegExp) =>
+        new Map([...ensemble.files(member)].filter(([name]) => !names.test(name)));
+      const [outsider, ...others] = ensemble.members as [VirtualMember, ...VirtualMember[]];
+      await restart(ensemble, ensemble.members);
+      for (let count = 0; count < 3; count++) await ensemble.write();
+      const [real, { writes }] = [filesOf(outsider, removed), ensemble];
+      for (const member of ensemble.members) await ensemble.replace(member, new Map());
+      ensemble.writes = [];
+      await ensemble.cluster.clock.advance(BEYOND_SKEW_MS);
+      await restart(ensemble, ensemble.members);
+      await ensemble.write();
+      await ensemble.replace(outsider, filesOf(outsider, /^safety\./));
+      for (const member of others) await ensemble.replace(member, real);
+      ensemble.writes = writes;
+      await restart(ensemble, others);
+      await startOutsider(ensemble, outsider);
+    }),
+);
+
+it(
+  "an empty member gives a voter that is still starting the time to bring its writes",
+  { timeout: 120_000 },
+  () =>
+    withEnsemble(3, ["tickTime=500"], async (ensemble) => {
+      const [complete, behind, replaced] = ensemble.members as [VirtualMember, VirtualMember, VirtualMember];
+      await restart(ensemble, ensemble.members);
+      behind.kill();
+      await ensemble.settle();
+      await ensemble.write();
+      complete.kill();
+      await ensemble.replace(replaced, new Map());
+      for (const member of [behind, replaced]) member.start();
+      await ensemble.cluster.clock.advance(800);
+      complete.start();
+      await ensemble.settle();
     }),
 );

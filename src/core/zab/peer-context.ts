@@ -19,7 +19,7 @@ import { ClientHold } from "./client-hold.ts";
 import { RoundTrips } from "./failure-detection/round-trips.ts";
 import { type History, NO_LINEAGE } from "./lineage/lineage.ts";
 import { LineageTracker } from "./lineage/lineage-tracker.ts";
-import { newestTxnOf } from "./lineage/newest-txn.ts";
+import { newestTxnOf } from "./lineage/tree-evidence.ts";
 import { Oracle } from "./oracle.ts";
 import type { DamagedExtent, StorageJob } from "./peer-io.ts";
 import type { EnsembleOptions, PeerOptions } from "./peer-options.ts";
@@ -140,21 +140,16 @@ export class PeerContext {
 
   /** What this member holds, for the comparison with another server's history. */
   get history(): History {
-    const {
-      lineage = NO_LINEAGE,
-      committed = ZXID_ZERO,
-      provenance = "unknown",
-      standaloneAfter,
-    } = this.lineage ?? {};
-    const lastZxid = this.extent?.lastZxid ?? this.lastZxid;
+    const { lineage = NO_LINEAGE, committed = ZXID_ZERO, authorship } = this.lineage ?? {};
+    const [currentEpoch, lastZxid] = [this.votingEpoch, this.extent?.lastZxid ?? this.lastZxid];
     return {
       sid: this.sid,
       lineage,
-      currentEpoch: this.votingEpoch,
+      currentEpoch,
       lastZxid,
       committed,
-      provenance,
-      standaloneAfter,
+      provenance: "unknown",
+      ...authorship,
     };
   }
 

@@ -10,6 +10,7 @@ import type { Database } from "../tree/database.ts";
 import type { History } from "./lineage/lineage.ts";
 import type { LineageTracker } from "./lineage/lineage-tracker.ts";
 import type { SafetyStatus } from "./lineage/safety-status.ts";
+import { rootSampleOf } from "./lineage/tree-evidence.ts";
 import { PeerContext } from "./peer-context.ts";
 import type { PeerInput, PeerReady } from "./peer-io.ts";
 import type { PeerOptions } from "./peer-options.ts";
@@ -107,7 +108,8 @@ export class Peer {
 
   /** What this member holds, or undefined while its data is being replaced. */
   get history(): History | undefined {
-    return this.#context.isDatabaseLost ? undefined : this.#context.history;
+    const { isDatabaseLost, isDamaged, history, database } = this.#context;
+    return isDatabaseLost ? undefined : { ...history, root: isDamaged ? undefined : rootSampleOf(database) };
   }
 
   get isDamaged(): boolean {

@@ -81,7 +81,7 @@ export function serverToSave(
 
 function createDurableQueue(
   { ports, storage, failed }: DiskContext,
-  { memberships, safetyFiles, send, step }: MemberStorageOptions,
+  { machine, memberships, safetyFiles, send, step }: MemberStorageOptions,
   storageManager: StorageManager,
 ): DurableQueue {
   const epochFiles = new EpochFiles(ports.disk, storage.directory.snapDir);
@@ -90,7 +90,7 @@ function createDurableQueue(
     storeMemberships: (changed) => memberships.store(changed),
     async storeEpochs({ accepted, lineage, current }) {
       if (accepted !== undefined) await epochFiles.writeAccepted(accepted);
-      if (lineage !== undefined) await safetyFiles.writeLineage(lineage);
+      if (lineage !== undefined) await safetyFiles.writeLineage(lineage, machine.view.committed);
       if (current !== undefined) await epochFiles.writeCurrent(current);
     },
     perform: (job) => storageManager.perform(job),

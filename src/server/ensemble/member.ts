@@ -57,7 +57,7 @@ interface Member {
  * passes that to the state machine, and hands the machine's decisions back to those three.
  */
 export function connectMember(context: ServerContext, start: MemberStart): AssembledServer {
-  const { clock, timer, log } = context.ports;
+  const { clock } = context.ports;
   const startedAt = clock.now();
   const step = (input: PeerInput): void => replica.step(input);
 
@@ -78,19 +78,12 @@ export function connectMember(context: ServerContext, start: MemberStart): Assem
       else replica.step(input);
     },
   });
-  const exchange = new RepairExchange(
-    context,
-    machine,
-    {
-      view: () => machine.view,
-      others: () => machine.view.committed.servers.map(({ id }) => id).filter((sid) => sid !== machine.sid),
-      notify: (to, payload) => network.notify(to, payload),
-      step,
-    },
-    context.storage.repair,
-  );
-  const commits = new CommitRecorder(start.safetyFiles, timer, start.lineage.committed, (error) =>
-    log.warn({}, `the last committed txn cannot be recorded: ${(error as Error).message}`),
+  const notify = (to: number, payload: Uint8Array): void => network.notify(to, payload);
+  const exchange = new RepairExchange({ ...context, machine, notify, step }, context.storage.repair);
+  const commits = new CommitRecorder(
+    context.ports,
+    context.storage.directory.snapDir,
+    start.lineage.committed,
   );
   const transfers = new LeaderTransfers(machine, step);
   const hold = { isHolding: () => context.isServing() && machine.isHolding, stats: machine.peerStats.holds };

@@ -1,17 +1,16 @@
 import { expect, test, vi } from "vitest";
-import { encodeNotification } from "../../../src/core/election/notification.ts";
+import { decodeNotification, encodeNotification } from "../../../src/core/election/notification.ts";
 import type { PeerReady } from "../../../src/core/zab/peer-io.ts";
 import type { DataRepair } from "../../../src/server/ensemble/repair/data-repair.ts";
 import { RecordFetcher } from "../../../src/server/ensemble/repair/record-fetcher.ts";
+import type { RepairContext } from "../../../src/server/ensemble/repair/repair-context.ts";
 import {
   encodeReadable,
   type RepairMessage,
   repairMessageIn,
 } from "../../../src/server/ensemble/repair/repair-wire.ts";
 import type { SuspectedLoss } from "../../../src/server/ensemble/repair/resume-rule.ts";
-import type { ServerContext } from "../../../src/server/server-context.ts";
 import { LOG_HEADER_BYTES } from "../../../src/storage/log/log-format.ts";
-import { ManualPorts } from "../../support/core/manual-ports.ts";
 import { logBytes, zx } from "../../support/data/storage.ts";
 import { membershipOf } from "../../support/zab/ensemble-defaults.ts";
 
@@ -22,17 +21,10 @@ const VOTE = encodeNotification(
 
 /** Server 2 of three, which lacks the txns after 5 and has sent its vote to the others. A tick takes 2 s. */
 function fetching(suspectedLoss?: SuspectedLoss) {
-  const ports = new ManualPorts();
   const config = {
-    files: { serverId: 2 },
     sessions: { tickTimeMs: 2000 },
     ensemble: { initLimitTicks: 10, syncLimitTicks: 5 },
   };
-  const context = {
-    ports,
-    config,
-    storage: { storageFactory: { recordBytesMax: 4096 } },
-  } as unknown as ServerContext;
   const filling = { wantedFrom: () => 5, offer: vi.fn(), donors: { rewind: vi.fn() } };
   const repair = {
     isDamaged: true,
@@ -45,40 +37,41 @@ function fetching(suspectedLoss?: SuspectedLoss) {
     resume: vi.fn(),
   };
   const requests: string[] = [];
-  const links = {
-    view: () => ({ committed: membershipOf(3), lastSeen: null }),
-    others: () => [1, 3],
+  const context = {
+    config,
+    storage: { storageFactory: { recordBytesMax: 4096 } },
+    machine: { sid: 2, view: { committed: membershipOf(3), lastSeen: null } },
     notify(to: number, payload: Uint8Array) {
       const { after, skip } = repairMessageIn(payload)!;
       if (after >= 0) requests.push(`server ${to}, from byte ${skip}`);
     },
     step: vi.fn(),
   };
-  const fetcher = new RecordFetcher(context, links, repair as unknown as DataRepair);
-  fetcher.withRequests({ notify: [1, 3].map((to) => ({ to, payload: VOTE })) } as unknown as PeerReady);
+  const fetcher = new RecordFetcher(context as unknown as RepairContext, repair as unknown as DataRepair);
+  fetcher.requestsIn({ notify: [1, 3].map((to) => ({ to, payload: VOTE })) } as unknown as PeerReady);
   return {
     repair,
     requests,
-    step: links.step,
+    fetcher,
     receive: (from: number, request?: RepairMessage) =>
-      fetcher.notified({ kind: "notification", from, payload: VOTE }, request),
+      fetcher.notified(from, decodeNotification(VOTE), request),
     sendRecords: (skip: number, bytes: Uint8Array) =>
       fetcher.answered(1, { kind: "records", after: zx(5), skip, bytes }),
     tick(count: number): void {
-      for (let done = 0; done < count; done++) ports.tick();
+      for (let done = 0; done < count; done++) fetcher.tick();
     },
   };
 }
 
 test("a member that appears is queried once, and its vote waits two ticks for the records", () => {
-  const { receive, tick, requests, step } = fetching();
+  const { receive, tick, requests, fetcher } = fetching();
   receive(1);
   receive(1);
   expect(requests).toEqual(["server 1, from byte 0"]);
   tick(1);
-  expect(step).not.toHaveBeenCalled();
+  expect(fetcher.holdsVotes).toBe(true);
   tick(1);
-  expect(step.mock.calls).toMatchObject([[{ kind: "notification", from: 1 }]]);
+  expect(fetcher.holdsVotes).toBe(false);
 });
 
 test("a record that arrives in two replies is reassembled", () => {

@@ -16,12 +16,14 @@ import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { SafetyFiles } from "../../../src/server/ensemble/safety/safety-files.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { openDataDirectory } from "../../../src/storage/directory/data-directory.ts";
+import { COMMITTED, encodeSafetyRecord } from "../../../src/storage/directory/safety-record.ts";
 import { truncateLog } from "../../../src/storage/log/log-truncate.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import type { MemberReport } from "../../../src/tools/recover/member-report.ts";
 import { type RecoverCommandOptions, runRecover } from "../../../src/tools/recover/run-recover.ts";
 import { runTool } from "../../support/clients/tool-run.ts";
 import { createBody } from "../../support/data/tree.ts";
+import { membershipOf } from "../../support/zab/ensemble-defaults.ts";
 import { DataFixture } from "../doctor/data-fixture.ts";
 import { directories } from "../doctor/helpers.ts";
 
@@ -175,10 +177,10 @@ describe("the report states what each choice loses", () => {
         id,
         isUnverified: false,
       }));
-      await new SafetyFiles(createNodeDisk(), fixture.path(""), SILENT_LOG).writeLineage({
-        epochs,
-        joined: [],
-      });
+      await new SafetyFiles(createNodeDisk(), fixture.path(""), SILENT_LOG).writeLineage(
+        { epochs, joined: [] },
+        membershipOf(3),
+      );
       return fixture.epochs(starts.at(-1)![0]);
     }
     const ahead = () => withLineage(member(1).logEpoch(1).log(createBody("/a")), [1, 9, 7]);
@@ -212,9 +214,10 @@ describe("the report states what each choice loses", () => {
 
   it("for committed txns that no log holds any more", async () => {
     const fixture = member(1).logEpoch(1).epochs(1).remove("log.100000001");
-    const safety = new SafetyFiles(createNodeDisk(), fixture.path(""), SILENT_LOG);
-    await safety.writeCommitted(makeZxid(1, 1));
-    await safety.close();
+    writeFileSync(
+      fixture.path(COMMITTED),
+      encodeSafetyRecord((writer) => writer.writeZxid(makeZxid(1, 1))),
+    );
     const { stdout } = await recover([fixture], { keep: 1, without: [2, 3], dryRun: true });
     expect(stdout).toContain("missing  it knew txns up to 0x100000001 to be committed");
     expect(stdout).toContain("Its data ends at 0x9, but txns up to 0x100000001 were committed");

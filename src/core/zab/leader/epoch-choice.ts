@@ -18,7 +18,6 @@ interface Deps {
   readonly roll: EpochRoll;
   /** Called when both this learner and a quorum have accepted the epoch, so the learner can be synchronised. */
   readonly epochAgreed: (learner: ServedLearner) => void;
-  readonly stepDown: (reason: string) => void;
 }
 
 /**
@@ -33,13 +32,9 @@ export class EpochChoice {
   readonly #electing = new Set<number>();
   /** The latest txn that one of them knows to be committed, and has lost. */
   #lost: Zxid = ZXID_ZERO;
-  /** Until when a quorum that needs such a member waits for the other voters. */
-  #waitUntilMs: number | undefined;
   #isAcknowledged = false;
   /** The voters that have kept their data, and had no txn that this leader lacked when it was elected. */
   readonly #intact = new Set<number>();
-  /** A voter with a newer history has connected. */
-  #isOutranked = false;
   /** The epoch that this leader has marked as unverified. */
   #unverifiedEpoch: number | undefined;
   readonly #acceptedEpochs = new WeakMap<ServedLearner, number>();
@@ -59,11 +54,6 @@ export class EpochChoice {
     this.#intact.add(sid);
     this.#connecting.add(sid);
     this.#choose();
-  }
-
-  /** Ends the wait for absent voters when its time is up. */
-  tick(): void {
-    if (this.#waitUntilMs !== undefined) this.#count();
   }
 
   /** Counts again, because the oracle may now complete a quorum. */
@@ -142,8 +132,9 @@ export class EpochChoice {
     context.storeAccepted(leadership.epoch);
     const { lastZxid: base, now, sid } = context;
     // A quorum without any history may be a new ensemble, or may consist of members that have all lost their data.
-    const isUnverified = base === ZXID_ZERO && context.currentEpoch === 0;
-    context.lineage?.propose({ epoch: leadership.epoch, base, id: epochId(now.wallMs, sid), isUnverified });
+    const isOrigin = base === ZXID_ZERO && context.currentEpoch === 0;
+    const start = { epoch: leadership.epoch, base, id: epochId(now.wallMs, sid), isUnverified: isOrigin };
+    context.lineage?.propose(start, isOrigin ? [...votersOf(context.view)] : undefined);
     context.notice("info", `proposing epoch ${leadership.epoch}`);
     const { committed, lastSeen } = context.view;
     if (context.options.server.allowsReconfig && committed.version === 0 && (lastSeen?.version ?? 0) === 0) {
@@ -188,8 +179,6 @@ export class EpochChoice {
         learner,
         `it is ahead of this leader: epoch ${currentEpoch}, zxid ${theirs}, here ${ownEpoch}, ${ours}`,
       );
-      this.#isOutranked ||= counts;
-      this.#count();
       return;
     }
     learner.lastZxid = zxid;
@@ -215,38 +204,20 @@ export class EpochChoice {
   #count(): void {
     const context = this.#context;
     const { leadership, learners, epochAgreed } = this.#deps;
-    if (this.#isAcknowledged || !context.isQuorum(this.#electing) || this.#awaitsAbsentVoters()) return;
-    this.#waitUntilMs = undefined;
+    if (this.#isAcknowledged || !context.isQuorum(this.#electing)) return;
+    if (!this.#isVerified && context.lineage !== undefined) {
+      context.lineage.setUnverified(true);
+      this.#unverifiedEpoch = leadership.epoch;
+      const risk = "An absent voter may have acknowledged txns that it lacks";
+      context.notice(
+        "warn",
+        `the quorum needs a server whose data directory is empty or has lost txns. ${risk}`,
+      );
+    }
     this.#isAcknowledged = true;
     leadership.restartClock();
     context.storeCurrent(leadership.epoch);
     for (const learner of learners) if (learner.phase === "electing") epochAgreed(learner);
-  }
-
-  /**
-   * A member without data may have lost txns that only an absent voter still has. If the quorum needs such a member, or
-   * is known to have lost a txn, the epoch is marked, and voters that are starting get a short time to show more data.
-   */
-  #awaitsAbsentVoters(): boolean {
-    const context = this.#context;
-    const { nowMs, tickMs, initLimitMs, view, lineage } = context;
-    if (lineage === undefined || this.#isVerified) return false;
-    if (this.#isOutranked) {
-      this.#deps.stepDown("its quorum has lost data, and a voter has a newer history");
-      return true;
-    }
-    if (this.#waitUntilMs === undefined) {
-      lineage.setUnverified(true);
-      this.#unverifiedEpoch = this.#deps.leadership.epoch;
-      this.#waitUntilMs = nowMs + Math.min(2 * tickMs, initLimitMs / 2);
-      const wiped = [...this.#electing].filter((sid) => !this.#intact.has(sid));
-      const risk =
-        this.#lost > context.lastZxid
-          ? `has lost the committed txns after ${zxidText(context.lastZxid)}, at least up to ${zxidText(this.#lost)}`
-          : `needs server ${wiped.join(" and ")}, whose data directory is empty`;
-      context.notice("warn", `the quorum ${risk}. An absent voter may have acknowledged txns that it lacks`);
-    }
-    return nowMs < this.#waitUntilMs && [...votersOf(view)].some((sid) => !this.#electing.has(sid));
   }
 }
 

@@ -79,7 +79,6 @@ export class Leader implements Role {
       learners,
       roll: this.#roll,
       epochAgreed: (learner) => this.#admission.start(learner),
-      stepDown: (reason) => end.ended(reason),
     });
     this.#contact = new QuorumContact(context, leadership, learners);
     this.#syncs = new SyncRounds(context, leadership, learners);
@@ -407,7 +406,6 @@ export class Leader implements Role {
       return;
     }
     this.#learners.closeLate();
-    this.#epochChoice.tick();
     if (this.#roll.isOverdue) {
       this.#end.ended("the change of the epoch was not acknowledged in time");
       return;

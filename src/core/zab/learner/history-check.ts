@@ -53,7 +53,6 @@ function historyOf(sid: number, epoch: number, lineage: Lineage, lastZxid = make
 }
 
 function remember({ lineage, learnerType }: PeerContext, verdict: HistoryVerdict): HistoryVerdict {
-  if (verdict.kind === "reject" && lineage !== undefined)
-    lineage.rejection = { ...verdict, objects: verdict.objects && learnerType === "participant" };
+  if (verdict.kind === "reject") lineage?.reject(verdict, learnerType === "participant");
   return verdict;
 }

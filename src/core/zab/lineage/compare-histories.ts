@@ -7,6 +7,7 @@ import {
   hasEpoch,
   type Lineage,
   lastCommitted,
+  SAMPLED_MAX,
   skips,
 } from "./lineage.ts";
 
@@ -28,9 +29,31 @@ export function haveOtherOrigins(a: History, b: History): boolean {
   if (a.lastZxid <= ZXID_ZERO || b.lastZxid <= ZXID_ZERO || areRelated(a.lineage, b.lineage)) return false;
   if (originOf(a.lineage) && originOf(b.lineage)) return true;
   if (predates(a.lineage, b.lineage) || predates(b.lineage, a.lineage)) return true;
+  if (lacksZnodeOf(a, b) || lacksZnodeOf(b, a)) return true;
   // A long absence or an Apache leader also leaves no common epoch, but then both were written by members.
   const haveIds = [a, b].every(({ lineage }) => lineage.epochs.some(({ id }) => id !== 0));
   return haveIds && (a.provenance === "non-member" || b.provenance === "non-member");
+}
+
+/** Whether `b` has the zxid that created one of the oldest znodes of `a`, but not that znode, and has not deleted it. */
+function lacksZnodeOf(a: History, b: History): boolean {
+  const [ofA, ofB] = [a.root, b.root];
+  if (!ofA || !ofB || (a.standaloneAfter ?? b.standaloneAfter) !== undefined) return false;
+  // If `b` is a prefix of `a`, then `a` has all of its deletes.
+  const mayHaveDeleted = ofB.hasDeleted && !hasZxid(a, ofB.zxid);
+  const sampledBelow = ofB.oldest[SAMPLED_MAX - 1]?.czxid ?? OPEN_END;
+  return ofA.oldest.some(({ czxid, ctime }) => {
+    const twin = ofB.oldest.find((each) => each.czxid === czxid);
+    return twin ? twin.ctime !== ctime : !mayHaveDeleted && czxid < sampledBelow && hasZxid(b, czxid);
+  });
+}
+
+/** Whether a tree is known to contain this txn or a later one of its epoch, and therefore all earlier ones. */
+function hasZxid({ root, lineage }: History, zxid: Zxid): boolean {
+  const known = [...root!.oldest.map(({ czxid }) => czxid), ...lineage.epochs.map(({ base }) => base)];
+  return [root!.zxid, ...known].some(
+    (each) => zxid <= each && each <= root!.zxid && epochOf(each) === epochOf(zxid),
+  );
 }
 
 /** Whether `a` had txns before `b` began without any. */

@@ -1,11 +1,12 @@
 import { counterOf, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import {
+  type EpochName,
   type EpochStart,
+  type History,
   hasEpoch,
   JOINED_MAX,
   type Lineage,
   NO_LINEAGE,
-  type Provenance,
   skips,
   unknownLineage,
   withEpoch,
@@ -14,13 +15,10 @@ import type { SafetyStatus } from "./safety-status.ts";
 import type { HistoryRejection } from "./verdict.ts";
 
 /** What a member has stored about its history. */
-export interface StoredLineage {
-  readonly lineage: Lineage;
-  /** A txn that is known to be committed, or 0. */
-  readonly committed: Zxid;
-  readonly provenance?: Provenance;
-  readonly standaloneAfter?: Zxid | undefined;
-}
+export type StoredLineage = Pick<History, "lineage" | "committed"> & Partial<Authorship>;
+
+/** Who wrote the data. */
+type Authorship = Pick<History, "provenance" | "standaloneAfter" | "isNative">;
 
 /** Keeps a member's lineage, its last committed txn and its standing in the ensemble up to date, across its roles. */
 export class LineageTracker {
@@ -29,8 +27,7 @@ export class LineageTracker {
   #next: Lineage | undefined;
   #committed: Zxid;
   #hasChanged = false;
-  provenance: Provenance;
-  standaloneAfter: Zxid | undefined;
+  authorship: Authorship;
   /** Set from the rejection of a history until this member serves again. */
   rejection: HistoryRejection | undefined;
   /** Set while the ensemble is halted. */
@@ -39,14 +36,16 @@ export class LineageTracker {
   yieldedEpoch: number | undefined;
 
   /** @param newestTxn dates the data, and is called only if that has no lineage */
-  constructor(stored: StoredLineage, lastZxid: Zxid, newestTxn?: () => Lineage["inherited"]) {
+  constructor(
+    { lineage, committed, ...authorship }: StoredLineage,
+    lastZxid: Zxid,
+    newestTxn?: () => Lineage["inherited"],
+  ) {
     // After a crash during a sync, the log can be ahead of the stored lineage.
-    const epochs = stored.lineage.epochs.filter((start) => !skips(start, lastZxid));
-    this.#lineage =
-      epochs.length > 0 ? { ...stored.lineage, epochs } : { ...NO_LINEAGE, inherited: newestTxn?.() };
-    this.#committed = stored.committed;
-    this.provenance = stored.provenance ?? "unknown";
-    this.standaloneAfter = stored.standaloneAfter;
+    const epochs = lineage.epochs.filter((start) => !skips(start, lastZxid));
+    this.#lineage = epochs.length > 0 ? { ...lineage, epochs } : { ...NO_LINEAGE, inherited: newestTxn?.() };
+    this.#committed = committed;
+    this.authorship = { provenance: "unknown", ...authorship };
   }
 
   get lineage(): Lineage {
@@ -69,15 +68,20 @@ export class LineageTracker {
     return { state: "staying-out", reason, server: sid, detail };
   }
 
+  /** This member stays out. Only a voter may ask the others to halt. */
+  reject(rejection: HistoryRejection, isVoter: boolean): void {
+    this.rejection = { ...rejection, objects: rejection.objects && isVoter };
+  }
+
   /** Called while the member serves. `zxid` is applied and on its disk. */
   served(zxid: Zxid): void {
     if (counterOf(zxid) !== 0 && zxid > ZXID_ZERO) this.#committed = zxid;
     this.rejection = this.halt = undefined;
   }
 
-  /** This member is about to lead an epoch. */
-  propose(start: EpochStart): void {
-    this.#next = withEpoch(this.#lineage, start);
+  /** This member is about to lead an epoch. @param founders given if the history begins with it */
+  propose(start: EpochStart, founders = this.#lineage.founders): void {
+    this.#next = { ...withEpoch(this.#lineage, start), founders };
   }
 
   /** Notes on the leader whether its epoch rests on a member that has lost data. */
@@ -94,8 +98,7 @@ export class LineageTracker {
 
   /** This member is about to follow a leader. Apache and earlier versions offer no lineage. */
   follow(epoch: number, offer: Lineage | undefined): void {
-    const { epochs, joined, inherited } = offer ?? unknownLineage(epoch);
-    this.#next = { epochs, joined, inherited };
+    this.#next = offer ?? unknownLineage(epoch);
   }
 
   /** Drops the lineage of a member without txns, so that a crash cannot leave it beside a leader's data. */
@@ -104,7 +107,7 @@ export class LineageTracker {
   }
 
   /** Whether this member is joining or establishing that epoch, and has not stored it yet. */
-  isEntering(start: Pick<EpochStart, "epoch" | "id">): boolean {
+  isEntering(start: EpochName): boolean {
     return this.#next !== undefined && hasEpoch(this.#next, start) && !hasEpoch(this.#lineage, start);
   }
 
@@ -112,8 +115,7 @@ export class LineageTracker {
   enter(): Lineage {
     this.#lineage = this.latest;
     this.#next = undefined;
-    this.provenance = "member";
-    this.standaloneAfter = undefined;
+    this.authorship = { provenance: "member", isNative: true };
     return this.#lineage;
   }
 

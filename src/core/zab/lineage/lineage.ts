@@ -11,6 +11,8 @@ export interface EpochStart {
   readonly isUnverified: boolean;
 }
 
+export type EpochName = Pick<EpochStart, "epoch" | "id">;
+
 /** The outline of a history: where each of its recent epochs branched off (decision 44). */
 export interface Lineage {
   /** Oldest first. */
@@ -19,6 +21,17 @@ export interface Lineage {
   readonly joined: readonly number[];
   /** The newest txn of data that had no lineage, such as Apache's. Its time shows how old the history is at least. */
   readonly inherited?: { readonly zxid: Zxid; readonly wallMs: number } | undefined;
+  /** The voters in the configuration with which this history began from nothing. */
+  readonly founders?: readonly number[] | undefined;
+}
+
+/** The oldest children of a tree's root, which tell two histories apart even if neither has a lineage. */
+export interface RootSample {
+  /** The last txn in the tree. */
+  readonly zxid: Zxid;
+  readonly oldest: readonly { readonly czxid: Zxid; readonly ctime: number }[];
+  /** Whether a child of the root has ever been deleted. */
+  readonly hasDeleted: boolean;
 }
 
 /** What a leader sends to a learner before it synchronizes it. */
@@ -41,12 +54,18 @@ export interface History {
   readonly provenance: Provenance;
   /** The txns after this one were written by a standalone server, under zxids that the ensemble may have used too. */
   readonly standaloneAfter?: Zxid | undefined;
+  readonly root?: RootSample | undefined;
+  /** The writer of the data and one of its peers are in the present configuration. It is not sent. */
+  readonly isNative?: boolean | undefined;
+  /** The server has sent no more than a lineage, so it does not compare histories as this one does. */
+  readonly isGuessed?: boolean;
 }
 
 export const NO_LINEAGE: Lineage = Object.freeze({ epochs: [], joined: [] });
 /** A member that misses more elections than this is compared only with the epochs that remain. */
 export const EPOCHS_MAX = 128;
 export const JOINED_MAX = 1024;
+export const SAMPLED_MAX = 8;
 
 export function withEpoch(lineage: Lineage, start: EpochStart): Lineage {
   const earlier = lineage.epochs.filter(({ epoch }) => epoch < start.epoch);
@@ -73,7 +92,7 @@ export function skips({ base, epoch }: EpochStart, zxid: Zxid): boolean {
   return base !== ZXID_NONE && counterOf(zxid) !== 0 && base < zxid && zxid < makeZxid(epoch, 0);
 }
 
-export function hasEpoch({ epochs }: Lineage, wanted: Pick<EpochStart, "epoch" | "id">): boolean {
+export function hasEpoch({ epochs }: Lineage, wanted: EpochName): boolean {
   return epochs.some(({ epoch, id }) => epoch === wanted.epoch && id === wanted.id);
 }
 

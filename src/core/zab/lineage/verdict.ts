@@ -12,15 +12,7 @@ import {
   reuses,
   txnAtOrBelow,
 } from "./compare-histories.ts";
-import {
-  type EpochStart,
-  electedAtMs,
-  type History,
-  hasEpoch,
-  lastCommitted,
-  mayHaveJoined,
-  skips,
-} from "./lineage.ts";
+import { type EpochStart, type History, hasEpoch, lastCommitted, mayHaveJoined, skips } from "./lineage.ts";
 import type { SafetyReason } from "./safety-status.ts";
 
 /** The member follows the leader. */
@@ -109,20 +101,14 @@ export function standaloneData(own: History, other: History): HistoryRejection {
   return { kind: "reject", reason: "standalone-data", detail, objects: false, epochs: other.lineage.epochs };
 }
 
-/** Whether this member has served its data under this configuration, and the others have started from nothing since. */
-function isSurvivor({ sid, lineage, provenance }: History, other: History): boolean {
-  const restart = originOf(other.lineage);
-  if (provenance !== "member" || restart === undefined || other.lineage.joined.includes(sid)) return false;
-  const origin = originOf(lineage);
-  // A server that has always been alone may be the founder, or a new one that was started without the others.
-  if (origin !== undefined && lineage.joined.length === 0) return electedAtMs(origin) < electedAtMs(restart);
-  return mayHaveJoined(lineage, sid);
-}
-
-/** Data of another origin is usually a mixed-up directory. Only a survivor's is proof of a loss. */
+/**
+ * Data of another origin is usually a mixed-up directory. It is proof of a loss only if this member shared it with the
+ * same peers, and those have since started from nothing while it was in their configuration and absent.
+ */
 export function otherEnsemble(own: History, other: History): HistoryRejection {
-  const { epochs } = other.lineage;
-  if (isSurvivor(own, other) && lastCommitted(own) > ZXID_ZERO)
+  const { epochs, founders, joined } = other.lineage;
+  const wasAbsent = founders?.includes(own.sid) && !joined.includes(own.sid);
+  if (wasAbsent && own.isNative && mayHaveJoined(own.lineage, own.sid) && lastCommitted(own) > ZXID_ZERO)
     return aheadOfEnsemble(own, other, lastCommitted(own), true);
   const detail =
     `the data of this server (up to ${zxidText(own.lastZxid)}) belongs to another ensemble than that of server ` +

@@ -17,8 +17,8 @@ import { type DataFiles, findGap, findHole, type LogHole } from "../../../storag
 import type { StorageFactory, StoragePorts } from "../../disk/storage-factory.ts";
 import type { Timeline } from "../../observability/timeline.ts";
 import { SafetyFiles } from "../safety/safety-files.ts";
-import { RecordFetcher } from "./record-fetcher.ts";
-import type { ExchangeLinks, RepairContext } from "./repair-context.ts";
+import { RecordFetcher, type RepairProgress } from "./record-fetcher.ts";
+import type { RepairContext } from "./repair-context.ts";
 import type { SuspectedLoss } from "./resume-rule.ts";
 
 const REPAIRED = "repaired the log with txns from other servers";
@@ -27,17 +27,17 @@ const MANUAL = "See docs/guides/recovery.md";
 const LOST_FLUSH_BYTES_MAX = 32 * 1024;
 
 /** The disk's side of a member's repair (decision 44). After the start, it changes files only within storage jobs. */
-export class DataRepair {
+export class DataRepair implements RepairProgress {
   readonly damagedFiles: DamagedFiles;
+  filling: HoleFilling | GapFilling | undefined;
+  extent: LogExtent = { lastZxid: ZXID_NONE, isExact: false };
+  suspectedLoss: SuspectedLoss | undefined;
+  committed: Zxid = ZXID_NONE;
   readonly #storageFactory: StorageFactory;
   readonly #files: DataFiles;
   readonly #epochs: EpochFiles;
   readonly #log: Log;
   #damage: Damage | undefined;
-  #filling: HoleFilling | GapFilling | undefined;
-  #extent: LogExtent = { lastZxid: ZXID_NONE, isExact: false };
-  #suspectedLoss: SuspectedLoss | undefined;
-  #committed: Zxid = ZXID_NONE;
   #isResuming = false;
   #fetcher: RecordFetcher | undefined;
   #timeline: Timeline | undefined;
@@ -54,28 +54,8 @@ export class DataRepair {
     return this.#damage !== undefined;
   }
 
-  /** Set if a power failure or a wrong digest could explain the damage too. */
-  get suspectedLoss(): SuspectedLoss | undefined {
-    return this.#suspectedLoss;
-  }
-
-  /** The last txn that the member can read and knows to be committed. */
-  get committed(): Zxid {
-    return this.#committed;
-  }
-
-  get extent(): LogExtent {
-    return this.#extent;
-  }
-
-  /** The first hole or gap in the log, or undefined if only a leader's snapshot can help. */
-  get filling(): HoleFilling | GapFilling | undefined {
-    return this.#filling;
-  }
-
-  /** Whether {@link reload} has something to write. */
   get isReady(): boolean {
-    return this.#filling?.result !== undefined || this.#isResuming;
+    return this.filling?.result !== undefined || this.#isResuming;
   }
 
   /** Locks other versions out and reports the damage. Returns the empty data with which the member waits. */
@@ -102,9 +82,9 @@ export class DataRepair {
       await findExtent(this.#files, epochs.accepted),
       isCurrent ? committed : undefined,
     );
-    this.#committed = lastCommitted({ lineage, committed, lastZxid: this.#extent.lastZxid });
+    this.committed = lastCommitted({ lineage, committed, lastZxid: this.extent.lastZxid });
     this.#damage = damage;
-    this.#filling = gap ? new GapFilling(gap, predecessorsIn(lineage)) : hole && new HoleFilling(hole);
+    this.filling = gap ? new GapFilling(gap, predecessorsIn(lineage)) : hole && new HoleFilling(hole);
     this.#isResuming = false;
     this.#fetcher?.progressed();
     return this.#noData();
@@ -117,25 +97,24 @@ export class DataRepair {
     { lastZxid, isExact }: LogExtent,
     committed: Zxid | undefined,
   ): void {
-    this.#extent = { lastZxid, isExact: isExact && (committed ?? ZXID_ZERO) <= lastZxid };
-    this.#suspectedLoss = suspectAfter === undefined ? undefined : { kind: "digest", lastZxid };
+    this.extent = { lastZxid, isExact: isExact && (committed ?? ZXID_ZERO) <= lastZxid };
+    this.suspectedLoss = suspectAfter === undefined ? undefined : { kind: "digest", lastZxid };
     if (tornTail === undefined) return;
     const isSmall = hole !== undefined && hole.usedBytes <= LOST_FLUSH_BYTES_MAX;
     const kind = kindOfZeros(isSmall, committed === undefined ? undefined : committed > tornTail.lastZxid);
     const isTorn = kind === "torn" || kind === "lost-flush";
-    this.#suspectedLoss = { kind, lastZxid: isTorn ? tornTail.lastZxid : lastZxid };
-    this.#extent = { lastZxid: this.#suspectedLoss.lastZxid, isExact: false };
+    this.suspectedLoss = { kind, lastZxid: isTorn ? tornTail.lastZxid : lastZxid };
+    this.extent = { lastZxid: this.suspectedLoss.lastZxid, isExact: false };
   }
 
   /** Creates the network's side of the repair, once the member is put together. */
-  createFetcher(context: RepairContext, links: ExchangeLinks): RecordFetcher {
+  createFetcher(context: RepairContext): RecordFetcher {
     this.#timeline = context.timeline;
     this.#timeline.add("start", "warn", `The data is damaged: ${this.#damage?.finding}`);
-    this.#fetcher = new RecordFetcher(context, links, this);
+    this.#fetcher = new RecordFetcher(context, this);
     return this.#fetcher;
   }
 
-  /** Decides that the unreadable end of the log was never acknowledged, or that only the digest is wrong. */
   resume(): void {
     this.#isResuming = true;
   }
@@ -143,7 +122,7 @@ export class DataRepair {
   /** Writes the repair if one is ready, and recovers. `repairedEpoch` is the currentEpoch once no damage is left. */
   async reload(): Promise<Recovered<Database> & { readonly repairedEpoch?: number }> {
     if (!this.isReady) return this.#noData();
-    const tolerated = this.#filling?.result === undefined ? this.#damage?.suspectAfter : undefined;
+    const tolerated = this.filling?.result === undefined ? this.#damage?.suspectAfter : undefined;
     if (tolerated === undefined) await this.#repairLogFile();
     const { directory } = this.#files;
     const { recovered, damage } = await diagnose(this.#storageFactory.recover(directory));
@@ -160,19 +139,18 @@ export class DataRepair {
     return this.#finish(`it has taken the leader's data as of ${zxidText(zxid)}`);
   }
 
-  /** Logs that the member is still waiting. @param silent the voters from which it has not heard */
   remind(silent: readonly number[]): void {
     const advice = silent.length === 0 ? "" : ` Start or reconnect server ${silent.join(" and ")}.`;
     this.#log.error(
       {},
       `the data of this server is still damaged: ${this.#damage?.finding} It needs a server that has the lost ` +
-        `records, or a leader that has every txn up to ${zxidText(this.#extent.lastZxid)}.${advice} If there is ` +
+        `records, or a leader that has every txn up to ${zxidText(this.extent.lastZxid)}.${advice} If there is ` +
         `neither, run \`menagerie recover\`. ${MANUAL}`,
     );
   }
 
   async #repairLogFile(): Promise<void> {
-    const filling = this.#filling!;
+    const filling = this.filling!;
     if (filling instanceof GapFilling) {
       const { firstZxid, bytes, records } = filling.result!;
       await this.damagedFiles.addLog(firstZxid, bytes);
@@ -206,7 +184,7 @@ export class DataRepair {
 
   async #finish(how: string): Promise<void> {
     await this.#epochs.unfence();
-    this.#damage = this.#filling = undefined;
+    this.#damage = this.filling = undefined;
     const kept = `The old files are kept as ${this.damagedFiles.prefix}* in version-2: check the disk, then delete them`;
     this.#log.warn({}, `the data of this server is repaired: ${how}. ${kept}`);
     this.#timeline?.add("start", "warn", `The data is repaired: ${how}. ${kept}`);

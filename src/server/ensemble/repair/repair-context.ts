@@ -1,24 +1,23 @@
 import type { Config } from "../../../config/config.ts";
-import type { QuorumView } from "../../../core/quorum/quorum-view.ts";
+import type { Peer } from "../../../core/zab/peer.ts";
 import type { PeerInput } from "../../../core/zab/peer-io.ts";
 import type { DataDirectory } from "../../../storage/directory/data-directory.ts";
 import type { StorageFactory, StoragePorts } from "../../disk/storage-factory.ts";
 import type { Timeline } from "../../observability/timeline.ts";
 
-/** What the repair of data and the safety halt need from the running server. */
+/** What the repair of data, the vote screen and the safety halt need from the running member. */
 export interface RepairContext {
   readonly config: Config;
   readonly ports: StoragePorts;
   readonly storage: { readonly storageFactory: StorageFactory; readonly directory: DataDirectory };
   readonly timeline: Timeline;
-}
-
-/** What the exchange needs from the rest of a member. */
-export interface ExchangeLinks {
-  readonly view: () => QuorumView;
-  /** The other members, including observers. */
-  readonly others: () => readonly number[];
+  readonly machine: Peer;
   /** Sends on the election link to a member. */
   readonly notify: (to: number, payload: Uint8Array) => void;
   readonly step: (input: PeerInput) => void;
+}
+
+/** For how many ticks a message counts that its sender repeats on every tick. */
+export function validityTicks({ config }: RepairContext): number {
+  return Math.max(3, config.ensemble.syncLimitTicks);
 }

@@ -1,97 +1,112 @@
+import { decodeNotification } from "../../../core/election/notification.ts";
+import type { ElectionVote } from "../../../core/election/vote.ts";
 import { isKnown } from "../../../core/quorum/quorum-view.ts";
-import type { Peer } from "../../../core/zab/peer.ts";
 import type { NotificationReceived, PeerReady } from "../../../core/zab/peer-io.ts";
+import { JuteError } from "../../../protocol/jute-reader.ts";
 import { RECORD_FRAME_BYTES } from "../../../storage/log/log-format.ts";
 import { readFramedRecords } from "../../../storage/repair/framed-records.ts";
 import { SafetyHalt } from "../safety/safety-halt.ts";
 import { VoteScreen } from "../safety/vote-screen.ts";
 import type { DataRepair } from "./data-repair.ts";
 import type { RecordFetcher } from "./record-fetcher.ts";
-import type { ExchangeLinks, RepairContext } from "./repair-context.ts";
+import type { RepairContext } from "./repair-context.ts";
 import {
   encodeDonatedRecords,
   type RepairMessage,
   repairMessageIn,
   SERVED_BYTES_MAX,
 } from "./repair-wire.ts";
-import { VoteFilter } from "./vote-filter.ts";
 
 /**
- * Sits between the election links and the state machine. It supplies log records to damaged members, and lets this
- * member fetch records while it is damaged itself. It also passes on the histories and objections of `safety/`.
+ * Sits between the election links and the state machine. It supplies log records to damaged members, and passes the
+ * other messages and the ticks on to the fetcher, the vote screen and the halt. A healthy ensemble needs no ticks.
  */
 export class RepairExchange {
   readonly #context: RepairContext;
-  readonly #links: ExchangeLinks;
-  readonly #fetcher: RecordFetcher | undefined;
+  readonly #repairFetcher: RecordFetcher | undefined;
   readonly #halt: SafetyHalt;
   readonly #screen: VoteScreen;
-  readonly #votes: VoteFilter;
   /** The newest request of each member that is being served. The log is read once at a time for each of them. */
   readonly #requests = new Map<number, RepairMessage>();
+  #cancelTick: (() => void) | undefined;
+  #isClosed = false;
 
-  constructor(context: RepairContext, machine: Peer, links: ExchangeLinks, repair: DataRepair | undefined) {
+  constructor(context: RepairContext, repair: DataRepair | undefined) {
     this.#context = context;
-    this.#links = links;
-    this.#fetcher = repair?.createFetcher(context, links);
-    this.#halt = new SafetyHalt(context, links, machine.lineage!);
-    this.#screen = new VoteScreen(context, links, machine);
-    this.#votes = new VoteFilter(context, links, machine);
+    this.#repairFetcher = repair?.createFetcher(context);
+    this.#halt = new SafetyHalt(context);
+    this.#screen = new VoteScreen(context, () => this.#fetcher?.holdsVotes);
+  }
+
+  /** Undefined unless this member is damaged. */
+  get #fetcher(): RecordFetcher | undefined {
+    return this.#repairFetcher?.isActive ? this.#repairFetcher : undefined;
   }
 
   /** Handles a notification from another server. */
   received(input: NotificationReceived): void {
-    const message = repairMessageIn(input.payload);
-    const isMember = isKnown(input.from, this.#links.view());
-    const fetcher = isMember && this.#fetcher?.isActive ? this.#fetcher : undefined;
-    if (message?.kind === "records") {
-      fetcher?.answered(input.from, message);
-      return;
+    const { from, payload } = input;
+    const [vote, message] = [voteIn(payload), repairMessageIn(payload)];
+    const isMember = isKnown(from, this.#context.machine.view);
+    if (vote === undefined) this.#context.step(input);
+    else if (message?.kind === "records") {
+      if (isMember) this.#fetcher?.answered(from, message);
+    } else if (message?.kind === "objection" || message?.kind === "halted") {
+      if (isMember) this.#halt.received(from, message);
+    } else {
+      const request = message?.kind === "lineage" ? undefined : message;
+      if (isMember) this.#halt.voteReceived(from);
+      if (this.#screen.admits(input, vote, message) && isMember) {
+        if (request !== undefined) void this.#serve(from, request);
+        this.#fetcher?.notified(from, vote, request);
+      }
+      this.#screen.release();
     }
-    if (message?.kind === "objection" || message?.kind === "halted") {
-      if (isMember) this.#halt.received(input.from, message);
-      return;
-    }
-    const isLineage = message?.kind === "lineage";
-    const request = isLineage ? undefined : message;
-    if (isMember) this.#halt.voteReceived(input.from);
-    if (!this.#screen.admits(input, isLineage ? message.bytes : undefined)) return;
-    if (request !== undefined && isMember) void this.#serve(input.from, request);
-    if (fetcher !== undefined) fetcher.notified(input, request);
-    else if (isMember) this.#votes.notified(input, request);
-    else this.#links.step(input);
+    this.#schedule();
   }
 
   /** A notification could not be sent to that server. */
   unreachable(sid: number): void {
-    if (this.#fetcher?.isActive) this.#fetcher.unreachable(sid);
+    this.#fetcher?.unreachable(sid);
+    this.#screen.unreachable(sid);
   }
 
   /** Called when the decisions of a turn have been carried out. */
   afterTurn(): void {
     this.#halt.afterTurn();
+    this.#schedule();
   }
 
-  /** Returns the decisions of a turn, with this member's lineage, or its request for records, in its notifications. */
+  /** Returns the decisions of a turn, with this member's history, or its request for records, in its notifications. */
   withRequests(ready: PeerReady): PeerReady {
-    const requests = this.#fetcher?.isActive ? this.#fetcher.withRequests(ready).notify : undefined;
+    const requests = this.#fetcher?.requestsIn(ready);
     if (ready.notify.length === 0) return ready;
-    const notify = ready.notify.map(({ to, payload }, at) =>
-      requests !== undefined && !this.#screen.excludes(to)
-        ? requests[at]!
-        : { to, payload: this.#screen.outgoing(to, payload) },
-    );
+    const notify = ready.notify.map(({ to, payload }, at) => ({
+      to,
+      payload: this.#screen.outgoing(to, payload, requests?.[at]),
+    }));
     return { ...ready, notify };
   }
 
   close(): void {
-    this.#fetcher?.stop();
-    this.#halt.stop();
-    this.#votes.stop();
+    this.#isClosed = true;
+    this.#cancelTick?.();
+    this.#screen.stop();
+  }
+
+  #schedule(): void {
+    if (this.#cancelTick !== undefined || this.#isClosed) return;
+    if (this.#fetcher === undefined && !this.#halt.isActive && !this.#screen.isActive) return;
+    const { config, ports } = this.#context;
+    this.#cancelTick = ports.timer.after(config.sessions.tickTimeMs, () => {
+      this.#cancelTick = undefined;
+      for (const part of [this.#fetcher, this.#screen, this.#halt]) part?.tick();
+      this.#schedule();
+    });
   }
 
   async #serve(to: number, first: RepairMessage): Promise<void> {
-    const { config, ports, storage } = this.#context;
+    const { machine, ports, storage, notify } = this.#context;
     const { recordBytesMax } = storage.storageFactory;
     if (first.after < 0 || first.skip > recordBytesMax + RECORD_FRAME_BYTES) return;
     const isBusy = this.#requests.has(to);
@@ -100,12 +115,19 @@ export class RepairExchange {
     const end = first.skip + SERVED_BYTES_MAX;
     const files = { disk: ports.disk, directory: storage.directory, recordBytesMax };
     const records = await readFramedRecords(files, first.after, end);
-    this.#links.notify(
-      to,
-      encodeDonatedRecords(config.files.serverId, first, records.subarray(first.skip, end)),
-    );
+    notify(to, encodeDonatedRecords(machine.sid, first, records.subarray(first.skip, end)));
     const newest = this.#requests.get(to)!;
     this.#requests.delete(to);
     if (newest.after !== first.after || newest.skip !== first.skip) void this.#serve(to, newest);
+  }
+}
+
+/** Returns the vote in a notification, or undefined if it is invalid. The state machine reports invalid ones. */
+function voteIn(payload: Uint8Array): ElectionVote | undefined {
+  try {
+    return decodeNotification(payload);
+  } catch (error) {
+    if (error instanceof JuteError || error instanceof RangeError) return undefined;
+    throw error;
   }
 }

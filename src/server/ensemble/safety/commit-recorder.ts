@@ -1,6 +1,9 @@
-import type { Timer } from "../../../base/ports.ts";
+import type { DiskFile } from "../../../base/ports.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
-import type { SafetyFiles } from "./safety-files.ts";
+import { writeAtomically } from "../../../storage/directory/atomic-file.ts";
+import { pathIn } from "../../../storage/directory/file-names.ts";
+import { COMMITTED, encodeSafetyRecord } from "../../../storage/directory/safety-record.ts";
+import type { StoragePorts } from "../../disk/storage-factory.ts";
 
 /** The record is at most this far behind after a crash of the process. */
 const WRITE_INTERVAL_MS = 100;
@@ -9,9 +12,9 @@ const WRITES_PER_SYNC = 10;
 
 /** Records the last committed txn in the background. No client waits for it. */
 export class CommitRecorder {
-  readonly #files: SafetyFiles;
-  readonly #timer: Timer;
-  readonly #failed: (error: unknown) => void;
+  readonly #ports: StoragePorts;
+  readonly #directory: string;
+  #file: DiskFile | undefined;
   #wanted: Zxid;
   #written: Zxid;
   #unsynced = 0;
@@ -19,11 +22,11 @@ export class CommitRecorder {
   #writing: Promise<void> | undefined;
   #isStopped = false;
 
-  constructor(files: SafetyFiles, timer: Timer, stored: Zxid, failed: (error: unknown) => void) {
-    this.#files = files;
-    this.#timer = timer;
+  /** @param directory `DataDirectory.snapDir` */
+  constructor(ports: StoragePorts, directory: string, stored: Zxid) {
+    this.#ports = ports;
+    this.#directory = directory;
     this.#wanted = this.#written = stored;
-    this.#failed = failed;
   }
 
   record(committed: Zxid): void {
@@ -39,12 +42,12 @@ export class CommitRecorder {
     this.#cancel?.();
     await this.#writing;
     await this.#write();
-    await this.#files.close().catch(this.#failed);
+    await this.#file?.close().catch((error: unknown) => this.#failed(error));
   }
 
   #schedule(): void {
     if (this.#cancel !== undefined || this.#isStopped) return;
-    this.#cancel = this.#timer.after(WRITE_INTERVAL_MS, () => {
+    this.#cancel = this.#ports.timer.after(WRITE_INTERVAL_MS, () => {
       this.#writing = this.#write().then(() => {
         this.#cancel = undefined;
         if (this.#wanted !== this.#written || this.#unsynced > 0) this.#schedule();
@@ -57,15 +60,23 @@ export class CommitRecorder {
     this.#written = this.#wanted;
     try {
       if (!isIdle) {
-        await this.#files.writeCommitted(this.#written);
+        const { disk } = this.#ports;
+        const bytes = encodeSafetyRecord((writer) => writer.writeZxid(this.#written));
+        // Overwriting in place is atomic within one sector.
+        await (this.#file?.write(bytes, 0) ?? writeAtomically(disk, this.#directory, COMMITTED, bytes));
+        this.#file ??= await disk.openWrite(pathIn(this.#directory, COMMITTED));
         this.#unsynced++;
       }
       if (this.#unsynced < (isIdle || this.#isStopped ? 1 : WRITES_PER_SYNC)) return;
       this.#unsynced = 0;
-      await this.#files.syncCommitted();
+      await this.#file?.sync();
     } catch (error) {
       this.#unsynced = 0;
       this.#failed(error);
     }
+  }
+
+  #failed(error: unknown): void {
+    this.#ports.log.warn({}, `the last committed txn cannot be recorded: ${(error as Error).message}`);
   }
 }

@@ -1,10 +1,10 @@
-import type { Disk, DiskFile, Log } from "../../../base/ports.ts";
+import type { Disk, Log } from "../../../base/ports.ts";
 import type { Members, ServerSpec } from "../../../core/quorum/membership.ts";
 import { type Lineage, NO_LINEAGE } from "../../../core/zab/lineage/lineage.ts";
 import { readLineage, writeLineage } from "../../../core/zab/lineage/lineage-codec.ts";
 import type { StoredLineage } from "../../../core/zab/lineage/lineage-tracker.ts";
 import type { JuteReader } from "../../../protocol/jute-reader.ts";
-import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
+import { ZXID_ZERO } from "../../../protocol/zxid.ts";
 import { writeAtomically } from "../../../storage/directory/atomic-file.ts";
 import type { Epochs } from "../../../storage/directory/epoch-rules.ts";
 import { pathIn } from "../../../storage/directory/file-names.ts";
@@ -25,19 +25,17 @@ export class SafetyFiles {
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #log: Log;
-  readonly #addresses: readonly string[];
-  readonly #address: string | null;
+  readonly #members: readonly ServerSpec[];
+  readonly #sid: number | undefined;
   #mayHaveStandalone = true;
-  #committedFile: DiskFile | undefined;
 
   /**
    * @param directory `DataDirectory.snapDir`
    * @param own the running server, whose address is stored with the lineage
    */
   constructor(disk: Disk, directory: string, log: Log, own?: { sid: number; members: Members }) {
-    const addressOf = ({ addresses: [first] }: ServerSpec): string => `${first!.host}:${first!.quorumPort}`;
-    this.#addresses = own?.members.servers.map(addressOf) ?? [];
-    this.#address = this.#addresses[own?.members.servers.findIndex(({ id }) => id === own.sid) ?? -1] ?? null;
+    this.#members = own?.members.servers ?? [];
+    this.#sid = own?.sid;
     this.#disk = disk;
     this.#directory = directory;
     this.#log = log;
@@ -46,9 +44,9 @@ export class SafetyFiles {
   async read({ current, accepted }: Epochs): Promise<StoredLineage> {
     const reader = await this.#read(LINEAGE);
     const lineage = reader === undefined ? NO_LINEAGE : readLineage(reader);
-    const writer = reader?.remaining ? reader.readString() : null;
-    const provenance =
-      writer === null ? "unknown" : this.#addresses.includes(writer) ? "member" : "non-member";
+    const [author, ...peers] = (reader?.remaining ? reader.readString() : null)?.split(" ") ?? [];
+    const isListed = (address: string): boolean => this.#members.some((each) => addressOf(each) === address);
+    const provenance = !author ? "unknown" : isListed(author) ? "member" : "non-member";
     // It is stored just before currentEpoch, so a later epoch there means that Apache has used the directory. Deleted
     // epoch files are recreated with the epoch of the last txn, and the lineage holds up to that one.
     const epochs = lineage.epochs.filter(({ epoch }) => epoch <= accepted);
@@ -58,37 +56,23 @@ export class SafetyFiles {
       lineage: isCurrent ? { ...lineage, epochs } : NO_LINEAGE,
       committed: committed ?? ZXID_ZERO,
       provenance,
+      isNative: provenance === "member" && peers.some(isListed),
     };
   }
 
-  /** Called when the data has become a leader's history. */
-  async writeLineage(lineage: Lineage): Promise<void> {
+  /** Called when the data has become a leader's history. It also records this server's address, and its peers'. */
+  async writeLineage(lineage: Lineage, { servers }: Members): Promise<void> {
+    const own = [...servers, ...this.#members].find(({ id }) => id === this.#sid);
+    const addresses = own ? [own, ...servers.filter((each) => each !== own)].map(addressOf) : [];
     const bytes = encodeSafetyRecord((writer) => {
       writeLineage(writer, lineage);
-      writer.writeString(this.#address);
+      writer.writeString(addresses.join(" "));
     });
     const record = pathIn(this.#directory, STANDALONE);
     if (this.#mayHaveStandalone && (await this.#disk.size(record)) !== undefined)
       await this.#disk.remove(record);
     this.#mayHaveStandalone = false;
     await writeAtomically(this.#disk, this.#directory, LINEAGE, bytes);
-  }
-
-  /** Overwrites the record in place, which is atomic within one sector. It is durable after {@link syncCommitted}. */
-  async writeCommitted(zxid: Zxid): Promise<void> {
-    const bytes = encodeSafetyRecord((writer) => writer.writeZxid(zxid));
-    if (this.#committedFile !== undefined) return await this.#committedFile.write(bytes, 0);
-    await writeAtomically(this.#disk, this.#directory, COMMITTED, bytes);
-    this.#committedFile = await this.#disk.openWrite(pathIn(this.#directory, COMMITTED));
-  }
-
-  async syncCommitted(): Promise<void> {
-    await this.#committedFile?.sync();
-  }
-
-  async close(): Promise<void> {
-    await this.#committedFile?.close();
-    this.#committedFile = undefined;
   }
 
   async #read(name: string): Promise<JuteReader | undefined> {
@@ -99,4 +83,8 @@ export class SafetyFiles {
     this.#log.warn({}, `${path} is damaged or of a newer format, and is ignored. It will be written again`);
     return undefined;
   }
+}
+
+function addressOf({ addresses: [first] }: ServerSpec): string {
+  return `${first!.host}:${first!.quorumPort}`;
 }

@@ -1,122 +1,201 @@
+import { Buffer } from "node:buffer";
 import { decodeNotification, encodeNotification } from "../../../core/election/notification.ts";
 import type { ElectionVote } from "../../../core/election/vote.ts";
 import { containsAllQuorums, isKnown, votersOf } from "../../../core/quorum/quorum-view.ts";
 import { type History, lastCommitted, unknownLineage } from "../../../core/zab/lineage/lineage.ts";
-import { readHistory, readLineage, writeHistory } from "../../../core/zab/lineage/lineage-codec.ts";
+import { readHistory, writeHistory } from "../../../core/zab/lineage/lineage-codec.ts";
 import { aheadOfEnsemble, isRejected, otherEnsemble, relationOf } from "../../../core/zab/lineage/verdict.ts";
-import type { Peer } from "../../../core/zab/peer.ts";
 import type { NotificationReceived } from "../../../core/zab/peer-io.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
-import { ZXID_NONE, ZXID_ZERO } from "../../../protocol/zxid.ts";
-import { voteIn } from "../repair/peer-vote.ts";
-import type { ExchangeLinks, RepairContext } from "../repair/repair-context.ts";
-import { asVersion1, withRepairMessage } from "../repair/repair-wire.ts";
+import { ZXID_NONE, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
+import { type RepairContext, validityTicks } from "../repair/repair-context.ts";
+import {
+  asVersion1,
+  committedIn,
+  type RepairMessage,
+  readableIn,
+  withRepairMessage,
+} from "../repair/repair-wire.ts";
+
+/** How long an empty member gives absent voters. It is less than the time that Apache needs to start. */
+const ABSENT_VOTERS_MS = 1000;
 
 /** What a server's last notification has shown. */
 interface Sender {
+  readonly vote: ElectionVote;
   readonly history: History;
-  readonly isServing: boolean;
-  /** It compares histories as this server does, so it yields if it is behind. */
-  readonly compares: boolean;
+  /** The notification, until it is passed on to the state machine. */
+  held?: NotificationReceived | undefined;
+  isIgnored?: boolean;
+  /** The txn that a leader must have because this voter is damaged and can still read it, and for how long. */
+  claim?: { readonly zxid: Zxid; ticksLeft: number } | undefined;
 }
 
 /**
- * Keeps the elections of different histories apart (decision 44). Votes carry their sender's history, and a vote from
- * or to a server with an incompatible one is replaced by an abstention. Each history can then form its own quorum.
+ * Decides which votes reach the state machine, and when (decision 44). Votes carry their sender's history. A vote from
+ * or to a server with an incompatible one is replaced by an abstention, so that each history can form its own quorum.
+ * A vote for a candidate that may lack acknowledged txns is held back while a better one can be expected.
  */
 export class VoteScreen {
   readonly #context: RepairContext;
-  readonly #links: ExchangeLinks;
-  readonly #machine: Peer;
+  readonly #holdsForRepair: () => boolean | undefined;
   readonly #senders = new Map<number, Sender>();
-  /** The members whose votes did not count when they last arrived. */
-  readonly #ignored = new Set<number>();
+  #cancelWait: (() => void) | undefined;
+  #hasWaited = false;
+  #hasWarned = false;
 
-  constructor(context: RepairContext, links: ExchangeLinks, machine: Peer) {
+  /** @param holdsForRepair whether this member's own repair needs all votes held, or undefined if it is intact */
+  constructor(context: RepairContext, holdsForRepair: () => boolean | undefined) {
     this.#context = context;
-    this.#links = links;
-    this.#machine = machine;
+    this.#holdsForRepair = holdsForRepair;
   }
 
-  /** Whether a server gets no vote from this one. After a rejection, that includes those of unknown history. */
-  excludes(sid: number): boolean {
-    const sender = this.#senders.get(sid);
-    return sender === undefined ? this.#machine.lineage!.rejection !== undefined : this.#isApart(sender);
+  /** Whether it needs ticks. */
+  get isActive(): boolean {
+    return this.#required !== ZXID_NONE;
   }
 
-  /** Returns a notification of this server as it is sent to `to`. */
-  outgoing(to: number, payload: Uint8Array): Uint8Array {
-    const { history, role, sid } = this.#machine;
-    const vote = role === null && this.excludes(to) ? abstention(sid, decodeNotification(payload)) : payload;
+  get #required(): Zxid {
+    let required = ZXID_NONE;
+    for (const { claim } of this.#senders.values()) if (claim && claim.zxid > required) required = claim.zxid;
+    return required;
+  }
+
+  /** Returns a notification of this server as it is sent to `to`. @param request the same, if this server is damaged */
+  outgoing(to: number, payload: Uint8Array, request: Uint8Array | undefined): Uint8Array {
+    const { history, role, sid, lineage } = this.#context.machine;
+    const sender = this.#senders.get(to);
+    // After a rejection, a server of unknown history gets no vote either.
+    const isExcluded = sender === undefined ? lineage!.rejection !== undefined : this.#isApart(sender);
+    if (request !== undefined && !isExcluded) return request;
+    const vote = role === null && isExcluded ? abstention(sid, decodeNotification(payload)) : payload;
     if (history === undefined) return vote;
     const writer = new JuteWriter(128);
     writeHistory(writer, history);
     return withRepairMessage(vote, { kind: "lineage", after: ZXID_NONE, skip: 0, bytes: writer.bytes() });
   }
 
-  /** Returns whether a notification counts. If not, a serving member still answers it, so that the sender knows. */
-  admits(input: NotificationReceived, attached: Uint8Array | undefined): boolean {
+  /** Returns whether a vote counts. If not, a serving member still answers it, so that the sender knows. */
+  admits(input: NotificationReceived, vote: ElectionVote, message: RepairMessage | undefined): boolean {
+    const { machine, step } = this.#context;
     const { from } = input;
-    const vote = voteIn(input.payload);
-    if (vote === undefined) return true;
-    const sender = this.#read(from, vote, attached);
-    const isIgnored = this.#ignores(sender);
-    if (isKnown(from, this.#links.view())) this.#note(sender, isIgnored);
-    const isForIgnored = vote.state === "looking" && vote.leader !== from && this.#ignored.has(vote.leader);
-    if (!isIgnored && !isForIgnored) return true;
-    if (vote.state === "looking") this.#links.step({ ...input, payload: abstention(from, vote) });
-    return false;
+    const sender: Sender = { vote, history: this.#historyIn(from, vote, message) };
+    const before = this.#senders.get(from);
+    const isMember = isKnown(from, machine.view);
+    sender.isIgnored = this.#ignores(sender);
+    if (isMember) this.#note(sender, before);
+    const isLooking = vote.state === "looking";
+    if (sender.isIgnored || (isLooking && this.#senders.get(vote.leader)?.isIgnored)) {
+      if (isLooking) step({ ...input, payload: abstention(from, vote) });
+      return false;
+    }
+    if (isMember) sender.held = { ...input, payload: Buffer.from(input.payload) };
+    else step(input);
+    if (message !== undefined && message.kind !== "lineage" && votersOf(machine.view).has(from)) {
+      // A member without data may have acknowledged any txn.
+      const zxid = machine.currentEpoch === 0 ? readableIn(message) : committedIn(message);
+      sender.claim = { zxid, ticksLeft: validityTicks(this.#context) };
+      if (before?.claim === undefined && !machine.isDamaged) step({ kind: "candidateRequired", zxid });
+    }
+    return true;
   }
 
-  #isApart({ history, isServing }: Sender): boolean {
-    const { history: own, lineage } = this.#machine;
+  /** Passes on the votes that need not wait any longer. */
+  release(): void {
+    for (const sender of this.#senders.values()) {
+      const { held, vote } = sender;
+      if (held === undefined || (this.#holdsForRepair() ?? this.#expectsBetter(vote))) continue;
+      sender.held = undefined;
+      this.#context.step(held);
+    }
+  }
+
+  unreachable(sid: number): void {
+    const sender = this.#senders.get(sid);
+    if (sender !== undefined) sender.held = undefined;
+  }
+
+  tick(): void {
+    for (const sender of this.#senders.values())
+      if (sender.claim !== undefined && --sender.claim.ticksLeft === 0) sender.claim = undefined;
+    this.release();
+  }
+
+  stop(): void {
+    this.#cancelWait?.();
+  }
+
+  /** Whether a damaged voter has more than this candidate, or this member is empty and an absent voter may have. */
+  #expectsBetter({ state, zxid, peerEpoch }: ElectionVote): boolean {
+    const { machine, config, ports } = this.#context;
+    const { lastZxid, currentEpoch, view, sid } = machine;
+    const required = this.#required;
+    if (state !== "looking" || zxid === ZXID_NONE) return false;
+    // A member that is a better candidate itself never adopts this vote, but it must learn the voter's round.
+    if (zxid < required && (lastZxid < required || currentEpoch < peerEpoch)) {
+      const text =
+        `this server votes for no leader that lacks the txns of a damaged member (up to ${zxidText(required)}). ` +
+        "If no leader appears, run `menagerie recover`";
+      if (!this.#hasWarned) ports.log.warn({}, text);
+      this.#hasWarned = true;
+      return true;
+    }
+    if (currentEpoch > 0 || peerEpoch === 0 || this.#hasWaited) return false;
+    if ([...votersOf(view)].every((each) => each === sid || this.#senders.has(each))) return false;
+    this.#cancelWait ??= ports.timer.after(Math.min(ABSENT_VOTERS_MS, 2 * config.sessions.tickTimeMs), () => {
+      this.#hasWaited = true;
+      this.release();
+    });
+    return true;
+  }
+
+  #isApart({ history, vote }: Sender): boolean {
+    const { history: own, lineage } = this.#context.machine;
     if (own === undefined) return false;
-    if (lineage!.rejection && isRejected(lineage!.rejection, own, history, isServing)) return true;
+    if (lineage!.rejection && isRejected(lineage!.rejection, own, history, vote.state !== "looking"))
+      return true;
     // An empty member fits any history, so it sides with the members against data from elsewhere.
     const sides = own.lastZxid <= ZXID_ZERO && history.provenance === "non-member";
-    const members = [...this.#senders.values()]
-      .map((each) => each.history)
-      .filter((each) => each.provenance === "member");
-    return [own, ...(sides ? members : [])].some((each) =>
+    const others = sides ? [...this.#senders.values()].map((each) => each.history) : [];
+    return [own, ...others.filter(({ provenance }) => provenance === "member")].some((each) =>
       ["foreign", "diverged"].includes(relationOf(each, history)),
     );
   }
 
   /** A server that is behind votes again with a lower epoch. Its first vote must not be adopted in the meantime. */
   #ignores(sender: Sender): boolean {
-    const { history: own, view, sid } = this.#machine;
+    const { history: own, view, sid, isDamaged } = this.#context.machine;
+    const { history, vote } = sender;
     if (this.#isApart(sender)) return true;
-    const willYield =
-      sender.compares && !sender.isServing && votersOf(view).has(sid) && !this.#machine.isDamaged;
-    return willYield && own !== undefined && relationOf(sender.history, own) === "behind";
+    const willYield = !history.isGuessed && vote.state === "looking" && votersOf(view).has(sid) && !isDamaged;
+    return willYield && own !== undefined && relationOf(history, own) === "behind";
   }
 
-  #note(sender: Sender, isIgnored: boolean): void {
+  #note(sender: Sender, before: Sender | undefined): void {
+    const { machine, ports, step } = this.#context;
     const { sid } = sender.history;
-    const wasIgnored = this.#ignored.has(sid);
     this.#senders.set(sid, sender);
-    if (isIgnored) this.#ignored.add(sid);
-    else this.#ignored.delete(sid);
-    if (!wasIgnored && this.#isApart(sender)) {
-      this.#context.ports.log.warn(
+    if (!before?.isIgnored && this.#isApart(sender)) {
+      ports.log.warn(
         {},
         `the votes of server ${sid} do not count here: its data belongs to another ensemble, or has diverged from ` +
           "this server's. Check its dataDir, or run `menagerie recover` to compare the members",
       );
     }
-    if (this.#machine.role !== null || !votersOf(this.#links.view()).has(sid)) return;
-    if (this.#respond(sender)) this.#links.step({ kind: "revote" });
+    if (machine.role !== null || !votersOf(machine.view).has(sid)) return;
+    if (this.#respond(sender)) step({ kind: "revote" });
     for (const [ifSupporting, each] of this.#senders) {
       if (!this.#ignores(each)) continue;
-      this.#ignored.add(ifSupporting);
-      this.#links.step({ kind: "revote", ifSupporting });
+      each.isIgnored = true;
+      each.held = undefined;
+      step({ kind: "revote", ifSupporting });
     }
   }
 
   /** Responds to a voter's history before a leader is elected. Returns whether this member must search again. */
-  #respond({ history, isServing }: Sender): boolean {
-    const { history: own, lineage, view, sid, server } = this.#machine;
+  #respond({ history, vote }: Sender): boolean {
+    const { history: own, lineage, view, sid, server } = this.#context.machine;
     if (own === undefined) return false;
     const relation = relationOf(own, history);
     if (relation === "behind") {
@@ -124,39 +203,31 @@ export class VoteScreen {
       return true;
     }
     const apart = new Set([...this.#senders].filter(([, each]) => this.#isApart(each)).map(([each]) => each));
-    const isOutvoted = relation === "foreign" && (isServing || containsAllQuorums(view, apart));
+    const isOutvoted =
+      relation === "foreign" && (vote.state !== "looking" || containsAllQuorums(view, apart));
     if (relation !== "diverged" && !isOutvoted) return false;
     const rejection = isOutvoted
       ? otherEnsemble(own, history)
       : aheadOfEnsemble(own, history, lastCommitted(own), true);
     // The other server has not left an epoch of this history, so it is the one to object.
     if (rejection.epochs.length === 0) return false;
-    lineage!.rejection = { ...rejection, objects: rejection.objects && votersOf(view).has(sid) };
+    lineage!.reject(rejection, votersOf(view).has(sid));
     // It may have begun to serve read-only.
     return server !== null;
   }
 
-  #read(sid: number, vote: ElectionVote, attached: Uint8Array | undefined): Sender {
-    const isServing = vote.state !== "looking";
-    // Without a history, a server is known by the candidate that it supports.
-    const { peerEpoch: currentEpoch, zxid: lastZxid } = vote;
-    const guess = { sid, currentEpoch, lastZxid, committed: ZXID_ZERO, provenance: "unknown" } as const;
+  /** Without a history, a server is known by the candidate that it supports. */
+  #historyIn(sid: number, { peerEpoch, zxid }: ElectionVote, message: RepairMessage | undefined): History {
+    const position = { currentEpoch: peerEpoch, lastZxid: zxid, committed: ZXID_ZERO };
+    const lineage = unknownLineage(peerEpoch);
+    const guess: History = { sid, lineage, ...position, provenance: "unknown", isGuessed: true };
     try {
-      if (attached !== undefined) {
-        const reader = new JuteReader(attached);
-        const lineage = readLineage(reader);
-        const compares = reader.remaining > 0;
-        return {
-          history: compares ? readHistory(reader, sid, lineage) : { ...guess, lineage },
-          isServing,
-          compares,
-        };
-      }
+      return message?.kind === "lineage" ? readHistory(new JuteReader(message.bytes), guess) : guess;
     } catch (error) {
       if (!(error instanceof JuteError)) throw error;
       this.#context.ports.log.warn({}, `server ${sid} has sent a malformed lineage: ${error.message}`);
+      return guess;
     }
-    return { history: { ...guess, lineage: unknownLineage(currentEpoch) }, isServing, compares: false };
   }
 }
 

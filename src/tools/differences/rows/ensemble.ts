@@ -61,7 +61,8 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
   {
     case: "a quorum can form only with a member whose data directory was emptied",
     apache: "serves at once",
-    menagerie: "waits two ticks for the absent voters",
+    menagerie:
+      "that member waits up to a second after it has found the others, in case an absent voter is starting",
     why: "one of them may have transactions that the others lack",
     check: "failure",
   },

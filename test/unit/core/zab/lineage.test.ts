@@ -127,20 +127,31 @@ describe("a member joins", () => {
 describe("a member rejects a leader", () => {
   const lacking = history([ORIGIN, start(2, z(1, 4)), start(3, z(2, 7))]);
   const restarted = history([OTHER_ORIGIN]);
+  const survivor = { ...MEMBER, isNative: true };
+  const foundedBy = (founders: number[], joined = [2, 3]): History => ({
+    ...restarted,
+    lineage: { epochs: [OTHER_ORIGIN], joined, founders },
+  });
   it.each<[string, History, History, object]>([
     ["that lacks a committed txn, however many epochs ago", MEMBER, lacking, HALTS],
     ["the same with the files of an earlier release", { ...MEMBER, provenance: "unknown" }, lacking, HALTS],
-    ["that has started from nothing without it", MEMBER, history([OTHER_ORIGIN], {}, [2, 3]), HALTS],
+    ["that has started from nothing without it", survivor, foundedBy([1, 2, 3]), HALTS],
     [
-      "that has started from nothing after it ran alone",
-      history([ORIGIN], { sid: 1 }, []),
-      history([OTHER_ORIGIN], {}, [2, 3]),
-      HALTS,
+      "the same if it was added to the configuration later",
+      survivor,
+      foundedBy([2, 3]),
+      staysOut("other-ensemble"),
+    ],
+    [
+      "the same if it wrote its files with other peers or none",
+      MEMBER,
+      foundedBy([1, 2, 3]),
+      staysOut("other-ensemble"),
     ],
     [
       "of an ensemble that it has been part of with other data",
-      MEMBER,
-      restarted,
+      survivor,
+      foundedBy([1, 2, 3], [1, 2, 3]),
       staysOut("other-ensemble"),
     ],
     [
@@ -225,6 +236,34 @@ describe("in an election", () => {
     expect([relationOf(a, b), relationOf(b, a)]).toEqual([ofA, ofB]);
   });
 
+  /** Apache's files whose root has children of these counters in epoch 1, each created at `atMs` plus its counter. */
+  const tree = (last: Zxid, counters: number[], { atMs = 0, hasDeleted = false } = {}): History => ({
+    ...migrated(last, 1),
+    root: {
+      zxid: last,
+      hasDeleted,
+      oldest: counters.map((each) => ({ czxid: z(1, each), ctime: atMs + each })),
+    },
+  });
+  const DELETED = { hasDeleted: true };
+  it.each<[string, History, History, string]>([
+    ["one is a prefix", tree(z(1, 5), [2]), tree(z(1, 90), [2, 8]), "compatible"],
+    ["the later one has deleted a znode", tree(z(1, 5), [2]), tree(z(1, 90), [8], DELETED), "compatible"],
+    ["a create was never committed", tree(z(1, 5), [2, 5]), tree(z(2, 9), [2]), "compatible"],
+    ["a delete was never committed", tree(z(1, 5), [], DELETED), tree(z(2, 9), [2]), "compatible"],
+    [
+      "a znode is beyond the sample",
+      tree(z(1, 90), [9, 20], DELETED),
+      tree(z(1, 50), [2, 3, 4, 5, 6, 7, 8, 9]),
+      "compatible",
+    ],
+    ["a zxid has two times", tree(z(1, 5), [2], { atMs: 7 }), tree(z(4, 90), [2], DELETED), "foreign"],
+    ["the later one never had a znode", tree(z(1, 5), [2]), tree(z(4, 90), [8]), "foreign"],
+    ["the earlier one lacks a znode", tree(z(1, 9), [2], DELETED), tree(z(1, 90), [8], DELETED), "foreign"],
+  ])("without lineages, %s", (_, a, b, relation) => {
+    expect([relationOf(a, b), relationOf(b, a)]).toEqual([relation, relation]);
+  });
+
   it("a member avoids the servers with a rejected history, unless they have written nothing and it would win", () => {
     const own = migrated(z(3, 9), 3);
     const rejection = judge(own, history([OTHER_ORIGIN])) as HistoryRejection;
@@ -240,21 +279,23 @@ it("a stored epoch that the log contradicts is dropped at startup", () => {
 
 it("a lineage survives encoding, and the only valid prefix is the format of earlier releases", () => {
   const earlier = { epochs: [ORIGIN, { ...start(7, z(1, 4)), id: 2 ** 49 + 1 }], joined: [1, 255] };
-  const lineage = { ...earlier, inherited: { zxid: z(1, 2), wallMs: 5 } };
+  const lineage = { ...earlier, inherited: { zxid: z(1, 2), wallMs: 5 }, founders: [3] };
   const writer = new JuteWriter(8);
   writeLineage(writer, lineage);
   const bytes = writer.bytes();
   expect(readLineage(new JuteReader(bytes))).toEqual(lineage);
   for (let length = 0; length < bytes.length; length++) {
     const read = () => readLineage(new JuteReader(bytes.subarray(0, length)));
-    if (length === bytes.length - 16) expect(read()).toEqual(earlier);
+    if (length === bytes.length - 28) expect(read()).toEqual(earlier);
     else expect(read).toThrow(JuteError);
   }
 });
 
 it("a history survives encoding", () => {
   const writer = new JuteWriter(8);
-  writeHistory(writer, MEMBER);
-  const reader = new JuteReader(writer.bytes());
-  expect(readHistory(reader, MEMBER.sid, readLineage(reader))).toEqual(MEMBER);
+  const root = { zxid: z(1, 9), hasDeleted: true, oldest: [{ czxid: z(1, 2), ctime: 1_700_000_000_000 }] };
+  writeHistory(writer, { ...MEMBER, root });
+  const guess = { ...migrated(ZXID_ZERO, 0), isGuessed: true };
+  const lineage = { ...MEMBER.lineage, founders: [] };
+  expect(readHistory(new JuteReader(writer.bytes()), guess)).toEqual({ ...MEMBER, lineage, root });
 });
