@@ -4,12 +4,13 @@ import { proofCommand, seconds, wholeNumber } from "../reports/command.ts";
 import { saveJson, saveText } from "../reports/files.ts";
 import type { Drill } from "./drill.ts";
 import { DrillRunner, performRun, RUN_FLAG } from "./drill-runner.ts";
+import { generatePlan } from "./generator/generate.ts";
 import { type DrillPlan, drillOf } from "./generator/plan.ts";
 import { searchSeeds } from "./generator/search.ts";
 import { namedDrills } from "./named-drills.ts";
 import { RELEASED_COMMITS } from "./products.ts";
 import { TOLERANCE_MS } from "./results/compare.ts";
-import { totalOf } from "./results/outcome.ts";
+import { type DrillOutcome, totalOf } from "./results/outcome.ts";
 import { comparisonText, type DrillComparison, updateManual, verdictText } from "./results/table.ts";
 
 const PATIENCE_SECONDS = 12;
@@ -68,22 +69,24 @@ async function main(): Promise<number> {
     },
     options.generate === undefined ? drills.flatMap(({ releases = [] }) => releases) : RELEASED_COMMITS,
   );
-  if (options.generate !== undefined) {
-    const seeds = Array.from({ length: options.generate }, (_, index) => options.seed + index);
-    const shrinkMs = options.shrink ? 1000 * (options.shrinkFor ?? Number.POSITIVE_INFINITY) : 0;
-    return Number((await searchSeeds(runner, seeds, options.jobs, shrinkMs)) > 0);
-  }
+  const seeds = Array.from({ length: options.generate ?? 0 }, (_, index) => options.seed + index);
   if (options.only !== undefined) {
-    const outcomes = await inParallel(
-      drills,
-      async ({ name }) => {
-        const outcome = await runner.run(name, name, options.only);
+    const sources = seeds.length > 0 ? seeds.map(generatePlan) : drills.map(({ name }) => name);
+    const outcomes = await inParallel<string | DrillPlan, DrillOutcome>(
+      sources,
+      async (source) => {
+        const name = typeof source === "string" ? source : source.name;
+        const outcome = await runner.run(name, source, options.only);
         console.log(name, JSON.stringify(outcome));
         return outcome;
       },
       options.jobs,
     );
     return Number(outcomes.some(({ error, unmet }) => error !== undefined || unmet.length > 0));
+  }
+  if (options.generate !== undefined) {
+    const shrinkMs = options.shrink ? 1000 * (options.shrinkFor ?? Number.POSITIVE_INFINITY) : 0;
+    return Number((await searchSeeds(runner, seeds, options.jobs, shrinkMs)) > 0);
   }
   const finished = new Map<string, DrillComparison>();
   const inOrder = (): DrillComparison[] => drills.flatMap(({ name }) => finished.get(name) ?? []);
