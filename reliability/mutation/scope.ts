@@ -17,8 +17,10 @@ function feature(sources: RegExp, ...tests: RegExp[]): Area {
   return { sources: [[sources, SLIP_OPERATORS]], tests, scoreMin: 0.9 };
 }
 
-const FRONT_END_TESTS =
-  /^test\/(scenario\/(cli\/(?!lock)|data\/export-import)|unit\/history\/(commands|operations|undo))/;
+const FRONT_END_TESTS = [
+  /^test\/(scenario\/cli\/(messages|data-commands|clock-jumps|migrate)|unit\/history\/commands)/,
+  /^test\/(scenario\/(cli\/guarantees|data\/export-import)|unit\/history\/(operations|undo))/,
+];
 
 export const AREAS = {
   hold: feature(
@@ -29,15 +31,18 @@ export const AREAS = {
   fairness: feature(
     /^src\/core\/pipeline\/fairness\//,
     /^test\/unit\/core\/pipeline\/(client-limits|fair|sliced-reads)/,
+    /^test\/unit\/core\/access\/rule/,
   ),
   memory: feature(/^src\/core\/memory\//, /^test\/unit\/(core\/memory\/|server\/memory)/),
   membership: feature(/^src\/core\/members\//, /^test\/unit\/core\/members\//),
-  actions: feature(/^src\/actions\//, /^test\/unit\/actions\//, FRONT_END_TESTS),
+  actions: feature(/^src\/actions\//, /^test\/unit\/actions\//, ...FRONT_END_TESTS),
   // What runs inside a command of `menagerie`. A mutant cannot be switched on in a child process, such as a server.
   cli: feature(
     /^src\/cli\/(frame|znodes|views|history|member|backup)\//,
-    /^test\/unit\/(cli\/(?!shell)|backup\/(backups|damaged-source))/,
-    FRONT_END_TESTS,
+    /^test\/unit\/cli\/(frame|history-text|path-check|other-members)/,
+    ...FRONT_END_TESTS,
+    /^test\/(scenario\/backup\/commands|unit\/backup\/(damaged-source|s3-store))/,
+    /^test\/scenario\/cli\/flags/,
   ),
   durability: {
     sources: [

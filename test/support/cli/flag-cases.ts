@@ -11,8 +11,10 @@ export type FlagCase = (t: FlagWorld) => Promise<unknown>;
 export interface CommandCases {
   /** A command line that succeeds, from which the cases for `--json` and the connection flags are derived. */
   readonly line?: (t: FlagWorld) => string | Promise<string>;
-  /** `line` needs an ensemble, or runs until it is stopped and has done its work once this has resolved. */
   readonly needsEnsemble?: boolean;
+  /** The command has `ADMIN_FLAGS`, but polls the members as `status` does. */
+  readonly pollsAdmin?: boolean;
+  /** For a `line` that runs until it is stopped: makes it connect, given its first line of output. */
   readonly whileRunning?: (t: FlagWorld, out: string) => Promise<unknown>;
   readonly [flag: `-${string}`]: FlagCase | typeof WITHOUT_EFFECT;
 }
@@ -33,7 +35,7 @@ export function derivedCases(name: string, command: CommandDefinition, own: Comm
   const { line, needsEnsemble, whileRunning } = own;
   if (line === undefined) return {};
   const has = (flag: string): boolean => longNamesOf(command).includes(flag);
-  const callsAdmin = command.flags?.includes(ADMIN_FLAGS.at(-1)!);
+  const callsAdmin = !own.pollsAdmin && command.flags?.includes(ADMIN_FLAGS.at(-1)!);
 
   async function run(t: FlagWorld, flags: string) {
     const full = (await line!(t)).replace(name, `${name} ${flags}`);

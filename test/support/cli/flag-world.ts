@@ -39,6 +39,8 @@ export class FlagWorld {
   /** An empty directory. */
   readonly dir: string;
   readonly superAuth = SUPER_AUTH;
+  /** Further environment variables of every command. */
+  readonly variables: Record<string, string> = {};
   /** What has passed through the relays. */
   readonly connections: RelayedConnection[] = [];
   /** The long pauses that commands have asked for, in milliseconds. */
@@ -111,6 +113,7 @@ export class FlagWorld {
         ZOOCFGDIR: this.#servers.root,
         EDITOR: "true",
         PATH,
+        ...this.variables,
         ...variables,
       },
       output: { out: (more) => (text.out += more), err: (more) => (text.err += more) },
@@ -183,6 +186,14 @@ export class FlagWorld {
     const { clientPort, adminPort } = ensemble.server(1);
     this.server = { address: `127.0.0.1:${clientPort}`, clientPort: clientPort!, adminPort: adminPort! };
     return { leader, ports: ensemble.ids.map((id) => ensemble.member(id).clientPort) };
+  }
+
+  /** Like `useEnsemble`, but another follower is stopped for the time of the case. */
+  async useDegradedEnsemble(): Promise<void> {
+    const stopped = (await this.useEnsemble()).leader === 2 ? 3 : 2;
+    const ensemble = await this.#servers.ensemble();
+    await ensemble.stop(stopped);
+    this.after(() => ensemble.start(stopped).then(() => ensemble.server(stopped).ready()));
   }
 
   after(cleanup: () => unknown): void {

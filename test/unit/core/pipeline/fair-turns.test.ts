@@ -226,7 +226,7 @@ describe("the operations of a request", () => {
     ["a persistent watch", about(OpCode.addWatch, "/a"), [{ path: "/a", adds: "watches" }]],
     ["a multi", multi, [{ path: "/a" }, { path: "/b" }]],
   ])("count for limits: %s", (_, request, parts) => {
-    expect(partsOfRequest(request)).toEqual(parts);
+    expect(partsOfRequest(request).map(({ path, adds }) => ({ path, adds }))).toEqual(parts);
   });
 
   it("are deletions only if all of them delete", () => {

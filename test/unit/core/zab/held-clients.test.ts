@@ -1,10 +1,13 @@
 // What happens to held clients besides their writes. Server 3 leads, and server 2 is next.
 import { describe, expect, test } from "vitest";
+import { createPrng } from "../../../../src/base/prng.ts";
+import { Outbox } from "../../../../src/core/pipeline/answers/outbox.ts";
 import { INPUT_BYTES_MAX } from "../../../../src/core/pipeline/hold/held-clients.ts";
-import { isLaterTerm } from "../../../../src/core/zab/client-hold.ts";
+import { ClientHold, isLaterTerm } from "../../../../src/core/zab/client-hold.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
+import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import type { HarnessClient } from "../../../support/core/core-harness.ts";
+import { CoreHarness, type HarnessClient } from "../../../support/core/core-harness.ts";
 import { servingCluster, untilServing } from "../../../support/zab/cluster-fixtures.ts";
 import { hasNode } from "../../../support/zab/findings.ts";
 import type { ClusterOptions } from "../../../support/zab/peer-cluster.ts";
@@ -177,15 +180,33 @@ describe("during the hold", () => {
 
   test("a paused sender is read again by the next role", () => {
     const { cluster, client, paused, loseQuorum, regainQuorum } = start();
+    const flooding = cluster.connect(1);
     loseQuorum();
-    const body = zk.createBody("/missing/child", { data: new Uint8Array(1_000_000) });
-    for (let count = 0; count < 17; count++) client.request(OpCode.create, body);
+    flooding.send(new Uint8Array(16 * MIB));
+    cluster.drop(flooding);
+    create(client, "/small");
     expect(paused.has(client.id)).toBe(true);
     regainQuorum();
-    cluster.step(1, { kind: "outputTaken", connection: client.id });
-    expect([paused.has(client.id), client.frames.length]).toEqual([false, 17]);
+    expect([paused.has(client.id), client.reply().err]).toEqual([false, 0]);
   });
 });
+
+test.each(["before", "during"])(
+  "a connection is closed if its member learns %s the hold that it has moved",
+  (when) => {
+    const { cluster, client, expiries } = start();
+    cluster.hold(...((when === "before" ? [1, 3] : [3, 1]) as [number, number]));
+    const moved = cluster.open(2);
+    moved.connect(30_000, client.sessionId, client.password);
+    expect(zk.create(moved, "/moved")).toBe(0);
+    cluster.kill(3);
+    cluster.release();
+    untilServing(cluster, 1, 2);
+    expect(expiries()).toMatchObject([
+      { connection: client.id, reason: "its session has been used through another server" },
+    ]);
+  },
+);
 
 test("a connection that has sent nothing yet can open its session after the hold", () => {
   const { cluster, loseQuorum, regainQuorum } = start();
@@ -202,4 +223,60 @@ test.each([
 ])("a later epoch with %s is a later term: %s", (_, term, isLater) => {
   const before = { leaderSid: 3, epoch: 4, id: 7, isElected: false };
   expect(isLaterTerm({ ...before, epoch: 5, ...term }, before)).toBe(isLater);
+});
+
+describe("a hold on a server that a test drives directly", () => {
+  const TERM = { leaderSid: 3, epoch: 1, id: 0, isElected: true };
+
+  /** The server has served in `TERM`, and its role has just ended. */
+  function begun() {
+    const harness = new CoreHarness();
+    const { database } = harness.machine;
+    const notices: string[] = [];
+    const outbox = new Outbox();
+    const member = {
+      options: { server: harness.options, ensemble: { holdTimeMs: 1000 } },
+      database,
+      outbox,
+      peerStats: { holds: { abandoned: 0 } },
+      now: harness.now,
+      machineOptions: () => ({
+        server: harness.options,
+        database,
+        outbox,
+        rng: createPrng(1),
+        startedAt: harness.now,
+      }),
+      notice: (level: string, message: string) => notices.push(`${level}: ${message}`),
+    };
+    const [hold, client] = [new ClientHold(member as never), harness.connect()];
+    hold.resume(harness.machine, TERM);
+    hold.begin(harness.machine);
+    return { harness, hold, client, notices };
+  }
+
+  test("that ends within the step in which it began closes the server's connections", () => {
+    const { harness, hold, client } = begun();
+    hold.release("a test");
+    harness.collect();
+    expect([client.isClosed, hold.isActive, hold.defer([])]).toEqual([true, false, false]);
+  });
+
+  test.each<[string, (world: ReturnType<typeof begun>) => unknown]>([
+    ["the role has ended before it took over", ({ hold }) => hold.begin(new CoreHarness().machine)],
+    ["the leader truncates txns that this server has applied", ({ hold }) => hold.keepUpTo(0 as Zxid)],
+    ["this server has rejoined its leader", ({ hold, harness }) => hold.resume(harness.machine, TERM)],
+    [
+      "this server has reloaded its data",
+      ({ hold, harness }) => {
+        harness.machine.database.snapshotLoaded(99 as Zxid);
+        hold.keepUpTo(99 as Zxid);
+      },
+    ],
+  ])("is abandoned if %s", (reason, act) => {
+    const world = begun();
+    world.hold.settle();
+    act(world);
+    expect(world.notices).toEqual([expect.stringContaining(`info: closing 1 client connections: ${reason}`)]);
+  });
 });
