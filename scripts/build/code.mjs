@@ -120,12 +120,8 @@ async function finish(code, isReadable) {
     .replace(/^var ([\w$]+) = class \1 /gm, "class $1 ")
     .replace(/^var(?= [\w$]+ = class\b)/gm, "const");
   const { target } = NODE_BUNDLE;
-  return isReadable ? (await transform(withConstants, { target })).code : minify(withConstants);
-}
-
-/** Minifies a chunk, but keeps the names that stack traces show. */
-export async function minify(code) {
-  return (await transform(shortenLocalNames(code), { ...SMALL, target: NODE_BUNDLE.target })).code;
+  if (isReadable) return (await transform(withConstants, { target })).code;
+  return (await transform(shortenLocalNames(withConstants), { ...SMALL, target })).code;
 }
 
 /** Stands for `#` while names are shortened, because the minifier has no option to keep the names of private methods. */
