@@ -9,7 +9,7 @@ import type { ConnectString } from "./connect-string.ts";
 import { CHANGES, type ChangesOptions } from "./feed/changes-options.ts";
 import { HISTORY_PAGES } from "./feed/history-pages.ts";
 import type { ResolvedOptions } from "./options.ts";
-import { SharedConnection } from "./shared-connection.ts";
+import { type ClientScope, SharedConnection } from "./shared-connection.ts";
 import type { WatchCallback, WatchKind } from "./types.ts";
 import type { Watch } from "./watch.ts";
 import { ZnodeMethods } from "./znode-methods.ts";
@@ -31,11 +31,14 @@ export class Client extends ZnodeMethods implements AsyncDisposable {
   readonly #watches: WatchCalls;
   readonly #isView: boolean;
 
-  /** @internal Applications use `connect` or `connectLazily`. A view passes the connection of its `parent`. */
-  constructor(where: ConnectString, options: ResolvedOptions, ports: ClientPorts, parent?: SharedConnection) {
-    const shared = parent ?? new SharedConnection(where, options, ports, (...args) => new Client(...args));
+  /** @internal Applications use `connect` or `connectLazily`. A view uses the connection of its `parent`. */
+  constructor(where: ConnectString, options: ResolvedOptions, ports: ClientPorts, parent?: Client) {
+    const shared =
+      parent === undefined
+        ? new SharedConnection(where, options, ports, (...args) => new Client(...args))
+        : parent.#shared;
     const dispatcher = new CallDispatcher(shared, where.chroot);
-    super(shared, dispatcher);
+    super({ shared, dispatcher } satisfies ClientScope);
     this.#shared = shared;
     this.#isView = parent !== undefined;
     this.#watches = new WatchCalls(
@@ -63,7 +66,7 @@ export class Client extends ZnodeMethods implements AsyncDisposable {
     znodePath.check(path, "namespace", "path");
     const { options, ports } = this.#shared;
     const chroot = path === "/" ? this.chroot : this.chroot + path;
-    return new Client({ servers: [], chroot }, options, ports, this.#shared);
+    return new Client({ servers: [], chroot }, options, ports, this);
   }
 
   /**

@@ -16,7 +16,7 @@ import { formatAddress, type ServerAddress, serverAddresses } from "./connect-st
 import type { EnsembleConfig } from "./ensemble-config.ts";
 import { type ConnectionError, MisuseError } from "./errors.ts";
 import { Call } from "./machine/call.ts";
-import type { SharedConnection } from "./shared-connection.ts";
+import type { ClientScope, SharedConnection } from "./shared-connection.ts";
 import type { ClientState, Identity, Session } from "./types.ts";
 
 /** The members of a `Client` that concern its session, its connection and the ensemble. */
@@ -25,7 +25,8 @@ export abstract class SessionMethods {
   readonly #dispatcher: CallDispatcher;
 
   /** @internal */
-  constructor(shared: SharedConnection, dispatcher: CallDispatcher) {
+  constructor(scope: object) {
+    const { shared, dispatcher } = scope as ClientScope;
     this.#shared = shared;
     this.#dispatcher = dispatcher;
   }

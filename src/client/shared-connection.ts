@@ -80,4 +80,13 @@ export class SharedConnection implements DispatchContext {
   }
 }
 
+/**
+ * What a client or a view is built on. Constructors take it as `object`, because its type would pull the whole state
+ * machine into the package's declarations.
+ */
+export interface ClientScope {
+  readonly shared: SharedConnection;
+  readonly dispatcher: CallDispatcher;
+}
+
 const FINAL_STATES: readonly ClientState[] = ["closed", "authFailed"];

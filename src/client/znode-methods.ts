@@ -35,7 +35,7 @@ import { operationBatches } from "./operation-batches.ts";
 import { type GetOp, type ReadOp, WRITES, type WriteOp } from "./operations.ts";
 import * as requests from "./path-request.ts";
 import { SessionMethods } from "./session-methods.ts";
-import type { SharedConnection } from "./shared-connection.ts";
+import type { ClientScope } from "./shared-connection.ts";
 import type { AclResult, ChildrenResult, CreateResult, GetResult } from "./types.ts";
 import { type Updater, ValueCalls, type ValueResult } from "./values/value-calls.ts";
 import type { GetJsonOptions, UpdateJsonOptions, UpdateOptions } from "./values/value-options.ts";
@@ -49,8 +49,9 @@ export abstract class ZnodeMethods extends SessionMethods {
   readonly #values: ValueCalls;
 
   /** @internal */
-  constructor(shared: SharedConnection, dispatcher: CallDispatcher) {
-    super(shared, dispatcher);
+  constructor(scope: object) {
+    super(scope);
+    const { shared, dispatcher } = scope as ClientScope;
     const { machine, options, ports } = shared;
     this.#dispatcher = dispatcher;
     this.#requestBytesMax = options.requestBytesMax;
