@@ -36,7 +36,9 @@ const FAULTS: Readonly<
     meanwhile();
   },
   async "a partition of its server"(ensemble, zk, meanwhile) {
-    const own = ensemble.sids.find((sid) => ensemble.server(sid).connectString === zk.server)!;
+    let server: string | undefined;
+    await eventually(() => (server = zk.server) !== undefined);
+    const own = ensemble.sids.find((sid) => ensemble.server(sid).connectString === server)!;
     ensemble.partition(ensemble.sids.filter((sid) => sid !== own));
     await eventually(() => ensemble.server(own).role === null);
     meanwhile();
