@@ -75,6 +75,7 @@ export const rowPerMetric: ReportLayout = (result) =>
 export const clientRow: ReportLayout = (result) => {
   const rate = metricOf(result, "on Menagerie: rate");
   const metric = rate ?? result.metrics[0]!;
+  const onApache = metricOf(result, "on Apache: rate");
   return [
     {
       Workload: rate ? capitalised(result.title) : `${measurementOf(metric)} ${result.title}`,
@@ -84,7 +85,9 @@ export const clientRow: ReportLayout = (result) => {
       JavaScript: figure(metric, "javascript"),
       Ratio: ratioOf(metric),
       "CPU ratio": ratioOf(metricOf(result, "on Menagerie: CPU")),
-      "Ratio on an Apache server": ratioOf(metricOf(result, "on Apache: rate")),
+      "Ratio on an Apache server": ratioOf(onApache),
+      "Share of a bare socket there":
+        onApache?.ceiling === undefined ? "" : ceilingShare(onApache, "ceiling"),
     },
   ];
 };

@@ -49,7 +49,10 @@ async function reachableFiles() {
 
 /** Shortens variables and private members. Functions, classes and public methods keep their names for stack traces. */
 async function minify(path, text) {
-  const { code, errors } = minifySync(path, text, { compress: false, mangle: { toplevel: true, keepNames: true } });
+  const { code, errors } = minifySync(path, text, {
+    compress: false,
+    mangle: { toplevel: true, keepNames: true },
+  });
   if (errors.length > 0) throw new Error(errors.map(({ message }) => message).join("\n"));
   return (await transform(code, { ...SMALL, target: NODE_BUNDLE.target })).code;
 }
