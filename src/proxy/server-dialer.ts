@@ -9,6 +9,8 @@ import type { ServerHealth } from "./server-pool.ts";
 
 /** How long a server may take to answer a health check. */
 const CHECK_MS = 2_000;
+/** That time is waited in steps, so that a pause of this process uses up only one of them. */
+const CHECK_STEPS = 20;
 /** The reply to `srvr` has about 250 characters. */
 const CHECK_CHARACTERS_MAX = 4096;
 
@@ -42,17 +44,17 @@ export class ServerDialer {
   check(server: DialTarget): Promise<CheckResult> {
     return new Promise((resolve) => {
       let answer = "";
+      let cancel: () => void;
       const done = (result: CheckResult): void => {
         cancel();
         link.close();
         resolve(result);
       };
-      // If this process was paused, the answer may be waiting to be read.
-      const cancel = this.#timer.after(CHECK_MS, () =>
-        this.#timer.soon(() =>
-          done(answer === "" ? { health: "silent", problem: "does not answer" } : resultOf(answer)),
-        ),
-      );
+      const wait = (steps: number): void => {
+        if (steps > 0) cancel = this.#timer.after(CHECK_MS / CHECK_STEPS, () => wait(steps - 1));
+        else done(answer === "" ? { health: "silent", problem: "does not answer" } : resultOf(answer));
+      };
+      wait(CHECK_STEPS);
       const link = this.dial(server, {
         opened: () => link.write(Buffer.from("srvr")),
         received(bytes) {

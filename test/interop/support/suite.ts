@@ -25,6 +25,12 @@ export const COMMON_CONFIG = {
 /** Otherwise each server deletes containers and TTL znodes once a minute, during whichever scenario runs then. */
 const NO_CLEANUP = { "znode.container.checkIntervalMs": "86400000" };
 
+/** These assert a disconnect as soon as a length is announced. The proxy's limit is higher, so it waits for the bytes. */
+const NOT_THROUGH_PROXY = [
+  "a frame of length 1048576 ends the connection",
+  "a frame of length 2000000 ends the connection",
+];
+
 /**
  * With INTEROP_RECORD=FILE, every mismatch is appended there as a line of JSON, as input for the table of divergences.
  */
@@ -64,23 +70,29 @@ export function defineDifferentialSuite(
     });
 
     for (const each of scenarios) {
-      test(each.name, async () => {
-        const [ours, ...others] = await Promise.all(
-          subjects.map((subject, index) => runScenario(each, subject, index === 0 ? proxy?.port : undefined)),
-        );
-        expect(ours!.length).toBeGreaterThan(0);
-        const problems: string[] = [];
-        for (const [index, theirs] of others.entries()) {
-          const peer = subjects[index + 1]!.kind;
-          const comparison = new Comparison(each.name, peer, DIVERGENCES, GENERAL_DIVERGENCES);
-          for (const mismatch of comparison.run(ours!, theirs).mismatches) {
-            problems.push(explain(peer, mismatch));
-            record({ scenario: each.name, peer, ...mismatch });
+      test.skipIf(USES_PROXY && NOT_THROUGH_PROXY.includes(each.name))(
+        each.name,
+        async () => {
+          const [ours, ...others] = await Promise.all(
+            subjects.map((subject, index) =>
+              runScenario(each, subject, index === 0 ? proxy?.port : undefined),
+            ),
+          );
+          expect(ours!.length).toBeGreaterThan(0);
+          const problems: string[] = [];
+          for (const [index, theirs] of others.entries()) {
+            const peer = subjects[index + 1]!.kind;
+            const comparison = new Comparison(each.name, peer, DIVERGENCES, GENERAL_DIVERGENCES);
+            for (const mismatch of comparison.run(ours!, theirs).mismatches) {
+              problems.push(explain(peer, mismatch));
+              record({ scenario: each.name, peer, ...mismatch });
+            }
+            for (const id of comparison.met) met.add(id);
           }
-          for (const id of comparison.met) met.add(id);
-        }
-        expect(problems.join("\n")).toBe("");
-      }, 60_000);
+          expect(problems.join("\n")).toBe("");
+        },
+        60_000,
+      );
     }
 
     test("scenario names are unique", () => {

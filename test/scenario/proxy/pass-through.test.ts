@@ -198,6 +198,18 @@ describe("health", () => {
     expect(metrics).toContain("menagerie_proxy_failed_moves_total 1\n");
   });
 
+  test("clients that a server leaves waiting get their sessions from another", async () => {
+    const [silent, other] = [await ScriptedServer.start(), await ScriptedServer.start()];
+    const proxy = await inProcessProxy(`${silent.address},${other.address}`, { fixedServers: true });
+    onTestFinished(() => [silent, other].forEach((server) => void server.close()));
+    const allServe = () => proxy.proxy.status().servers.every(({ health }) => health === "serving");
+    await until("both serve", allServe, DEADLINE_MS);
+    silent.isSilent = true;
+    await Promise.all([proxy.connect(), proxy.connect()]);
+    expect(other.sockets).toHaveLength(2);
+    expect(await proxy.word("srvr")).toContain(`${silent.address}: does not answer; sessions: 0`);
+  }, 60_000);
+
   test("another proxy is never used as a server, so no loop can form", async () => {
     const { proxy: inner } = await scripted();
     const outer = await inProcessProxy(inner.address, { fixedServers: true });

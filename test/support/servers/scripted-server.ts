@@ -11,7 +11,8 @@ export class ScriptedServer {
   readonly requests: Buffer[] = [];
   /** The connections that have a session. */
   readonly sockets: Socket[] = [];
-  mode = "standalone";
+  /** A silent server accepts connections, like a frozen process, but answers nothing. */
+  isSilent = false;
   readonly #all: Socket[] = [];
   readonly #server = createServer((socket) => this.#serve(socket));
 
@@ -41,7 +42,8 @@ export class ScriptedServer {
     const frames = new FrameReader(2 ** 30);
     this.#all.push(socket.on("error", () => {}));
     socket.on("data", (bytes) => {
-      if (bytes.length === 4 && String(bytes) === "srvr") return void socket.end(`Mode: ${this.mode}\n`);
+      if (this.isSilent) return;
+      if (bytes.length === 4 && String(bytes) === "srvr") return void socket.end("Mode: standalone\n");
       frames.push(bytes);
       for (let request = frames.next(); request !== undefined; request = frames.next()) {
         if (this.sockets.includes(socket)) this.requests.push(request);
