@@ -106,6 +106,9 @@ async function writeChunk(out, { fileName, name, code, isEntry, exports, moduleI
   await write(join(out, `${name}.js`), `export {\n${exports.join(",\n")}\n} from "./${fileName}";\n`);
 }
 
+const EXPORT_GETTER =
+  /^Object\.defineProperty\(exports, ['"](\w+)['"], \{\s*enumerable: true,\s*get: function ?\(\) \{\s*return ([\w$]+);\s*\}\s*\}\);/gm;
+
 /** Links a chunk, and minifies it unless it is readable. */
 async function finish(code, isReadable) {
   // A `require` of one of Node's modules would fail if a user bundles the package into an ES module.
@@ -118,7 +121,13 @@ async function finish(code, isReadable) {
   const withConstants = linked
     // The minifier would rename the second `A` of `const A = class A`, and users see that name.
     .replace(/^var ([\w$]+) = class \1 /gm, "class $1 ")
-    .replace(/^var(?= [\w$]+ = class\b)/gm, "const");
+    .replace(/^var(?= [\w$]+ = class\b)/gm, "const")
+    // A getter costs a call in every use from another chunk, and a constant needs none.
+    .replace(EXPORT_GETTER, (getter, name, local, _at, text) =>
+      new RegExp(`^(const|class|(async )?function\\*?) ${local.replaceAll("$", "\\$")}[ (]`, "m").test(text)
+        ? `exports.${name} = ${local};`
+        : getter,
+    );
   const { target } = NODE_BUNDLE;
   if (isReadable) return (await transform(withConstants, { target })).code;
   return (await transform(shortenLocalNames(withConstants), { ...SMALL, target })).code;

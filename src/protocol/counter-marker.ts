@@ -16,7 +16,9 @@ export function counterMarker(parent: string, counter: number): string {
 /** The counter that a marker requests, or undefined for any other path. */
 export function markedCounter(path: string): number | undefined {
   const start = path.length - DIGITS - PREFIX.length;
-  return path[start - 1] === "/" && path.startsWith(PREFIX, start) ? trailingSequence(path) : undefined;
+  // A negative index would be looked up as a property name, which is slow.
+  const isMarker = start > 0 && path[start - 1] === "/" && path.startsWith(PREFIX, start);
+  return isMarker ? trailingSequence(path) : undefined;
 }
 
 /** The number at the end of a path, if a sequential create could have put it there. */
