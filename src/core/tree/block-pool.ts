@@ -7,7 +7,7 @@ const REGION_BYTES = 32 * MIB;
 const GAP_BYTES_MIN = 8 * MIB;
 const GAP_SHARE_MAX = 1 / 3;
 /** V8 starts an incremental collection when buffers have grown by 64 MiB since the last one. */
-const REGIONS_TO_COLLECT = 3;
+const BYTES_TO_COLLECT = 65 * MIB;
 /** Only an index segment with crafted names is larger. It gets an allocation of its own. */
 const BLOCK_BYTES_MAX = MIB;
 const ALIGNMENT = 64;
@@ -25,11 +25,24 @@ export interface Block {
   moved(): void;
 }
 
+/** The size of a buffer. Its pages from `end` on are untouched. */
+interface Extent {
+  readonly bytes: number;
+  end: number;
+}
+
 let untouched = 0;
 /** A WeakRef would not do, because reading it keeps the region alive through the collection that follows. */
-const collected = new FinalizationRegistry<{ readonly end: number }>(({ end }) => {
-  untouched -= REGION_BYTES - end;
+const collected = new FinalizationRegistry<Extent>(({ bytes, end }) => {
+  untouched -= bytes - end;
 });
+
+function newBuffer(extent: Extent): ArrayBuffer {
+  const buffer = new ArrayBuffer(extent.bytes);
+  untouched += extent.bytes;
+  collected.register(buffer, extent);
+  return buffer;
+}
 
 /** The part of this process's buffers that V8 counts, but that has never been touched and so takes no memory. */
 export function untouchedBytes(): number {
@@ -37,18 +50,12 @@ export function untouchedBytes(): number {
 }
 
 class Region {
-  readonly buffer = new ArrayBuffer(REGION_BYTES);
+  readonly #extent: Extent = { bytes: REGION_BYTES, end: 0 };
+  readonly buffer = newBuffer(this.#extent);
   readonly blocks = new Set<Block>();
   gapBytes = 0;
-  /** The pages from `end` on are untouched. */
-  readonly #extent = { end: 0 };
   /** In the order of their offsets. No two are adjacent. */
   readonly #gaps: { offset: number; bytes: number }[] = [];
-
-  constructor() {
-    untouched += REGION_BYTES;
-    collected.register(this.buffer, this.#extent);
-  }
 
   get isSparse(): boolean {
     return this.gapBytes > Math.max(GAP_BYTES_MIN, this.#extent.end * GAP_SHARE_MAX);
@@ -163,9 +170,9 @@ export class BlockPool {
     return emptiest;
   }
 
-  /** An idle server would never collect the emptied regions. Untouched ones make V8 do so, without a long pause. */
+  /** An idle server would never collect the emptied regions. An untouched buffer makes V8 do so incrementally. */
   #finish(): void {
-    if (this.#hasGarbage) Array.from({ length: REGIONS_TO_COLLECT }, () => new Region());
+    if (this.#hasGarbage) newBuffer({ bytes: BYTES_TO_COLLECT, end: 0 });
     this.#maybeSparse = this.#hasGarbage = false;
   }
 
