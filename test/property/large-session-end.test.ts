@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import { createPrng } from "../../src/base/prng.ts";
 import type { ChangeSink } from "../../src/core/tree/tree-types.ts";
 import { WatchManager } from "../../src/core/watch/watch-manager.ts";
+import { JuteWriter } from "../../src/protocol/jute-writer.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import type { TxnBody } from "../../src/protocol/txn.ts";
 import { apply, bytes, createBody, digestFromScratch, dump, newTree, session } from "../support/data/tree.ts";
@@ -45,7 +46,19 @@ function run(seed: number, isSkipping: boolean) {
   watches.addPersistent(12, pick(["/", "/a", "/c", "/elsewhere"]));
   watches.addRecursive(13, pick(["/a/b", "/c", pick(paths)]));
   const counted = ["/a", pick(paths)];
+  const byAge = (parent: string, czxidMin: number) => {
+    const names: string[] = [];
+    tree.visitChildrenByAge(tree.lookup(parent), czxidMin, (child) => names.push(tree.nameOf(child)) > 0);
+    return names.join();
+  };
+  const encoded = (parent: string) => {
+    const writer = new JuteWriter();
+    tree.writeChildNames(tree.lookup(parent), writer);
+    return writer.bytes().toString("latin1");
+  };
   const counts = () => [
+    // With an even seed, the list of children is cached when the session ends.
+    [byAge("/a", 900), byAge("/a", 1700), seed % 2 === 0 && encoded("/a")],
     counted.map((top) => tree.ephemeralsBySubtree.count(top)),
     [tree.countDescendants(tree.lookup("/a")), tree.nodeCount, tree.ephemeralCount, tree.aclCount],
     [tree.approximateDataBytes, tree.treeDigest().key],

@@ -50,6 +50,10 @@ export class ChildLists {
     return this.#bytes;
   }
 
+  has(parent: NodeRef): boolean {
+    return this.#lists.has(parent);
+  }
+
   /** Writes the names of all children as jute strings. */
   write(parent: NodeRef, writer: JuteWriter): void {
     const list = this.#lists.get(parent) ?? { runs: new Map(), bytes: 0, changes: 0 };

@@ -40,15 +40,24 @@ export class ChildOrder {
 
   /** Called after `row` was removed from the children of `parent`, which now has `count` of them. */
   unlinked(parent: NodeRef, row: NodeRef, count: number): void {
-    if (count === 0 && this.#unsorted.size > 0) {
-      this.#unsorted.delete(parent);
-      this.#lastMarked = NO_NODE;
-    }
+    if (count === 0) this.#emptied(parent);
     const landmarks = isLandmark(row) ? this.#landmarks.get(parent) : undefined;
     const at = landmarks?.indexOf(row) ?? -1;
     if (at < 0) return;
     landmarks!.splice(at, 1);
     if (landmarks!.length === 0) this.#landmarks.delete(parent);
+  }
+
+  /** Called after children of `parent` were retired without {@link unlinked}, and before their rows are reused. */
+  prune(parent: NodeRef): void {
+    if (this.#rows.int(parent, IntField.numChildren) === 0) this.#emptied(parent);
+    const landmarks = this.#landmarks.get(parent)?.filter((row) => this.#rows.isInUse(row)) ?? [];
+    if (landmarks.length === 0) this.#landmarks.delete(parent);
+    else this.#landmarks.set(parent, landmarks);
+  }
+
+  #emptied(parent: NodeRef): void {
+    if (this.#unsorted.size > 0 && this.#unsorted.delete(parent)) this.#lastMarked = NO_NODE;
   }
 
   /** Called when a row gets a czxid that may be out of order. This happens only during a load or replay. */

@@ -152,52 +152,61 @@ export class NodeRows {
   }
 
   /**
-   * Unlinks and retires `rows` from `start` on, as long as they are leaves with the parent and the ACL of the first one
-   * and `willRetire` agrees. The rows must have an extension, as all ephemerals do.
+   * Unlinks and retires `rows` from `start` on, as long as they are leaves with the parent and the ACL of the first one,
+   * are not in `kept`, and `willRetire` agrees. The rows must have an extension, as all ephemerals do.
    *
-   * A large session ends before V8 has optimised this code, so it reads the arrays directly: calling a method for each
-   * field would take several times as long.
+   * A large session ends before V8 has optimised this code, so it reads the arrays directly and unlinks adjacent
+   * siblings together. Calling a method for each field would take several times as long.
    */
   retireSiblings(
     rows: readonly NodeRef[],
     start: number,
-    willRetire: (row: NodeRef) => boolean,
+    kept: ReadonlySet<NodeRef>,
+    willRetire?: (row: NodeRef) => boolean,
   ): RetiredSiblings {
     const parent = this.fixed(rows[start]!, IntField.parent);
     const aclSlot = this.int(rows[start]!, IntField.aclSlot);
     const end = Math.min(rows.length, start + RETIRED_SIBLINGS_MAX);
-    let first = this.int(parent, IntField.firstChild);
-    let [count, digest, nameBytes, dataBytes] = [0, 0, 0, 0];
-    for (; start + count < end; count++) {
-      const row = rows[start + count]!;
+    const [rowTable, extensions] = [this.#rows, this.#extensions];
+    let [next, linkedFrom, following] = [start, start, rows[start]!];
+    let [digest, nameBytes, dataBytes] = [0, 0, 0];
+    for (; next < end; next++) {
+      const row = rows[next]!;
+      if (row !== following) {
+        this.unlink(parent, rows[linkedFrom]!, rows[next - 1]!);
+        linkedFrom = next;
+      }
       const ints = this.#ints[row >> CHUNK_BITS]!;
-      const at = this.#rows.at(row) * ROW_INTS;
+      const at = rowTable.at(row) * ROW_INTS;
       const extension = ~ints[at + REST]!;
-      const more = this.#extensions.ints[extension >> CHUNK_BITS]!;
-      const moreAt = this.#extensions.at(extension) * EXTENSION_INTS - ROW_INTS;
+      const more = extensions.ints[extension >> CHUNK_BITS]!;
+      const moreAt = extensions.at(extension) * EXTENSION_INTS - ROW_INTS;
       const isAlike = ints[at + IntField.parent] === parent && more[moreAt + IntField.aclSlot] === aclSlot;
-      if (!isAlike || more[moreAt + IntField.firstChild] !== NO_NODE || !willRetire(row)) break;
-      first = this.unlink(row, parent, first);
+      if (!isAlike || more[moreAt + IntField.firstChild] !== NO_NODE || kept.has(row)) break;
+      if (willRetire?.(row) === false) break;
+      following = ints[at + IntField.nextSibling]!;
       ints[at + IntField.parent] = FREE;
       digest += ints[at + IntField.digest]! >>> 0;
       nameBytes += more[moreAt + IntField.nameLength]!;
       dataBytes += Math.max(0, more[moreAt + IntField.dataLength]!);
     }
+    if (linkedFrom < next) this.unlink(parent, rows[linkedFrom]!, rows[next - 1]!);
+    const count = next - start;
     this.#count -= count;
     this.setInt(parent, IntField.numChildren, this.int(parent, IntField.numChildren) - count);
     return { count, digest, nameBytes, dataBytes, aclSlot };
   }
 
-  /** Takes a row out of the list of its siblings, which begins with `first`. Returns the new first one. */
-  unlink(row: NodeRef, parent: NodeRef, first: NodeRef): NodeRef {
-    const next = this.fixed(row, IntField.nextSibling);
-    const previous = this.fixed(row, IntField.prevSibling);
-    if (first === row) this.setInt(parent, IntField.firstChild, next);
+  /** Takes the adjacent children `from … to` out of the list of their siblings. */
+  unlink(parent: NodeRef, from: NodeRef, to: NodeRef): void {
+    const first = this.int(parent, IntField.firstChild);
+    const next = this.fixed(to, IntField.nextSibling);
+    const previous = this.fixed(from, IntField.prevSibling);
+    if (first === from) this.setInt(parent, IntField.firstChild, next);
     else this.setFixed(previous, IntField.nextSibling, next);
-    // The first child's prevSibling is the last child: it changes when the row was first or last.
+    // The first child's prevSibling is the last child: it changes when the rows were first or last.
     if (next !== NO_NODE) this.setFixed(next, IntField.prevSibling, previous);
-    else if (first !== row) this.setFixed(first, IntField.prevSibling, previous);
-    return first === row ? next : first;
+    else if (first !== from) this.setFixed(first, IntField.prevSibling, previous);
   }
 
   /** Frees a retired row. */

@@ -177,6 +177,7 @@ export class TreeChanges {
     this.#owners.removeSession(session);
     for (const { row, path, lost, lostBytes } of parents.values()) {
       if (lost === 0) continue;
+      store.order.prune(row);
       store.descendants.changed(row, -lost);
       this.ephemerals.changed(path, -lost);
       this.#quota.childrenDeleted(path, lost, lostBytes);

@@ -37,8 +37,9 @@ export class ZnodeStore {
   readonly lists: ChildLists = new ChildLists(this.rows, this.arena);
   readonly descendants: DescendantCounts = new DescendantCounts(this.rows);
   readonly #highCounterRows = new Set<NodeRef>();
-  /** The rows that are removed but not freed, each followed by its former parent. */
-  readonly #retired: NodeRef[] = [];
+  /** The rows that are removed but not freed: each entry has `rows[start … end)`, and their former parent. */
+  readonly #retired: { parent: NodeRef; rows: readonly NodeRef[]; start: number; end: number }[] = [];
+  #retiredCount = 0;
   /** Whether any name has ever had a character beyond ASCII. */
   #hasWideNames = false;
   /** Observers are held weakly, because a snapshot that fails halfway may never unregister itself. */
@@ -176,8 +177,9 @@ export class ZnodeStore {
     this.descendants.changed(parent, -1);
     const { rows } = this;
     const siblings = rows.int(parent, IntField.numChildren) - 1;
-    this.#beforeRemoval(parent, row, siblings);
-    rows.unlink(row, parent, this.firstChild(parent));
+    this.#beforeRemoval(parent, row);
+    rows.unlink(parent, row, row);
+    this.order.unlinked(parent, row, siblings);
     rows.setInt(parent, IntField.numChildren, siblings);
     this.dataBytes -= this.dataLength(row);
     rows.retire(row);
@@ -185,49 +187,55 @@ export class ZnodeStore {
   }
 
   /**
-   * Removes the ephemerals `rows` from `start` on, as far as {@link NodeRows.retireSiblings} gets. It stops at a row
-   * that is in `kept`, or whose name is not ASCII. Most of the work is left to {@link freeRetired}, and the caller must
-   * update {@link descendants}.
+   * Removes the ephemerals `rows` from `start` on, as far as {@link NodeRows.retireSiblings} gets. It stops at a name
+   * that is not ASCII. Most of the work is left to {@link freeRetired}, so `rows` must not change. The caller must
+   * update {@link descendants} and prune {@link order}.
    */
   retireLeaves(rows: readonly NodeRef[], start: number, kept: ReadonlySet<NodeRef>): RetiredSiblings {
     const parent = this.parent(rows[start]!);
-    let siblings = this.rows.int(parent, IntField.numChildren);
-    const retired = this.rows.retireSiblings(rows, start, (row) => {
-      if (kept.has(row) || (this.#hasWideNames && !this.nameView(row).every((byte) => byte < 0x80)))
-        return false;
-      this.#retired.push(row, parent);
-      this.#beforeRemoval(parent, row, --siblings);
+    const willRetire = (row: NodeRef): boolean => {
+      if (this.#hasWideNames && !this.nameView(row).every((byte) => byte < 0x80)) return false;
+      this.#beforeRemoval(parent, row);
       return true;
-    });
+    };
+    const isPlain =
+      !this.#hasWideNames &&
+      this.#observers.size + this.#highCounterRows.size === 0 &&
+      !this.lists.has(parent);
+    this.#recentRow = NO_NODE;
+    const retired = this.rows.retireSiblings(rows, start, kept, isPlain ? undefined : willRetire);
+    if (retired.count > 0) this.#retired.push({ parent, rows, start, end: start + retired.count });
+    this.#retiredCount += retired.count;
     this.dataBytes -= retired.dataBytes;
     return retired;
   }
 
   get retiredCount(): number {
-    return this.#retired.length / 2;
+    return this.#retiredCount;
   }
 
   /** Frees the memory of up to `count` retired znodes. Until then, their index entries match no lookup. */
   freeRetired(count: number): void {
     const { arena, index, rows } = this;
     for (let left = Math.min(count, this.retiredCount); left > 0; left--) {
-      const parent = this.#retired.pop()!;
-      const row = this.#retired.pop()!;
+      const run = this.#retired.at(-1)!;
+      const row = run.rows[--run.end]!;
+      if (run.end === run.start) this.#retired.pop();
+      this.#retiredCount--;
       const ref = rows.fixed(row, IntField.nameRef);
       const length = this.nameLength(row);
       const [bytes, start] = length === 0 ? [EMPTY, 0] : [arena.bytesOf(ref), arena.offsetOf(ref)];
-      index.removeHashed(row, index.hashOfStoredAscii(parent, bytes, start, start + length));
+      index.removeHashed(row, index.hashOfStoredAscii(run.parent, bytes, start, start + length));
       this.#free(row);
     }
   }
 
-  /** Updates everything that refers to a leaf. `siblings` is the number of children that its parent keeps. */
-  #beforeRemoval(parent: NodeRef, row: NodeRef, siblings: number): void {
+  /** Updates the walks and caches that refer to a leaf. */
+  #beforeRemoval(parent: NodeRef, row: NodeRef): void {
     if (this.#observers.size > 0) this.#announceRemoval(row);
     if (row === this.#recentRow) this.#recentRow = NO_NODE;
     if (this.#highCounterRows.size > 0) this.#highCounterRows.delete(row);
     this.lists.changed(parent, row);
-    this.order.unlinked(parent, row, siblings);
   }
 
   #free(row: NodeRef): void {
