@@ -28,13 +28,15 @@ export class OutputPacer {
   send(outputs: readonly ConnectionOutput[]): void {
     const isWide = outputs.length > EVENT_SENDS_PER_TURN || this.#deferred.size > 0;
     let large: ConnectionOutput[] | undefined;
-    for (const output of outputs) {
+    for (let at = 0; at < outputs.length; at++) {
+      const output = outputs[at]!;
       if (output.bytes.length >= LARGE_BYTES) (large ??= []).push(output);
       else if (isWide && hasOnlyEvents(output)) this.#defer(output);
       else this.#sendNow(output);
     }
     if (large !== undefined) for (const output of large) this.#sendNow(output);
-    if (this.#deferred.size > 0 && !this.#isDrainDue) this.#drain();
+    // A turn that has produced thousands of events is long enough without sending any.
+    if (!this.#isDrainDue) this.#drainSoon();
   }
 
   /** Drops the deferred events. Their connections must be closed, and the clients then get them from `setWatches`. */
@@ -68,6 +70,10 @@ export class OutputPacer {
       if (left-- === 0) break;
       this.#flush(connection);
     }
+    this.#drainSoon();
+  }
+
+  #drainSoon(): void {
     this.#isDrainDue = this.#deferred.size > 0;
     if (this.#isDrainDue) this.#timer.soon(() => this.#drain());
   }

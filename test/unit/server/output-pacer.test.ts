@@ -29,7 +29,9 @@ function start() {
 it("spreads a watch event for many watchers over several turns, and sends replies immediately", () => {
   const { pacer, due, sent, events } = start();
   pacer.send([...events(), output(-5, Xid.notification, 7)]);
-  expect([[...sent.keys()][0], sent.size]).toEqual([-5, 1 + EVENT_SENDS_PER_TURN]);
+  expect([...sent.keys()]).toEqual([-5]);
+  due.shift()!();
+  expect(sent.size).toBe(1 + EVENT_SENDS_PER_TURN);
   pacer.send(events());
   while (due.length > 0) due.shift()!();
   for (let at = 0; at < WATCHERS; at++) expect(sent.get(at)).toHaveLength(2 * FRAME_BYTES);

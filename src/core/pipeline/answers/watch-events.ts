@@ -3,6 +3,7 @@ import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
 import type { RulePolicy } from "../../access/rules/rule-policy.ts";
 import type { AccessControl } from "../../auth/acl.ts";
+import { NO_IDS } from "../../auth/auth-scheme.ts";
 import { Perms } from "../../auth/perms.ts";
 import type { ConnectionId } from "../../connection-id.ts";
 import { OPEN_ACL_ID } from "../../tree/acl-cache.ts";
@@ -36,6 +37,8 @@ export class WatchEvents implements ChangeSink {
   #encodedType = 0;
   #encodedPath = "";
   #fired = 0;
+  /** An ACL of this txn that lets everybody read, so that thousands of watchers need one check. */
+  #readableAclId: number = OPEN_ACL_ID;
 
   constructor(
     tree: DataTree,
@@ -66,6 +69,7 @@ export class WatchEvents implements ChangeSink {
   /** Sets the zxid for the changes that follow. Their notifications carry it, as in Apache since 3.9. */
   startTxn(zxid: Zxid): void {
     this.#zxid = zxid;
+    this.#readableAclId = OPEN_ACL_ID;
     this.#encodedType = 0;
   }
 
@@ -136,10 +140,7 @@ export class WatchEvents implements ChangeSink {
     this.#fired++;
     const connection = this.#connections.get(id);
     if (connection === undefined) return;
-    if (aclId !== OPEN_ACL_ID) {
-      const acl = this.#tree.aclById(aclId);
-      if (!this.#ca.allows(acl, Perms.READ, connection.ids)) return;
-    }
+    if (aclId !== this.#readableAclId && !this.#mayRead(connection, aclId)) return;
     if (!this.passesRules(connection, type, path)) return;
     if (type !== this.#encodedType || path !== this.#encodedPath) {
       this.#encode(type, path, this.#zxid);
@@ -147,6 +148,13 @@ export class WatchEvents implements ChangeSink {
       this.#encodedPath = path;
     }
     this.#replies.notify(connection, this.#encoded);
+  }
+
+  #mayRead({ ids }: Connection, aclId: number): boolean {
+    const acl = this.#tree.aclById(aclId);
+    if (!this.#ca.allows(acl, Perms.READ, NO_IDS)) return this.#ca.allows(acl, Perms.READ, ids);
+    this.#readableAclId = aclId;
+    return true;
   }
 
   #encode(type: WatchEventCode, path: string, zxid: Zxid): void {
