@@ -1,4 +1,4 @@
-// The CPU time that 100 rules add to a request: node bench/rules/main.ts [ROUNDS]
+// The CPU time that 100 rules add to a request: node scripts/rules-bench.mjs [ROUNDS]
 // It steps the state machine without sockets or a disk, so a real server's share is smaller.
 import { Buffer } from "node:buffer";
 import { virtualConfig } from "../../sim/virtual/virtual-config.ts";
@@ -18,8 +18,7 @@ import {
 } from "../../src/protocol/records/proto.ts";
 import { serverOptionsOf } from "../../src/server/server-options.ts";
 
-const ROUNDS = Number(process.argv[2] ?? 150);
-const BATCHES = 40;
+const ROUNDS = Number(process.argv[2] ?? 1500);
 const BATCH = 50;
 const RULES_PATH = "/zookeeper/config/rules";
 const SUPER = digestId("super:bench", "sha1");
@@ -129,9 +128,11 @@ const columns = Object.values(WORKLOADS).map((frames) => {
   const samples = servers.map((): number[] => []);
   for (let round = 0; round < ROUNDS; round++) {
     for (const [at, serve] of servers.entries()) {
+      // The first batch refills the processor's caches.
+      serve(frames);
       const start = process.hrtime.bigint();
-      for (let batch = 0; batch < BATCHES; batch++) serve(frames);
-      samples[at]!.push(Number(process.hrtime.bigint() - start) / (BATCHES * BATCH));
+      serve(frames);
+      samples[at]!.push(Number(process.hrtime.bigint() - start) / BATCH);
     }
   }
   // Other processes and the garbage collector only add time, so a low quantile is the steadiest measure.

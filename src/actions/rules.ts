@@ -1,6 +1,6 @@
 // Reads and changes the ensemble's rules. The client must have no chroot.
 
-import { type ACL, type Client, CREATOR_ACL, op, Perms } from "../client/index.ts";
+import { type ACL, type Client, CREATOR_ACL, op, Perms, READ_ACL } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { CONFIG_PATH, nameOf } from "../protocol/path.ts";
 import {
@@ -84,11 +84,12 @@ export async function addRule(
       "BADARGUMENTS",
     );
   const acl = await administratorsAcl(client);
+  const listable = [...acl, ...READ_ACL];
   return explained(async () => {
     // The administrators may have changed since the first rule.
     if ((await client.children(CONFIG_PATH)).children.includes(nameOf(RULES_PATH)))
-      await client.setAcl(RULES_PATH, acl);
-    else await tolerating("NODEEXISTS", client.create(RULES_PATH, { acl }));
+      await client.setAcl(RULES_PATH, listable);
+    else await tolerating("NODEEXISTS", client.create(RULES_PATH, { acl: listable }));
     for (const path of expired) await tolerating("NONODE", client.delete(path));
     const create = op.create(`${RULES_PATH}/${RULE_PREFIX}`, { data, acl, mode: "persistent-sequential" });
     const results = await client.multi(

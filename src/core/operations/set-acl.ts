@@ -23,7 +23,7 @@ export const setACL = writeOperation("setACL", {
     const node = context.changes.find(path);
     if (node === undefined) return ErrorCode.NONODE;
     const isRule = isRulePath(path);
-    if (isRule && !isRuleAcl(fixed.acl)) return ErrorCode.INVALIDACL;
+    if (isRule && !isRuleAcl(path, fixed.acl)) return ErrorCode.INVALIDACL;
     if (!isRule && !context.accessControl.allows(node.acl, Perms.ADMIN, context.ids)) return ErrorCode.NOAUTH;
     if (!isExpectedVersion(version, node.aversion)) return ErrorCode.BADVERSION;
     if (!context.growth.hasRoomForAcl(node, fixed.acl)) return TREE_FULL;

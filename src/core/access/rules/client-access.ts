@@ -1,21 +1,18 @@
 import { OFFER_PATH_PREFIX } from "../../../protocol/bulk-discovery.ts";
-import { CONFIG_PATH, QUOTA_PATH } from "../../../protocol/path.ts";
+import { CONFIG_PATH } from "../../../protocol/path.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
 import { type AuthId, identityNameOf } from "../../auth/auth-scheme.ts";
-import { isInPrefix, parseIpAddress, parseIpPrefix } from "../../auth/ip-address.ts";
+import { isInPrefix, parseIpAddress } from "../../auth/ip-address.ts";
 import { isInSubtree } from "../../tree/subtree-counter.ts";
 import type { Rule } from "./rule.ts";
-import type { ActiveRule, RuleSet } from "./rule-set.ts";
+import { type ActiveRule, type RuleSet, topsOf } from "./rule-set.ts";
+import type { SubtreeIndex } from "./subtree-index.ts";
 
 export type AccessKind = "read" | "write";
 
 /** Is told of each rule that rejects an access, or would in report-only mode. */
 export type DenialObserver = (rule: ActiveRule, client: ClientAccess, kind: string, path: string) => void;
 
-/** The bits of a client's verdict under one restriction. It is 0 until it is needed. */
-const KNOWN = 1;
-const DENIED = { read: 2, write: 4 } as const;
-const BELOW_QUOTA = `${QUOTA_PATH}/`;
 const NO_RULES: readonly ActiveRule[] = Object.freeze([]);
 
 /** What one {@link RuleSet} means for one client. Blocks and restrictions are decided here and nowhere else. */
@@ -27,16 +24,20 @@ export class ClientAccess {
   readonly isAdministrator: boolean;
   /** The blocks that select this client. */
   readonly blocks: readonly ActiveRule[];
-  readonly #verdicts: Uint8Array;
+  readonly #addressBytes: Uint8Array | undefined;
+  /** The restrictions that deny this client each kind of access. They are found when they are first needed. */
+  readonly #denials: { [Kind in AccessKind]?: readonly ActiveRule[] } = {};
+  #deniedReads: SubtreeIndex<ActiveRule> | undefined = undefined;
+  #deniedWrites: SubtreeIndex<ActiveRule> | undefined = undefined;
 
   constructor(set: RuleSet, ids: readonly AuthId[], session: SessionId, isAdministrator: boolean) {
     this.set = set;
     this.ids = ids;
     this.session = session;
     this.address = ids.find(({ scheme }) => scheme === "ip")?.id ?? "";
+    this.#addressBytes = set.isEmpty ? undefined : parseIpAddress(this.address);
     this.isAdministrator = isAdministrator;
     this.blocks = isAdministrator ? NO_RULES : set.blocks.filter((rule) => this.namesUnder(rule).length > 0);
-    this.#verdicts = new Uint8Array(set.restrictions.isEmpty ? 0 : set.rules.length);
   }
 
   /**
@@ -64,59 +65,47 @@ export class ClientAccess {
 
   /** Whether the rules leave the client this access to a path, which need not exist. */
   may(kind: AccessKind, path: string, observe?: DenialObserver): boolean {
-    if (this.isAdministrator) return true;
     // The requests of a blocked client have been counted on arrival.
     if (this.blocks.length > 0 && this.isBlocked()) return false;
-    const { restrictions } = this.set;
-    if (!this.#passes(restrictions.find(path), kind, path, observe)) return false;
-    // Whoever may set a subtree's quota can stop all writes to it.
-    const isQuota = path.charCodeAt(QUOTA_PATH.length) === 0x2f && path.startsWith(BELOW_QUOTA);
-    if (!isQuota) return true;
-    const ofTarget = restrictions.find(path.slice(QUOTA_PATH.length)).filter(({ name }) => name !== "/");
-    return this.#passes(ofTarget, kind, path, observe);
+    const index = (kind === "read" ? this.#deniedReads : this.#deniedWrites) ?? this.#buildIndex(kind);
+    const denying = index.find(path);
+    return denying.length === 0 || this.#passes(denying, kind, path, observe);
   }
 
   /** Whether the client may write everywhere in a subtree, whatever it contains. */
   mayWriteAll(top: string, observe?: DenialObserver): boolean {
     if (!this.may("write", top, observe)) return false;
-    return this.isAdministrator || this.#passes(this.#restrictionsBelow(top), "write", top, observe);
+    const below = this.#denying("write").filter((rule) => topsOf(rule).some((each) => isBelow(each, top)));
+    return this.#passes(below, "write", top, observe);
   }
 
   /** The outermost subtrees below `top` that the client may not read. */
   hiddenBelow(top: string): string[] {
-    if (this.isAdministrator || !this.set.deniesReads) return [];
-    const hiding = this.#restrictionsBelow(top).filter(
-      (rule) => !rule.isReportOnly && this.#denies(rule, "read"),
+    if (!this.set.deniesReads) return [];
+    const hiding = this.#denying("read").filter(({ isReportOnly }) => !isReportOnly);
+    const tops = [...new Set(hiding.flatMap(topsOf))].filter((each) => isBelow(each, top));
+    return tops.filter((each) => !tops.some((other) => isBelow(each, other)));
+  }
+
+  #buildIndex(kind: AccessKind): SubtreeIndex<ActiveRule> {
+    const index = this.set.indexOf(this.#denying(kind));
+    if (kind === "read") this.#deniedReads = index;
+    else this.#deniedWrites = index;
+    return index;
+  }
+
+  #denying(kind: AccessKind): readonly ActiveRule[] {
+    if (this.isAdministrator) return NO_RULES;
+    this.#denials[kind] ??= this.set.restrictions.filter(
+      ({ readers, writers }) => !this.#isAmong(kind === "read" ? readers : writers),
     );
-    const tops = [...new Set(hiding.map(({ name }) => name))].filter((name) => isInSubtree(name, top));
-    return tops.filter((name) => !tops.some((other) => other !== name && isInSubtree(name, other)));
+    return this.#denials[kind];
   }
 
-  #restrictionsBelow(top: string): ActiveRule[] {
-    return this.set.rules.filter(
-      ({ effect, name }) =>
-        effect === "restrict" &&
-        !isInSubtree(top, name) &&
-        (isInSubtree(name, top) || isInSubtree(QUOTA_PATH + name, top)),
-    );
-  }
-
-  #passes(rules: readonly ActiveRule[], kind: AccessKind, path: string, observe?: DenialObserver): boolean {
-    let passes = true;
-    for (let at = 0; at < rules.length; at++) {
-      const rule = rules[at]!;
-      if (!this.#denies(rule, kind) || (kind === "read" && isDiscovery(path))) continue;
-      observe?.(rule, this, kind, path);
-      passes &&= rule.isReportOnly;
-    }
-    return passes;
-  }
-
-  #denies({ index, readers, writers }: ActiveRule, kind: AccessKind): boolean {
-    if (this.#verdicts[index] === 0)
-      this.#verdicts[index] =
-        KNOWN | (this.#isAmong(readers) ? 0 : DENIED.read) | (this.#isAmong(writers) ? 0 : DENIED.write);
-    return (this.#verdicts[index]! & (kind === "read" ? DENIED.read : DENIED.write)) !== 0;
+  #passes(denying: readonly ActiveRule[], kind: AccessKind, path: string, observe?: DenialObserver): boolean {
+    if (kind === "read" && isDiscovery(path)) return true;
+    for (const rule of denying) observe?.(rule, this, kind, path);
+    return denying.every(({ isReportOnly }) => isReportOnly);
   }
 
   #isAmong(clients: readonly string[] | undefined): boolean {
@@ -129,14 +118,17 @@ export class ClientAccess {
   }
 
   #isAt(range: string): boolean {
-    const address = parseIpAddress(this.address);
-    return address !== undefined && isInPrefix(address, parseIpPrefix(range)!);
+    return this.#addressBytes !== undefined && isInPrefix(this.#addressBytes, this.set.rangeOf(range));
   }
+}
+
+function isBelow(path: string, top: string): boolean {
+  return path !== top && isInSubtree(path, top);
 }
 
 /** `x509:kafka` is short for the subject `CN=kafka`. */
 function isNamed(identity: string | undefined, name: string): boolean {
-  return identity === name || (/^x509:[^=]+$/.test(name) && identity === `x509:CN=${name.slice(5)}`);
+  return identity === name || (name.startsWith("x509:") && !name.includes("=") && identity === `x509:CN=${name.slice(5)}`);
 }
 
 /** Client libraries read these on their own, to learn the members and what they support. */

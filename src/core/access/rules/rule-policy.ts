@@ -13,6 +13,7 @@ import { RuleSet } from "./rule-set.ts";
 import { readStoredRules } from "./stored-rules.ts";
 
 const LOG_INTERVAL_MS = 1000;
+const HOLDERS_MAX = 10_000;
 const EACH_PERMISSION = [Perms.READ, Perms.WRITE, Perms.CREATE, Perms.DELETE, Perms.ADMIN];
 
 /** A client whose {@link ClientAccess} is cached: a connection, or on a leader the session of a learner's client. */
@@ -38,6 +39,7 @@ export interface RulePolicyDeps {
 /** The rules in effect on this server: those in the tree, and those of its `clientLimits` (decision 52). */
 export class RulePolicy {
   readonly #deps: RulePolicyDeps;
+  readonly #holders = new Map<string, AccessHolder>();
   #set: RuleSet;
   #version: number;
   #local: readonly Rule[];
@@ -84,15 +86,25 @@ export class RulePolicy {
   accessOf(holder: AccessHolder, ids: readonly AuthId[], session: SessionId): ClientAccess {
     const set = this.current;
     const { access } = holder;
-    if (access?.set === set && (access.ids === ids || areEqual(access.ids, ids))) return access;
+    if (access !== undefined && access.set === set && (access.ids === ids || areEqual(access.ids, ids))) return access;
     holder.access = new ClientAccess(set, ids, session, this.isAdministrator(ids));
     return holder.access;
   }
 
+  /** A holder for a session that is local to a learner, of which a leader keeps nothing else. */
+  holderOf(session: SessionId): AccessHolder {
+    if (this.#holders.size >= HOLDERS_MAX) this.#holders.clear();
+    if (!this.#holders.has(session.key)) this.#holders.set(session.key, {});
+    return this.#holders.get(session.key)!;
+  }
+
   /** Whether the rules let a connection learn about a znode. A denial is counted. */
   mayRead(client: RuledClient, path: string, ids: readonly AuthId[] = client.ids): boolean {
-    if (!this.current.deniesReads) return true;
-    return this.accessOf(client, ids, client.sessionId).may("read", path, this.count);
+    const set = this.current;
+    if (!set.deniesReads) return true;
+    const { access } = client;
+    const isCached = access !== undefined && access.set === set && access.ids === ids;
+    return (isCached ? access : this.accessOf(client, ids, client.sessionId)).may("read", path, this.count);
   }
 
   /** Counts and logs a request that a rule has delayed or rejected, or would have. */

@@ -1,7 +1,11 @@
+import { QUOTA_PATH } from "../../../protocol/path.ts";
+import { type IpPrefix, parseIpPrefix } from "../../auth/ip-address.ts";
 import type { ACL } from "../../../protocol/records/data.ts";
 import type { Rule } from "./rule.ts";
 import type { RuleZnode } from "./stored-rules.ts";
 import { SubtreeIndex } from "./subtree-index.ts";
+
+const INDEXES_MAX = 1000;
 
 /** A rule that is in effect. */
 export interface ActiveRule extends Rule {
@@ -25,11 +29,13 @@ export class RuleSet {
   /** The entries of the root's ACL that name somebody. */
   readonly namedRootAcl: readonly ACL[];
   readonly blocks: readonly ActiveRule[];
-  readonly restrictions: SubtreeIndex<ActiveRule>;
+  readonly restrictions: readonly ActiveRule[];
   readonly isEmpty: boolean;
   /** Whether any rule takes the access to a znode away. */
   readonly deniesWrites: boolean;
   readonly deniesReads: boolean;
+  readonly #indexes = new Map<string, SubtreeIndex<ActiveRule>>();
+  readonly #ranges = new Map<string, IpPrefix>();
 
   constructor(local: readonly Rule[], znodes: readonly RuleZnode[], rootAcl: readonly ACL[], wallMs: number) {
     const expiryOf = ({ stored }: RuleZnode): number => stored?.expires ?? Number.POSITIVE_INFINITY;
@@ -50,9 +56,32 @@ export class RuleSet {
     this.namedRootAcl = rootAcl.filter(({ id }) => id.scheme !== "world");
     this.blocks = this.rules.filter(({ effect }) => effect === "block");
     const restrictions = this.rules.filter(({ effect }) => effect === "restrict");
-    this.restrictions = new SubtreeIndex(restrictions, ({ name }) => name);
+    this.restrictions = restrictions;
     this.isEmpty = this.rules.length === 0;
     this.deniesWrites = this.blocks.length + restrictions.length > 0;
     this.deniesReads = this.blocks.length > 0 || restrictions.some(({ readers }) => readers !== undefined);
   }
+
+  /** An index of some of the restrictions. Clients with the same permissions share it. */
+  indexOf(restrictions: readonly ActiveRule[]): SubtreeIndex<ActiveRule> {
+    const key = restrictions.map(({ index }) => index).join();
+    let index = this.#indexes.get(key);
+    if (index === undefined) {
+      index = new SubtreeIndex(restrictions.flatMap((rule) => topsOf(rule).map((top) => [top, rule] as const)));
+      if (this.#indexes.size >= INDEXES_MAX) this.#indexes.clear();
+      this.#indexes.set(key, index);
+    }
+    return index;
+  }
+
+  /** Parses an address range that one of the rules names, once. */
+  rangeOf(text: string): IpPrefix {
+    if (!this.#ranges.has(text)) this.#ranges.set(text, parseIpPrefix(text)!);
+    return this.#ranges.get(text)!;
+  }
+}
+
+/** The subtrees that a restriction governs. Whoever may set a subtree's quota can stop all writes to it. */
+export function topsOf({ name }: ActiveRule): string[] {
+  return name === "/" ? [name] : [name, QUOTA_PATH + name];
 }

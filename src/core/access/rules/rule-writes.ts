@@ -1,4 +1,5 @@
 // What an administrator may store where the rules are.
+import { Perms } from "../../auth/perms.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { parentOf } from "../../../protocol/path.ts";
 import type { ACL } from "../../../protocol/records/data.ts";
@@ -6,9 +7,12 @@ import { RULES_PATH, STORED_RULES_MAX } from "../../../protocol/rules.ts";
 import type { PrepareContext } from "../../operations/operation.ts";
 import { decodeRule } from "./stored-rules.ts";
 
-/** Whether an ACL may protect a rule from the clients of members that know only ACLs. */
-export function isRuleAcl(acl: readonly ACL[]): boolean {
-  return acl.every(({ id }) => id.scheme !== "world");
+/**
+ * Whether an ACL protects a rule from the clients of members that know only ACLs. Anybody may list the rules' parent, so
+ * that a program that walks the whole tree is not stopped once they are gone.
+ */
+export function isRuleAcl(path: string, acl: readonly ACL[]): boolean {
+  return acl.every(({ id, perms }) => id.scheme !== "world" || (path === RULES_PATH && perms === Perms.READ));
 }
 
 /**
@@ -23,7 +27,7 @@ export function checkRuleCreate(
   acl: readonly ACL[],
   isPersistent: boolean,
 ): ErrorCode {
-  if (!isRuleAcl(acl)) return ErrorCode.INVALIDACL;
+  if (!isRuleAcl(path, acl)) return ErrorCode.INVALIDACL;
   if (!isPersistent) return ErrorCode.BADARGUMENTS;
   if (path === RULES_PATH) return ErrorCode.OK;
   const { stored } = decodeRule(data);

@@ -22,6 +22,8 @@ export class Allowance {
   readonly sessions = new Set<TrackedSession>();
   /** What the admitted requests that are still unanswered may add. */
   readonly reserved = { watches: 0, ephemerals: 0 };
+  /** Whether it limits watches or ephemerals. */
+  readonly hasCounts: boolean;
   requests: number;
   bytes: number;
   #filledAtMs: number;
@@ -31,6 +33,7 @@ export class Allowance {
 
   constructor(rule: ActiveRule, nowMs: number) {
     this.rule = rule;
+    this.hasCounts = Number.isFinite(Math.min(rule.max.watches, rule.max.ephemerals));
     this.requests = rule.max.requests;
     this.bytes = rule.max.bytes;
     this.#filledAtMs = nowMs;
@@ -44,12 +47,18 @@ export class Allowance {
     );
   }
 
+  /** Whether one request of this size can be paid for without any debt. */
+  hasRoomFor(bytes: number, nowMs: number): boolean {
+    if (nowMs > this.#filledAtMs) this.refill(nowMs);
+    return this.requests >= 1 && this.bytes >= bytes && nowMs >= this.#anyOwesUntilMs;
+  }
+
   /** The rate that keeps the connection from sending a request now, if any. */
   exhaustedRate(connection: Connection, nowMs: number): "requests" | "bytes" | undefined {
     this.refill(nowMs);
     if (this.requests < 1) return "requests";
     if (this.bytes < 1) return "bytes";
-    if (nowMs >= this.#anyOwesUntilMs || nowMs >= (this.#owesUntilMs.get(connection) ?? 0)) return undefined;
+    if (nowMs >= (this.#owesUntilMs.get(connection) ?? 0)) return undefined;
     return this.rule.max.bytes === Number.POSITIVE_INFINITY ? "requests" : "bytes";
   }
 

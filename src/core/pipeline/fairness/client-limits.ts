@@ -55,7 +55,7 @@ export class ClientLimits {
   readonly #deps: ClientLimitsDeps;
   #set: RuleSet | undefined;
   #ofClients: readonly ActiveRule[] = [];
-  #subtrees = new SubtreeIndex<Allowance>([], ({ rule }) => rule.name);
+  #subtrees = new SubtreeIndex<Allowance>([]);
   #limitsBytes = false;
   /** Those of clients, by the rule's index and the name. */
   readonly #allowances = new Map<string, Allowance>();
@@ -78,10 +78,7 @@ export class ClientLimits {
     );
     const ofSubtrees = rules.filter(({ scope }) => scope === "subtree");
     this.#ofClients = rules.filter(({ scope }) => scope !== "subtree");
-    this.#subtrees = new SubtreeIndex(
-      ofSubtrees.map((rule) => new Allowance(rule, turn.elapsedMs)),
-      ({ rule }) => rule.name,
-    );
+    this.#subtrees = new SubtreeIndex(ofSubtrees.map((rule) => [rule.name, new Allowance(rule, turn.elapsedMs)]));
     this.#limitsBytes = rules.some(({ max }) => max.bytes !== NONE);
     for (const counter of [tree.ephemeralsBySubtree, watches.bySubtree])
       counter.keepOnly(ofSubtrees.map(({ name }) => name));
@@ -99,10 +96,14 @@ export class ClientLimits {
     const { ids } = connection;
     if (membership !== undefined && membership.access.set === this.#set && membership.access.ids === ids)
       return membership;
+    return this.#admitMember(connection);
+  }
+
+  #admitMember(connection: Connection): Membership {
     this.#sweep();
     for (const { connections } of this.#members.get(connection)?.allowances ?? [])
       connections.delete(connection);
-    const access = this.#deps.rules.accessOf(connection, ids, connection.sessionId);
+    const access = this.#deps.rules.accessOf(connection, connection.ids, connection.sessionId);
     const allowances = this.#ofClients
       .filter((rule) => appliesTo(rule, access))
       .flatMap((rule) =>
@@ -122,37 +123,24 @@ export class ClientLimits {
    * Admits one of the most common requests if it needs only rates and they have room, without decoding or keeping it.
    * Returns false, and takes nothing, if {@link admit} has to decide.
    */
-  admitsAtOnce(request: Request, connection: Connection): boolean {
-    const { access, allowances } = this.join(connection);
+  admitsAtOnce(request: Request, { access, allowances }: Membership): boolean {
     if (allowances.length === 0 && this.#subtrees.isEmpty) return true;
     const inside = this.#subtreesOf(request);
-    if (inside === undefined) return false;
-    if (!this.#haveRates(allowances, request, connection) || !this.#haveRates(inside, request, connection))
-      return false;
-    this.#spend(allowances, connection, access, 1, request.frame.length);
-    this.#spend(inside, connection, access, 1, request.frame.length);
+    if (inside === undefined || access.isAdministrator) return false;
+    const bytes = request.frame.length;
+    const nowMs = this.#deps.turn.elapsedMs;
+    if (!haveRoom(allowances, request, bytes, nowMs) || !haveRoom(inside, request, bytes, nowMs)) return false;
+    take(allowances, bytes);
+    take(inside, bytes);
     return true;
   }
 
   /** The allowances of the subtrees that contain the path of a common request. Undefined for any other request. */
   #subtreesOf({ operation, frame }: Request): readonly Allowance[] | undefined {
-    const length = pathBytesOf(frame);
-    if (!isCommon(operation.type) || length < 0 || PATH_AT + length > frame.length) return undefined;
-    return this.#subtrees.isAscii ? this.#subtrees.findEncoded(frame, PATH_AT, length) : undefined;
-  }
-
-  #haveRates(allowances: readonly Allowance[], request: Request, connection: Connection): boolean {
-    for (let at = 0; at < allowances.length; at++) {
-      const allowance = allowances[at]!;
-      if (allowance.exhaustedRate(connection, this.#deps.turn.elapsedMs) !== undefined) return false;
-      const { watches, ephemerals } = allowance.rule.max;
-      if (
-        (watches !== NONE && setsWatch(request)) ||
-        (ephemerals !== NONE && isCreate(request.operation.type))
-      )
-        return false;
-    }
-    return true;
+    const subtrees = this.#subtrees;
+    if (!isCommon(operation.type) || !subtrees.isAscii) return undefined;
+    const length = subtrees.isEmpty ? 0 : pathBytesOf(frame);
+    return length < 0 || PATH_AT + length > frame.length ? undefined : subtrees.findEncoded(frame, PATH_AT, length);
   }
 
   #spend(
@@ -331,6 +319,22 @@ function membershipOf(connection: Connection): Membership | undefined {
 /** No stored rule may hold an administrator up. A server's own `clientLimits` apply to everybody. */
 function appliesTo({ znode }: ActiveRule, { isAdministrator }: ClientAccess): boolean {
   return !isAdministrator || znode === undefined;
+}
+
+function haveRoom(allowances: readonly Allowance[], request: Request, bytes: number, nowMs: number): boolean {
+  for (let at = 0; at < allowances.length; at++) {
+    const allowance = allowances[at]!;
+    if (!allowance.hasRoomFor(bytes, nowMs)) return false;
+    if (allowance.hasCounts && (setsWatch(request) || isCreate(request.operation.type))) return false;
+  }
+  return true;
+}
+
+function take(allowances: readonly Allowance[], bytes: number): void {
+  for (let at = 0; at < allowances.length; at++) {
+    allowances[at]!.requests--;
+    allowances[at]!.bytes -= bytes;
+  }
 }
 
 /** Whether an operation begins with its only path. */

@@ -11,6 +11,11 @@ import type { Context } from "../context.ts";
 import { releasesEphemerals } from "./lock-release.ts";
 import { firstPathOf, isSentByLibrary, partsOfRequest, type RequestPart } from "./request-paths.ts";
 
+/** Whether {@link checkRules} has anything to do. */
+export function needsCheck({ makesTxns }: Context, { operation }: Request, { blocks, set }: ClientAccess): boolean {
+  return blocks.length > 0 || (!makesTxns && set.deniesWrites && operation.kind === "write");
+}
+
 /**
  * Rejects what the rules deny before it enters the pipeline: the requests of a blocked client, and on a learner the
  * writes to a restricted subtree, which an Apache or older leader would accept. Everything else is checked by its
@@ -29,7 +34,7 @@ export function checkRules(context: Context, request: Request, connection: Conne
     if (isBlocked) request.rejection = ErrorCode.NOAUTH;
   }
   const isForwarded = !makesTxns && request.operation.kind === "write" && request.rejection === ErrorCode.OK;
-  if (!isForwarded || access.isAdministrator || access.set.restrictions.isEmpty) return request;
+  if (!isForwarded || access.isAdministrator || access.set.restrictions.length === 0) return request;
   const parts = partsOfRequest(request);
   if (parts[0]!.type === undefined) {
     // Another implementation might find a write in what we cannot decode.
@@ -58,7 +63,7 @@ function isPermitted({ database, rules }: Context, access: ClientAccess, part: R
       return access.mayWriteAll(path, rules.count);
     case OpCode.delete:
     case OpCode.tryRemove: {
-      if (access.set.restrictions.find(path).length === 0) break;
+      if (access.may("write", path)) break;
       const node = database.tree.lookup(path);
       if (node !== NO_NODE && database.tree.ephemeralOwner(node).equals(access.session)) return true;
     }

@@ -13,7 +13,7 @@ import { Backlog, BacklogMemory } from "../fairness/backlog.ts";
 import type { ClientLimits, Shortage } from "../fairness/client-limits.ts";
 import { releasesEphemerals } from "../fairness/lock-release.ts";
 import { isSentByLibrary } from "../fairness/request-paths.ts";
-import { checkRules } from "../fairness/rule-gate.ts";
+import { checkRules, needsCheck } from "../fairness/rule-gate.ts";
 import type { Stage } from "../stage.ts";
 
 /** The error of a request that a limit rejects. THROTTLEDOP would end the sessions of clients that do not know it. */
@@ -60,9 +60,11 @@ export class Limit implements Stage {
       return;
     }
     const connection = request.connection!;
-    if (!connection.isLimited && this.#limits.admitsAtOnce(request, connection))
-      this.#pass(request, connection);
-    else this.#admitOrHold(request.keep(), connection);
+    const membership = this.#limits.join(connection);
+    if (connection.isLimited || !this.#limits.admitsAtOnce(request, membership))
+      this.#admitOrHold(request.keep(), connection);
+    else if (needsCheck(this.#context, request, membership.access)) this.#pass(request, connection);
+    else this.#next.take(request);
   }
 
   #currentRules(): RuleSet {

@@ -171,7 +171,8 @@ export class Prepare implements Stage, PrepareContext {
 
   get #access(): ClientAccess {
     const { connection, session, ids, sessionId } = this.#request;
-    return this.#context.rules.accessOf(connection ?? session ?? {}, ids, sessionId);
+    const { rules } = this.#context;
+    return rules.accessOf(connection ?? session ?? rules.holderOf(sessionId), ids, sessionId);
   }
 
   get #count(): DenialObserver {

@@ -64,8 +64,8 @@ it("the index of subtrees finds what a comparison with each finds", () => {
     .map((names) => `/${names.join("/")}`);
   fc.assert(
     fc.property(fc.array(path), path, (tops, wanted) => {
-      const index = new SubtreeIndex(tops, (top) => top);
-      const expected = tops.filter((top) => isInSubtree(wanted, top));
+      const index = new SubtreeIndex(tops.map((top) => [top, top]));
+      const expected = [...new Set(tops)].filter((top) => isInSubtree(wanted, top));
       expect(index.find(wanted)).toEqual(expected);
       expect(index.findEncoded(Buffer.from(`xy${wanted}/a`), 2, wanted.length)).toEqual(expected);
     }),
