@@ -59,7 +59,13 @@ export function BlockButton({ target, report }: { target: BlockTarget; report(ou
   };
   const verb = ruleId.value === null ? "Block" : "Unblock";
   return (
-    <button type="button" title={`${verb} ${selector}`} aria-label={`${verb} ${selector}`} onClick={click}>
+    <button
+      type="button"
+      class="block"
+      title={`${verb} ${selector}`}
+      aria-label={`${verb} ${selector}`}
+      onClick={click}
+    >
       {verb}
     </button>
   );

@@ -39,13 +39,10 @@ export function RulesPage() {
                 {text}
               </Notice>
             ))}
-            <Card
-              title="In effect"
-              note={
-                countedOn !== null &&
-                `Counted on server ${countedOn}; menagerie rule list adds up all members`
-              }
-            >
+            {countedOn !== null && (
+              <Notice tone="info">{`Counts and suggestions are only from server ${countedOn.join(" and ")}. menagerie rule list and menagerie rule suggest ask every member.`}</Notice>
+            )}
+            <Card title="In effect">
               {rules.length === 0 ? (
                 <Empty icon="rules" title="No rules" text="Only the ACLs restrict clients." />
               ) : (
@@ -54,13 +51,19 @@ export function RulesPage() {
                   columns={["Id", "Rule", "Mode", "Set by", "Expires", "Matched", "Actions"]}
                   numbersFrom={5}
                 >
-                  {rules.map((rule) => (
-                    <RuleRow key={rule.id} rule={rule} onChange={(change) => (changing.value = change)} />
+                  {rules.map((rule, at) => (
+                    <RuleRow
+                      key={rule.znode ?? at}
+                      rule={rule}
+                      onChange={(change) => (changing.value = change)}
+                    />
                   ))}
                 </Table>
               )}
             </Card>
-            {rules.map((rule) => rule.clients.length > 0 && <MatchedClients key={rule.id} rule={rule} />)}
+            {rules.map(
+              (rule, at) => rule.clients.length > 0 && <MatchedClients key={rule.znode ?? at} rule={rule} />,
+            )}
             {suggestions.length > 0 && (
               <Card title="Suggestions" note="From the writes since the start">
                 <Table label="Suggestions" columns={["Rule", "Note", "Actions"]} numbersFrom={2}>
@@ -109,7 +112,7 @@ function RuleRow({ rule, onChange }: { rule: RuleStatus; onChange(change: Change
         </Badge>
       </td>
       <td>
-        <Text>{by ?? (znode === null ? "clientLimits" : DASH)}</Text>
+        <Text>{by ?? (znode === null ? `clientLimits of server ${rule.serverId}` : DASH)}</Text>
         <div class="muted">{created !== undefined && dateAndTime(created)}</div>
       </td>
       <td>{expires === undefined ? "Never" : dateAndTime(expires)}</td>

@@ -6,6 +6,7 @@ import {
   type TrafficUsage,
   totalOf,
 } from "../../src/admin/top-traffic.ts";
+import { BlockButton, type Outcome } from "../components/block-button.tsx";
 import { Badge, Card, Facts, Page } from "../components/layout.tsx";
 import { Path, PathLink, SessionLink, Text } from "../components/links.tsx";
 import { SortedTable, sortedBy, type TableSort } from "../components/sorted-table.tsx";
@@ -26,8 +27,15 @@ const MEASURES: Readonly<Record<string, readonly [keyof TrafficUsage, (value: nu
 /** The clients, sessions and paths that caused the most load. */
 export function TrafficPage() {
   const polled = usePoll(() => call("traffic"), 3000);
+  const outcome = useSignal<Outcome | null>(null);
+  const report = (latest: Outcome) => (outcome.value = latest);
   return (
     <Page title="Traffic" note="The busiest clients and paths, averaged over the last minute">
+      {outcome.value && (
+        <div class="outcome">
+          <Notice tone={outcome.value.tone}>{outcome.value.text}</Notice>
+        </div>
+      )}
       <Loaded polled={polled}>
         {({ total, clients, sessions, paths, missing, names, ...problems }) => (
           <>
@@ -54,6 +62,7 @@ export function TrafficPage() {
                 <>
                   <SessionLink id={row.session} address={text} />
                   <LimitMark client={row} limited={problems.limited} />
+                  <BlockButton target={row} report={report} />
                 </>
               )}
             />
@@ -71,6 +80,7 @@ export function TrafficPage() {
                 <>
                   <Text>{text}</Text>
                   <LimitMark client={row} limited={problems.limited} />
+                  <BlockButton target={row} report={report} />
                 </>
               )}
             />

@@ -127,9 +127,7 @@ function storedRule({ rules }: RulesReport, id: string): RuleStatus {
 }
 
 /** Adds up the members' counts of each stored rule. The first report decides which rules there are. */
-export function mergeReports(
-  reports: readonly RulesReport[],
-): (RuleStatus & { readonly serverId?: number })[] {
+export function mergeReports(reports: readonly RulesReport[]): RuleStatus[] {
   const stored = (reports[0]?.rules ?? []).filter(({ znode }) => znode !== null);
   const merged = stored.map((rule) => {
     const all = reports.flatMap(({ rules }) => rules.filter(({ znode }) => znode === rule.znode));

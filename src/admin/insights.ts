@@ -120,6 +120,8 @@ export interface Insights {
   topTraffic(limit: number, viewer: CommandViewer): TopTraffic;
   /** Looks up the sessions that wrote the txns with these zxids. The result has the known ones, by session. */
   authors(writes: readonly (readonly [session: string, zxid: string])[]): Promise<Record<string, Author>>;
+  /** A `RulesReport` and a list of `SubtreeWriters`, each as JSON text. */
+  ruleReports(): { readonly rules: string; readonly writers: string };
   /** Ends a session, given in hexadecimal. The caller must have been authorised. */
   endSession(id: string, caller: HttpCaller): Promise<Exclude<EndSessionOutcome, "denied">>;
 }

@@ -2,7 +2,10 @@ import { addRule, currentRules, mergeReports, readWriters, suggestRules } from "
 import { wallMs } from "../base/real-time.ts";
 import type { Client } from "../client/index.ts";
 import { parseRule, RuleError } from "../core/access/rules/rule.ts";
+import { ignoreFailure, queryCommand } from "../monitor/commands.ts";
+import { isServing } from "../monitor/health-rules.ts";
 import { membersWithoutRules } from "../monitor/rule-coverage.ts";
+import type { RulesReport, SubtreeWriters } from "../protocol/rules.ts";
 import { ARGUMENTS } from "./call-arguments.ts";
 import { CallRejectedError } from "./failure.ts";
 import type { Services } from "./services.ts";
@@ -14,15 +17,32 @@ interface RuleCall extends Pick<Services, "ensemble"> {
   client(): Promise<Client>;
 }
 
-/** The rules, with the counts and suggestions of the visitor's server. The server admits only an administrator. */
+/** The rules, with the counts and suggestions of all members that answer. */
 export async function readRulesPage(call: RuleCall): Promise<Answers["rules"]> {
   const client = await call.client();
+  // This fails unless the visitor is an administrator, so it must come before the other members are asked.
   const report = await currentRules(client);
   const [writers = [], members] = await Promise.all([readWriters(client), call.ensemble.monitors()]);
+  const answers = await Promise.all(
+    members
+      .filter(
+        ({ status }) =>
+          isServing(status) && status.role !== "standalone" && status.serverId !== report.serverId,
+      )
+      .map(({ member }) =>
+        queryCommand<{ rules: string; writers: string }>(member, "rule_reports").catch(ignoreFailure),
+      ),
+  );
+  const others = answers.filter((answer) => answer !== undefined);
+  const reports = [report, ...others.map(({ rules }): RulesReport => JSON.parse(rules))];
+  const allWriters = [
+    ...writers,
+    ...others.flatMap((answer): SubtreeWriters[] => JSON.parse(answer.writers)),
+  ];
   return {
-    rules: mergeReports([report]),
-    suggestions: suggestRules(writers, report.rules),
-    countedOn: members.length > 1 ? report.serverId : null,
+    rules: mergeReports(reports),
+    suggestions: suggestRules(allWriters, report.rules),
+    countedOn: reports.length < members.length ? reports.map(({ serverId }) => serverId) : null,
     warnings: [...(await coverageWarnings(call)), ...report.warnings],
   };
 }

@@ -56,6 +56,8 @@ export interface RuleStatus extends Omit<StoredRule, "by"> {
   readonly id: string;
   /** The text with its password hashes, if `rule` hides any. */
   readonly source?: string | undefined;
+  /** The server that has it in `clientLimits`, once the members' reports have been merged. */
+  readonly serverId?: number | undefined;
   /** Null for a rule of `clientLimits`. */
   readonly znode: string | null;
   readonly by?: string | undefined;

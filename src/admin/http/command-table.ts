@@ -6,6 +6,7 @@ import { loadSamples, members, settings, timeline } from "./commands/insights.ts
 import { authors, confirmCall } from "./commands/member-commands.ts";
 import { monitor } from "./commands/monitor.ts";
 import { leader, observerConnectionStatReset, observers, votingView, zabstate } from "./commands/quorum.ts";
+import { ruleReports } from "./commands/rule-reports.ts";
 import {
   configuration,
   dirs,
@@ -88,6 +89,8 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
    * body.
    */
   restore,
+  /** Only for other members: what the [rules](../guides/rules.md) have matched on this server. */
+  rule_reports: ruleReports,
   /** A response whose `error` is null. */
   ruok,
   /** Version, packets, latencies, sizes, zxid, mode and znode count. */

@@ -142,7 +142,7 @@ function withEditor(
 }
 
 /** A line without a client port is assumed to have the usual one, unless that could lead to another member. */
-export function clientAddressOf(
+function clientAddressOf(
   server: ServerSpec,
   { servers }: Members,
   usesTls: boolean,

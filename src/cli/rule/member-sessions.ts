@@ -1,7 +1,6 @@
 import { readRules } from "../../actions/rules.ts";
 import type { Client } from "../../client/client.ts";
 import { connect } from "../../client/connect.ts";
-import { formatAddress } from "../../client/connect-string.ts";
 import { ZooKeeperError } from "../../client/errors.ts";
 import { membershipIn } from "../../monitor/server-state.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
@@ -9,7 +8,7 @@ import { addressesOf } from "../frame/admin-discovery.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
-import { clientAddressOf } from "../member/member-commands.ts";
+import { EnsembleMembers } from "../frame/ensemble-members.ts";
 import type { SessionFlags } from "../znodes/session.ts";
 
 const TIMEOUT_MS = 15_000;
@@ -38,17 +37,13 @@ export async function withMemberSessions(
     return client;
   };
   try {
-    const given = addressesOf(servers);
-    const config = await (await open(servers, TIMEOUT_MS)).get(CONFIG_PATH).catch(asMissing);
+    const named = addressesOf(servers).map((server) => ({ ...server, adminUrl: undefined }));
+    const search = { client: options, variables, admin: "none", opensSession: true };
+    const addresses = (await new EnsembleMembers(named, search).all()).map(({ address }) => address);
+    const config = await (await open(addresses.join(","), TIMEOUT_MS)).get(CONFIG_PATH).catch(asMissing);
     const members = membershipIn(new TextDecoder().decode(config?.data ?? undefined));
-    const listed = (members?.servers ?? []).flatMap(
-      (server) => clientAddressOf(server, members!, options.tls !== undefined, given[0]!.port) ?? [],
-    );
-    const addresses = new Map(
-      [...listed, ...given].map(formatAddress).map((text) => [canonical(text), text]),
-    );
     const answers = await Promise.all(
-      [...addresses.values()].map(async (address) => {
+      addresses.map(async (address) => {
         const client = await open(address, MEMBER_TIMEOUT_MS).catch(asMissing);
         return { address, client, report: client && (await readRules(client)) };
       }),
@@ -80,10 +75,6 @@ export async function withMemberSessions(
   } finally {
     await Promise.all(opened.map((client) => client.close()));
   }
-}
-
-function canonical(address: string): string {
-  return address.replace(/^localhost:/, "127.0.0.1:");
 }
 
 function asMissing(error: unknown): undefined {

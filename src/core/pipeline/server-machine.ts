@@ -3,6 +3,7 @@ import type { Instant } from "../../base/ports.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { LoggedTxn } from "../../protocol/txn.ts";
 import { counterOf, type Zxid } from "../../protocol/zxid.ts";
+import { ruleReport } from "../access/rules/reports.ts";
 import type { RulePolicy } from "../access/rules/rule-policy.ts";
 import type { AccessControl } from "../auth/acl.ts";
 import type { ConnectionId } from "../connection-id.ts";
@@ -296,6 +297,11 @@ export class ServerMachine {
 
   get rules(): RulePolicy {
     return this.#context.rules;
+  }
+
+  /** The JSON text of this server's report on its rules, or on the writers that it has seen. */
+  ruleReport(subject: "rules" | "writers"): string {
+    return ruleReport(subject, this.#context);
   }
 
   get watches(): WatchManager {

@@ -142,8 +142,8 @@ export interface Answers extends TreeAnswers {
   rules: {
     readonly rules: readonly RuleStatus[];
     readonly suggestions: readonly Suggestion[];
-    /** The id of the one server that the counts and suggestions are from, if there are others. */
-    readonly countedOn: number | null;
+    /** The ids of the servers that the counts and suggestions are from, unless those are all. */
+    readonly countedOn: readonly number[] | null;
     readonly warnings: readonly string[];
   };
   addRule: { readonly id: string; readonly warnings: readonly string[] };

@@ -95,6 +95,7 @@ function startInsights(context: AdminContext, ownPort: () => number): Insights &
     loadSamples: () => load.samples,
     topTraffic: (limit, viewer) => topTrafficFor(context, viewer, limit),
     authors: async (writes) => (await history.load()).authors(writes),
+    ruleReports: () => ({ rules: machine().ruleReport("rules"), writers: machine().ruleReport("writers") }),
     endSession: (id, caller) => endSession(context, Int64.fromHex(id), caller),
     settings: () => settingsInEffect(config, view.quorum()?.membership, view.clientLimits()),
     // The list of ignored JVM flags is left out, because the arguments of a Java agent can hold a secret.

@@ -13,20 +13,31 @@ import { untilLogsAreEqual } from "./equal-logs.ts";
 
 /** The error codes that kazoo gets for a read, a write and a multi in /kafka, without losing its session. */
 async function kazoo(address: string, ...login: string[]): Promise<number[]> {
-  const { stdout } = await promisify(execFile)("python3", [join(PROGRAMS, "python/rules.py"), address, ...login], {
-    env: { ...process.env, PYTHONPATH: peers().pythonPath },
-  });
+  const { stdout } = await promisify(execFile)(
+    "python3",
+    [join(PROGRAMS, "python/rules.py"), address, ...login],
+    {
+      env: { ...process.env, PYTHONPATH: peers().pythonPath },
+    },
+  );
   const lines = stdout.trim().split("\n");
   expect(lines.pop()).toBe("same session True");
   return lines.map((line) => Number(line.split(" ")[1]));
 }
 
 test("rules hold for kazoo beside an Apache member, and Apache's clients cannot change them", async () => {
-  await using ensemble = await EnsembleProcesses.start({ members: ["menagerie", "apache-3.9", "menagerie"] }, 3);
+  await using ensemble = await EnsembleProcesses.start(
+    { members: ["menagerie", "apache-3.9", "menagerie"] },
+    3,
+  );
   const [ours, apache] = [ensemble.member(1).address, ensemble.member(2).address];
   const run = (line: string) =>
-    runMenagerie([...line.split(" "), "--server", ensemble.connectString], { variables: { MENAGERIE_AUTH: "root:s3cr3t" } });
-  await runMenagerie(["init-admin", "root", "--server", ours], { readInput: async () => Buffer.from("s3cr3t\n") });
+    runMenagerie([...line.split(" "), "--server", ensemble.connectString], {
+      variables: { MENAGERIE_AUTH: "root:s3cr3t" },
+    });
+  await runMenagerie(["init-admin", "root", "--server", ours], {
+    readInput: async () => Buffer.from("s3cr3t\n"),
+  });
   await run("create /kafka");
   expect(await run(`rule add subtree /kafka write=${named("kafka")}`)).toMatchObject({
     code: 0,

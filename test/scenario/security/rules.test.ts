@@ -1,9 +1,12 @@
+import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { startWithDashboard } from "../../support/dashboard/in-process.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
+import { temporaryDirectory } from "../../support/servers/test-server.ts";
+import { until } from "../../support/until.ts";
 
 const AUTH = { MENAGERIE_AUTH: "root:s3cr3t" };
 
@@ -94,4 +97,44 @@ test("the dashboard lets only an administrator see and change the rules", async 
   expect(await admin.call("rules")).toMatchObject({ rules: [{ id, rule, by: "digest:root" }], warnings: [] });
   await admin.call("removeRule", { id });
   await (await server.client()).get("/");
+});
+
+test("a backup restores the rules with the data", async () => {
+  await using server = await startWithDashboard({ "admin.rateLimiterIntervalInMS": "0" });
+  await initAdmin(server.address);
+  const run = async (line: string) => {
+    const result = await runMenagerie([...line.split(" "), "--server", server.address], { variables: AUTH });
+    expect(result, line).toMatchObject({ code: 0 });
+    return result.out;
+  };
+  const backups = join(temporaryDirectory("rules"), "backups");
+  await run("rule add subtree /kafka write=nobody");
+  await run(`backup ${backups}`);
+  await run("rule remove 0");
+  await run(`restore ${backups} --yes`);
+  expect(await run("rule list")).toContain("subtree /kafka write=nobody");
+  await expect((await server.client()).create("/kafka")).rejects.toMatchObject({ code: "NOAUTH" });
+});
+
+test("a limited client is named in the top lists, and replaced limits in the settings", async () => {
+  await using server = await startWithDashboard();
+  await initAdmin(server.address);
+  const command = async (name: string, body?: object) => {
+    const headers = { authorization: `Basic ${btoa("root:s3cr3t")}`, "content-type": "application/json" };
+    const post = body && { method: "POST", body: JSON.stringify(body) };
+    return (await fetch(`http://127.0.0.1:${server.port}/commands/${name}`, { headers, ...post })).json();
+  };
+  const rule = "subtree /app watches=0";
+  await command("set_client_limits", { rules: [rule] });
+  expect(JSON.stringify(await command("settings"))).toContain(`"value":"${rule}"`);
+  const client = await server.client();
+  const watching = client.watch("/app", { mode: "persistent" });
+  await until(
+    "the delay",
+    async () => JSON.stringify(await command("top_traffic")).includes(`"rule":"${rule}"`),
+    20_000,
+  );
+  await command("set_client_limits", { rules: [] });
+  await watching.catch(() => undefined);
+  expect(await command("rule_reports")).toMatchObject({ error: expect.stringContaining("Only members") });
 });

@@ -228,6 +228,7 @@ describe("every GET command of a standalone server", () => {
       "authors",
       "confirm_call",
       "end_session",
+      "rule_reports",
     ];
     expect(Object.keys(ADMIN_COMMANDS).sort()).toEqual([...Object.keys(STANDALONE), ...own].sort());
   });

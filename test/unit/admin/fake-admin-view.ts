@@ -322,6 +322,7 @@ export const unusedServices = {
       limited: [],
     }),
     authors: unused,
+    ruleReports: unused,
     endSession: unused,
   },
   memberCalls: new MemberCalls(() => [], undefined),

@@ -128,7 +128,10 @@ function isBelow(path: string, top: string): boolean {
 
 /** `x509:kafka` is short for the subject `CN=kafka`. */
 function isNamed(identity: string | undefined, name: string): boolean {
-  return identity === name || (name.startsWith("x509:") && !name.includes("=") && identity === `x509:CN=${name.slice(5)}`);
+  return (
+    identity === name ||
+    (name.startsWith("x509:") && !name.includes("=") && identity === `x509:CN=${name.slice(5)}`)
+  );
 }
 
 /** Client libraries read these on their own, to learn the members and what they support. */

@@ -14,14 +14,19 @@ const REPORT_BYTES_MAX = 900_000;
 
 /** What the reports are made from. */
 interface ReportSources {
-  readonly set: RuleSet;
-  readonly tree: DataTree;
+  readonly rules: { readonly current: RuleSet };
+  readonly database: { readonly tree: DataTree };
   readonly stats: ServerStats;
   readonly options: ServerOptions;
 }
 
+/** A report as JSON text. */
+export function ruleReport(subject: "rules" | "writers", sources: ReportSources): string {
+  return subject === "rules" ? rulesReport(sources) : writersReport(sources);
+}
+
 /** Encodes a {@link RulesReport}, with as many clients of each rule as fit. */
-export function rulesReport({ set, tree, stats, options }: ReportSources): Uint8Array {
+function rulesReport({ rules: { current: set }, database: { tree }, stats, options }: ReportSources): string {
   const active = set.rules.map((rule): RuleStatus => {
     const { id, text, effect, znode } = rule;
     const origin = { znode: znode?.path ?? null, created: znode?.createdMs };
@@ -43,7 +48,7 @@ export function rulesReport({ set, tree, stats, options }: ReportSources): Uint8
 }
 
 /** Encodes a list of {@link SubtreeWriters}, for the subtrees that still exist. */
-export function writersReport({ tree, stats }: ReportSources): Uint8Array {
+function writersReport({ database: { tree }, stats }: ReportSources): string {
   const all = stats.observedWriters.list().filter(({ subtree }) => tree.lookup(subtree) !== NO_NODE);
   // Leaving a subtree out would let the other members' writers look complete.
   return fitted(32, (max): SubtreeWriters[] =>
@@ -54,9 +59,9 @@ export function writersReport({ tree, stats }: ReportSources): Uint8Array {
   );
 }
 
-function fitted(max: number, make: (max: number) => unknown): Uint8Array {
-  const bytes = Buffer.from(JSON.stringify(make(max)));
-  return bytes.length <= REPORT_BYTES_MAX || max === 0 ? bytes : fitted(max >> 1, make);
+function fitted(max: number, make: (max: number) => unknown): string {
+  const json = JSON.stringify(make(max));
+  return Buffer.byteLength(json) <= REPORT_BYTES_MAX || max === 0 ? json : fitted(max >> 1, make);
 }
 
 function warningsOf(tree: DataTree, options: ServerOptions): string[] {

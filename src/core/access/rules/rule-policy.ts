@@ -86,7 +86,8 @@ export class RulePolicy {
   accessOf(holder: AccessHolder, ids: readonly AuthId[], session: SessionId): ClientAccess {
     const set = this.current;
     const { access } = holder;
-    if (access !== undefined && access.set === set && (access.ids === ids || areEqual(access.ids, ids))) return access;
+    if (access !== undefined && access.set === set && (access.ids === ids || areEqual(access.ids, ids)))
+      return access;
     holder.access = new ClientAccess(set, ids, session, this.isAdministrator(ids));
     return holder.access;
   }

@@ -1,6 +1,6 @@
 import { QUOTA_PATH } from "../../../protocol/path.ts";
-import { type IpPrefix, parseIpPrefix } from "../../auth/ip-address.ts";
 import type { ACL } from "../../../protocol/records/data.ts";
+import { type IpPrefix, parseIpPrefix } from "../../auth/ip-address.ts";
 import type { Rule } from "./rule.ts";
 import type { RuleZnode } from "./stored-rules.ts";
 import { SubtreeIndex } from "./subtree-index.ts";
@@ -67,7 +67,9 @@ export class RuleSet {
     const key = restrictions.map(({ index }) => index).join();
     let index = this.#indexes.get(key);
     if (index === undefined) {
-      index = new SubtreeIndex(restrictions.flatMap((rule) => topsOf(rule).map((top) => [top, rule] as const)));
+      index = new SubtreeIndex(
+        restrictions.flatMap((rule) => topsOf(rule).map((top) => [top, rule] as const)),
+      );
       if (this.#indexes.size >= INDEXES_MAX) this.#indexes.clear();
       this.#indexes.set(key, index);
     }

@@ -1,9 +1,10 @@
 // What an administrator may store where the rules are.
-import { Perms } from "../../auth/perms.ts";
+
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { parentOf } from "../../../protocol/path.ts";
 import type { ACL } from "../../../protocol/records/data.ts";
 import { RULES_PATH, STORED_RULES_MAX } from "../../../protocol/rules.ts";
+import { Perms } from "../../auth/perms.ts";
 import type { PrepareContext } from "../../operations/operation.ts";
 import { decodeRule } from "./stored-rules.ts";
 

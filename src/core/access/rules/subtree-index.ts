@@ -88,7 +88,10 @@ export class SubtreeIndex<T> {
 
 /** There is always at least one. Among equally varied positions, the later ones win. */
 function positionsOf(tops: readonly string[]): number[] {
-  const varieties = Array.from(tops[0]!, (_, at) => ({ at, count: new Set(tops.map((top) => top[at])).size }));
+  const varieties = Array.from(tops[0]!, (_, at) => ({
+    at,
+    count: new Set(tops.map((top) => top[at])).size,
+  }));
   return varieties
     .sort((a, b) => b.count - a.count || b.at - a.at)
     .filter(({ count }, rank) => rank === 0 || (count > 1 && rank < POSITIONS_MAX))

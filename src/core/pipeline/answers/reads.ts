@@ -5,7 +5,7 @@ import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { OpCode, Xid } from "../../../protocol/opcode.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
 import type { ClientAccess } from "../../access/rules/client-access.ts";
-import { rulesReport, writersReport } from "../../access/rules/reports.ts";
+import { ruleReport } from "../../access/rules/reports.ts";
 import type { AccessControl } from "../../auth/acl.ts";
 import type { AuthId } from "../../auth/auth-scheme.ts";
 import type { ConnectionId } from "../../connection-id.ts";
@@ -88,9 +88,7 @@ export class Reads implements ReadContext {
   }
 
   report(subject: "rules" | "writers"): Uint8Array {
-    const { rules, stats } = this.#context;
-    const sources = { set: rules.current, tree: this.tree, stats, options: this.options };
-    return subject === "rules" ? rulesReport(sources) : writersReport(sources);
+    return new TextEncoder().encode(ruleReport(subject, this.#context));
   }
 
   countRead(path: string, bytes: number): void {

@@ -1,3 +1,4 @@
+import type { Rule } from "../../access/rules/rule.ts";
 import type { ActiveRule } from "../../access/rules/rule-set.ts";
 import type { TrackedSession } from "../../session/session-tracker.ts";
 import type { Connection } from "../connections/connection.ts";
@@ -15,8 +16,8 @@ const DEBT_MS = 1000;
  * second's worth. It may go into debt by as much, because the size of a reply is known only afterwards. Any further
  * debt delays only the connection that has caused it.
  */
-export class Allowance {
-  readonly rule: ActiveRule;
+export class Allowance<Source extends Rule = ActiveRule> {
+  readonly rule: Source;
   /** Those whose watches and ephemerals count. Both are empty for a subtree. */
   readonly connections = new Set<Connection>();
   readonly sessions = new Set<TrackedSession>();
@@ -31,7 +32,7 @@ export class Allowance {
   #anyOwesUntilMs = 0;
   readonly #owesUntilMs = new WeakMap<Connection, number>();
 
-  constructor(rule: ActiveRule, nowMs: number) {
+  constructor(rule: Source, nowMs: number) {
     this.rule = rule;
     this.hasCounts = Number.isFinite(Math.min(rule.max.watches, rule.max.ephemerals));
     this.requests = rule.max.requests;

@@ -78,7 +78,9 @@ export class ClientLimits {
     );
     const ofSubtrees = rules.filter(({ scope }) => scope === "subtree");
     this.#ofClients = rules.filter(({ scope }) => scope !== "subtree");
-    this.#subtrees = new SubtreeIndex(ofSubtrees.map((rule) => [rule.name, new Allowance(rule, turn.elapsedMs)]));
+    this.#subtrees = new SubtreeIndex(
+      ofSubtrees.map((rule) => [rule.name, new Allowance(rule, turn.elapsedMs)]),
+    );
     this.#limitsBytes = rules.some(({ max }) => max.bytes !== NONE);
     for (const counter of [tree.ephemeralsBySubtree, watches.bySubtree])
       counter.keepOnly(ofSubtrees.map(({ name }) => name));
@@ -129,7 +131,8 @@ export class ClientLimits {
     if (inside === undefined || access.isAdministrator) return false;
     const bytes = request.frame.length;
     const nowMs = this.#deps.turn.elapsedMs;
-    if (!haveRoom(allowances, request, bytes, nowMs) || !haveRoom(inside, request, bytes, nowMs)) return false;
+    if (!haveRoom(allowances, request, bytes, nowMs) || !haveRoom(inside, request, bytes, nowMs))
+      return false;
     take(allowances, bytes);
     take(inside, bytes);
     return true;
@@ -140,7 +143,9 @@ export class ClientLimits {
     const subtrees = this.#subtrees;
     if (!isCommon(operation.type) || !subtrees.isAscii) return undefined;
     const length = subtrees.isEmpty ? 0 : pathBytesOf(frame);
-    return length < 0 || PATH_AT + length > frame.length ? undefined : subtrees.findEncoded(frame, PATH_AT, length);
+    return length < 0 || PATH_AT + length > frame.length
+      ? undefined
+      : subtrees.findEncoded(frame, PATH_AT, length);
   }
 
   #spend(
@@ -159,9 +164,10 @@ export class ClientLimits {
 
   /** Counts a request that has to wait, against the rule that holds its connection up. */
   delayed(request: Request, connection: Connection): void {
-    const { rules, stats } = this.#deps;
+    const { rules, stats, turn } = this.#deps;
     const { access, limitedBy } = this.join(connection);
     stats.counters.client_limit_delays++;
+    if (limitedBy !== undefined) stats.usage?.limited(connection, publicLabelOf(limitedBy), turn.elapsedMs);
     if (limitedBy?.effect === "limit")
       rules.count(limitedBy, access, opName(request.operation.type) ?? "", firstPathOf(request) ?? "");
   }
@@ -314,6 +320,11 @@ export class ClientLimits {
 /** The field is cheaper than a map. Only this module sets it, and its type would make the imports cyclic. */
 function membershipOf(connection: Connection): Membership | undefined {
   return connection.membership as Membership | undefined;
+}
+
+/** Anybody may read the top lists and `clientLimits`, but only an administrator the names in a stored rule. */
+function publicLabelOf({ id, text, znode }: ActiveRule): string {
+  return znode === undefined ? text : `${text.split(" ").slice(2).join(" ")} (rule ${id})`;
 }
 
 /** No stored rule may hold an administrator up. A server's own `clientLimits` apply to everybody. */

@@ -12,7 +12,11 @@ import { releasesEphemerals } from "./lock-release.ts";
 import { firstPathOf, isSentByLibrary, partsOfRequest, type RequestPart } from "./request-paths.ts";
 
 /** Whether {@link checkRules} has anything to do. */
-export function needsCheck({ makesTxns }: Context, { operation }: Request, { blocks, set }: ClientAccess): boolean {
+export function needsCheck(
+  { makesTxns }: Context,
+  { operation }: Request,
+  { blocks, set }: ClientAccess,
+): boolean {
   return blocks.length > 0 || (!makesTxns && set.deniesWrites && operation.kind === "write");
 }
 

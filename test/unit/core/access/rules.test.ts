@@ -332,12 +332,15 @@ describe("a stored rule", () => {
   it("limits like clientLimits, and names who waits", () => {
     const { harness, admin, other, kafka } = start();
     storeRule(admin, `session ${other.sessionId} requests=2`);
+    const labels: string[] = [];
+    harness.machine.stats.usage = { served() {}, limited: (_connection, label) => void labels.push(label) };
     for (const client of [other, kafka])
       for (let i = 0; i < 5; i++) client.request(OpCode.getData, watchable("/t"));
     expect([other.frames.length, kafka.frames.length]).toEqual([2, 5]);
     expect(reportOf(admin).rules).toMatchObject([
       { count: 3, clients: [{ address: "192.0.2.2", request: "getData /t" }] },
     ]);
+    expect(labels).toEqual(Array(3).fill("requests=2 (rule 0)"));
     harness.advance(2000);
     expect(other.frames).toHaveLength(5);
   });
