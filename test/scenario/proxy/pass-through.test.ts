@@ -226,7 +226,7 @@ test.each([
     '--listen must be a port or an address such as 127.0.0.1:2181, not ":2181"',
   ],
   ["--server 127.0.0.1:1 --listen 0 --http 70000", "--http must be a port"],
-  ["--server 127.0.0.1:1 --listen 0 --cert package.json", "the TLS options cannot be used"],
+  ["--server 127.0.0.1:1 --listen 0 --cert package.json", "package.json has no PEM private key"],
 ])("menagerie proxy %s is refused", async (flags, message) => {
   const { code, err } = await runMenagerie(["proxy", ...flags.split(" ")]);
   expect([code, err]).toEqual([2, expect.stringContaining(message)]);
