@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Writes zoo.cfg and myid from the variables of the official "zookeeper" image, unless they exist, and then becomes the
-# command in its arguments. docs/guides/install.md lists the variables.
+# command in its arguments. docs/reference/container-image.md lists the variables.
 
 # Without noglob, a "*" in ZOO_CFG_EXTRA or the brackets of an IPv6 address could be taken for file names.
 set -o errexit -o noglob

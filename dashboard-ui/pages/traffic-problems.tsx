@@ -58,7 +58,9 @@ function Rates<Row extends TrafficUsage>(props: {
               {cells(row).map((cell, column) => (
                 <td key={column}>{cell}</td>
               ))}
-              <td class="number">{problemRate(row.requests)}</td>
+              <td class="number" data-label="Requests/s">
+                {problemRate(row.requests)}
+              </td>
             </tr>
           ))}
         </Table>

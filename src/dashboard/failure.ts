@@ -44,6 +44,8 @@ export function failureOf(error: unknown): Failure | undefined {
         : `${error.finish} To revert these writes, ${revert}.`;
     return failure && { ...failure, message: `${failure.message} ${error.message} ${next}` };
   }
+  if (error instanceof ActionError && error.code === "NOAUTH")
+    return { code: error.code, message: `${error.message} Sign in as a user who has the permission.` };
   if (error instanceof ActionError) return { code: error.code ?? "BADARGUMENTS", message: error.message };
   if (error instanceof AuthFailedError)
     return { code: "AUTHFAILED", message: "The server only serves authenticated clients. Sign in first." };

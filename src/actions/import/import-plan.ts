@@ -102,8 +102,7 @@ export function decide(
   existing: ImportOptions["existing"],
 ): { readonly outcome: keyof ImportCounts; readonly write?: ImportWrite } {
   const { path, acl } = znode;
-  if (found === "unreadable")
-    throw new ImportError(`${path} exists, and you may not read it. Log in as a user who may`, "NOAUTH");
+  if (found === "unreadable") throw new ImportError(`${path} exists, and you may not read it.`, "NOAUTH");
   if (found === "missing") {
     const masked = acl?.find(isMasked);
     if (masked === undefined) return { outcome: "created", write: znode };

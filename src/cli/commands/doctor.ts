@@ -31,6 +31,8 @@ export interface DoctorOptions extends AccessOptions, ReportOptions {
   readonly list?: boolean;
   /** Whether the exit code also covers the members that the target does not name. */
   readonly cluster?: boolean;
+  /** Whether the command line names the servers. If not, the exit code covers an ensemble on this machine. */
+  readonly isNamed?: boolean;
 }
 
 const TARGETS = "Name a zoo.cfg, a data directory, or servers with their ports, such as zk1:2181,zk2:2181.";
@@ -82,7 +84,9 @@ async function examine(
       sleep(options.seconds * 1000).then(() => options.seconds),
     );
     const named = servers.slice(0, ensemble.named.length);
-    const isProbe = !options.cluster && named.length < servers.length;
+    const isLocal = servers.every(({ address }) => /^(localhost|127[.\d]+):/.test(address));
+    const coversAll = options.cluster || (options.isNamed === false && isLocal);
+    const isProbe = !coversAll && named.length < servers.length;
     return { ...examineLive(servers), ...(isProbe && { ofTarget: examineLive(named).findings }) };
   }
   if (/(^|[\\/])(log|snapshot)\.[0-9a-f]+(\.\w+)?$/.test(target))

@@ -72,10 +72,8 @@ const doctor = defineCommand<DoctorOptions & { dataDir?: string }>({
       import("../frame/members.ts"),
     ]);
     const { target } = doctorTarget(args[0], flags, variables);
-    // Released: without a target, the exit code covers an ensemble on this machine.
-    const isUnnamed = (args[0] ?? flags.server ?? flags.admin) === undefined;
-    const cluster = flags.cluster || (isUnnamed && /^(localhost|127[.\d]+):\d+$/.test(target));
-    return doctor(target, { ...flags, cluster }, variables, output);
+    const isNamed = (args[0] ?? flags.server ?? flags.admin) !== undefined;
+    return doctor(target, { ...flags, isNamed }, variables, output);
   },
 });
 

@@ -77,6 +77,10 @@ export function interrupted(): CliError {
 export function cliErrorOf(error: unknown, wording: Wording, path?: string): CliError | undefined {
   if (error instanceof CliError) return error;
   if (error instanceof Error && error.name === "AbortError") return interrupted();
+  if (error instanceof ActionError && error.code === "NOAUTH") {
+    const next = `To log in as a user who may, ${wording.settings.logIn}.`;
+    return new CliError(`${error.message}\n${next}`, CliExit.failed, error.code);
+  }
   if (error instanceof ActionError || error instanceof HistoryError)
     return new CliError(error.message, CliExit.failed, error.code);
   if (error instanceof IncompleteError) {

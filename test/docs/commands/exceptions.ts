@@ -12,7 +12,6 @@ export interface Exception {
 const APACHE = "installs Apache ZooKeeper with apt-get, and takes minutes";
 const DOCKER = "needs Docker";
 const CLUSTER = "needs a cluster; test/kubernetes runs such commands";
-const CHANGES_THE_MACHINE = "changes the machine for all its users";
 const FOR_HOURS = "takes minutes to hours";
 
 /** All exceptions. A row whose command no longer appears on its page fails the tests. */
@@ -103,17 +102,6 @@ export const EXCEPTIONS: readonly Exception[] = [
     why: "takes minutes; test/package installs the packed file",
     instead:
       'mkdir -p /opt/menagerie/bin && ln -sf "$(command -v menagerie)" "$(command -v zkServer)" /opt/menagerie/bin/',
-  },
-  {
-    page: "docs/guides/install.md",
-    command: "sudo useradd --system --shell /usr/sbin/nologin zookeeper",
-    why: CHANGES_THE_MACHINE,
-  },
-  {
-    page: "docs/guides/install.md",
-    command: "sudo systemctl enable --now zookeeper",
-    why: CHANGES_THE_MACHINE,
-    instead: "/opt/menagerie/bin/zkServer start /etc/zookeeper/zoo.cfg",
   },
   {
     page: "docs/guides/kubernetes.md",

@@ -35,6 +35,8 @@ export async function adviceFor(
     case "NODEEXISTS":
       // Hints get pasted, so none overwrites or deletes. This znode may belong to a live master.
       return lineOf(parseOptions(args, options).has("e") ? ["stat", "-w", path] : ["get", path]);
+    case "NOAUTH":
+      return `addauth digest USER:PASSWORD${isSession ? "" : " in an interactive shell"}, for a user who has the permission`;
     case "NOTEMPTY":
       return lineOf(["ls", path]);
     case "BADVERSION":
