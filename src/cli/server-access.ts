@@ -46,7 +46,9 @@ export async function accessEnsemble(
   const admin = await adminListOf(servers, options, variables);
   try {
     const client = (search.logsIn ? connectOptionsOf : transportOptionsOf)(options, variables);
-    const named = remoteServers(withoutChroot(servers), admin ?? "none");
+    const scheme = client.tls === undefined ? "http" : "https";
+    const entries = admin?.replace(/(?<=^|,) *([^,/]+:\d+) *(?=,|$)/g, `${scheme}://$1`);
+    const named = remoteServers(withoutChroot(servers), entries ?? "none");
     return {
       ensemble: new EnsembleMembers(named, { ...search, client, variables, admin: options.admin }),
       client,

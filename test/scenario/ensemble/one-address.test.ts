@@ -58,6 +58,7 @@ test("sessions lists, shows and ends a session of another member, the last only 
     expect((await at(1, "sessions", "show", id)).out).toMatch(/Ephemerals +\(1 not shown\)/);
     expect((await at(1, "sessions", "show", id, "--auth", ANN)).out).toContain("/vault/held");
   });
+  expect((await at(1, "sessions", "--admin", `127.0.0.1:${adminPorts[0]}`)).code).toBe(0);
   expect((await at(1, "sessions", "list", "no such text", "--json")).out).toBe("");
   for (const login of [[], ["--auth", ANN]])
     expect(await at(1, "sessions", "end", id, ...login)).toMatchObject({
