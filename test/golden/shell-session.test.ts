@@ -144,7 +144,10 @@ describe("deleteall on a server with removeRecursive", () => {
     await plantParent("/mixed", 2);
     await zk.create("/mixed/secret", { acl: [{ perms: 30, id: { scheme: "world", id: "anyone" } }] });
     const { err, exitCode } = await call(["deleteall", "/mixed"]);
-    expect([err, exitCode]).toEqual([["Insufficient permission : /mixed/secret"], 1]);
+    expect([err, exitCode]).toEqual([
+      ["Insufficient permission : /mixed/secret", expect.stringMatching(/^Try: addauth/)],
+      1,
+    ]);
     expect((await zk.exists("/mixed"))!.numChildren).toBe(3);
   });
 
