@@ -208,11 +208,12 @@ export class EpochChoice {
     if (!this.#isVerified && context.lineage !== undefined) {
       context.lineage.setUnverified(true);
       this.#unverifiedEpoch = leadership.epoch;
-      const risk = "An absent voter may have acknowledged txns that it lacks";
-      context.notice(
-        "warn",
-        `the quorum needs a server whose data directory is empty or has lost txns. ${risk}`,
-      );
+      const wiped = [...this.#electing].filter((sid) => !this.#intact.has(sid));
+      const risk =
+        this.#lost > context.lastZxid
+          ? `has lost the committed txns after ${zxidText(context.lastZxid)}, at least up to ${zxidText(this.#lost)}`
+          : `needs server ${wiped.join(" and ")}, whose data directory is empty`;
+      context.notice("warn", `the quorum ${risk}. An absent voter may have acknowledged txns that it lacks`);
     }
     this.#isAcknowledged = true;
     leadership.restartClock();
