@@ -4,6 +4,7 @@ import { BUGS_OF_DISKS } from "./of-disks.ts";
 import { BUGS_OF_FEATURES } from "./of-features.ts";
 import { BUGS_OF_HOLDS } from "./of-holds.ts";
 import { BUGS_OF_MESSAGES } from "./of-messages.ts";
+import { BUGS_OF_MOVES } from "./of-moves.ts";
 import { BUGS_OF_SERVICE } from "./of-service.ts";
 import { BUGS_OF_SYNC } from "./of-sync.ts";
 
@@ -16,6 +17,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   ...BUGS_OF_DISKS,
   ...BUGS_OF_SERVICE,
   ...BUGS_OF_HOLDS,
+  ...BUGS_OF_MOVES,
   ...MODE_BUGS,
   ...BUGS_OF_FEATURES,
 ];

@@ -4,7 +4,7 @@ import type { Checker } from "../observe/observation.ts";
 import { hookPeers } from "../observe/peer-hooks.ts";
 import { Trace, type TraceWriter } from "../observe/trace.ts";
 import type { PlantedBug } from "../run/ensemble-run.ts";
-import { WorkloadClient } from "../run/ensemble-workload.ts";
+import { WorkloadClient, type WorkloadClientOptions } from "../run/ensemble-workload.ts";
 import { membershipTextOf, shapeOf } from "../shapes/shape.ts";
 import { zooCfgOf } from "../shapes/zoo-cfg.ts";
 import { VirtualClock } from "../virtual/virtual-clock.ts";
@@ -98,11 +98,11 @@ export class ScriptedCluster {
   }
 
   /** Creates a client of these servers. */
-  client(servers: readonly number[] = [1, 2, 3]): WorkloadClient {
+  client(servers: readonly number[] = [1, 2, 3], more: Partial<WorkloadClientOptions> = {}): WorkloadClient {
     const { clock, network, world } = this;
     const seed = ++this.#clients;
     const pace = { sessionTimeoutMs: 4000, thinkMs: 1 };
-    return new WorkloadClient({ name: `c${seed}`, servers, seed, ...pace, clock, network, world });
+    return new WorkloadClient({ name: `c${seed}`, servers, seed, ...pace, clock, network, world, ...more });
   }
 
   /** Advances time until `isDone` holds. Returns false after `ms`, or if a checker fails. */

@@ -8,7 +8,7 @@ const LOOKING = 0;
 /** Counts the events that are specific to a mode. It never reports a violation. */
 export class ModeCounts implements Checker {
   readonly name = "mode-counts";
-  readonly kinds = ["sent", "voted", "ended", "connectReplied", "state", "logLine"] as const;
+  readonly kinds = ["sent", "voted", "ended", "connectReplied", "state", "logLine", "clientLogLine"] as const;
   readonly counts = new Map<string, number>();
   /** The latest epoch of each current leader. An entry is removed when the server starts an election. */
   readonly #led = new Map<number, number>();
@@ -24,6 +24,7 @@ export class ModeCounts implements Checker {
     if (seen.kind === "ended") this.#led.delete(seen.server);
     else if (seen.kind === "voted" && seen.notification.state === LOOKING) this.#led.delete(seen.from);
     else if (seen.kind === "logLine") this.#logLine(seen.message);
+    else if (seen.kind === "clientLogLine") this.#clientLogLine(seen.message);
     else if (seen.kind === "connectReplied") this.#connectReplied(seen.exchange);
     else if (seen.kind === "state" && seen.state === "connectedReadOnly")
       this.count("clients gone read-only");
@@ -39,6 +40,11 @@ export class ModeCounts implements Checker {
     else if (message.startsWith("leading without server")) this.count("leaders without their partner");
     else if (message.startsWith("kept "))
       this.count(message.endsWith(" 0 writes") ? "holds resumed" : "holds resumed with writes");
+  }
+
+  #clientLogLine(message: string): void {
+    if (message.startsWith("the session has moved")) this.count("sessions moved");
+    else if (message.includes("could not move")) this.count("moves given up");
   }
 
   #connectReplied({ session, isReadOnly, requested }: ConnectExchange): void {

@@ -1,10 +1,11 @@
 import { FrameReader } from "../../src/protocol/frame.ts";
 import { decodeConnectRequest, decodeConnectResponse } from "../../src/protocol/handshake.ts";
 import { JuteReader } from "../../src/protocol/jute-reader.ts";
+import { MOVE_XID, MoveIntent, MoveRequest, moveIntentOf } from "../../src/protocol/move-wire.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { GetDataResponse } from "../../src/protocol/records/proto.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
-import { zxidFromHalves } from "../../src/protocol/zxid.ts";
+import { ZXID_ZERO, zxidFromHalves } from "../../src/protocol/zxid.ts";
 
 const FRAME_MAX = 0x7fffffff;
 const REPLY_HEADER_BYTES = 16;
@@ -55,6 +56,8 @@ export class ClientExchange {
   #requested: ConnectExchange["requested"] | undefined;
   #exchange: ConnectExchange | undefined;
   #servingMode: ServingMode = "member";
+  /** Whether the requests are those that a moving session has already sent to another server, at an unknown time. */
+  #isArriving = false;
 
   constructor(handlers: ExchangeHandlers) {
     this.#handlers = handlers;
@@ -77,9 +80,15 @@ export class ClientExchange {
         const { record } = decodeConnectRequest(frame);
         const session = record.sessionId.isZero() ? undefined : record.sessionId.key;
         this.#requested = { session, allowsReadOnly: record.readOnly };
+        this.#isArriving = moveIntentOf(record, frame) === MoveIntent.move;
+      } else if (frame.readInt32BE(0) === MOVE_XID) {
+        if (frame.readInt32BE(8) === MoveRequest.resume) this.#isArriving = false;
       } else {
         const [xid, op] = [frame.readInt32BE(0), frame.readInt32BE(4)];
-        this.#pending.set(xid, { op, acknowledgedBefore: this.#handlers.lastAcknowledged() });
+        this.#pending.set(xid, {
+          op,
+          acknowledgedBefore: this.#isArriving ? ZXID_ZERO : this.#handlers.lastAcknowledged(),
+        });
         if (op === OpCode.sasl) this.saslXids.add(xid);
       }
     }

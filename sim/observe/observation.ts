@@ -1,5 +1,6 @@
-import type { ClientState } from "../../src/client/types.ts";
+import type { ClientState, WatchEvent } from "../../src/client/types.ts";
 import type { Database } from "../../src/core/tree/database.ts";
+import type { Stat } from "../../src/protocol/records/data.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
 import type { ConnectExchange, SeenReply, ServingMode } from "./client-exchange.ts";
 import type { DurableState } from "./durable-view.ts";
@@ -14,6 +15,17 @@ export interface ObservedLearnerLink {
   readonly leader: number;
   /** Whether `leader` is really an observer master, a follower that serves an observer (quorum-protocol 3.16). */
   readonly isRelayed: boolean;
+}
+
+/** What a request has shown of a znode. The fields that the request does not return are missing. */
+export interface PipelinedResult {
+  readonly path: string;
+  readonly isWrite: boolean;
+  /** Null if the znode does not exist. */
+  readonly stat: Stat | null;
+  readonly data?: string;
+  /** The sorted names, separated by commas. */
+  readonly children?: string;
 }
 
 /** An event that can be observed from outside the servers. */
@@ -101,6 +113,10 @@ export type Observation =
   | { readonly kind: "notified"; readonly client: string; readonly path: string }
   /** A read without a watch has returned this mzxid. */
   | { readonly kind: "read"; readonly client: string; readonly path: string; readonly mzxid: Zxid }
+  /** The results of requests that a client has sent at once, in their order. */
+  | { readonly kind: "pipelined"; readonly client: string; readonly results: readonly PipelinedResult[] }
+  /** A client's recursive watch has delivered an event. Without one, it has reported a gap. */
+  | { readonly kind: "streamed"; readonly client: string; readonly event: WatchEvent | undefined }
   /** The quiet period begins. These sessions have live clients and must not expire. */
   | { readonly kind: "faultsEnded"; readonly sessions: readonly string[] }
   /** All effects of the faults are over. These clients must stay connected from now on. */
@@ -109,6 +125,8 @@ export type Observation =
   | { readonly kind: "quiescent"; readonly sessions: readonly string[] }
   /** A server's final in-memory state, after the faults. */
   | { readonly kind: "settled"; readonly server: number; readonly database: Database }
+  /** One line of the log of a client whose session can move. */
+  | { readonly kind: "clientLogLine"; readonly client: string; readonly message: string }
   /** One line of a server's log. */
   | { readonly kind: "logLine"; readonly server: number; readonly level: string; readonly message: string };
 

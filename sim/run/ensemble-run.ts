@@ -2,6 +2,7 @@ import { createPrng } from "../../src/base/prng.ts";
 import type { Peer } from "../../src/core/zab/peer.ts";
 import { several } from "../bugs/several.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
+import { Transparency } from "../checkers/clients/transparency.ts";
 import { PARTITION_ACTIONS } from "../features/deposed-leaders.ts";
 import type { Feature, FeatureContext, PartitionActions } from "../features/feature.ts";
 import { featuresOf } from "../features/features-of.ts";
@@ -14,6 +15,7 @@ import { modeCheckers } from "../modes/mode-checkers.ts";
 import { ModeClients } from "../modes/mode-clients.ts";
 import { ModeCounts } from "../modes/mode-counts.ts";
 import { ModeFaults } from "../modes/mode-faults.ts";
+import { moveActions } from "../modes/move-actions.ts";
 import { countOverload } from "../modes/overload.ts";
 import { Nemesis } from "../nemesis.ts";
 import { hookPeers, type PeerMutation } from "../observe/peer-hooks.ts";
@@ -51,6 +53,8 @@ export interface EnsembleRunOptions {
   readonly hasSnapshotInterval?: boolean;
   /** Gives every server a small `treeMemoryLimit`, and lets one client fill and empty the tree. */
   readonly hasMemoryLimit?: boolean;
+  /** Lets the sessions of all clients move between servers unnoticed. A planted bug can ask for that too. */
+  readonly movesSessions?: boolean;
   /** Selects the checkers to run; all by default. */
   readonly checks?: (name: string) => boolean;
   /** Returns further actions for the client of this name. */
@@ -72,6 +76,7 @@ export interface PlantedBug {
   readonly ignoredSettings?: RegExp;
   /** A checker that is turned off, because it would always fail before the one that the bug is meant for. */
   readonly hiddenFrom?: string;
+  readonly movesSessions?: boolean;
   /** The mode that it needs; default: plain. */
   readonly mode?: ModeName;
 }
@@ -154,9 +159,11 @@ class Run {
     const membership = membershipTextOf(shape);
     const servers = [...shape.voters, ...shape.observers, ...shape.spares];
     this.#trace = write === undefined ? new Trace(nowMs) : new Trace(nowMs, write);
-    const checkers = [...allCheckers(), ...modeCheckers(mode)].filter(
-      ({ name }) => name !== bug?.hiddenFrom && (options.checks?.(name) ?? true),
-    );
+    const checkers = [
+      ...allCheckers(),
+      ...modeCheckers(mode),
+      ...(this.#checksMoves ? [new Transparency()] : []),
+    ].filter(({ name }) => name !== bug?.hiddenFrom && (options.checks?.(name) ?? true));
     checkers.push(this.#modeCounts);
     const world = new World({ membership, checkers, trace: this.#trace, nowMs });
     const network = new VirtualNetwork({ clock, rng: createPrng(seed * 3 + 1), tap: world });
@@ -211,6 +218,15 @@ class Run {
       trace: this.#trace,
       mode,
     });
+  }
+
+  get #movesSessions(): boolean {
+    return this.#options.movesSessions === true || this.#options.bug?.movesSessions === true;
+  }
+
+  /** A restore and a read-only server both show states that are not in the committed history. */
+  get #checksMoves(): boolean {
+    return this.#movesSessions && this.#mode.name !== "restore" && !this.#mode.hasReadOnly;
   }
 
   #context(): FeatureContext {
@@ -344,7 +360,9 @@ class Run {
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       thinkMs: THINK_MS,
       takesReadOnly: takesReadOnly(this.#mode, name),
+      movesSession: this.#movesSessions,
       actions: [
+        ...(this.#checksMoves ? moveActions(this.#world) : []),
         ...modeActions(this.#mode),
         ...(this.#options.hasMemoryLimit && name === "c1" ? [fillMemory, fillMemory] : []),
         ...(this.#options.actions?.(name) ?? []),

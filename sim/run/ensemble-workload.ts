@@ -5,7 +5,7 @@ import { Client } from "../../src/client/client.ts";
 import { followEnsemble } from "../../src/client/ensemble-follower.ts";
 import { ZooKeeperError } from "../../src/client/errors.ts";
 import { op } from "../../src/client/operations.ts";
-import { resolveOptions, type SaslOptions } from "../../src/client/options.ts";
+import { type ClientLog, resolveOptions, type SaslOptions } from "../../src/client/options.ts";
 import type { Stat } from "../../src/protocol/records/data.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
 import type { Observation } from "../observe/observation.ts";
@@ -27,6 +27,8 @@ export interface WorkloadClientOptions {
   readonly thinkMs: number;
   /** Whether the client accepts a read-only server. */
   readonly takesReadOnly?: boolean;
+  /** Whether the session moves between servers unnoticed. By default the client reconnects, as other clients do. */
+  readonly movesSession?: boolean;
   /** How the client logs in, if it does. */
   readonly sasl?: SaslOptions | undefined;
   /** Actions to perform in addition to the standard ones. */
@@ -101,6 +103,7 @@ export class WorkloadClient {
         sessionTimeoutMs,
         requestDeadlineMs: DEADLINE_MS,
         readOnly: takesReadOnly === true ? "allowed" : "refused",
+        failover: options.movesSession === true ? "transparent" : "reconnect",
         backoff: { initialMs: 50, maxMs: 400 },
         ...(options.sasl === undefined ? {} : { sasl: options.sasl }),
       }),
@@ -108,7 +111,7 @@ export class WorkloadClient {
         clock: this.#process,
         timer: this.#process,
         rng: createPrng(this.#rng.uint32()),
-        log: SILENT,
+        log: options.movesSession === true ? this.#moveLog() : SILENT,
         dial: dialOn(network.attach(name, this.#process)),
         md5: (bytes) => createHash("md5").update(bytes).digest(),
       },
@@ -118,6 +121,13 @@ export class WorkloadClient {
     this.client.on("session", ({ id }) => {
       world.see({ kind: "session", client: name, session: id.key });
     });
+  }
+
+  #moveLog(): ClientLog {
+    const { name, world } = this.#options;
+    const info = (_fields: object, message: string): void =>
+      world.see({ kind: "clientLogLine", client: name, message });
+    return { ...SILENT, info };
   }
 
   /** Performs actions until {@link stop} is called. */

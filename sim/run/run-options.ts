@@ -49,6 +49,7 @@ interface SimOptions {
   readonly logDir?: true;
   readonly snapshotInterval?: true;
   readonly memory?: true;
+  readonly moves?: true;
   readonly bug?: string;
   readonly updateSeeds?: true;
   readonly outcomes?: true;
@@ -80,6 +81,7 @@ export const values: SimOptions = new Command("npm run sim --")
   .option("--snapshot-interval", "servers delay snapshots, as with snapshot.minInterval")
   .addOption(new Option("--rest").hideHelp().implies({ snapshotInterval: true }))
   .option("--memory", "servers have a small treeMemoryLimit, and a client fills and empties the tree")
+  .option("--moves", "sessions move between servers without a connection loss")
   .option(
     "--bug <name>",
     `with a planted bug: ${[...PLANTED_BUGS.keys()].join(", ")}. "all" runs each at its known seed, or else at ` +
@@ -184,6 +186,7 @@ export async function run(seed: number, isTraced: boolean, bug = values.bug): Pr
     isForeign: values.foreign === true,
     hasLogDirectory: values.logDir === true,
     hasSnapshotInterval: values.snapshotInterval === true,
+    movesSessions: values.moves === true,
     hasMemoryLimit: values.memory === true,
     ...(values.outcomes ? { checks: (name: string) => OUTCOMES.has(name) } : {}),
     ...(values.mode === undefined ? {} : { mode: modeNamed(values.mode) }),

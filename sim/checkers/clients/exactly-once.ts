@@ -1,6 +1,6 @@
 import { ErrorCode } from "../../../src/protocol/error-code.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
-import { decodeTxn } from "../../../src/protocol/txn.ts";
+import { decodeTxn, type TxnBody } from "../../../src/protocol/txn.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import type { SeenReply } from "../../observe/client-exchange.ts";
 import type { Checker, Facts, Observation } from "../../observe/observation.ts";
@@ -39,8 +39,9 @@ export class ExactlyOnce implements Checker {
     if (seen.kind === "replied") return checkReply(seen.server, seen.reply, facts);
     if (seen.kind !== "committed") return undefined;
     for (const { zxid, bytes } of seen.txns) {
-      const { clientId, cxid } = decodeTxn(bytes).header;
-      if (cxid <= 0) continue;
+      const { header, body } = decodeTxn(bytes);
+      const { clientId, cxid } = header;
+      if (cxid <= 0 || isOfFormerServer(body)) continue;
       const key = `request ${cxid} of session ${clientId.key}`;
       if (this.#throttled.has(key)) return `${key} is committed in ${show(zxid)} after its rejection`;
       const first = this.#committed.get(key);
@@ -62,6 +63,12 @@ export class ExactlyOnce implements Checker {
     const zxid = this.#committed.get(key);
     return zxid === undefined ? undefined : `${key} gets THROTTLEDOP, but is committed in ${show(zxid)}`;
   }
+}
+
+/** The leader has rejected the request because the session had moved. The client sends it again on its new connection. */
+function isOfFormerServer(body: TxnBody): boolean {
+  if (body.type === OpCode.multi) return body.txns.some(isOfFormerServer);
+  return body.type === OpCode.error && body.err === ErrorCode.SESSIONMOVED;
 }
 
 function checkReply(server: number, reply: SeenReply, { history }: Facts): string | undefined {
