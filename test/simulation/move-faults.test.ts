@@ -68,7 +68,7 @@ describe("a server that stops", () => {
     let isQuiet = false;
     await moveScene(async ({ application: connect, cluster, followers, until }) => {
       const application = await connect();
-      for (let ms = 0; ms < 60; ms++) {
+      for (let ms = 0; ms < 300; ms++) {
         application.send("create", creation("/n", 2));
         if (ms === 10) member(cluster, followers[0]).stop();
         await cluster.clock.advance(1);
@@ -224,7 +224,7 @@ it("members offer no moves with leaderChange.holdTime=0, and record nothing for 
     settings: ["leaderChange.holdTime=0"],
   });
   await moveScene(async ({ application, cluster, other, settled }) => {
-    const written = () => cluster.members.map(({ database }) => database!.journal!.writtenBytes > 0);
+    const written = () => cluster.members.map(({ database }) => database!.journal!.turnoverBytes > 0);
     await settled(other.create("/a"));
     expect(written()).toEqual([false, false, false]);
     await application();
