@@ -4,7 +4,6 @@ import { Replay } from "../../src/core/move/replay.ts";
 import { SessionMoves } from "../../src/core/pipeline/move/session-moves.ts";
 import { Prepare } from "../../src/core/pipeline/stages/prepare.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
-import { Xid } from "../../src/protocol/opcode.ts";
 import type { KnownBug } from "./known-bug.ts";
 
 /** Replaces members of a prototype, and returns the function that restores them. */
@@ -19,7 +18,6 @@ export function patched<T extends object>(prototype: T, replacement: Partial<T> 
 }
 
 const { answerRead } = Replay.prototype;
-const { received } = ConnectionTracker.prototype;
 const { checkSession } = Prepare.prototype;
 const OF_MOVES = { source: "decision 51", movesSessions: true } as const;
 
@@ -70,18 +68,6 @@ export const BUGS_OF_MOVES: readonly KnownBug[] = [
     detectedBy: ["transparency", "watch-order"],
     seed: 1,
     patch: () => patched(Replay.prototype, { replayEvents() {} }),
-  },
-  {
-    name: "events-of-move-doubled",
-    ...OF_MOVES,
-    detectedBy: ["transparency"],
-    seed: 1,
-    patch: () =>
-      patched(ConnectionTracker.prototype, {
-        received(frame, xid) {
-          return received.call(this, frame, xid) || xid === Xid.notification;
-        },
-      }),
   },
   {
     name: "credentials-left-behind",

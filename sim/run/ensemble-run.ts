@@ -3,6 +3,7 @@ import type { Peer } from "../../src/core/zab/peer.ts";
 import { several } from "../bugs/several.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
 import { Transparency } from "../checkers/clients/transparency.ts";
+import { BrokenConnections } from "../features/broken-connections.ts";
 import { PARTITION_ACTIONS } from "../features/deposed-leaders.ts";
 import type { Feature, FeatureContext, PartitionActions } from "../features/feature.ts";
 import { featuresOf } from "../features/features-of.ts";
@@ -191,7 +192,9 @@ class Run {
       this.#memberOperator = new MemberOperator({ members: this.#members, shape, logEvent });
     }
     this.#shape = shape;
-    this.#features = featuresOf(mode.name, this.#context());
+    const names = this.#clients.map(({ name }) => name);
+    const ofMoves = this.#movesSessions ? [new BrokenConnections(this.#context(), names)] : [];
+    this.#features = [...featuresOf(mode.name, this.#context()), ...ofMoves];
     this.#nemesis = new Nemesis({
       features: this.#features,
       rng: createPrng(seed * 3 + 2),

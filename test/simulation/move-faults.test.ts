@@ -11,6 +11,7 @@ import { SessionMover } from "../../src/client/move/session-mover.ts";
 import { SessionMoves } from "../../src/core/pipeline/move/session-moves.ts";
 import { MOVE_XID } from "../../src/protocol/move-wire.ts";
 import { Xid } from "../../src/protocol/opcode.ts";
+import { expectNoViolation } from "../support/core/expect-no-violation.ts";
 import { type MoveScene, moveScene } from "../support/move/move-scene.ts";
 import { targetOf } from "../support/move/relayed-application.ts";
 import { leaderOf, member, untilServing } from "./script.ts";
@@ -68,10 +69,10 @@ describe("a server that stops", () => {
     let isQuiet = false;
     await moveScene(async ({ application: connect, cluster, followers, until }) => {
       const application = await connect();
-      for (let ms = 0; ms < 300; ms++) {
+      for (let step = 0; step < 100; step++) {
         application.send("create", creation("/n", 2));
-        if (ms === 10) member(cluster, followers[0]).stop();
-        await cluster.clock.advance(1);
+        if (step === 3) member(cluster, followers[0]).stop();
+        await cluster.clock.advance(3);
       }
       await until("the requests are answered", () => application.errOf(application.xid) === 0);
       expect(application.movedTo).toHaveLength(1);
@@ -244,3 +245,13 @@ it("a call that our client makes during a move that fails waits for the next con
     member(cluster, follower).start();
     expect((await settled(written)).version).toBe(1);
   }));
+
+it("under the nemesis, sessions move and every checker passes", { timeout: 120_000 }, async () => {
+  const { modeCounts } = await expectNoViolation({
+    seed: 1,
+    mode: "sasl",
+    movesSessions: true,
+    faultsMs: 5000,
+  });
+  expect(modeCounts.get("sessions moved")).toBeGreaterThan(5);
+});

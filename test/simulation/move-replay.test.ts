@@ -1,5 +1,7 @@
-import { describe, expect, it } from "vitest";
-import { OPEN_ACL, parseAcl } from "../../src/client/index.ts";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { patched } from "../../sim/bugs/of-moves.ts";
+import { OPEN_ACL, op, parseAcl } from "../../src/client/index.ts";
+import { ConnectionTracker } from "../../src/client/move/connection-tracker.ts";
 import { JOURNAL_DATA_BYTES_MAX } from "../../src/core/move/journal-format.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
 import { JuteReader } from "../../src/protocol/jute-reader.ts";
@@ -118,6 +120,34 @@ describe("the replay after a move", () => {
         "2 /restored",
       ]);
     }));
+
+  describe("of a multi whose events have arrived in part", () => {
+    const breakWithin = () =>
+      moveScene(async (scene) => {
+        const application = await scene.application();
+        await untilAnswered(scene, application, application.send("addWatch", { path: "/", mode: 1 }));
+        application.withhold();
+        await scene.settled(scene.other.multi([op.create("/a"), op.set("/a", "x"), op.set("/a", "y")]));
+        await scene.wait(100);
+        const all = Buffer.concat(application.withheld!);
+        await scene.interrupt(application, all.lastIndexOf("/a"));
+        expect(application.events).toEqual(["1 /a", "3 /a", "3 /a"]);
+      });
+
+    it("has only the others", breakWithin);
+
+    it("has all with the planted bug that the mover repeats them", async () => {
+      const { received } = ConnectionTracker.prototype;
+      onTestFinished(
+        patched(ConnectionTracker.prototype, {
+          received(frame, xid) {
+            return received.call(this, frame, xid) || xid === Xid.notification;
+          },
+        }),
+      );
+      await expect(breakWithin()).rejects.toThrow(/to deeply equal/);
+    });
+  });
 
   it("keeps the watches of Keeper's multiRead, and its dialect", () =>
     moveScene(

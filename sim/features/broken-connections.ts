@@ -1,0 +1,52 @@
+import { type Feature, type FeatureContext, pick } from "./feature.ts";
+
+const PAUSE_MS = 400;
+const LOSS_MS = 40;
+const DELAY_MS = 150;
+
+/**
+ * Breaks the connections of clients often, because the nemesis rarely hits one that has requests in flight. First either
+ * the replies are lost, or the requests are delayed until the session has moved.
+ */
+export class BrokenConnections implements Feature {
+  readonly weight = 0;
+  readonly #context: FeatureContext;
+  readonly #clients: readonly string[];
+  #isOver = false;
+
+  constructor(context: FeatureContext, clients: readonly string[]) {
+    this.#context = context;
+    this.#clients = clients;
+    this.#injectLater();
+  }
+
+  #injectLater(): void {
+    const { clock, rng } = this.#context;
+    clock.after(rng.below(PAUSE_MS), () => {
+      if (this.#isOver) return;
+      this.inject();
+      this.#injectLater();
+    });
+  }
+
+  inject(): void {
+    const { clock, logEvent, members, network, rng } = this.#context;
+    const { host } = pick(members, rng)!;
+    for (const client of this.#clients) {
+      const delaysRequests = rng.below(2) === 0;
+      logEvent("FAULT", `${client} loses its connection to ${host}`);
+      if (delaysRequests) network.cut(client, host);
+      else network.cut(host, client);
+      clock.after(rng.below(LOSS_MS), () => {
+        network.resetAt(client, host);
+        clock.after(rng.below(DELAY_MS), () => network.heal(client, host));
+      });
+    }
+  }
+
+  stop(): void {
+    this.#isOver = true;
+  }
+
+  async finish(): Promise<void> {}
+}
