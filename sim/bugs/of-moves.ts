@@ -31,38 +31,6 @@ export const BUGS_OF_MOVES: readonly KnownBug[] = [
     patch: () => patched(JournalIndex.prototype, { recordsOf: () => [] }),
   },
   {
-    name: "replay-before-fence",
-    ...OF_MOVES,
-    detectedBy: ["exactly-once", "request-order", "transparency", "session-order"],
-    seed: 1,
-    patch: () => patched(SessionMoves.prototype, { awaitFence() {} }),
-  },
-  {
-    name: "moved-read-sees-later-write",
-    ...OF_MOVES,
-    detectedBy: ["transparency"],
-    seed: 1,
-    patch: () =>
-      patched(Replay.prototype, {
-        answerRead(frame, _zxid, writeZxid) {
-          answerRead.call(this, frame, writeZxid, writeZxid);
-        },
-      }),
-  },
-  {
-    name: "abandoned-write-accepted",
-    ...OF_MOVES,
-    detectedBy: ["exactly-once", "request-order"],
-    seed: 1,
-    patch: () =>
-      patched(Prepare.prototype, {
-        checkSession() {
-          const err = checkSession.call(this);
-          return err === ErrorCode.SESSIONMOVED ? ErrorCode.OK : err;
-        },
-      }),
-  },
-  {
     name: "events-of-move-lost",
     ...OF_MOVES,
     detectedBy: ["transparency", "watch-order"],
@@ -78,6 +46,36 @@ export const BUGS_OF_MOVES: readonly KnownBug[] = [
       patched(ConnectionTracker.prototype, {
         get credentials() {
           return [];
+        },
+      }),
+  },
+];
+
+/** Bugs that need a break at the right moment. The nemesis leaves too little traffic, so a script plants them. */
+export const RARE_BUGS_OF_MOVES: readonly Pick<KnownBug, "name" | "detectedBy" | "patch">[] = [
+  {
+    name: "replay-before-fence",
+    detectedBy: ["exactly-once", "request-order", "transparency", "session-order"],
+    patch: () => patched(SessionMoves.prototype, { awaitFence() {} }),
+  },
+  {
+    name: "moved-read-sees-later-write",
+    detectedBy: ["transparency"],
+    patch: () =>
+      patched(Replay.prototype, {
+        answerRead(frame, _zxid, writeZxid) {
+          answerRead.call(this, frame, writeZxid, writeZxid);
+        },
+      }),
+  },
+  {
+    name: "abandoned-write-accepted",
+    detectedBy: ["exactly-once", "request-order"],
+    patch: () =>
+      patched(Prepare.prototype, {
+        checkSession() {
+          const err = checkSession.call(this);
+          return err === ErrorCode.SESSIONMOVED ? ErrorCode.OK : err;
         },
       }),
   },

@@ -1,5 +1,7 @@
 import { type Feature, type FeatureContext, pick } from "./feature.ts";
 
+type Context = Pick<FeatureContext, "clock" | "logEvent" | "members" | "network" | "rng">;
+
 const PAUSE_MS = 400;
 const LOSS_MS = 40;
 const DELAY_MS = 150;
@@ -10,11 +12,11 @@ const DELAY_MS = 150;
  */
 export class BrokenConnections implements Feature {
   readonly weight = 0;
-  readonly #context: FeatureContext;
+  readonly #context: Context;
   readonly #clients: readonly string[];
   #isOver = false;
 
-  constructor(context: FeatureContext, clients: readonly string[]) {
+  constructor(context: Context, clients: readonly string[]) {
     this.#context = context;
     this.#clients = clients;
     this.#injectLater();

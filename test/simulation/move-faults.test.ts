@@ -1,11 +1,14 @@
 import { describe, expect, it, onTestFinished } from "vitest";
-import { patched } from "../../sim/bugs/of-moves.ts";
+import { patched, RARE_BUGS_OF_MOVES } from "../../sim/bugs/of-moves.ts";
 import { allCheckers } from "../../sim/checkers/all-checkers.ts";
 import { Locks } from "../../sim/checkers/clients/locks.ts";
 import { Transparency } from "../../sim/checkers/clients/transparency.ts";
+import { BrokenConnections } from "../../sim/features/broken-connections.ts";
 import { moveActions } from "../../sim/modes/move-actions.ts";
+import type { PlantedBug } from "../../sim/run/ensemble-run.ts";
 import type { VirtualMember } from "../../sim/virtual/virtual-member.ts";
 import { hostOf } from "../../sim/world.ts";
+import { createPrng } from "../../src/base/prng.ts";
 import { OPEN_ACL } from "../../src/client/index.ts";
 import { SessionMover } from "../../src/client/move/session-mover.ts";
 import { SessionMoves } from "../../src/core/pipeline/move/session-moves.ts";
@@ -61,6 +64,40 @@ describe("busy clients", () => {
       { checkers: [...allCheckers(), new Transparency()] },
     ),
   );
+});
+
+describe("busy clients whose connections keep breaking", () => {
+  /** Returns the message of the checker that has failed, if any. */
+  async function breakOften(ms: number, bug?: PlantedBug): Promise<string | undefined> {
+    const checkers = [...allCheckers(), new Transparency()];
+    const scene = moveScene(
+      async ({ cluster, wait }) => {
+        const { clock, members, network, world } = cluster;
+        const clients = [1, 2].map(() => cluster.client([1, 2, 3], MOVING));
+        for (const each of clients) {
+          const pipeline = moveActions(world).at(-1)!;
+          void each.repeat(5, () => pipeline(each));
+        }
+        const context = { clock, members, network, rng: createPrng(1), logEvent() {} };
+        new BrokenConnections(
+          context,
+          clients.map(({ name }) => name),
+        );
+        await wait(ms);
+      },
+      { checkers, bug },
+    );
+    return scene.then(
+      () => undefined,
+      (error: Error) => error.message,
+    );
+  }
+
+  it("pass every checker", async () => expect(await breakOften(3000)).toBeUndefined());
+
+  it.each(RARE_BUGS_OF_MOVES)("fail one with the planted bug $name", { timeout: 120_000 }, async (bug) => {
+    expect(await breakOften(60_000, bug)).toMatch(new RegExp(`^(${bug.detectedBy.join("|")}) failed`));
+  });
 });
 
 describe("a server that stops", () => {

@@ -21,6 +21,14 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: "failure",
   },
   {
+    case: "a client's server stops or dies",
+    apache: "the client sees a connection loss",
+    menagerie:
+      "our client and the proxy [move the session](guides/client.md#when-a-server-stops-or-dies) unnoticed. Its createSession txn has the cxid -900",
+    why: "a restart then costs no failed call, lock or watch event",
+    check: "failure",
+  },
+  {
     case: "a session reconnects to a member",
     apache: "consumes no zxid",
     menagerie: "commits a multi that only checks `/`, unless `leaderChange.holdTime=0`",
