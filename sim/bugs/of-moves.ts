@@ -51,32 +51,24 @@ export const BUGS_OF_MOVES: readonly KnownBug[] = [
   },
 ];
 
-/** Bugs that need a break at the right moment. The nemesis leaves too little traffic, so a script plants them. */
-export const RARE_BUGS_OF_MOVES: readonly Pick<KnownBug, "name" | "detectedBy" | "patch">[] = [
-  {
-    name: "replay-before-fence",
-    detectedBy: ["exactly-once", "request-order", "transparency", "session-order"],
-    patch: () => patched(SessionMoves.prototype, { awaitFence() {} }),
-  },
-  {
-    name: "moved-read-sees-later-write",
-    detectedBy: ["transparency"],
-    patch: () =>
-      patched(Replay.prototype, {
-        answerRead(frame, _zxid, writeZxid) {
-          answerRead.call(this, frame, writeZxid, writeZxid);
-        },
-      }),
-  },
-  {
-    name: "abandoned-write-accepted",
-    detectedBy: ["exactly-once", "request-order"],
-    patch: () =>
-      patched(Prepare.prototype, {
-        checkSession() {
-          const err = checkSession.call(this);
-          return err === ErrorCode.SESSIONMOVED ? ErrorCode.OK : err;
-        },
-      }),
-  },
-];
+// These bugs need a break at the right moment, so scripts plant them.
+
+/** The next server replays without waiting for its move record. */
+export const replaysBeforeFence = (): (() => void) => patched(SessionMoves.prototype, { awaitFence() {} });
+
+/** A read is answered as of the session's next write. */
+export const readsSeeLaterWrites = (): (() => void) =>
+  patched(Replay.prototype, {
+    answerRead(frame, _zxid, writeZxid) {
+      answerRead.call(this, frame, writeZxid, writeZxid);
+    },
+  });
+
+/** The leader accepts a write from a server that the session has left. */
+export const acceptsAbandonedWrites = (): (() => void) =>
+  patched(Prepare.prototype, {
+    checkSession() {
+      const err = checkSession.call(this);
+      return err === ErrorCode.SESSIONMOVED ? ErrorCode.OK : err;
+    },
+  });

@@ -8,7 +8,7 @@ const DELAY_MS = 150;
 
 /**
  * Breaks the connections of clients often, because the nemesis rarely hits one that has requests in flight. First either
- * the replies are lost, or the requests are delayed until the session has moved.
+ * the replies are lost, or the forwarded writes are delayed until the session has moved.
  */
 export class BrokenConnections implements Feature {
   readonly weight = 0;
@@ -34,16 +34,17 @@ export class BrokenConnections implements Feature {
   inject(): void {
     const { clock, logEvent, members, network, rng } = this.#context;
     const { host } = pick(members, rng)!;
-    for (const client of this.#clients) {
-      const delaysRequests = rng.below(2) === 0;
-      logEvent("FAULT", `${client} loses its connection to ${host}`);
-      if (delaysRequests) network.cut(client, host);
-      else network.cut(host, client);
-      clock.after(rng.below(LOSS_MS), () => {
-        network.resetAt(client, host);
-        clock.after(rng.below(DELAY_MS), () => network.heal(client, host));
+    const delaysWrites = rng.below(2) === 0;
+    const others = members.map((member) => member.host).filter((other) => other !== host);
+    const cut = delaysWrites ? others : this.#clients;
+    logEvent("FAULT", `${host} loses its clients, after a delay of what it sends to ${cut.join(", ")}`);
+    for (const to of cut) network.cut(host, to);
+    clock.after(rng.below(LOSS_MS), () => {
+      for (const client of this.#clients) network.resetAt(client, host);
+      clock.after(rng.below(DELAY_MS), () => {
+        for (const to of cut) network.heal(host, to);
       });
-    }
+    });
   }
 
   stop(): void {

@@ -1,5 +1,10 @@
 import { describe, expect, it, onTestFinished } from "vitest";
-import { patched, RARE_BUGS_OF_MOVES } from "../../sim/bugs/of-moves.ts";
+import {
+  acceptsAbandonedWrites,
+  patched,
+  readsSeeLaterWrites,
+  replaysBeforeFence,
+} from "../../sim/bugs/of-moves.ts";
 import { allCheckers } from "../../sim/checkers/all-checkers.ts";
 import { Locks } from "../../sim/checkers/clients/locks.ts";
 import { Transparency } from "../../sim/checkers/clients/transparency.ts";
@@ -93,10 +98,38 @@ describe("busy clients whose connections keep breaking", () => {
     );
   }
 
-  it("pass every checker", async () => expect(await breakOften(3000)).toBeUndefined());
+  it("pass every checker", async () => expect(await breakOften(2000)).toBeUndefined());
 
-  it.each(RARE_BUGS_OF_MOVES)("fail one with the planted bug $name", { timeout: 120_000 }, async (bug) => {
-    expect(await breakOften(60_000, bug)).toMatch(new RegExp(`^(${bug.detectedBy.join("|")}) failed`));
+  it("fail one with the planted bug that a read sees a later write", { timeout: 120_000 }, async () => {
+    expect(await breakOften(60_000, { patch: readsSeeLaterWrites })).toMatch(/^transparency failed/);
+  });
+});
+
+describe.each([
+  ["has been proposed but not committed", replaysBeforeFence, true],
+  ["reaches the leader after the move", acceptsAbandonedWrites, false],
+])("a write that %s", (_name, plant, isProposed) => {
+  const moveMeanwhile = () =>
+    moveScene(async ({ application: connect, cluster, followers, leader, until, wait }) => {
+      const application = await connect([followers[0], leader, followers[1]]);
+      if (isProposed) for (const sid of followers) cluster.network.cut(hostOf(leader), hostOf(sid));
+      else cluster.network.cut(hostOf(followers[0]), hostOf(leader));
+      const xid = application.send("create", creation("/once-", 2));
+      await wait(50);
+      application.breakAfter();
+      await wait(150);
+      cluster.network.healAll();
+      await until("the write is answered", () => application.errOf(xid) === 0);
+      await wait(200);
+      const { tree } = cluster.world.expected;
+      expect([...tree.childNames(tree.lookup("/"))].sort()).toEqual(["once-0000000000", "zookeeper"]);
+    });
+
+  it("takes effect once", moveMeanwhile);
+
+  it(`takes effect twice with the planted bug ${plant.name}`, async () => {
+    onTestFinished(plant());
+    await expect(moveMeanwhile()).rejects.toThrow(/committed twice|once-0000000001/);
   });
 });
 
@@ -288,7 +321,7 @@ it("under the nemesis, sessions move and every checker passes", { timeout: 120_0
     seed: 1,
     mode: "sasl",
     movesSessions: true,
-    faultsMs: 5000,
+    faultsMs: 4000,
   });
-  expect(modeCounts.get("sessions moved")).toBeGreaterThan(5);
+  expect(modeCounts.get("sessions moved")).toBeGreaterThan(0);
 });

@@ -124,7 +124,7 @@ export const ensembleOptions = {
     importance: "should",
     since: "3.1",
   }),
-  /** How long a member without a leader keeps its clients connected. 0 disconnects them at once, as Apache does, and lets no session move unnoticed. */
+  /** How long a member without a leader keeps its clients connected. 0 disconnects them at once, as Apache does. */
   holdTimeMs: quorumPassThrough({
     key: "leaderChange.holdTime",
     type: millisecondsOrDuration(),
