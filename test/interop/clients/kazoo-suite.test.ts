@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { NO_EXTRA_CAS } from "../../support/environment.ts";
 import { freeBasePort } from "../../support/free-port.ts";
 import { searchForSecrets } from "../../support/security/secret-search.ts";
+import { USES_PROXY } from "../../support/servers/proxy-process.ts";
 import { type Kdc, startKdc } from "../support/kdc.ts";
 import { PROGRAMS, peers, REPOSITORY } from "../support/peers.ts";
 
@@ -74,8 +75,10 @@ test.concurrent.each([
     ).toEqual(runs.map(() => 0));
     // A test that kazoo skips, for a missing package or KDC, is missing from this sum.
     const passed = runs.reduce((sum, { report }) => sum + Number(/(\d+) passed/.exec(report)?.[1]), 0);
+    // kazoo_servers.py lists the tests that assert a disconnect.
+    const listed = USES_PROXY ? [...reports.matchAll(/^XFAIL /gm)].length : 0;
 
-    expect(passed, reports).toBe(count);
+    expect(passed + listed, reports).toBe(count);
   },
   600_000,
 );

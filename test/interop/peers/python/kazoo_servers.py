@@ -16,6 +16,7 @@ import subprocess
 import time
 import types
 
+import pytest
 from kazoo.testing import KazooTestCase, KazooTestHarness, common
 
 LOOPBACK_KEYS = ("clientPortAddress", "secureClientPortAddress", "admin.serverAddress")
@@ -27,6 +28,8 @@ USES_PROXY = os.environ.get("INTEROP_PROXY") == "1"
 # The harness gives each server ten ports, and uses the first five.
 PORTS_PER_SERVER = 10
 BEHIND_PROXY = 5
+# These stop the client's only server and assert a disconnect. The proxy moves the session to another one.
+ASSERT_A_DISCONNECT = ("::test_request_queuing_session_recovered", "::test_request_queuing_session_expired")
 proxies = {}
 
 pytest_plugins = ["kazoo_races"]
@@ -93,6 +96,10 @@ def pytest_collection_modifyitems(items):
     tests = [item for item in items if item.cls is not None and issubclass(item.cls, KazooTestHarness)]
     if os.environ["ZOOKEEPER_CLUSTER_SIZE"] == "1":
         tests = [item for item in tests if not any(name in item.nodeid for name in NEED_AN_ENSEMBLE)]
+    elif USES_PROXY:
+        for item in tests:
+            if item.nodeid.endswith(ASSERT_A_DISCONNECT):
+                item.add_marker(pytest.mark.xfail(reason="asserts a disconnect", run=False))
     shard, count = map(int, os.environ["KAZOO_SHARD"].split("/"))
     # Consecutive tests stay together, because the harness restarts its servers when a test needs other settings.
     items[:] = [item for at, item in enumerate(tests) if at // 8 % count == shard]
