@@ -4,7 +4,7 @@ import { LISTED_CHILDREN } from "../load/greedy.ts";
 import type { Load, LoadResult } from "../load/jobs.ts";
 import { LoadProcess } from "../load-process.ts";
 import { canPin } from "../machine.ts";
-import { counted } from "../report.ts";
+import { counted, type Pooled } from "../report.ts";
 import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
 import { cost, type Measured, P50, P99, RATE, type Workload } from "../workloads.ts";
@@ -49,14 +49,23 @@ async function beside(context: BenchContext, greed: Load): Promise<Measured> {
     await greedy.measure(cluster, greed, 1);
     await together(cluster, { ...BYSTANDER, rate: 10_000 }, warmup * 1000);
   }
+  const smallReads = new Map(
+    subjects.map((name) => [name, { quiet: [] as LoadResult[], small: [] as LoadResult[] }]),
+  );
   const figures = await inTurns(subjects, rounds, async (name) => {
     const cluster = await context.cluster(name, SHAPE);
     const quiet: LoadResult = await context.load.measure(cluster, BYSTANDER, ms / 2);
     const alone = await greedy.measure(cluster, greed, ms / 2);
     const { greedyResult, small } = await together(cluster, BYSTANDER, ms);
+    smallReads.get(name)!.quiet.push(quiet);
+    smallReads.get(name)!.small.push(small);
     return [P99.of(small), P50.of(small), P99.of(quiet), RATE.of(greedyResult), RATE.of(alone)];
   });
-  return { metrics: METRICS, figures };
+  // One round has too few reads for a steady p99.
+  const pooled: Pooled = {};
+  for (const [name, { quiet, small }] of smallReads)
+    pooled[name] = [P99.ofAll(small), P50.ofAll(small), P99.ofAll(quiet)];
+  return { metrics: METRICS, figures, pooled };
 }
 
 const workload = (name: string, what: string, greed: Load): Workload => ({
