@@ -48,7 +48,7 @@ const REST = 6;
 const FREE = -2;
 /** Packing a chunk takes up to a tenth of a millisecond. */
 const PACKS_PER_STEP = 2;
-/** This keeps the sum of the digests exact. */
+/** This keeps the sums small integers, and lets V8 switch to optimised code between two calls. */
 const RETIRED_SIBLINGS_MAX = 1024;
 
 /**
@@ -167,34 +167,44 @@ export class NodeRows {
     const parent = this.fixed(rows[start]!, IntField.parent);
     const aclSlot = this.int(rows[start]!, IntField.aclSlot);
     const end = Math.min(rows.length, start + RETIRED_SIBLINGS_MAX);
-    const [rowTable, extensions] = [this.#rows, this.#extensions];
+    const [rowTable, extensions, rowInts, extensionInts] = [
+      this.#rows,
+      this.#extensions,
+      this.#ints,
+      this.#extensions.ints,
+    ];
+    const hasKept = kept.size > 0;
     let [next, linkedFrom, following] = [start, start, rows[start]!];
-    let [digest, nameBytes, dataBytes] = [0, 0, 0];
+    // The digests are summed in halves, because unoptimised code allocates every number beyond 31 bits.
+    let [digestHigh, digestLow, nameBytes, dataBytes] = [0, 0, 0, 0];
     for (; next < end; next++) {
       const row = rows[next]!;
       if (row !== following) {
         this.unlink(parent, rows[linkedFrom]!, rows[next - 1]!);
         linkedFrom = next;
       }
-      const ints = this.#ints[row >> CHUNK_BITS]!;
+      const ints = rowInts[row >> CHUNK_BITS]!;
       const at = rowTable.at(row) * ROW_INTS;
       const extension = ~ints[at + REST]!;
-      const more = extensions.ints[extension >> CHUNK_BITS]!;
+      const more = extensionInts[extension >> CHUNK_BITS]!;
       const moreAt = extensions.at(extension) * EXTENSION_INTS - ROW_INTS;
-      const isAlike = ints[at + IntField.parent] === parent && more[moreAt + IntField.aclSlot] === aclSlot;
-      if (!isAlike || more[moreAt + IntField.firstChild] !== NO_NODE || kept.has(row)) break;
+      if (ints[at + IntField.parent] !== parent || more[moreAt + IntField.aclSlot] !== aclSlot) break;
+      if (more[moreAt + IntField.firstChild] !== NO_NODE || (hasKept && kept.has(row))) break;
       if (willRetire?.(row) === false) break;
       following = ints[at + IntField.nextSibling]!;
       ints[at + IntField.parent] = FREE;
-      digest += ints[at + IntField.digest]! >>> 0;
+      const digest = ints[at + IntField.digest]!;
+      const dataLength = more[moreAt + IntField.dataLength]!;
+      digestHigh += digest >>> 16;
+      digestLow += digest & 0xffff;
       nameBytes += more[moreAt + IntField.nameLength]!;
-      dataBytes += Math.max(0, more[moreAt + IntField.dataLength]!);
+      if (dataLength > 0) dataBytes += dataLength;
     }
     if (linkedFrom < next) this.unlink(parent, rows[linkedFrom]!, rows[next - 1]!);
     const count = next - start;
     this.#count -= count;
     this.setInt(parent, IntField.numChildren, this.int(parent, IntField.numChildren) - count);
-    return { count, digest, nameBytes, dataBytes, aclSlot };
+    return { count, digest: digestHigh * 0x1_0000 + digestLow, nameBytes, dataBytes, aclSlot };
   }
 
   /** Takes the adjacent children `from … to` out of the list of their siblings. */
