@@ -127,8 +127,11 @@ describe("AdminServer: the GET commands respond as in Apache 3.9", () => {
       }
     }
     expect([...unknown].sort()).toEqual([
+      "authors",
       "backup",
       "client_limits",
+      "confirm_call",
+      "end_session",
       "history",
       "load_samples",
       "members",

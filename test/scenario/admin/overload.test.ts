@@ -3,6 +3,7 @@ import { CREATOR_ACL, op } from "../../../src/client/index.ts";
 import { memberAt } from "../../../src/monitor/remote-member.ts";
 import { createSampler } from "../../../src/tools/top/sampler.ts";
 import { screenOf } from "../../../src/tools/top/screen.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { EXPORTER, scrape } from "../../support/clients/scrape.ts";
 import { AS_SUPER, startWithAdmin } from "../../support/servers/admin-server.ts";
 import { RecordedLog } from "../../support/servers/test-server.ts";
@@ -73,6 +74,15 @@ test("failed requests are counted by code, path and client, and no view names a 
     expect(await as(headers)).toMatch(/digest:ann.*customer-4711/s);
   await ann.deleteAll("/secret");
   expect(JSON.stringify((await command("top_traffic")).paths)).not.toContain("customer");
+});
+
+test("top and the doctor name a limited client and its rule", async () => {
+  const { server, client } = await startWithAdmin({ clientLimits: "subtree /slow ephemerals=0" });
+  await expect((await client()).create("/slow", { mode: "ephemeral" })).rejects.toThrow();
+  const run = async (...args: string[]) =>
+    (await runMenagerie([...args, "--server", `127.0.0.1:${server.clientPort}`])).out;
+  expect(await run("top", "--once")).toMatch(/LIMITED CLIENTS.*\n127.0.0.1 +\S/);
+  expect(await run("doctor", "--seconds", "1")).toMatch(/clients-limited\n.*127.0.0.1 is held back/);
 });
 
 test("a local program needs no credentials with admin.trustLocalCallers, and otherwise gets the next step", async () => {
