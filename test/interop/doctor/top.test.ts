@@ -46,7 +46,7 @@ it("menagerie top monitors an Apache server in tmux, and restores the terminal",
   await tmux("send-keys", "p");
   await client.close();
   await server.kill();
-  await shows(/All servers are unreachable.*unreachable/s);
+  await shows(/The server is unreachable.*unreachable/s);
   await tmux("send-keys", "q");
   expect(await shows(/ended 0/)).not.toContain("SERVER");
   expect(await tmux("display-message", "-p", "#{alternate_on} #{cursor_flag} #{wrap_flag}")).toBe("0 1 1\n");
