@@ -50,6 +50,24 @@ export function moveIntentOf({ sessionId, passwd }: ConnectRequest, payload: Uin
   return intent === MoveIntent.negotiate || intent === MoveIntent.move ? intent : MoveIntent.none;
 }
 
+/** Whether a client's first frame, which may be malformed, uses the extension. */
+export function hasMoveMarks(payload: Uint8Array): boolean {
+  return NEW_SESSION_MARK.equals(passwordOf(payload)) || trailerOf(payload, REQUEST_BYTES) !== undefined;
+}
+
+function passwordOf(request: Uint8Array): Uint8Array {
+  return request.subarray(REQUEST_BYTES - 1 - NEW_SESSION_MARK.length, REQUEST_BYTES - 1);
+}
+
+/** Turns the start of a client's stream, if it is a handshake that uses the extension, into an ordinary one. */
+export function removeMoveMarks(stream: Buffer): void {
+  const payload = stream.subarray(4, 4 + intAt(stream, 0));
+  if (payload.length < REQUEST_BYTES) return;
+  if (NEW_SESSION_MARK.equals(passwordOf(payload))) passwordOf(payload).fill(0);
+  for (const field of trailerFields(payload, REQUEST_BYTES))
+    if (intAt(field, 0) === MOVE_OPCODE) field.fill(0, 0, 4);
+}
+
 /** Appends our field to a handshake. Its value is the intent in a request, and `jute.maxbuffer` in a response. */
 export function writeMoveTrailer(writer: JuteWriter, value: number): void {
   writer.writeInt(MOVE_OPCODE);

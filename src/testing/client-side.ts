@@ -1,3 +1,6 @@
+import { JuteWriter } from "../protocol/jute-writer.ts";
+import { hasMoveMarks, MoveNotice, writeMoveNotice } from "../protocol/move-wire.ts";
+import { ZXID_ZERO } from "../protocol/zxid.ts";
 import type { ClientConnection, ClientHandler } from "../transport/client-connection.ts";
 import {
   type ClientListener,
@@ -19,6 +22,7 @@ export class ClientSide {
   /** The frames buffered since {@link holdFrames}, or undefined while frames are delivered normally. */
   #undelivered: (() => void)[] | undefined;
   readonly #drops = new Set<Drop>();
+  readonly #asksToMove = new WeakMap<ClientConnection, boolean>();
 
   get connectionCount(): number {
     return this.#connections.size;
@@ -28,13 +32,19 @@ export class ClientSide {
   readonly listen = (options: ClientListenerOptions): Promise<ClientListener> =>
     listenForClients({ ...options, handler: this.observe(options.handler) });
 
-  /** Drops all open connections and resolves once the server has seen them close. Clients may reconnect before then. */
-  dropAll(): Promise<void> {
+  /**
+   * Drops all open connections and resolves once the server has seen them close. Clients may reconnect before then.
+   * @param forbidsMoves whether the server offers moves, and the clients must see the loss nevertheless
+   */
+  dropAll(forbidsMoves = false): Promise<void> {
     const left = new Set(this.#connections);
     if (left.size === 0) return Promise.resolve();
     return new Promise((resolve) => {
       this.#drops.add({ left, done: resolve });
-      for (const connection of [...left]) connection.destroy();
+      for (const connection of [...left]) {
+        if (forbidsMoves && this.#asksToMove.get(connection) === true) connection.send(stayNotice(), true);
+        else connection.destroy();
+      }
     });
   }
 
@@ -68,6 +78,7 @@ export class ClientSide {
         handler.opened(connection);
       },
       frame: (connection, bytes) => {
+        if (!this.#asksToMove.has(connection)) this.#asksToMove.set(connection, hasMoveMarks(bytes));
         if (this.#undelivered === undefined) {
           handler.frame(connection, bytes);
           return;
@@ -95,4 +106,10 @@ export class ClientSide {
       },
     };
   }
+}
+
+function stayNotice(): Uint8Array {
+  const writer = new JuteWriter();
+  writeMoveNotice(writer, MoveNotice.stay, ZXID_ZERO, 0);
+  return writer.bytes();
 }

@@ -12,6 +12,8 @@ export type Direction = "toServer" | "toClient" | "both";
 
 const direction: Schema<Direction> = oneOf("toServer", "toClient", "both").tolerating(isNullish);
 
+import { removeMoveMarks } from "../protocol/move-wire.ts";
+
 const HOST = "127.0.0.1";
 const TARGET = 'a text such as "127.0.0.1:2181"';
 const ADDRESS = /^(\[[^\]]+\]|[^:,/[\]]+):(\d+)(?:[,/]|$)/;
@@ -38,6 +40,8 @@ class Pair {
     this.server = server;
     this.toServer = new Leg(server, faults.toServer);
     this.toClient = new Leg(client, faults.toClient);
+    // Tests inject a fault to see how their program copes with it, so the session must not escape it by moving.
+    client.once("data", removeMoveMarks);
     client.on("data", (bytes) => this.toServer.take(bytes));
     server.on("data", (bytes) => this.toClient.take(bytes));
   }
@@ -52,7 +56,8 @@ class Pair {
 
 /**
  * A TCP proxy that injects network faults between clients and any server. Create one with {@link startFaultProxy}. A
- * fault applies to all current and future connections until {@link heal} is called.
+ * fault applies to all current and future connections until {@link heal} is called. Sessions that connect through it
+ * without TLS never move to another server unnoticed.
  */
 export class FaultProxy implements AsyncDisposable {
   readonly #target: { readonly host: string; readonly port: number };

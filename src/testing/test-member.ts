@@ -101,7 +101,8 @@ export class TestMember {
 
   /** Drops all client connections. Clients keep their sessions if they reconnect in time, to any server. */
   async dropConnections(): Promise<void> {
-    await this.#side.dropAll();
+    const holdTime = this.#environment.options.settings?.["leaderChange.holdTime"] ?? 0;
+    await this.#side.dropAll(Number.parseFloat(String(holdTime)) > 0);
   }
 
   /** @internal Holds back client frames (false), or delivers them again (true). */
