@@ -13,7 +13,7 @@ import type { LinkFailure, LoginResult, LoginStep } from "../machine/ready.ts";
 import type { DialTarget } from "../machine/server-list.ts";
 import { ConnectionTracker } from "./connection-tracker.ts";
 import { FrameRelay } from "./frame-relay.ts";
-import { MoveAttempts } from "./move-attempts.ts";
+import { MoveAttempts, targetKeyOf } from "./move-attempts.ts";
 import type { MoverOptions, MoverReady } from "./mover-io.ts";
 import { Negotiation, saslFrame } from "./negotiation.ts";
 import { type RequestKind, requestKindOf } from "./request-kind.ts";
@@ -340,7 +340,12 @@ export class SessionMover {
       if (this.#move === undefined) this.#tracker.pin();
       else this.#giveUp(`${formatAddress(this.#server)} has closed the connection on purpose`);
     } else if (notice === MoveNotice.leave) {
-      if (this.#move === undefined) this.#planned ??= { server: undefined, sinceMs: this.#nowMs };
+      // With one address, the session gets what its server still answers, and tries that address after the close.
+      const hasChoice = this.#options
+        .servers()
+        .some((other) => targetKeyOf(other) !== targetKeyOf(this.#server));
+      if (this.#move === undefined && hasChoice)
+        this.#planned ??= { server: undefined, sinceMs: this.#nowMs };
     } else if (notice === MoveNotice.position || notice === MoveNotice.resumed) {
       this.#tracker.advance(zxidFromHalves(intAt(frame, 4), intAt(frame, 8)));
       // A lease counts from the sending of a request, because a paused process can find old notices in its socket.

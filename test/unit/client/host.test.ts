@@ -34,8 +34,8 @@ it("a client copies its credentials, so the program may transfer their buffer", 
   structuredClone([auth, password], { transfer: [auth.buffer, password.buffer] });
   ports.accept();
   ports.turn();
-  // Two auth packets, each with all 13 bytes of credentials, after the 49-byte handshake.
-  expect(ports.sentBytes).toBe(49 + 2 * (4 + 8 + 4 + 4 + 6 + 4 + auth.length + 13));
+  // Two auth packets, each with all 13 bytes of credentials, after the handshake: 49 bytes and 12 for moves.
+  expect(ports.sentBytes).toBe(61 + 2 * (4 + 8 + 4 + 4 + 6 + 4 + auth.length + 13));
   const shown = zk.session!.password;
   structuredClone(shown, { transfer: [shown.buffer as ArrayBuffer] });
   ports.dialed[0]!.handler.closed({ kind: "lost", message: "gone" } as never);
