@@ -86,8 +86,7 @@ export const clientRow: ReportLayout = (result) => {
       Ratio: ratioOf(metric),
       "CPU ratio": ratioOf(metricOf(result, "on Menagerie: CPU")),
       "Ratio on an Apache server": ratioOf(onApache),
-      "Share of a bare socket there":
-        onApache?.ceiling === undefined ? "" : ceilingShare(onApache, "ceiling"),
+      "Share of a bare socket there": onApache?.ceiling === undefined ? "" : ceilingShare(onApache),
     },
   ];
 };
