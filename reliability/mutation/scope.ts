@@ -19,7 +19,7 @@ function feature(sources: RegExp, ...tests: RegExp[]): Area {
 
 const FRONT_END_TESTS = [
   /^test\/(scenario\/cli\/(messages|data-commands|clock-jumps|migrate)|unit\/history\/commands)/,
-  /^test\/(scenario\/(cli\/guarantees|data\/export-import)|unit\/history\/(operations|undo))/,
+  /^test\/(scenario\/(cli\/guarantees|data\/export-import|security\/rules)|unit\/history\/(operations|undo))/,
 ];
 
 export const AREAS = {
@@ -39,7 +39,7 @@ export const AREAS = {
   // What runs inside a command of `menagerie`. A mutant cannot be switched on in a child process, such as a server.
   cli: feature(
     /^src\/cli\/(frame|znodes|views|history|member|backup)\//,
-    /^test\/unit\/cli\/(frame|history-text|path-check|other-members)/,
+    /^test\/unit\/cli\/(admin-requests|frame|history-text|path-check|other-members)|^test\/unit\/actions\/undo-checks/,
     ...FRONT_END_TESTS,
     /^test\/(scenario\/backup\/commands|unit\/backup\/(damaged-source|s3-store))/,
     /^test\/scenario\/cli\/flags/,
