@@ -12,6 +12,7 @@ import {
 } from "../../../src/actions/quota.ts";
 import { planAclChange, writeAcls } from "../../../src/actions/set-acl.ts";
 import { READ_ACL } from "../../../src/client/index.ts";
+import { MARKER_INTERVAL_MS } from "../../../src/protocol/operation-marker.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import {
   ABORTED,
@@ -183,7 +184,7 @@ describe("an operation", () => {
     await asOneOperation(
       intercept(world.zk, "multi", markers),
       "/a",
-      async () => void vi.advanceTimersToNextTimer(),
+      async () => void vi.advanceTimersByTime(MARKER_INTERVAL_MS),
     );
     expect([markers.mock.calls.length, vi.getTimerCount()]).toEqual([3, 0]);
   });

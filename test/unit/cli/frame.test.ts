@@ -136,3 +136,7 @@ test("a table aligns its columns and drops those that do not fit", () => {
   ];
   expect(formatTable(rows, { rightAligned: [1], widthMax: 14 })).toEqual(["NAME    N", "a     100"]);
 });
+
+test.each(["-V", "--version"])("%s prints what the version command prints", async (flag) => {
+  expect(await runMenagerie([flag])).toEqual(await runMenagerie(["version"]));
+});

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { checkPath } from "../../../src/cli/frame/path-check.ts";
 
-test.each([
+test.each<readonly [string, string, string | undefined]>([
   ["", "Path length must be > 0", undefined],
   ["a/b", "Path must start with / character", "/a/b"],
   ["/a/", "Path must not end with / character", "/a"],

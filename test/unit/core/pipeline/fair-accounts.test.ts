@@ -6,7 +6,8 @@ import { Backlog, BacklogMemory } from "../../../../src/core/pipeline/fairness/b
 import { LIMIT_RULES_MAX, parseLimitRules } from "../../../../src/core/pipeline/fairness/limit-rules.ts";
 
 describe("an allowance", () => {
-  const allowanceOf = (limits: string) => new Allowance(parseLimitRules(`address * ${limits}`)[0]!, 0);
+  const allowanceOf = (limits: string) =>
+    new Allowance(parseLimitRules(`address * ${limits}`)[0] as never, 0);
   const connection = () => ({ sessionTimeoutMs: 60_000 }) as Connection;
 
   describe.each(["requests", "bytes"] as const)("of 100 %s", (rate) => {
