@@ -22,3 +22,11 @@ export function collectorFlags(processors: number): readonly string[] {
 export function tuneV8(): void {
   for (const flag of [...COMPILER_FLAGS, ...collectorFlags(availableParallelism())]) setFlagsFromString(flag);
 }
+
+/**
+ * Sets the flags of a proxy, which runs beside every application and keeps few objects. V8 would grow the young
+ * generation to 32 MiB under load, and let the old one reach several times its live size.
+ */
+export function tuneV8ForSize(): void {
+  for (const flag of ["--semi-space-growth-factor=1", "--optimize-for-size"]) setFlagsFromString(flag);
+}

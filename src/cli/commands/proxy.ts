@@ -16,6 +16,7 @@ import { type Output, processOutput } from "../output.ts";
 import type { ProxyFlags } from "../proxy-flags.ts";
 import type { Variables } from "../script-environment.ts";
 import { SystemdNotifier } from "../systemd-notifier.ts";
+import { tuneV8ForSize } from "../v8-flags.ts";
 
 /** How often the files with certificates and passwords are read again. */
 const RELOAD_MS = 30_000;
@@ -36,8 +37,10 @@ export interface RunningProxy {
 
 /** `menagerie proxy`: serves clients until a signal arrives. Resolves with the exit code. */
 export async function proxy(flags: ProxyFlags, variables: Variables, output: Output): Promise<number> {
+  const ownsProcess = output === processOutput;
+  if (ownsProcess) tuneV8ForSize();
   // A slow reader of the log must not delay the clients.
-  const stream = output === processOutput ? new LogOutput(standardStream(1)) : undefined;
+  const stream = ownsProcess ? new LogOutput(standardStream(1)) : undefined;
   const write = (line: string): void => (stream === undefined ? output.out(line) : stream.write(line));
   const processLog = new ProcessLog({ level: "info", format: flags.logFormat, serverId: null, write });
   const { log } = processLog;
