@@ -1,4 +1,4 @@
-// Bundles and runs bench/rules: node scripts/rules-bench.mjs [ROUNDS]
+// Bundles and runs bench/rules: node --no-concurrent-recompilation scripts/rules-bench.mjs [ROUNDS]
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "esbuild";

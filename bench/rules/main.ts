@@ -1,4 +1,4 @@
-// The CPU time that 100 rules add to a request: node scripts/rules-bench.mjs [ROUNDS]
+// The CPU time that 100 rules add to a request: node --no-concurrent-recompilation scripts/rules-bench.mjs [ROUNDS]
 // It steps the state machine without sockets or a disk, so a real server's share is smaller.
 import { Buffer } from "node:buffer";
 import { virtualConfig } from "../../sim/virtual/virtual-config.ts";

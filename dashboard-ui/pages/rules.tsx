@@ -97,7 +97,7 @@ function RuleRow({ rule, onChange }: { rule: RuleStatus; onChange(change: Change
   const changes = reportOnly ? (["Enforce", "Remove"] as const) : (["Remove"] as const);
   return (
     <tr>
-      <td>{id}</td>
+      <td data-label="Rule">{id}</td>
       <td>
         <code>
           <Text>{rule.rule}</Text>
@@ -115,8 +115,10 @@ function RuleRow({ rule, onChange }: { rule: RuleStatus; onChange(change: Change
         <Text>{by ?? (znode === null ? `clientLimits of server ${rule.serverId}` : DASH)}</Text>
         <div class="muted">{created !== undefined && dateAndTime(created)}</div>
       </td>
-      <td>{expires === undefined ? "Never" : dateAndTime(expires)}</td>
-      <td class="number">{count(rule.count)}</td>
+      <td data-label="Expires">{expires === undefined ? "Never" : dateAndTime(expires)}</td>
+      <td class="number" data-label="Matched">
+        {count(rule.count)}
+      </td>
       <td class="number">
         {mayWrite.value &&
           znode !== null &&
@@ -154,7 +156,9 @@ function MatchedClients({ rule: { id, effect, reportOnly, clients } }: { rule: R
               <Text>{client.request}</Text>
             </td>
             <td>{dateAndTime(client.time)}</td>
-            <td class="number">{count(client.count)}</td>
+            <td class="number" data-label="Requests">
+              {count(client.count)}
+            </td>
           </tr>
         ))}
       </Table>

@@ -100,12 +100,9 @@ export class RulePolicy {
   }
 
   /** Whether the rules let a connection learn about a znode. A denial is counted. */
-  mayRead(client: RuledClient, path: string, ids: readonly AuthId[] = client.ids): boolean {
-    const set = this.current;
-    if (!set.deniesReads) return true;
-    const { access } = client;
-    const isCached = access !== undefined && access.set === set && access.ids === ids;
-    return (isCached ? access : this.accessOf(client, ids, client.sessionId)).may("read", path, this.count);
+  mayRead(client: RuledClient, path: string): boolean {
+    if (!this.current.deniesReads) return true;
+    return this.accessOf(client, client.ids, client.sessionId).may("read", path, this.count);
   }
 
   /** Counts and logs a request that a rule has delayed or rejected, or would have. */

@@ -34,6 +34,9 @@ export class Reads implements ReadContext {
   #connection!: Connection;
   #body!: JuteWriter;
   #xid = 0;
+  readonly #database: Context["database"];
+  /** The `rulesVersion` at which no rule denied a read. Only a txn can add one. */
+  #unruledVersion = -1;
   /** Set while a reply is collected: the events that must precede it. */
   #missed: PendingWatchEvent[] | undefined;
 
@@ -43,6 +46,7 @@ export class Reads implements ReadContext {
     this.accessControl = context.accessControl;
     this.options = context.options;
     this.#context = context;
+    this.#database = context.database;
     this.#reader = new JuteReader(new Uint8Array(0), context.options.fieldBytesMax);
   }
 
@@ -80,7 +84,19 @@ export class Reads implements ReadContext {
   }
 
   mayRead(path: string): boolean {
-    return this.#context.rules.mayRead(this.#connection, path, this.#request.ids);
+    return this.#database.rulesVersion === this.#unruledVersion || this.#mayReadUnderRules(path);
+  }
+
+  #mayReadUnderRules(path: string): boolean {
+    const { rules } = this.#context;
+    const set = rules.current;
+    if (!set.deniesReads) {
+      this.#unruledVersion = this.#database.rulesVersion;
+      return true;
+    }
+    const { access } = this.#connection;
+    const isCached = access !== undefined && access.set === set && access.ids === this.#request.ids;
+    return (isCached ? access : this.access).may("read", path, rules.count);
   }
 
   get access(): ClientAccess {

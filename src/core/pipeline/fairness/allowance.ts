@@ -54,6 +54,12 @@ export class Allowance<Source extends Rule = ActiveRule> {
     return this.requests >= 1 && this.bytes >= bytes && nowMs >= this.#anyOwesUntilMs;
   }
 
+  /** Pays for a request for which {@link hasRoomFor} holds. */
+  take(bytes: number): void {
+    this.requests--;
+    this.bytes -= bytes;
+  }
+
   /** The rate that keeps the connection from sending a request now, if any. */
   exhaustedRate(connection: Connection, nowMs: number): "requests" | "bytes" | undefined {
     this.refill(nowMs);

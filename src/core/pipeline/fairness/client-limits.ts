@@ -131,10 +131,18 @@ export class ClientLimits {
     if (inside === undefined || access.isAdministrator) return false;
     const bytes = request.frame.length;
     const nowMs = this.#deps.turn.elapsedMs;
-    if (!haveRoom(allowances, request, bytes, nowMs) || !haveRoom(inside, request, bytes, nowMs))
-      return false;
-    take(allowances, bytes);
-    take(inside, bytes);
+    // Most requests are under one limit or none.
+    if (allowances.length + inside.length <= 1) {
+      const allowance = allowances.length === 1 ? allowances[0] : inside.length === 1 ? inside[0] : undefined;
+      if (allowance === undefined) return true;
+      if (!hasRoom(allowance, request, bytes, nowMs)) return false;
+      allowance.take(bytes);
+      return true;
+    }
+    for (const allowance of allowances) if (!hasRoom(allowance, request, bytes, nowMs)) return false;
+    for (const allowance of inside) if (!hasRoom(allowance, request, bytes, nowMs)) return false;
+    for (const allowance of allowances) allowance.take(bytes);
+    for (const allowance of inside) allowance.take(bytes);
     return true;
   }
 
@@ -332,20 +340,9 @@ function appliesTo({ znode }: ActiveRule, { isAdministrator }: ClientAccess): bo
   return !isAdministrator || znode === undefined;
 }
 
-function haveRoom(allowances: readonly Allowance[], request: Request, bytes: number, nowMs: number): boolean {
-  for (let at = 0; at < allowances.length; at++) {
-    const allowance = allowances[at]!;
-    if (!allowance.hasRoomFor(bytes, nowMs)) return false;
-    if (allowance.hasCounts && (setsWatch(request) || isCreate(request.operation.type))) return false;
-  }
-  return true;
-}
-
-function take(allowances: readonly Allowance[], bytes: number): void {
-  for (let at = 0; at < allowances.length; at++) {
-    allowances[at]!.requests--;
-    allowances[at]!.bytes -= bytes;
-  }
+function hasRoom(allowance: Allowance, request: Request, bytes: number, nowMs: number): boolean {
+  if (allowance.hasCounts && (setsWatch(request) || isCreate(request.operation.type))) return false;
+  return allowance.hasRoomFor(bytes, nowMs);
 }
 
 /** Whether an operation begins with its only path. */

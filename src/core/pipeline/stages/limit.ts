@@ -39,6 +39,8 @@ export class Limit implements Stage {
   /** The connection that was served last comes last, so that those that share a limit take turns. */
   readonly #waiting = new Map<Connection, Backlog>();
   #rules: RuleSet | undefined;
+  /** The `rulesVersion` at which there was no rule and no backlog. */
+  #idleVersion = -1;
   #retryAtMs = NEVER;
   #reportAtMs = 0;
 
@@ -54,8 +56,16 @@ export class Limit implements Stage {
   }
 
   take(request: Request): void {
-    const rules = this.#currentRules();
-    if ((rules.isEmpty && this.#waiting.size === 0) || request.isOfServer) {
+    const { database, stats } = this.#context;
+    if (database.rulesVersion === this.#idleVersion && stats.limitRules.length === 0)
+      this.#next.take(request);
+    else this.#takeUnderRules(request);
+  }
+
+  #takeUnderRules(request: Request): void {
+    const isIdle = this.#currentRules().isEmpty && this.#waiting.size === 0;
+    this.#idleVersion = isIdle ? this.#context.database.rulesVersion : -1;
+    if (isIdle || request.isOfServer) {
       this.#next.take(request);
       return;
     }

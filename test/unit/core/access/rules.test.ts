@@ -333,7 +333,11 @@ describe("a stored rule", () => {
     const { harness, admin, other, kafka } = start();
     storeRule(admin, `session ${other.sessionId} requests=2`);
     const labels: string[] = [];
-    harness.machine.stats.usage = { served() {}, limited: (_connection, label) => void labels.push(label) };
+    harness.machine.stats.usage = {
+      served() {},
+      failed() {},
+      limited: (_connection, label) => void labels.push(label),
+    };
     for (const client of [other, kafka])
       for (let i = 0; i < 5; i++) client.request(OpCode.getData, watchable("/t"));
     expect([other.frames.length, kafka.frames.length]).toEqual([2, 5]);
