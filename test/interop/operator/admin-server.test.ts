@@ -135,6 +135,7 @@ describe("AdminServer: the GET commands respond as in Apache 3.9", () => {
       "history",
       "load_samples",
       "members",
+      "rule_reports",
       "set_client_limits",
       "settings",
       "shed_connections",
