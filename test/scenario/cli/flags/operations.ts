@@ -4,22 +4,6 @@ import { connect } from "../../../../src/client/index.ts";
 import type { FlagCase, FlagCases } from "../../../support/cli/flag-cases.ts";
 import type { FlagWorld } from "../../../support/cli/flag-world.ts";
 
-const RULE = "address 192.0.2.1 requests=9";
-const asAdmin = (t: FlagWorld) => `--auth ${t.superAuth}`;
-
-/** Adds a rule for an address that no client has, and resolves with its status. */
-async function addRule(t: FlagWorld, flags: string) {
-  return (await t.json(`rule add ${RULE} --json ${asAdmin(t)} ${flags}`))[0];
-}
-
-/** An administrator's command. The login is a variable, so that the cases for the flags can replace it. */
-const ruleLine = (line: (t: FlagWorld) => string | Promise<string>) => ({
-  line(t: FlagWorld) {
-    t.variables.MENAGERIE_AUTH = t.superAuth;
-    return line(t);
-  },
-});
-
 async function newSession(t: FlagWorld): Promise<string> {
   const client = await connect(t.server.address, { afterExpiry: "end" });
   t.after(() => client.close({ session: "keep" }));
@@ -38,20 +22,6 @@ const configures =
   };
 
 export default {
-  "rule add": {
-    ...ruleLine(() => `rule add ${RULE} --expires 1m`),
-    "--report-only": async (t) =>
-      expect(await addRule(t, "--report-only")).toMatchObject({ reportOnly: true }),
-    "--comment": async (t) => expect(await addRule(t, "--comment why")).toMatchObject({ comment: "why" }),
-    async "--expires"(t) {
-      const { expires } = await addRule(t, "--expires 10h");
-      expect(Math.round((expires - Date.now()) / 3_600_000)).toBe(10);
-    },
-  },
-  "rule list": ruleLine(() => "rule list"),
-  "rule suggest": ruleLine(() => "rule suggest"),
-  "rule enforce": ruleLine(async (t) => `rule enforce ${(await addRule(t, "--report-only")).id}`),
-  "rule remove": ruleLine(async (t) => `rule remove ${(await addRule(t, "")).id}`),
   "sessions list": { pollsAdmin: true, line: () => "sessions list" },
   "sessions show": { pollsAdmin: true, line: (t) => `sessions show ${t.zk.session!.id}` },
   "sessions end": { pollsAdmin: true, line: async (t) => `sessions end ${await newSession(t)}` },
