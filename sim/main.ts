@@ -31,6 +31,7 @@ function commandOf(seeds: string): string {
     values.foreign ? " --foreign" : "",
     values.logDir ? " --log-dir" : "",
     values.memory ? " --memory" : "",
+    values.moves ? " --moves" : "",
     values.snapshotInterval ? " --snapshot-interval" : "",
     values.outcomes ? " --outcomes" : "",
     values.bug === undefined ? "" : ` --bug ${values.bug}`,
