@@ -263,6 +263,18 @@ const EDITED: Faults = {
   "doubtful-txns": edited("follower", { zk_set_aside_doubtful: 1 }),
   "follower-without-vote": edited("leader", { zk_synced_non_voting_followers: 1 }),
   "releases-differ": edited("follower", APACHE),
+  "rule-damaged": edited("follower", { zk_rule_damaged_count: 1 }),
+  "rules-not-enforced": () =>
+    examine(
+      running(healthy).map((member, index) => {
+        // The first member is an older release, which has no such metric.
+        const line = index === 0 ? "" : "zk_rule_count\t1\n";
+        return {
+          ...member,
+          word: async (word) => (await member.word(word)).replace("zk_rule_count\t0\n", line),
+        };
+      }),
+    ),
   "server-behind": edited("follower", { Zxid: "0x1" }),
   "trees-differ": edited("follower", { zk_znode_count: 77 }),
   "connections-unbalanced": edited("follower", { zk_num_alive_connections: 400 }),
