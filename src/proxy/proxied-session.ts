@@ -60,6 +60,8 @@ export class ProxiedSession {
   /** The server's answer to the handshake, while the client may still replace the proxy's SASL login by its own. */
   #granted: Buffer | undefined;
   #server: PooledServer<ProxiedSession> | undefined;
+  /** The server that has last accepted the session. A failed move is reported as its loss. */
+  #home: PooledServer<ProxiedSession> | undefined;
   #socket: SocketLink | undefined;
   /** Whether the current server has sent anything. */
   #hasHeard = false;
@@ -68,6 +70,7 @@ export class ProxiedSession {
   #phase: "new" | "connecting" | "reconnecting" | "connected" | "closing" | "ended" = "new";
   /** Requests with an ordinary xid that have no reply yet. */
   #unanswered = 0;
+  #awaitsPing = false;
   /** The replies to the proxy's own auth packets that are still to come. The client must not see them. */
   #ownReplies = 0;
   #lastZxidSeen = 0;
@@ -112,7 +115,9 @@ export class ProxiedSession {
 
   /** Whether the server owes the session an answer. */
   get isWaiting(): boolean {
-    return !this.#hasHeard || (this.#unanswered > 0 && this.#socket?.isPaused === false);
+    return (
+      !this.#hasHeard || ((this.#unanswered > 0 || this.#awaitsPing) && this.#socket?.isPaused === false)
+    );
   }
 
   /** Treats the connection to the server as broken, unless the client would notice that. */
@@ -148,7 +153,8 @@ export class ProxiedSession {
       const type = frame.readInt32BE(4);
       if (this.#granted !== undefined && type !== OpCode.ping) this.#chooseLogin(this.#granted, type);
       // The reply to a ping has a reserved xid, whichever the request had.
-      if (frame.readInt32BE(0) >= 0 && type !== OpCode.ping) this.#unanswered++;
+      if (type === OpCode.ping) this.#awaitsPing = true;
+      else if (frame.readInt32BE(0) >= 0) this.#unanswered++;
       if (type === OpCode.closeSession && this.#phase === "connected") this.#phase = "closing";
     }
     requests.add(this.#toServer, frame);
@@ -229,6 +235,7 @@ export class ProxiedSession {
     if (frame.length >= REPLY_HEADER_BYTES) {
       const xid = frame.readInt32BE(0);
       if (xid >= 0) this.#unanswered--;
+      else if (xid === Xid.ping) this.#awaitsPing = false;
       else if (xid === Xid.auth && this.#ownReplies > 0) {
         this.#ownReplies--;
         if (frame.readInt32BE(REPLY_ERROR_AT) === ErrorCode.OK) return false;
@@ -249,6 +256,7 @@ export class ProxiedSession {
   };
 
   #connected(): void {
+    this.#home = this.#server;
     this.#context.pool.accepted(this.#server);
     this.#ownReplies = this.#login.authPackets.length;
     for (const packet of this.#login.authPackets) this.#link.write(packet);
@@ -282,13 +290,14 @@ export class ProxiedSession {
   }
 
   #moved(pauseMs: number): void {
+    this.#home = this.#server;
     this.#context.pool.accepted(this.#server);
     this.#context.counters.moved(pauseMs / 1000);
     this.#regulate();
   }
 
   #serverLost({ message }: Pick<LinkFailure, "message">): void {
-    const server = this.#server?.name ?? "the server";
+    const server = (this.#home ?? this.#server)?.name ?? "the server";
     if (this.#phase === "connecting") this.#warn(`a client gets no session: ${server} ${message}`);
     if (this.#phase === "connected" && this.#link.sessionId !== undefined) {
       this.#context.counters.failedMoves++;

@@ -196,7 +196,10 @@ export class ServerPool<Session = unknown> {
     server.isSuspect = server.isBeingChecked = false;
     server.checkedAtMs = nowMs;
     server.checkAtMs = nowMs + (health === "serving" ? CHECK_MS : RECHECK_MS);
-    if (hasChanged) this.#changed(server);
+    if (!hasChanged) return;
+    // The cause may be another server, such as a silent leader.
+    if (health !== "serving") this.recheck();
+    this.#changed(server);
   }
 
   /** Plans the moves that make the spread even, and that empty former members. */

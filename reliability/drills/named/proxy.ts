@@ -36,7 +36,10 @@ function unnoticed(
     config: { ...SAMPLE_TIMING, maxClientCnxns: 0 },
     async run(op) {
       await using proxy = op.isApache ? undefined : await ProxyProcess.start(addressesOf(op));
+      // Compiling the clients blocks this process, which would count as an outage.
+      await op.pauseLoad();
       await using clients = new MovingClients(op.site.settings.directory);
+      op.resumeLoad();
       await clients.open(addressesOf(op), proxy?.address);
       const idle = await idleSessions(op, proxy);
       const observed: Disturbance[] = [];

@@ -210,6 +210,16 @@ describe("health", () => {
     expect(await proxy.word("srvr")).toContain(`${silent.address}: does not answer; sessions: 0`);
   }, 60_000);
 
+  test("an unanswered ping reveals a silent server", async () => {
+    const { server, proxy } = await scripted();
+    const client = await proxy.connect();
+    server.isSilent = true;
+    void client.ping().catch(() => {});
+    // Asking the proxy would itself cause a check, and the next regular one is due after 30 s.
+    const isReported = () => proxy.log.messages("warn").join().includes("does not answer");
+    await until("it is reported", isReported, 28_000);
+  });
+
   test("another proxy is never used as a server, so no loop can form", async () => {
     const { proxy: inner } = await scripted();
     const outer = await inProcessProxy(inner.address, { fixedServers: true });

@@ -84,8 +84,8 @@ describe("health checks", () => {
   test("are rare for a serving server, frequent for another, and never overlap", () => {
     const { set, due } = poolOf();
     expect([due(0), due(5000)]).toEqual([["a", "b", "c"], []]);
-    set("ab", "serving");
     set("c", "down");
+    set("ab", "serving");
     expect([due(999), due(1000), due(29_999), due(30_000)]).toEqual([[], ["c"], [], ["a", "b"]]);
   });
 
@@ -95,6 +95,13 @@ describe("health checks", () => {
     pool.suspect(server("a"));
     expect([due(1), due(1000)]).toEqual([["a"], ["b", "c"]]);
     expect(pool.has("serving")).toBe(true);
+  });
+
+  test("cover all servers when one has stopped serving", () => {
+    const { set, due } = poolOf();
+    set("abc", "serving");
+    set("a", "down", 5000);
+    expect(due(5000)).toEqual(["b", "c"]);
   });
 
   test("are due for a server that has sent nothing to a waiting session", () => {
