@@ -109,7 +109,7 @@ afterAll(async () => {
 describe("an ensemble of Apache 3.8 and 3.9 under writes", () => {
   it("has no doctor findings in its responses or its files", expectSilentDoctor);
 
-  it("has every metric that a check reads, except those of the memory guard", async () => {
+  it("has every metric that a check reads, except those of Menagerie's own features", async () => {
     const members = ensemble.members.map(({ clientPort: port }) =>
       memberAt({ host: "127.0.0.1", port, adminUrl: undefined }, {}),
     );
@@ -121,8 +121,15 @@ describe("an ensemble of Apache 3.8 and 3.9 under writes", () => {
     };
     examineServers(servers.map((server) => ({ ...server, numbers: new Proxy(server.numbers, { get }) })));
     expect(isReported.size).toBeGreaterThan(20);
-    const own = ["set_aside_doubtful", "tree_memory_bytes", "tree_memory_limit_bytes"];
-    expect([...isReported.keys()].filter((name) => !isReported.get(name))).toEqual(own);
+    const own = [
+      "client_limit_delays",
+      "rule_count",
+      "rule_damaged_count",
+      "set_aside_doubtful",
+      "tree_memory_bytes",
+      "tree_memory_limit_bytes",
+    ];
+    expect([...isReported.keys()].filter((name) => !isReported.get(name)).sort()).toEqual(own);
   });
 
   it("gets a plan with the leader last", async () => {
