@@ -87,7 +87,7 @@ export const BUGS_OF_MESSAGES: readonly KnownBug[] = [
     name: "acts-on-proposed-configuration",
     source: "S23",
     detectedBy: ["membership", "commit-quorum"],
-    seed: 3,
+    seed: 5,
     mutate: actsOnProposedConfiguration,
   },
 ];

@@ -33,7 +33,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "snapshot-not-installed",
     source: "ZOOKEEPER-3642",
     detectedBy: ["newleader-ack"],
-    seed: 2,
+    seed: 1,
     mutate: snapshotNotInstalled,
   },
   {
