@@ -11,7 +11,7 @@ export interface StreamDifference {
 
 /** A deliberate difference that streams provoke, and the exact form that it may take. */
 export interface AllowedDifference {
-  /** The `id` of its row in src/tools/differences/rows/. */
+  /** The name in the comment of its row in docs/compatibility.md. */
   readonly row: string;
   explains(difference: StreamDifference): boolean;
 }

@@ -1,19 +1,14 @@
-// The tables of docs/compatibility.md, from src/tools/differences/rows/.
+// The tables of detected differences in docs/compatibility.md, from src/tools/differences/rows/.
 
 import { code, table } from "./markdown.mjs";
 
-export function differenceSections({ DIFFERENCES, UNDETECTABLE }) {
-  const checkCell = (check) => (typeof check === "string" ? `*${check}*` : code(check.id));
-  const found = Object.entries(DIFFERENCES).map(([name, rows]) => [
+export function differenceSections({ DIFFERENCES }) {
+  const tables = Object.entries(DIFFERENCES).map(([name, rows]) => [
     name,
     table(
-      ["Case", name === "shell" ? "Apache's zkCli" : "Apache ZooKeeper", "Menagerie", "Reason", "Check"],
-      rows.map((each) => [each.case, each.apache, each.menagerie, each.why ?? "", checkCell(each.check)]),
+      ["Case", "Apache ZooKeeper", "Menagerie", "Reason", "Check"],
+      rows.map((each) => [each.case, each.apache, each.menagerie, each.why ?? "", code(each.check.id)]),
     ),
   ]);
-  const reasons = Object.entries(UNDETECTABLE).map(([name, reason]) => [checkCell(name), reason]);
-  return {
-    ...Object.fromEntries(found),
-    undetectable: table(["Check", "Why the tools cannot detect the difference"], reasons),
-  };
+  return Object.fromEntries(tables);
 }

@@ -27,7 +27,6 @@ const MODULES = [
   "metrics/prometheus/own-metrics.ts",
   "metrics/summary-table.ts",
   "server/observability/traffic/traffic-metrics.ts",
-  "tools/differences/difference.ts",
   "tools/differences/table.ts",
 ];
 

@@ -21,29 +21,13 @@ export interface Detector {
   find(setup: Setup): readonly DifferenceEvidence[];
 }
 
-/** The reasons why no set-up can reveal a difference. */
-export const UNDETECTABLE = {
-  requests: "It depends on the requests that clients send.",
-  failure: "It appears only during a failure or a race, which can occur in any installation.",
-  data: "It depends on the stored files. `menagerie doctor` runs the server's recovery on them.",
-  callers: "It depends on the commands that people and scripts run.",
-  peers: "It depends on a server that joins later, or on its data.",
-  dns: "It depends on DNS results when a server starts.",
-  logging: "It changes only what a server logs or prints.",
-  always: "It applies to every installation, and requires no action.",
-  shell: "It concerns the shell, which is not part of a server's configuration.",
-} as const;
-
-/** One row of docs/compatibility.md. The texts are Markdown. */
+/** A row of docs/compatibility.md that the tools can detect. The texts are Markdown. */
 export interface Difference {
-  /** A stable name, if code refers to the row. It is not printed. */
-  readonly id?: string;
   readonly case: string;
   readonly apache: string;
   readonly menagerie: string;
   readonly why?: string;
-  /** Required, so that no difference is documented without a decision on how it is found. */
-  readonly check: Detector | keyof typeof UNDETECTABLE;
+  readonly check: Detector;
 }
 
 /** Creates a detector whose findings all have one impact. `false` and `undefined` mean no finding. */

@@ -21,9 +21,7 @@ export const ACCEPT_ADVICE = "If you can do without a feature, pass the name in 
 const ROWS = Object.values(DIFFERENCES).flat();
 
 /** The names of all detectors. */
-export const DIFFERENCE_IDS: readonly string[] = [
-  ...new Set(ROWS.flatMap(({ check }) => (typeof check === "string" ? [] : check.id))),
-];
+export const DIFFERENCE_IDS: readonly string[] = [...new Set(ROWS.map(({ check }) => check.id))];
 
 /**
  * Runs the detector of every row.
@@ -31,7 +29,6 @@ export const DIFFERENCE_IDS: readonly string[] = [
  */
 export function findDifferences(setup: Setup, accepted: readonly string[] = []): FoundDifference[] {
   return ROWS.flatMap((row) => {
-    if (typeof row.check === "string") return [];
     const { id } = row.check;
     return row.check.find(setup).map(({ impact, text }) => ({
       id,

@@ -4,14 +4,12 @@ import { DISK_ROWS } from "./rows/disk.ts";
 import { ENSEMBLE_ROWS } from "./rows/ensemble.ts";
 import { OPERATOR_ROWS } from "./rows/operator.ts";
 import { SECURITY_ROWS } from "./rows/security.ts";
-import { SHELL_ROWS } from "./rows/shell.ts";
 
-/** Every deliberate difference from Apache ZooKeeper, by its table in docs/compatibility.md (`npm run docs`). */
+/** The differences that the tools detect, by their table in docs/compatibility.md (`npm run docs`). */
 export const DIFFERENCES: Readonly<Record<string, readonly Difference[]>> = {
   client: CLIENT_ROWS,
   disk: DISK_ROWS,
   ensemble: ENSEMBLE_ROWS,
   security: SECURITY_ROWS,
   operator: OPERATOR_ROWS,
-  shell: SHELL_ROWS,
 };

@@ -13,11 +13,11 @@ import {
   type StreamRequest,
   type StreamStep,
 } from "../../../reliability/differential/stream.ts";
-import { DIFFERENCES } from "../../../src/tools/differences/table.ts";
+import { readDocs } from "../../docs/generated-section.ts";
 import { check, sync } from "../../interop/support/requests.ts";
 
 test("everything that the differential proof accepts, normalizes or avoids has one row among the differences", () => {
-  const ids = Object.values(DIFFERENCES).flatMap((table) => table.map(({ id }) => id));
+  const ids = [...readDocs("compatibility.md").matchAll(/<!-- ([a-z-]+) --> \|/g)].map(([, id]) => id);
   const rows = [...ALLOWANCES.map(({ row }) => row), ...NORMALIZED_ROWS, ...AVOIDED_ROWS];
   expect(rows.filter((row) => ids.filter((id) => id === row).length !== 1)).toEqual([]);
 });

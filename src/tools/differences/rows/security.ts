@@ -91,13 +91,6 @@ export const SECURITY_ROWS: readonly Difference[] = [
     check: javaProvider,
   },
   {
-    case: "a rejected client certificate",
-    apache: "a TLS alert",
-    menagerie: "closes the connection after a message that only Menagerie's client understands",
-    why: "Node verifies after the handshake, and cannot send the alert",
-    check: "requests",
-  },
-  {
     case: "TLS session resumption",
     apache: "allowed",
     menagerie: "never",
@@ -121,25 +114,11 @@ export const SECURITY_ROWS: readonly Difference[] = [
     check: adminCallers,
   },
   {
-    case: "`Authorization: Basic`",
-    apache: "401",
-    menagerie: "the same as `digest`",
-    why: "HTTP tools support it",
-    check: "callers",
-  },
-  {
     case: "`Authorization: x509`",
     apache: "the certificate must also pass `ssl.trustStore`",
     menagerie: "`ssl.quorum.trustStore` alone decides",
     why: "the handshake has verified it",
     check: whenSet("admin-certificates", /^admin\.needClientAuth=true$/i),
-  },
-  {
-    case: "`initial_configuration`",
-    apache: "shows passwords",
-    menagerie: "hides them",
-    why: "the command requires no authentication",
-    check: "callers",
   },
   {
     case: "`X-Forwarded-For` at the AdminServer",
