@@ -120,35 +120,35 @@ export function parseOptions(args: readonly string[]): BenchOptions {
   const suite = namedSuite ?? "standalone";
   const rest = args.slice(namedSuite === undefined ? 0 : 1);
   const command = commandOf(suite).parse(suite === "client" ? withClientFlags(rest) : rest, { from: "user" });
-  const given = command.opts();
+  const provided = command.opts();
   const subjects = subjectsOf(command);
   // The very large tree is compared with a smaller one, so it needs no competitor.
   const isStorable = subjects.includes("menagerie") && (subjects.includes("apache") || suite === "scale");
-  if ((given.store || given.check) && (!isStorable || given.apache !== "3.9")) {
+  if ((provided.store || provided.check) && (!isStorable || provided.apache !== "3.9")) {
     command.error(
       "stored results are ratios to Apache 3.9; leave out --subject and --apache, or use --subject all",
     );
   }
   const pick = (names: readonly string[]) =>
-    Object.fromEntries(names.map((name) => [name, given[name]])) as Sizes;
+    Object.fromEntries(names.map((name) => [name, provided[name]])) as Sizes;
   const givenSizes = pick(SIZE_NAMES.filter((name) => command.getOptionValueSource(name) === "cli"));
   return {
     ...pick(SIZE_NAMES),
-    ...(given.quick ? QUICK : {}),
+    ...(provided.quick ? QUICK : {}),
     ...givenSizes,
     givenSizes,
     suite,
     workloads: select(command, suite),
     isSelection: namedSuite !== undefined || command.args.length > 0,
     subjects,
-    apache: given.apache,
-    directory: given.dir,
-    cpuProfile: given.cpuProf,
-    baseline: given.baseline,
-    measuresMetrics: given.metrics,
-    ceiling: given.ceiling,
-    store: given.store === true,
-    check: given.check === true,
-    render: given.render === true,
+    apache: provided.apache,
+    directory: provided.dir,
+    cpuProfile: provided.cpuProf,
+    baseline: provided.baseline,
+    measuresMetrics: provided.metrics,
+    ceiling: provided.ceiling,
+    store: provided.store === true,
+    check: provided.check === true,
+    render: provided.render === true,
   };
 }

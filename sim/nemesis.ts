@@ -58,7 +58,7 @@ export class Nemesis {
   readonly #options: NemesisOptions;
   /** The number of injected faults, by kind. */
   readonly counts = new Map<string, number>();
-  #isOver = false;
+  #hasEnded = false;
 
   constructor(options: NemesisOptions) {
     this.#options = options;
@@ -75,7 +75,7 @@ export class Nemesis {
   /** Stops injecting faults and heals all of them. */
   stop(): void {
     const { members, network } = this.#options;
-    this.#isOver = true;
+    this.#hasEnded = true;
     network.healAll();
     for (const member of members) {
       member.disk.cutPowerAt(Number.POSITIVE_INFINITY);
@@ -285,7 +285,7 @@ export class Nemesis {
   /** Schedules a repair. It is skipped after {@link stop}, which repairs everything. */
   #later(ms: number, then: () => void): void {
     this.#options.clock.after(ms, () => {
-      if (!this.#isOver) then();
+      if (!this.#hasEnded) then();
     });
   }
 

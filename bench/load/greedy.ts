@@ -34,14 +34,14 @@ export async function runGreedy(job: GreedyJob): Promise<LoadResult> {
   const setup = await SetupClient.connect(port);
   const isList = job.requestsFor === "list";
   const reader = isList ? await lister(setup, port) : await largeReader(setup, port);
-  let isOver = false;
-  const churning = isList ? churn(setup, () => isOver) : undefined;
+  let hasEnded = false;
+  const churning = isList ? churn(setup, () => hasEnded) : undefined;
   await wait(job.warmupMs);
   const interval = new Interval(job.serverPids);
   const before = reader.replies;
   await wait(job.measureMs);
   const result = interval.end(reader.replies - before, new LatencyHistogram());
-  isOver = true;
+  hasEnded = true;
   await Promise.all([reader.stop(), churning]);
   await setup.close();
   return result;
@@ -69,8 +69,8 @@ async function largeReader(setup: SetupClient, port: number): Promise<Repeater> 
 }
 
 /** Deletes and recreates children throughout the list. */
-async function churn(client: SetupClient, isOver: () => boolean): Promise<void> {
-  while (!isOver()) {
+async function churn(client: SetupClient, hasEnded: () => boolean): Promise<void> {
+  while (!hasEnded()) {
     const path = childPath(Math.floor(Math.random() * LISTED_CHILDREN));
     await Promise.all([
       client.demand(deleteTemplate(path).frame, `delete ${path}`),

@@ -164,8 +164,8 @@ export async function runWatchers(job: WatchersJob): Promise<LoadResult> {
       const [body] = await Promise.all([writer.demand(frame, "the write"), notified]);
       histogram.record((performance.now() - startedAt) * 1000);
       if (body.length === 0) throw new Error("a setData was answered without a Stat");
-      const isOver = performance.now() >= measureAt + job.measureMs;
-      if (interval !== undefined && isOver) return interval.end(histogram.count, histogram);
+      const hasEnded = performance.now() >= measureAt + job.measureMs;
+      if (interval !== undefined && hasEnded) return interval.end(histogram.count, histogram);
     }
   } finally {
     for (const watcher of watchers) watcher.close();

@@ -63,9 +63,9 @@ async function storm({ securePort, stores, load, clients }: Round): Promise<numb
   const tls = { ca: stores.trustStore, keyStore: Buffer.from(stores.keyStore) };
   await using reader = await connect(`127.0.0.1:${securePort}`, { tls });
   const delays = new LatencyHistogram();
-  let isOver = false;
+  let hasEnded = false;
   const read = async (): Promise<void> => {
-    while (!isOver) {
+    while (!hasEnded) {
       const sentAt = performance.now();
       await reader.get("/");
       delays.record((performance.now() - sentAt) * 1000);
@@ -73,7 +73,7 @@ async function storm({ securePort, stores, load, clients }: Round): Promise<numb
     }
   };
   const connected = load.run({ kind: "storm", port: securePort, clients }).finally(() => {
-    isOver = true;
+    hasEnded = true;
   });
   const [{ seconds, attempts }] = await Promise.all([connected as Promise<StormResult>, read()]);
   return [delays.maxUs / 1000, delays.percentileUs(0.99) / 1000, seconds, attempts / clients];

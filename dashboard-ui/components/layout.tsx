@@ -81,10 +81,10 @@ export function Facts({
   look?: "facts" | "ledger" | "figures";
   facts: Record<string, ComponentChildren>;
 }) {
-  const given = Object.entries(facts).filter(([, value]) => value != null && value !== false);
+  const provided = Object.entries(facts).filter(([, value]) => value != null && value !== false);
   return (
     <dl class={look}>
-      {given.map(([name, value]) => (
+      {provided.map(([name, value]) => (
         <div key={name}>
           <dt>{name}</dt>
           <dd>{value}</dd>

@@ -40,7 +40,7 @@ async function runSession(
     backoff: { initialMs: 50, maxMs: 500 },
   });
   const session = new ObjectSession(client, recorder, rng, reads);
-  while (!signal.aborted && !session.isOver) {
+  while (!signal.aborted && !session.hasEnded) {
     const tick = Math.round(performance.now() / intervalMs) + 1;
     await sleep(tick * intervalMs - performance.now());
     await session.operate(MODELS[tick % MODELS.length]!);

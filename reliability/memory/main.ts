@@ -5,7 +5,7 @@ import { type CheckVerdict, MIB, writeReport } from "../reports/report.ts";
 import { allFeatures } from "./all-features.ts";
 import { backupCost } from "./backup-cost.ts";
 
-const { only, quick, out, ...given } = proofCommand("memory")
+const { only, quick, out, ...provided } = proofCommand("memory")
   .addOption(new Option("--only <check>", "run only this check").choices(["features", "backup"]))
   .option("--duration <time>", "how long all features run at once (default: 10m)", seconds)
   .option("--memory <MiB>", "the limit of each server's cgroup (default: 1024)", wholeNumber(256))
@@ -13,7 +13,7 @@ const { only, quick, out, ...given } = proofCommand("memory")
   .option("--value <bytes>", "the size of that tree's values", wholeNumber(0), 1000)
   .parse()
   .opts();
-const { duration = quick ? 30 : 600, memory = quick ? 384 : 1024, tree = quick ? 20 : 500, value } = given;
+const { duration = quick ? 30 : 600, memory = quick ? 384 : 1024, tree = quick ? 20 : 500, value } = provided;
 
 // The checks remove their cgroups and files when they end, so a signal must not end the process at once.
 const stopped = new AbortController();

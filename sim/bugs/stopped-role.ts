@@ -12,10 +12,10 @@ export function stoppedRoleAppends(): PeerMutation {
   let reported: PeerInput[] = [];
   return {
     ready(ready, peer) {
-      const isOver = wasServing && !peer.isServing;
+      const hasEnded = wasServing && !peer.isServing;
       wasServing = peer.isServing;
       const last = ready.append.at(-1);
-      if (isOver && last !== undefined && late === undefined) {
+      if (hasEnded && last !== undefined && late === undefined) {
         late = last;
         reported.push({ kind: "persisted", zxid: last.zxid });
         return { ...ready, append: ready.append.slice(0, -1) };

@@ -8,7 +8,7 @@ interface Sent {
   end: Zxid | undefined;
   readonly pending: Zxid[];
   /** Whether the sync began with a snapshot, which may contain parts of txns committed while it was written. */
-  isWhole: boolean;
+  isComplete: boolean;
 }
 
 /**
@@ -29,7 +29,7 @@ export class LinkOrder implements Checker {
     if (!seen.isFromLeader) {
       // An epoch rollover keeps the link's state, because packets that follow NEWLEADER may already be in flight.
       if (type === PacketType.ACKEPOCH && !this.#sent.has(link.id))
-        this.#sent.set(link.id, { end: zxid, pending: [], isWhole: false });
+        this.#sent.set(link.id, { end: zxid, pending: [], isComplete: false });
       return undefined;
     }
     const sent = this.#sent.get(link.id);
@@ -39,13 +39,19 @@ export class LinkOrder implements Checker {
       case PacketType.TRUNC:
       case PacketType.SNAP:
         sent.end = zxid;
-        sent.isWhole = type === PacketType.SNAP;
+        sent.isComplete = type === PacketType.SNAP;
         return undefined;
       case PacketType.NEWLEADER: {
         const { tip } = facts.history;
-        const { end, isWhole } = sent;
+        const { end, isComplete } = sent;
         // An observer master may lag behind the latest commits.
-        if (link.isRelayed || !isWhole || end === undefined || epochOf(tip) !== epochOf(zxid) || end >= tip)
+        if (
+          link.isRelayed ||
+          !isComplete ||
+          end === undefined ||
+          epochOf(tip) !== epochOf(zxid) ||
+          end >= tip
+        )
           return undefined;
         return `${where}: NEWLEADER behind ${show(end)}, and the snapshot may hold parts of ${show(tip)}`;
       }

@@ -59,7 +59,7 @@ export class NewLeaderAck implements Checker {
       this.#syncs.set(link.id, sync);
     }
     if (sync.epoch !== undefined) {
-      if (type === PacketType.NEWLEADER && epochOf(zxid) > sync.epoch) this.#goOn(sync, zxid, facts);
+      if (type === PacketType.NEWLEADER && epochOf(zxid) > sync.epoch) this.#resume(sync, zxid, facts);
       return;
     }
     if (type === PacketType.NEWLEADER) {
@@ -73,7 +73,7 @@ export class NewLeaderAck implements Checker {
   }
 
   /** quorum-protocol 3.14: handles an epoch rollover on an open link, which follows all commits of the old epoch. */
-  #goOn(sync: Sync, zxid: Zxid, facts: Facts): void {
+  #resume(sync: Sync, zxid: Zxid, facts: Facts): void {
     const last = facts.history.resolve(zxid);
     sync.epoch = epochOf(zxid);
     sync.isAcked = false;

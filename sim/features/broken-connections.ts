@@ -14,7 +14,7 @@ export class BrokenConnections implements Feature {
   readonly weight = 0;
   readonly #context: Context;
   readonly #clients: readonly string[];
-  #isOver = false;
+  #hasEnded = false;
 
   constructor(context: Context, clients: readonly string[]) {
     this.#context = context;
@@ -25,7 +25,7 @@ export class BrokenConnections implements Feature {
   #injectLater(): void {
     const { clock, rng } = this.#context;
     clock.after(rng.below(PAUSE_MS), () => {
-      if (this.#isOver) return;
+      if (this.#hasEnded) return;
       this.inject();
       this.#injectLater();
     });
@@ -48,7 +48,7 @@ export class BrokenConnections implements Feature {
   }
 
   stop(): void {
-    this.#isOver = true;
+    this.#hasEnded = true;
   }
 
   async finish(): Promise<void> {}

@@ -23,7 +23,7 @@ export class DeposedLeaders implements Feature {
   readonly #context: FeatureContext;
   readonly #clients = new Set<WorkloadClient>();
   #strikes = 0;
-  #isOver = false;
+  #hasEnded = false;
 
   constructor(context: FeatureContext) {
     this.#context = context;
@@ -62,7 +62,7 @@ export class DeposedLeaders implements Feature {
   }
 
   stop(): void {
-    this.#isOver = true;
+    this.#hasEnded = true;
     for (const client of this.#clients) client.kill();
   }
 
@@ -70,7 +70,7 @@ export class DeposedLeaders implements Feature {
 
   #afterCut(ms: number, act: () => void): void {
     this.#context.clock.after(CONNECT_MS + ms, () => {
-      if (!this.#isOver) act();
+      if (!this.#hasEnded) act();
     });
   }
 }

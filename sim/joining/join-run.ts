@@ -217,10 +217,10 @@ class JoinRun {
     await this.#until(2 * CALL_MS, () => false);
     this.#grow(dismissed());
     const acknowledged = this.#clients.map((client) => client.acknowledged);
-    const isWhole = (): boolean =>
+    const isComplete = (): boolean =>
       world.rule.voters.length === this.members.length &&
       this.#clients.every((client, at) => client.acknowledged > acknowledged[at]!);
-    if (!(await this.#expect("not all servers become voters that serve", isWhole))) return false;
+    if (!(await this.#expect("not all servers become voters that serve", isComplete))) return false;
     for (const client of this.#clients) client.stop();
     const isQuiescent = (): boolean =>
       this.#clients.every(({ isEnded }) => isEnded) &&

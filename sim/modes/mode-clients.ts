@@ -23,7 +23,7 @@ const STAY_MS = 2_500;
 export class ModeClients {
   readonly #options: ModeClientsOptions;
   #count = 0;
-  #isOver = false;
+  #hasEnded = false;
   #present: WorkloadClient | undefined;
 
   constructor(options: ModeClientsOptions) {
@@ -35,19 +35,19 @@ export class ModeClients {
     const { rng, clock, mode, isolatedHost, create } = this.#options;
     if (!mode.hasReadOnly && mode.sessions === "global") return;
     const come = (): void => {
-      if (this.#isOver) return;
+      if (this.#hasEnded) return;
       this.#present = create(`v${++this.#count}`, rng.below(2) === 0 ? isolatedHost() : undefined);
       void this.#present.run();
       clock.after(500 + rng.below(STAY_MS), () => {
         this.#present?.kill();
-        if (!this.#isOver) clock.after(rng.below(PAUSE_MS), come);
+        if (!this.#hasEnded) clock.after(rng.below(PAUSE_MS), come);
       });
     };
     clock.after(rng.below(PAUSE_MS), come);
   }
 
   stop(): void {
-    this.#isOver = true;
+    this.#hasEnded = true;
     this.#present?.kill();
   }
 }

@@ -27,7 +27,7 @@ export class ModeFaults {
   readonly counts = new Map<string, number>();
   /** The server that is isolated from the others. */
   isolatedHost: string | undefined;
-  #isOver = false;
+  #hasEnded = false;
 
   constructor(options: ModeFaultsOptions) {
     this.#options = options;
@@ -41,7 +41,7 @@ export class ModeFaults {
   }
 
   stop(): void {
-    this.#isOver = true;
+    this.#hasEnded = true;
   }
 
   #serverAside(): void {
@@ -83,7 +83,7 @@ export class ModeFaults {
 
   #later(ms: number, then: () => void): void {
     this.#options.clock.after(ms, () => {
-      if (!this.#isOver) then();
+      if (!this.#hasEnded) then();
     });
   }
 }

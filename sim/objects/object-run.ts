@@ -23,7 +23,7 @@ export async function runWithObjects(
     async ({ name, client }) => {
       const key = `${name} ${reads}`;
       let session = sessions.get(key);
-      if (session === undefined || session.isOver) {
+      if (session === undefined || session.hasEnded) {
         session?.end();
         session = new ObjectSession(client, recorder, rng, reads);
         sessions.set(key, session);

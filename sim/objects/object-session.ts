@@ -15,7 +15,7 @@ const ROOT = "/objects";
 /** What one session does to the shared objects, one operation at a time. */
 export class ObjectSession {
   /** Whether the session has expired. It then sends nothing, even if its client has opened a new one. */
-  isOver = false;
+  hasEnded = false;
   readonly #client: Client;
   readonly #recorder: OperationRecorder;
   readonly #rng: Rng;
@@ -34,7 +34,7 @@ export class ObjectSession {
     this.#number = recorder.now();
     this.#aliveAt = this.#number;
     client.on("state", (state) => {
-      if (state === "expired") this.isOver = true;
+      if (state === "expired") this.hasEnded = true;
     });
   }
 
@@ -73,7 +73,7 @@ export class ObjectSession {
   }
 
   async #send(call: ZnodeCall): Promise<CallResult> {
-    return this.isOver ? { code: "not-applied" } : send(this.#client, call);
+    return this.hasEnded ? { code: "not-applied" } : send(this.#client, call);
   }
 
   async #ensure(path: string): Promise<boolean> {

@@ -114,7 +114,7 @@ class ClientSideLink implements ClientLink {
   readonly #cancelDial: () => void;
   readonly #handler: ClientLinkHandler;
   #link: NetLink | undefined;
-  #isOver = false;
+  #hasEnded = false;
 
   constructor(network: Network, host: string, port: number, handler: ClientLinkHandler) {
     this.#handler = handler;
@@ -125,7 +125,7 @@ class ClientSideLink implements ClientLink {
         handler.opened();
         return {
           received: (bytes) => {
-            if (!this.#isOver) handler.received(bytes);
+            if (!this.#hasEnded) handler.received(bytes);
           },
           closed: (reason) => this.#end("lost", reason),
         };
@@ -135,19 +135,19 @@ class ClientSideLink implements ClientLink {
   }
 
   write(bytes: Uint8Array): void {
-    if (!this.#isOver) this.#link?.write(Buffer.from(bytes));
+    if (!this.#hasEnded) this.#link?.write(Buffer.from(bytes));
   }
 
   close(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
     if (this.#link === undefined) this.#cancelDial();
     else this.#link.close();
   }
 
   #end(kind: "lost" | "refused" | "timeout", message: string): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
     this.#handler.closed({ kind, message });
   }
 }

@@ -7,7 +7,7 @@ import type { TransferResult } from "../../src/core/zab/transfer/transfer-result
 import type { SessionId } from "../../src/protocol/session-id.ts";
 import { prepareMember } from "../../src/server/ensemble/member-start.ts";
 import type { FeedLimits } from "../../src/server/feed/limits.ts";
-import { awaitAdmission } from "../../src/server/joining/admission.ts";
+import { awaitMembership } from "../../src/server/joining/await-membership.ts";
 import { completeJoin } from "../../src/server/joining/promotion.ts";
 import { ServerRun } from "../../src/server/server-run.ts";
 import { virtualSeeds } from "../joining/virtual-seeds.ts";
@@ -178,7 +178,7 @@ export class VirtualMember {
     const log = world.log(sid);
     void (async () => {
       try {
-        const given = this.#config();
+        const provided = this.#config();
         const system = {
           disk: wrapDisk(this.#disk),
           clock: process,
@@ -192,8 +192,11 @@ export class VirtualMember {
           listen: listenOn(attached),
           fileDescriptors: () => null,
         };
-        const joinPorts = given.joining && { ...system, seeds: virtualSeeds(attached, process, system.rng) };
-        const config = joinPorts === undefined ? given : await awaitAdmission(given, joinPorts);
+        const joinPorts = provided.joining && {
+          ...system,
+          seeds: virtualSeeds(attached, process, system.rng),
+        };
+        const config = joinPorts === undefined ? provided : await awaitMembership(provided, joinPorts);
         const server = await ServerRun.recover(config, system);
         if (process.isDead) return;
         this.#server = server;

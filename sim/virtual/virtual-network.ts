@@ -154,10 +154,10 @@ export class VirtualNetwork {
   ): () => void {
     const { clock } = this.#options;
     const [there, back] = [this.path(host, to.host), this.path(to.host, host)];
-    let isOver = false;
+    let hasEnded = false;
     const finish = (then: () => void): void => {
-      if (isOver) return;
-      isOver = true;
+      if (hasEnded) return;
+      hasEnded = true;
       cancelTimeout();
       then();
     };
@@ -166,13 +166,13 @@ export class VirtualNetwork {
     );
     let connection: VirtualConnection | undefined;
     clock.after(there.delayMs(0), () => {
-      if (isOver || process.isDead || there.isCut || back.isCut) return;
+      if (hasEnded || process.isDead || there.isCut || back.isCut) return;
       const listener = this.machine(to.host).listeners.get(to.port);
       connection = listener && this.#connect(host, process, to.host, to.port, listener);
       clock.after(back.delayMs(0), () => {
         if (process.isDead) return;
         process.enter(() => {
-          if (isOver) return void connection?.dialer.destroy();
+          if (hasEnded) return void connection?.dialer.destroy();
           finish(() => {
             if (connection === undefined) failed(`${to.host}:${to.port} refuses connections`);
             else connection.dialer.adopt(opened(connection.dialer));

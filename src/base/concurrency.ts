@@ -40,19 +40,19 @@ export async function forEachInParallel<T>(
 ): Promise<void> {
   const waiting = items[Symbol.iterator]();
   let started = 0;
-  let isOver = false;
+  let hasEnded = false;
   const worker = async (): Promise<void> => {
     try {
-      while (!isOver) {
+      while (!hasEnded) {
         const next = waiting.next();
         if (next.done === true) return;
         await task(next.value, started++);
       }
     } finally {
-      isOver = true;
+      hasEnded = true;
     }
   };
   const workers: Promise<void>[] = [];
-  while (!isOver && workers.length < limit) workers.push(worker());
+  while (!hasEnded && workers.length < limit) workers.push(worker());
   await Promise.all(workers);
 }

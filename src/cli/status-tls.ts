@@ -3,7 +3,7 @@ import { loadSettings } from "../config/load.ts";
 import type { TlsConnectionOptions } from "../transport/dial-options.ts";
 import type { ScriptEnvironment } from "./script-environment.ts";
 import { tlsOptions } from "./session/client-tls.ts";
-import { GivenProperties } from "./session/given-properties.ts";
+import { ProvidedProperties } from "./session/provided-properties.ts";
 
 const STORE_KEYS = ["keyStore", "trustStore"].flatMap((store) =>
   ["location", "type", "password", "passwordPath"].map((part) => `ssl.${store}.${part}`),
@@ -19,9 +19,9 @@ export function statusTls(environment: ScriptEnvironment): TlsConnectionOptions 
   const { CLIENT_JVMFLAGS = "", JVMFLAGS = "" } = process.env;
   const hasStores = /-Dzookeeper\.ssl\.\w+Store\.location=/.test(CLIENT_JVMFLAGS);
   if (!hasStores) return serversOwn(environment) as TlsConnectionOptions;
-  const given = new GivenProperties(`${CLIENT_JVMFLAGS} ${JVMFLAGS}`, undefined);
-  given.check(() => {});
-  return tlsOptions(given, () => {}) as TlsConnectionOptions;
+  const provided = new ProvidedProperties(`${CLIENT_JVMFLAGS} ${JVMFLAGS}`, undefined);
+  provided.check(() => {});
+  return tlsOptions(provided, () => {}) as TlsConnectionOptions;
 }
 
 function serversOwn({ configFile, serverFlags }: ScriptEnvironment): TlsOptions {
@@ -34,10 +34,10 @@ function serversOwn({ configFile, serverFlags }: ScriptEnvironment): TlsOptions 
       lines[(setting.origin.line ?? lines.length + 1) - 1] =
         `zookeeper.${key}=${setting.value.replaceAll("\\", "\\\\")}`;
   }
-  const given = new GivenProperties(serverFlags.join(" "), {
+  const provided = new ProvidedProperties(serverFlags.join(" "), {
     name: configFile,
     bytes: Buffer.from(lines.join("\n")),
   });
   // The command dials localhost, which a server's certificate seldom names.
-  return { ...tlsOptions(given, () => {}), server: "anyName" };
+  return { ...tlsOptions(provided, () => {}), server: "anyName" };
 }

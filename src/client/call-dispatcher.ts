@@ -76,10 +76,10 @@ export class CallDispatcher {
     // Fast path: almost every path is valid, so `znodePath` is consulted only to build the error message.
     if (typeof path !== "string" || validatePath(path) !== undefined)
       return Promise.reject(misuse(what.call, "path", znodePath.issueOf(path)!));
-    let given: WatchableOptions | undefined;
+    let provided: WatchableOptions | undefined;
     if (options !== undefined) {
       try {
-        given = what.takes.given(options, what.call) as WatchableOptions;
+        provided = what.takes.provided(options, what.call) as WatchableOptions;
       } catch (error) {
         return Promise.reject(error);
       }
@@ -90,9 +90,9 @@ export class CallDispatcher {
     call.acl = acl;
     call.method = what.call;
     call.convert = convert;
-    if (what.table !== null && given?.watch !== undefined)
-      call.watch(this.watcherFor(given.watch as Watcher), what.table);
-    return this.submit<T>(call, given);
+    if (what.table !== null && provided?.watch !== undefined)
+      call.watch(this.watcherFor(provided.watch as Watcher), what.table);
+    return this.submit<T>(call, provided);
   }
 
   /** Submits a prepared call. Its path, if any, must include the chroot, and `options` must already be validated. */

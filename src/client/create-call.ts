@@ -11,10 +11,10 @@ export function creationOptions(
   options: CreateOptions | undefined,
   call: string,
 ): CreateOptions {
-  const given = CREATE.given(options, call);
-  const fault = creationIssue(path, given.mode, given.ttlMs);
+  const provided = CREATE.provided(options, call);
+  const fault = creationIssue(path, provided.mode, provided.ttlMs);
   if (fault !== undefined) throw misuse(call, "", fault);
-  return given;
+  return provided;
 }
 
 /** Copies the data for a create that may take several requests, because the caller could modify it in between. */
@@ -23,12 +23,12 @@ export function withOwnData(options: CreateOptions): CreateOptions {
 }
 
 /** Builds the call for a create. `path` includes the chroot, and the options are already validated. */
-export function createCall(path: string, given: CreateOptions): Call {
-  const { op, flags } = createKind(given.mode);
+export function createCall(path: string, provided: CreateOptions): Call {
+  const { op, flags } = createKind(provided.mode);
   const call = new Call(op, path);
-  call.data = dataBytes(given.data);
-  call.acl = given.acl ?? OPEN_ACL;
+  call.data = dataBytes(provided.data);
+  call.acl = provided.acl ?? OPEN_ACL;
   call.number = flags;
-  call.ttlMs = given.ttlMs ?? 0;
+  call.ttlMs = provided.ttlMs ?? 0;
   return call;
 }

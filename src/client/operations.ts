@@ -140,7 +140,7 @@ export const READS: Schema<readonly ReadOp[]> = operations(
 
 /** Returns a valid operation as `op` builds it. One that was written by hand may have other libraries' option names. */
 export function normalized(operation: WriteOp): WriteOp {
-  return WRITE_KINDS[operation.type].given(operation, "multi") as WriteOp;
+  return WRITE_KINDS[operation.type].provided(operation, "multi") as WriteOp;
 }
 
 function operations<T>(
@@ -152,14 +152,14 @@ function operations<T>(
   const type = oneOf(...known.keys());
   const operation = new Schema<T>(expected, (value): Issue | undefined => {
     if (typeof value !== "object" || value === null) return mustBe(expected, value);
-    const given = value as Partial<CreateOp>;
-    const description = known.get(given.type as string);
-    if (others.types.includes(given.type))
-      return { at: "", problem: `must be ${expected}; op.${given.type} belongs to ${others.home}` };
-    if (description === undefined) return { ...type.issueOf(given.type)!, at: ".type" };
+    const provided = value as Partial<CreateOp>;
+    const description = known.get(provided.type as string);
+    if (others.types.includes(provided.type))
+      return { at: "", problem: `must be ${expected}; op.${provided.type} belongs to ${others.home}` };
+    if (description === undefined) return { ...type.issueOf(provided.type)!, at: ".type" };
     const issue = description.issueOf(value);
     if (issue !== undefined || description !== (CREATE as unknown)) return issue;
-    return creationIssue(given.path, given.mode, given.ttlMs);
+    return creationIssue(provided.path, provided.mode, provided.ttlMs);
   });
   return listOf(operation, "operations");
 }

@@ -177,11 +177,11 @@ export interface ResolvedOptions extends Omit<Complete<typeof CONNECT.fields>, "
 }
 
 /** @throws MisuseError that names the invalid option and its allowed values */
-export function resolveOptions(given: ConnectOptions | undefined, call = "connect"): ResolvedOptions {
-  const options = CONNECT.read(given, call);
+export function resolveOptions(provided: ConnectOptions | undefined, call = "connect"): ResolvedOptions {
+  const options = CONNECT.read(provided, call);
   // Nested options are checked once more for the warnings about their unknown names.
   const { tls, sasl } = options;
-  if (tls !== undefined) TLS.given(tls, `${call} (tls)`);
-  if (sasl !== undefined) (sasl.mechanism === "GSSAPI" ? KERBEROS : SASL).given(sasl, `${call} (sasl)`);
+  if (tls !== undefined) TLS.provided(tls, `${call} (tls)`);
+  if (sasl !== undefined) (sasl.mechanism === "GSSAPI" ? KERBEROS : SASL).provided(sasl, `${call} (sasl)`);
   return { ...options, backoff: BACKOFF.read(options.backoff, call) };
 }

@@ -124,13 +124,13 @@ export abstract class SessionMethods {
     credential.check(auth, "addAuth", "auth");
     const extra = { type: 0, scheme, auth: ownBytes(auth) };
     const call = new Call(OpCode.auth, null, { extra });
-    await this.#dispatcher.submit(call, CALL.given(options, "addAuth"), { kind: "auth", call });
+    await this.#dispatcher.submit(call, CALL.provided(options, "addAuth"), { kind: "auth", call });
     this.#shared.feeds.authenticated(scheme, extra.auth);
   }
 
   /** Resolves with the identities that this connection is authenticated as. Requires ZooKeeper 3.7 or later. */
   async whoAmI(options?: CallOptions): Promise<Identity[]> {
-    return this.#dispatcher.submit(new Call(OpCode.whoAmI, null), CALL.given(options, "whoAmI"));
+    return this.#dispatcher.submit(new Call(OpCode.whoAmI, null), CALL.provided(options, "whoAmI"));
   }
 
   /**
@@ -140,7 +140,10 @@ export abstract class SessionMethods {
   async ephemerals(prefix = "/", options?: ReadOptions): Promise<string[]> {
     string.check(prefix, "ephemerals", "prefix");
     const path = prefix === "/" && this.chroot !== "" ? `${this.chroot}/` : this.chroot + prefix;
-    return this.#dispatcher.submit(new Call(OpCode.getEphemerals, path), READ.given(options, "ephemerals"));
+    return this.#dispatcher.submit(
+      new Call(OpCode.getEphemerals, path),
+      READ.provided(options, "ephemerals"),
+    );
   }
 
   /** Resolves with the ensemble's current configuration. A `watch` fires when the configuration changes. */

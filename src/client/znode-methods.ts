@@ -181,9 +181,9 @@ export abstract class ZnodeMethods extends SessionMethods {
   delete(path: string, options?: DeleteOptions): Promise<void> {
     if (options === undefined) return this.#dispatcher.request(requests.DELETE, path, options, ANY_VERSION);
     try {
-      const { recursive, ...given } = DELETE.given(options, "delete");
-      if (recursive === true) return this.deleteAll(path, given);
-      return this.#dispatcher.request(requests.DELETE, path, given, given.version ?? ANY_VERSION);
+      const { recursive, ...provided } = DELETE.provided(options, "delete");
+      if (recursive === true) return this.deleteAll(path, provided);
+      return this.#dispatcher.request(requests.DELETE, path, provided, provided.version ?? ANY_VERSION);
     } catch (error) {
       return Promise.reject(error);
     }

@@ -2,10 +2,13 @@ import { existsSync, readFileSync } from "node:fs";
 import { severedLink } from "../base/severed-link.ts";
 import type { Config, ConfigNotice } from "./config.ts";
 import { ConfigError } from "./config-error.ts";
+import type { GivenSetting } from "./config-operator.ts";
 import { deepFreeze } from "./deep-freeze.ts";
 import { fullPath } from "./full-path.ts";
-import { givenSettings } from "./given-settings.ts";
+import { OptionReader } from "./option-reader.ts";
 import { type ConfigSources, resolveConfig } from "./resolve/resolve-config.ts";
+import { allOptions } from "./schema.ts";
+import type { JvmFlags } from "./settings.ts";
 import { type FileSettings, parseJvmFlags, readSettings, type Setting } from "./settings.ts";
 import { isImplicitlyRelative, pathWarning } from "./value-warnings.ts";
 
@@ -129,4 +132,17 @@ function relativePathNotices(file: string, settings: FileSettings): ConfigNotice
     message: `${path} is relative. Prepend ./ to indicate that you're sure!`,
     code: "path-relative",
   }));
+}
+
+/** The options that are set, by their primary key. */
+function givenSettings(file: FileSettings, flags: JvmFlags): Record<string, GivenSetting> {
+  const reader = new OptionReader(file, flags.properties);
+  const provided: Record<string, GivenSetting> = {};
+  for (const option of allOptions()) {
+    const setting = reader.find(option);
+    if (setting === undefined) continue;
+    const { key, value, origin } = setting;
+    provided[option.key] = { key, text: option.type.isSecret ? null : value, origin };
+  }
+  return provided;
 }

@@ -28,7 +28,7 @@ export interface PageCall extends Services {
   readonly operator: DashboardUser | null;
   readonly isLocal: boolean;
   /** The body, checked against one of {@link ARGUMENTS}. */
-  given<T>(table: { read(value: never, call: string): T }): T;
+  provided<T>(table: { read(value: never, call: string): T }): T;
   /** The visitor's session. It is only opened for calls that need it. */
   client(): Promise<Client>;
 }
@@ -68,8 +68,8 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
   async about({ site: { isEmbedded, isReadOnly }, caller: { hasCertificate }, operator, isLocal }) {
     return { version: MENAGERIE_VERSION, isEmbedded, isReadOnly, hasCertificate, isLocal, operator };
   },
-  async signIn({ signIn, caller, given, isLocal }) {
-    return { token: await signIn.attempt(caller, given(ARGUMENTS.signIn), isLocal) };
+  async signIn({ signIn, caller, provided, isLocal }) {
+    return { token: await signIn.attempt(caller, provided(ARGUMENTS.signIn), isLocal) };
   },
   async signOut({ visitors, token }) {
     await visitors.signOut(token);
@@ -77,36 +77,36 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
   },
 
   overview: ({ ensemble }) => ensemble.overview(),
-  async metrics({ ensemble, given }) {
-    const { after } = given(ARGUMENTS.metrics);
+  async metrics({ ensemble, provided }) {
+    const { after } = provided(ARGUMENTS.metrics);
     return {
       members: (await ensemble.monitors()).map((monitor) => monitor.loadSamples(after)),
       time: wallMs(),
     };
   },
   settings: ({ settings }) => settings(),
-  sessions({ sessions, site, given, client }) {
-    const { filter, order, direction } = given(ARGUMENTS.sessions);
+  sessions({ sessions, site, provided, client }) {
+    const { filter, order, direction } = provided(ARGUMENTS.sessions);
     return sessions.list(filter, readableBy(client), order, direction === "descending", () =>
       viewOf(site, client),
     );
   },
-  session: ({ sessions, site, given, client }) =>
-    sessions.detail(given(ARGUMENTS.session).id, readableBy(client), () => viewOf(site, client)),
-  addresses: ({ sessions, given, client }) =>
-    sessions.addresses(given(ARGUMENTS.addresses).ids, readableBy(client)),
+  session: ({ sessions, site, provided, client }) =>
+    sessions.detail(provided(ARGUMENTS.session).id, readableBy(client), () => viewOf(site, client)),
+  addresses: ({ sessions, provided, client }) =>
+    sessions.addresses(provided(ARGUMENTS.addresses).ids, readableBy(client)),
   traffic: (call) => readNamedTraffic(call, call.client),
-  endSession: async ({ caller, client, given }) =>
-    endSession(caller, await client(), given(ARGUMENTS.session).id),
+  endSession: async ({ caller, client, provided }) =>
+    endSession(caller, await client(), provided(ARGUMENTS.session).id),
   rules: readRulesPage,
   addRule: addRuleOfPage,
-  enforceRule: async ({ client, given }) => enforceRule(await client(), given(ARGUMENTS.rule).id),
-  async removeRule({ client, given }) {
-    await removeRules(await client(), [given(ARGUMENTS.rule).id]);
+  enforceRule: async ({ client, provided }) => enforceRule(await client(), provided(ARGUMENTS.rule).id),
+  async removeRule({ client, provided }) {
+    await removeRules(await client(), [provided(ARGUMENTS.rule).id]);
     return null;
   },
-  async changes({ site, given, client }) {
-    const { after, path, values } = given(ARGUMENTS.changes);
+  async changes({ site, provided, client }) {
+    const { after, path, values } = provided(ARGUMENTS.changes);
     const { changes, cursor, hasGap } = await site.changes(await client(), after, values === "include");
     const wanted = path === undefined ? changes : changes.filter((change) => change.path === path);
     return {
@@ -116,28 +116,28 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
     };
   },
 
-  stats: async ({ client, given }) => readStats(await client(), given(ARGUMENTS.paths).paths),
-  read: async ({ client, given }) => readMany(await client(), given(ARGUMENTS.paths).paths),
-  znode: async ({ client, given }) => readZnode(await client(), given(ARGUMENTS.path).path),
-  count: async ({ client, given }) => (await client()).countDescendants(given(ARGUMENTS.path).path),
-  quota: async ({ client, given }) => readQuota(await client(), given(ARGUMENTS.path).path),
-  async history({ client, given }) {
-    const { path, to } = given(ARGUMENTS.history);
+  stats: async ({ client, provided }) => readStats(await client(), provided(ARGUMENTS.paths).paths),
+  read: async ({ client, provided }) => readMany(await client(), provided(ARGUMENTS.paths).paths),
+  znode: async ({ client, provided }) => readZnode(await client(), provided(ARGUMENTS.path).path),
+  count: async ({ client, provided }) => (await client()).countDescendants(provided(ARGUMENTS.path).path),
+  quota: async ({ client, provided }) => readQuota(await client(), provided(ARGUMENTS.path).path),
+  async history({ client, provided }) {
+    const { path, to } = provided(ARGUMENTS.history);
     return readStops(await client(), path, to);
   },
-  deleted: async ({ client, given }) => readDeletedChildren(await client(), given(ARGUMENTS.path).path),
-  async versions({ client, given }) {
-    const { path, to } = given(ARGUMENTS.history);
+  deleted: async ({ client, provided }) => readDeletedChildren(await client(), provided(ARGUMENTS.path).path),
+  async versions({ client, provided }) {
+    const { path, to } = provided(ARGUMENTS.history);
     return readVersions(await client(), path, to);
   },
-  childRows: async ({ client, given }) => readChildRows(await client(), given(ARGUMENTS.paths).paths),
-  async past({ client, given }) {
-    const { path, at, after } = given(ARGUMENTS.past);
+  childRows: async ({ client, provided }) => readChildRows(await client(), provided(ARGUMENTS.paths).paths),
+  async past({ client, provided }) {
+    const { path, at, after } = provided(ARGUMENTS.past);
     return readHistorical(await client(), path, at, after);
   },
 
-  async create({ client, given }) {
-    const { path, data, acl, mode } = given(ARGUMENTS.create);
+  async create({ client, provided }) {
+    const { path, data, acl, mode } = provided(ARGUMENTS.create);
     const created = await (await client()).create(path, {
       data: bytesOf(data, path),
       acl: aclOf(acl, path),
@@ -146,23 +146,23 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
     return { path: created.path };
   },
   async set(call) {
-    const [client, { data, ...seen }] = [await call.client(), call.given(ARGUMENTS.set)];
+    const [client, { data, ...seen }] = [await call.client(), call.provided(ARGUMENTS.set)];
     await checkUnchanged(client, seen, "version");
     const bytes = data === null ? null : bytesOf(data, seen.path);
     return statOf(await client.set(seen.path, bytes, { version: seen.version }));
   },
   async setAcl(call) {
-    const [client, { acl, ...seen }] = [await call.client(), call.given(ARGUMENTS.setAcl)];
+    const [client, { acl, ...seen }] = [await call.client(), call.provided(ARGUMENTS.setAcl)];
     await checkUnchanged(client, seen, "aversion");
     return statOf(await client.setAcl(seen.path, aclOf(acl, seen.path), { aversion: seen.version }));
   },
-  async setQuota({ client, given }) {
-    const { path, ...limits } = given(ARGUMENTS.setQuota);
+  async setQuota({ client, provided }) {
+    const { path, ...limits } = provided(ARGUMENTS.setQuota);
     await writeQuota(await client(), path, limits);
     return null;
   },
-  async transferLeadership({ caller, client, given }) {
-    const { serverId } = given(ARGUMENTS.transferLeadership);
+  async transferLeadership({ caller, client, provided }) {
+    const { serverId } = provided(ARGUMENTS.transferLeadership);
     if (caller.transferLeadership === undefined)
       throw new CallRejectedError(
         "UNAVAILABLE",
@@ -178,39 +178,40 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
       throw new CallRejectedError("NOTTRANSFERRED", `The transfer did not succeed: ${result.message}.`);
     return { leader: result.leader ?? null, message: result.message };
   },
-  import: async ({ client, given }) => importBatch(await client(), given(ARGUMENTS.import)),
-  importInspect: async ({ client, given }) =>
-    clientTarget(await client()).inspect(given(ARGUMENTS.importWrites).znodes),
-  importTrial: async ({ client, given }) =>
-    clientTarget(await client()).trial(given(ARGUMENTS.importWrites).znodes),
-  importWrite: async ({ client, given }) =>
-    clientTarget(await client()).write(given(ARGUMENTS.importWrites).znodes),
+  import: async ({ client, provided }) => importBatch(await client(), provided(ARGUMENTS.import)),
+  importInspect: async ({ client, provided }) =>
+    clientTarget(await client()).inspect(provided(ARGUMENTS.importWrites).znodes),
+  importTrial: async ({ client, provided }) =>
+    clientTarget(await client()).trial(provided(ARGUMENTS.importWrites).znodes),
+  importWrite: async ({ client, provided }) =>
+    clientTarget(await client()).write(provided(ARGUMENTS.importWrites).znodes),
 };
 
 /** The calls whose response is streamed. */
 export const STREAMS: {
   readonly [Name in keyof Pieces]: (call: PageCall, client: Client) => AsyncIterable<Pieces[Name]>;
 } = {
-  children: ({ given }, client) => readChildren(client, given(ARGUMENTS.path).path),
-  search({ given, limitWalks }, client) {
-    const { text, scope } = given(ARGUMENTS.search);
+  children: ({ provided }, client) => readChildren(client, provided(ARGUMENTS.path).path),
+  search({ provided, limitWalks }, client) {
+    const { text, scope } = provided(ARGUMENTS.search);
     return limitWalks(search(client, text, scope));
   },
-  export: ({ given, limitWalks }, client) => limitWalks(exportSubtree(client, given(ARGUMENTS.path).path)),
-  childRange({ given, limitWalks }, client) {
-    const query = given(ARGUMENTS.childRange);
+  export: ({ provided, limitWalks }, client) =>
+    limitWalks(exportSubtree(client, provided(ARGUMENTS.path).path)),
+  childRange({ provided, limitWalks }, client) {
+    const query = provided(ARGUMENTS.childRange);
     return query.filter === "" ? readChildRange(client, query) : limitWalks(readChildRange(client, query));
   },
-  copy: ({ given, limitWalks }, client) => limitWalks(copyOrMove(client, given(ARGUMENTS.copy))),
-  restorePlan: ({ given, limitWalks }, client) =>
-    limitWalks(previewRestore(client, given(ARGUMENTS.restorePlan))),
-  restore: ({ given, limitWalks }, client) => limitWalks(restore(client, given(ARGUMENTS.restore))),
-  setAclOfSubtree({ given, limitWalks }, client) {
-    const { acl, ...seen } = given(ARGUMENTS.setAcl);
+  copy: ({ provided, limitWalks }, client) => limitWalks(copyOrMove(client, provided(ARGUMENTS.copy))),
+  restorePlan: ({ provided, limitWalks }, client) =>
+    limitWalks(previewRestore(client, provided(ARGUMENTS.restorePlan))),
+  restore: ({ provided, limitWalks }, client) => limitWalks(restore(client, provided(ARGUMENTS.restore))),
+  setAclOfSubtree({ provided, limitWalks }, client) {
+    const { acl, ...seen } = provided(ARGUMENTS.setAcl);
     return limitWalks(setAclOfSubtree(client, seen, acl));
   },
-  delete({ given, limitWalks }, client) {
-    const { scope, ...seen } = given(ARGUMENTS.delete);
+  delete({ provided, limitWalks }, client) {
+    const { scope, ...seen } = provided(ARGUMENTS.delete);
     return limitWalks(deleteZnodes(client, seen, scope));
   },
 };

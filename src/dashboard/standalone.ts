@@ -1,11 +1,18 @@
 import { createFastify } from "../admin/http/create-fastify.ts";
 import { ADMIN_LIMITS_DEFAULT } from "../admin/http/limits.ts";
+import { valuePreviewOf } from "../admin/value-preview.ts";
+import type { Client } from "../client/index.ts";
 import { type ConnectOptions, connectLazily } from "../client/index.ts";
 import { type MemberEndpoints, memberAt } from "../monitor/remote-member.ts";
-import { withCurrentValues } from "./current-values.ts";
+import { zxidText } from "../protocol/zxid.ts";
+import { absence } from "./failure.ts";
 import { dashboard } from "./plugin.ts";
+import type { ZnodeChange } from "./shared/api.ts";
 import type { DashboardSite } from "./site.ts";
 import { WatchedChanges } from "./tree/watched-changes.ts";
+
+const READS_MAX = 50;
+const DATA_BYTES_MAX = 65_536;
 
 const TIMEOUT_MS = 60_000;
 /** No ZooKeeper server shares this process, so Node's and fastify's more generous defaults apply. */
@@ -73,4 +80,20 @@ async function siteOf(options: StandaloneOptions): Promise<DashboardSite> {
       return withValues ? { ...page, changes: await withCurrentValues(client, page.changes) } : page;
     },
   };
+}
+
+/** Watch events carry no data. So this reads the newest changed znodes, and adds each value that is still current. */
+async function withCurrentValues(client: Client, changes: readonly ZnodeChange[]): Promise<ZnodeChange[]> {
+  const latest = new Map(changes.map((change) => [change.path, change]));
+  const wanted = new Set([...latest.values()].filter(({ kind }) => kind !== "deleted").slice(-READS_MAX));
+  const withValue = async (change: ZnodeChange): Promise<ZnodeChange> => {
+    const found = await client.getAcl(change.path).catch(absence);
+    if (typeof found === "string" || found.stat.dataLength > DATA_BYTES_MAX) return change;
+    const result = await client.get(change.path).catch(absence);
+    // Servers before 3.9 send no zxid with an event, so a newer value cannot be ruled out there.
+    if (typeof result === "string" || (change.zxid !== null && change.zxid !== zxidText(result.stat.mzxid)))
+      return change;
+    return { ...change, value: valuePreviewOf(result.data) };
+  };
+  return Promise.all(changes.map((change) => (wanted.has(change) ? withValue(change) : change)));
 }

@@ -8,7 +8,7 @@ import type { HistoricalChange, HistoricalZnode, Scope } from "./history-types.t
 import { keysOfScope } from "./index/keys.ts";
 import { LogIndex } from "./index/log-index.ts";
 import { Archive } from "./replay/archive.ts";
-import { replayAt, wholeSpan, zxidAtTime } from "./replay/reach.ts";
+import { completeSpan, replayAt, zxidAtTime } from "./replay/reach.ts";
 import { heldFor } from "./replay/replay.ts";
 
 /** What a {@link HistoryReader} reads. */
@@ -69,7 +69,7 @@ export class HistoryReader {
   ): AsyncGenerator<readonly HistoricalChange[]> {
     const { after, through } = query;
     const archive = await this.open();
-    const concerned = archive.records(await wholeSpan(archive, after, through), after, keysOfScope(query));
+    const concerned = archive.records(await completeSpan(archive, after, through), after, keysOfScope(query));
     // Often nothing has changed, and then no snapshot needs to be read.
     if ((await concerned.next()).done) return;
     await concerned.return(undefined);
@@ -80,7 +80,7 @@ export class HistoryReader {
   /** Yields the log records above `after` up to `through`, each exactly once. */
   async *txns(after: Zxid, through: Zxid): AsyncGenerator<readonly LogRecord[]> {
     const archive = await this.open();
-    yield* archive.records(await wholeSpan(archive, after, through), after);
+    yield* archive.records(await completeSpan(archive, after, through), after);
   }
 
   /** The last zxid before the first txn that is stamped later than `timeMs`. */

@@ -43,7 +43,7 @@ export function notJoined<T extends MemberStatus>(members: readonly T[]): T[] {
 }
 
 /**
- * The leaders, if there are several. Servers are read at slightly different times, so during a handover one reading can
+ * The leaders, if there are several. Servers are read at slightly different times, so during a transfer one reading can
  * show two. Only a server that also led in its previous reading counts.
  */
 export function conflictingLeaders<T extends MemberStatus>(

@@ -113,13 +113,13 @@ export class QuorumStream {
   #nextPacket(): QuorumPacket | undefined {
     const chunk = this.#chunk;
     if (this.#heldLength === 0) {
-      if (this.#isWhole(chunk, this.#at, chunk.length - this.#at)) {
+      if (this.#isComplete(chunk, this.#at, chunk.length - this.#at)) {
         const start = this.#at;
         this.#at += this.#need;
         return this.#read(chunk, start);
       }
     }
-    while (!this.#isWhole(this.#held, 0, this.#heldLength)) {
+    while (!this.#isComplete(this.#held, 0, this.#heldLength)) {
       const count = Math.min(this.#need - this.#heldLength, chunk.length - this.#at);
       if (count === 0) {
         this.#chunk = EMPTY;
@@ -152,7 +152,7 @@ export class QuorumStream {
    * Continues scanning the packet at `start`, of which `length` bytes are available. Returns true if it is complete, in
    * which case {@link #need} is its total size.
    */
-  #isWhole(bytes: Buffer, start: number, length: number): boolean {
+  #isComplete(bytes: Buffer, start: number, length: number): boolean {
     while (length >= this.#need) {
       switch (this.#stage) {
         case Stage.head:

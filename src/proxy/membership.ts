@@ -16,10 +16,10 @@ export function isLoopback(host: string): boolean {
  */
 export function memberAddresses(
   { members }: Pick<EnsembleConfig, "members">,
-  given: readonly ServerAddress[],
+  provided: readonly ServerAddress[],
   usesTls: boolean,
 ): ServerAddress[] {
-  const isLocal = given.some(({ host }) => isLoopback(host));
+  const isLocal = provided.some(({ host }) => isLoopback(host));
   const addresses = members
     .flatMap((member) => (usesTls ? member.secureClientAddress : undefined) ?? member.clientAddress ?? [])
     .filter(({ host }) => isLocal || !isLoopback(host));
@@ -28,20 +28,20 @@ export function memberAddresses(
 
 /** Watches `/zookeeper/config` in a session of its own, and reports each new list of members. Close the result. */
 export function followMembership(
-  given: readonly ServerAddress[],
+  provided: readonly ServerAddress[],
   options: ConnectOptions,
   log: Log,
   changed: (members: readonly ServerAddress[]) => void,
 ): Client {
-  const client = connectLazily(given.map(formatAddress).join(), options);
+  const client = connectLazily(provided.map(formatAddress).join(), options);
   let listed = "";
   const adopt = (config: EnsembleConfig): void => {
-    const members = memberAddresses(config, given, options.tls !== undefined);
+    const members = memberAddresses(config, provided, options.tls !== undefined);
     const names = members.map(formatAddress).join();
     if (names === listed) return;
     listed = names;
     log.info({ members: names }, "the ensemble's members have been read");
-    client.updateServerList([...members, ...given]);
+    client.updateServerList([...members, ...provided]);
     changed(members);
   };
   const refresh = (): void => {

@@ -68,7 +68,7 @@ function nameOf({ host, port, addressIndex = 0 }: DialTarget): string {
 
 /** Decides which server each session uses. It performs no I/O, and all times are monotonic milliseconds. */
 export class ServerPool<Session = unknown> {
-  readonly #given: readonly ServerAddress[];
+  readonly #provided: readonly ServerAddress[];
   readonly #rng: Rng;
   readonly #changed: (server: PooledServer<Session>) => void;
   /** The number of addresses of each name that has been looked up. */
@@ -81,8 +81,12 @@ export class ServerPool<Session = unknown> {
   #balancedOver = "";
 
   /** @param changed is called when the health of a server has changed */
-  constructor(given: readonly ServerAddress[], rng: Rng, changed: (server: PooledServer<Session>) => void) {
-    this.#given = given;
+  constructor(
+    provided: readonly ServerAddress[],
+    rng: Rng,
+    changed: (server: PooledServer<Session>) => void,
+  ) {
+    this.#provided = provided;
     this.#rng = rng;
     this.#changed = changed;
     this.#rebuild();
@@ -111,8 +115,10 @@ export class ServerPool<Session = unknown> {
 
   #rebuild(): void {
     const before = new Map(this.#servers.map((server) => [server.name, server]));
-    const members = new Set(this.#targetsOf(this.#members.length > 0 ? this.#members : this.#given).keys());
-    const listed = this.#targetsOf([...this.#members, ...this.#given]);
+    const members = new Set(
+      this.#targetsOf(this.#members.length > 0 ? this.#members : this.#provided).keys(),
+    );
+    const listed = this.#targetsOf([...this.#members, ...this.#provided]);
     this.#unlisted = this.#servers.filter(({ name, sessions }) => !listed.has(name) && sessions.size > 0);
     this.#servers = [
       ...[...listed].map(

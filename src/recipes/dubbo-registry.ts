@@ -27,7 +27,7 @@ export class DubboRegistry {
     checkClientAndPath("DubboRegistry", client, root);
     this.#client = client;
     this.#root = root;
-    this.#options = ERRORS.given(options, "DubboRegistry");
+    this.#options = ERRORS.provided(options, "DubboRegistry");
   }
 
   /**
@@ -40,14 +40,14 @@ export class DubboRegistry {
     url: string,
     options: WaitOptions = {},
   ): Promise<PersistentNode> {
-    const given = WAIT.given(options, "DubboRegistry.register");
+    const provided = WAIT.provided(options, "DubboRegistry.register");
     const directory = this.#directory("DubboRegistry.register", service, kind);
     nonEmptyString.check(url, "DubboRegistry.register", "url");
     const path = childOf(directory, encodeURIComponent(url));
     return new PersistentNode(this.#client, path, {
       onForeign: "replace",
       onError: this.#options.onError,
-    }).start(given);
+    }).start(provided);
   }
 
   /**
@@ -60,12 +60,12 @@ export class DubboRegistry {
     listener: (urls: string[]) => void = () => {},
     options: WaitOptions = {},
   ): Promise<{ urls(): string[] } & AsyncDisposable> {
-    const given = WAIT.given(options, "DubboRegistry.follow");
+    const provided = WAIT.provided(options, "DubboRegistry.follow");
     aFunction.check(listener, "DubboRegistry.follow", "listener");
     const cache = new ChildrenCache(this.#client, this.#directory("DubboRegistry.follow", service, kind));
     const urls = (): string[] => cache.names().map(urlOf);
     cache.on(() => listener(urls()));
-    await cache.start(given);
+    await cache.start(provided);
     return { urls, [Symbol.asyncDispose]: () => cache.close() };
   }
 

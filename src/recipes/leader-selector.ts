@@ -77,10 +77,10 @@ export class LeaderSelector implements AsyncDisposable {
     options: LeaderSelectorRunOptions = {},
   ): Promise<void> {
     aFunction.check(lead, "LeaderSelector.run", "lead");
-    const given = LEADER_SELECTOR_RUN.given(options, "LeaderSelector.run");
+    const provided = LEADER_SELECTOR_RUN.provided(options, "LeaderSelector.run");
     if (this.#running !== undefined)
       throw new MisuseError("a leader selector can be run only once: create a new one");
-    let termsLeft = given.terms ?? Number.POSITIVE_INFINITY;
+    let termsLeft = provided.terms ?? Number.POSITIVE_INFINITY;
     this.#running = this.#campaign.run(async (hold) => {
       if (!hold.isHeld) return "again";
       await this.#term(hold, lead);
@@ -98,8 +98,8 @@ export class LeaderSelector implements AsyncDisposable {
         selfCheckingSignal(signal, () => void hold.isHeld),
       );
     } catch (error) {
-      const isOver = hold.signal.aborted || this.#closing.signal.aborted;
-      if (!isOver) {
+      const hasEnded = hold.signal.aborted || this.#closing.signal.aborted;
+      if (!hasEnded) {
         await hold.release();
         throw error;
       }

@@ -36,16 +36,16 @@ export async function liveConfig<T = unknown>(
   options: LiveConfigOptions<T> = {},
 ): Promise<LiveConfig<T>> {
   checkClientAndPath("liveConfig", client, path);
-  const given = LIVE_CONFIG.given(options, "liveConfig");
+  const provided = LIVE_CONFIG.provided(options, "liveConfig");
   const config = new LiveConfig<T>(
     client,
     path,
-    new ValueFormat(given),
-    given.default as T | undefined,
-    given,
+    new ValueFormat(provided),
+    provided.default as T | undefined,
+    provided,
   );
   try {
-    await config.load(new Deadline(`reading the configuration ${path}`, given));
+    await config.load(new Deadline(`reading the configuration ${path}`, provided));
     return config;
   } catch (error) {
     await config.close();

@@ -84,7 +84,7 @@ export class Lock {
    * @throws DeadlineError, AbortedError, or the error that ended the client
    */
   async acquire(options: AcquireOptions = {}): Promise<Hold> {
-    const { owner, ...wait } = ACQUIRE.given(options, "Lock.acquire");
+    const { owner, ...wait } = ACQUIRE.provided(options, "Lock.acquire");
     const deadline = new Deadline(`the lock ${this.path}`, wait);
     return owner === undefined ? this.#acquire(deadline) : this.#reenter(owner, deadline);
   }
@@ -119,7 +119,7 @@ export class Lock {
 
   /** Acquires the lock if it is free. Resolves with undefined if another contender holds it or is waiting for it. */
   async tryAcquire(options: WaitOptions = {}): Promise<Hold | undefined> {
-    const deadline = new Deadline(`the lock ${this.path}`, WAIT.given(options, "Lock.tryAcquire"));
+    const deadline = new Deadline(`the lock ${this.path}`, WAIT.provided(options, "Lock.tryAcquire"));
     const place = await this.#contention.tryAcquire(deadline);
     return place === undefined ? undefined : new Hold(this.#client, place, this.#hold);
   }
@@ -130,7 +130,7 @@ export class Lock {
    */
   async run<T>(work: (hold: Hold) => Promise<T>, options: AcquireOptions = {}): Promise<T> {
     aFunction.check(work, "Lock.run", "work");
-    const hold = await this.acquire(ACQUIRE.given(options, "Lock.run"));
+    const hold = await this.acquire(ACQUIRE.provided(options, "Lock.run"));
     try {
       return await work(hold);
     } finally {
@@ -140,7 +140,10 @@ export class Lock {
 
   /** Resolves with each contender's `data` as a string: first the holder's, then the waiters' in order. */
   async contenders(options: WaitOptions = {}): Promise<string[]> {
-    const deadline = new Deadline(`the contenders of ${this.path}`, WAIT.given(options, "Lock.contenders"));
+    const deadline = new Deadline(
+      `the contenders of ${this.path}`,
+      WAIT.provided(options, "Lock.contenders"),
+    );
     const names = await this.#contention.contenders(deadline);
     const texts = await mapCalls(names, (name) => this.#textOf(name, deadline));
     return texts.filter((text) => text !== undefined);

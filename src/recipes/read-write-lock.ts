@@ -52,12 +52,12 @@ export class ReadWriteLock {
 
   /** Acquires the read lock. Resolves with a {@link Hold} once no writer is ahead in the queue. */
   async acquireRead(options: WaitOptions = {}): Promise<Hold> {
-    return this.#acquireRead(WAIT.given(options, "ReadWriteLock.acquireRead"));
+    return this.#acquireRead(WAIT.provided(options, "ReadWriteLock.acquireRead"));
   }
 
   /** Acquires the write lock. Resolves with a {@link Hold} once no reader or writer is ahead in the queue. */
   async acquireWrite(options: WaitOptions = {}): Promise<Hold> {
-    return this.#acquire("write", nextLower, WAIT.given(options, "ReadWriteLock.acquireWrite"));
+    return this.#acquire("write", nextLower, WAIT.provided(options, "ReadWriteLock.acquireWrite"));
   }
 
   /**
@@ -67,11 +67,11 @@ export class ReadWriteLock {
    */
   async downgrade(write: Hold, options: WaitOptions = {}): Promise<Hold> {
     aHold.check(write, "ReadWriteLock.downgrade", "write");
-    const given = WAIT.given(options, "ReadWriteLock.downgrade");
+    const provided = WAIT.provided(options, "ReadWriteLock.downgrade");
     write.signal.throwIfAborted();
-    if (!write.isHeld || parentOf(write.path) !== this.path) return this.#acquireRead(given);
+    if (!write.isHeld || parentOf(write.path) !== this.path) return this.#acquireRead(provided);
     const { layout, data, onSuspended } = this.#options;
-    const deadline = new Deadline(`the read lock ${this.path}`, given);
+    const deadline = new Deadline(`the read lock ${this.path}`, provided);
     // The reader takes the writer's sequence number. At the end of the queue it would wait for other writers, which
     // in turn wait for `write`.
     const prefix = contenderPrefix(layout, MARKERS[layout].read) + SEQUENCE.exec(write.path)![0];

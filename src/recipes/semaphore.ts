@@ -64,7 +64,7 @@ export class Semaphore {
 
   /** Waits for a free lease and resolves with a {@link Hold}, which the caller must release. */
   async acquire(options: WaitOptions = {}): Promise<Hold> {
-    const deadline = new Deadline(`the semaphore ${this.path}`, WAIT.given(options, "Semaphore.acquire"));
+    const deadline = new Deadline(`the semaphore ${this.path}`, WAIT.provided(options, "Semaphore.acquire"));
     for (;;) {
       try {
         await this.#check(deadline);
@@ -81,7 +81,10 @@ export class Semaphore {
 
   /** Acquires a lease if one is free and no other process is waiting. Otherwise resolves with undefined. */
   async tryAcquire(options: WaitOptions = {}): Promise<Hold | undefined> {
-    const deadline = new Deadline(`the semaphore ${this.path}`, WAIT.given(options, "Semaphore.tryAcquire"));
+    const deadline = new Deadline(
+      `the semaphore ${this.path}`,
+      WAIT.provided(options, "Semaphore.tryAcquire"),
+    );
     await this.#check(deadline);
     const guard = await this.#guard.tryAcquire(deadline.options);
     if (guard === undefined) return undefined;
@@ -111,7 +114,7 @@ export class Semaphore {
 
   /** Resolves with the number of leases currently held. */
   async held(options: WaitOptions = {}): Promise<number> {
-    return this.#count(new Deadline(`the leases of ${this.path}`, WAIT.given(options, "Semaphore.held")));
+    return this.#count(new Deadline(`the leases of ${this.path}`, WAIT.provided(options, "Semaphore.held")));
   }
 
   /** Waits for a free lease and takes it, while holding the guard. Resolves with undefined if the guard is lost. */

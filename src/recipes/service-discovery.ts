@@ -59,10 +59,10 @@ export class ServiceDiscovery<T = unknown> implements AsyncDisposable {
     checkClientAndPath("ServiceDiscovery", client, path);
     this.path = path;
     this.#client = client;
-    const given = SERVICE_DISCOVERY.given(options, "ServiceDiscovery");
-    this.#options = given;
-    this.#payloads = ValueFormat.ifGiven(given);
-    this.#cache = new TreeCache(client, path, { depth: 2, onError: given.onError });
+    const provided = SERVICE_DISCOVERY.provided(options, "ServiceDiscovery");
+    this.#options = provided;
+    this.#payloads = ValueFormat.ifGiven(provided);
+    this.#cache = new TreeCache(client, path, { depth: 2, onError: provided.onError });
     this.#cache[DECODE_WITH](this.#payloads && { decode: (at, data) => this.#read(at, data) }, 2);
   }
 
@@ -81,8 +81,8 @@ export class ServiceDiscovery<T = unknown> implements AsyncDisposable {
    * @throws MisuseError if the description is invalid or its type is DYNAMIC_SEQUENTIAL
    */
   async register(service: ServiceDescription<T>, options: WaitOptions = {}): Promise<Registration<T>> {
-    const given = WAIT.given(options, "ServiceDiscovery.register");
-    SERVICE.given(service, "ServiceDiscovery.register");
+    const provided = WAIT.provided(options, "ServiceDiscovery.register");
+    SERVICE.provided(service, "ServiceDiscovery.register");
     const instance = completed(service, Date.now()) as ServiceInstance<T>;
     if (instance.serviceType === "DYNAMIC_SEQUENTIAL")
       throw new MisuseError("DYNAMIC_SEQUENTIAL instances can be read, not registered: use DYNAMIC");
@@ -100,9 +100,9 @@ export class ServiceDiscovery<T = unknown> implements AsyncDisposable {
       this.#registered.delete(registration),
     );
     this.#registered.add(registration);
-    await node.start(given);
+    await node.start(provided);
     // A persistent znode may be left from an earlier registration, with a stale address.
-    if (instance.serviceType !== "DYNAMIC") await node.setData(data, given);
+    if (instance.serviceType !== "DYNAMIC") await node.setData(data, provided);
     return registration;
   }
 
@@ -215,7 +215,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
       (field) => (changes as Partial<ServiceInstance> | null)?.[field] === before[field],
     );
     const own = isCopy ? { ...changes, name: undefined, id: undefined, serviceType: undefined } : changes;
-    const defined = Object.entries(CHANGES.given(own, "Registration.update")).filter(
+    const defined = Object.entries(CHANGES.provided(own, "Registration.update")).filter(
       ([, value]) => value !== undefined,
     );
     const after = { ...before, ...Object.fromEntries(defined) };

@@ -114,7 +114,7 @@ const INSTANCE = options({ ...SERVICE.fields, id: storedName.required() });
  * reject unknown fields, so `enabled` is omitted when it is true, as it is by default in Curator.
  */
 export function formatInstance(instance: ServiceInstance): string {
-  INSTANCE.given(instance, "formatInstance");
+  INSTANCE.provided(instance, "formatInstance");
   const { name, id, address, port, sslPort, payload, registrationTimeUTC } = instance;
   const { serviceType, uriSpec, enabled } = instance;
   const fields = {
@@ -150,17 +150,17 @@ export function parseInstance(text: string): ServiceInstance {
 }
 
 /** Fills in the defaults. */
-export function completed(given: ServiceDescription, now: number): ServiceInstance {
+export function completed(provided: ServiceDescription, now: number): ServiceInstance {
   return {
-    name: given.name,
-    id: given.id ?? crypto.randomUUID(),
-    address: given.address,
-    port: given.port ?? null,
-    sslPort: given.sslPort ?? null,
-    payload: given.payload ?? null,
-    registrationTimeUTC: given.registrationTimeUTC ?? now,
-    serviceType: given.serviceType ?? "DYNAMIC",
-    uriSpec: given.uriSpec ?? null,
-    enabled: given.enabled ?? true,
+    name: provided.name,
+    id: provided.id ?? crypto.randomUUID(),
+    address: provided.address,
+    port: provided.port ?? null,
+    sslPort: provided.sslPort ?? null,
+    payload: provided.payload ?? null,
+    registrationTimeUTC: provided.registrationTimeUTC ?? now,
+    serviceType: provided.serviceType ?? "DYNAMIC",
+    uriSpec: provided.uriSpec ?? null,
+    enabled: provided.enabled ?? true,
   };
 }

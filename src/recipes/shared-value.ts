@@ -60,9 +60,9 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
   ) {
     checkClientAndPath("SharedValue", client, path);
     if (isOptions(codec)) {
-      const given = VALUES.given(codec, "SharedValue");
-      this.#format = new ValueFormat(given);
-      this.#errors = given;
+      const provided = VALUES.provided(codec, "SharedValue");
+      this.#format = new ValueFormat(provided);
+      this.#errors = provided;
     } else aCodec.check(codec, "SharedValue", "codec");
     if ((codec as unknown) === RAW) znodeData.check(initial, "SharedValue", "initial");
     this.path = path;
@@ -73,20 +73,20 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
 
   /** Resolves with the value and version as the connected server sees them. Creates the znode if it is missing. */
   async get(options: WaitOptions = {}): Promise<Versioned<T>> {
-    return this.#read(new Deadline(`reading ${this.path}`, WAIT.given(options, "SharedValue.get")));
+    return this.#read(new Deadline(`reading ${this.path}`, WAIT.provided(options, "SharedValue.get")));
   }
 
   /** Sets the value if the znode still has the version `expected`. Resolves with whether it was set. */
   async trySet(value: T, expected: number, options: WaitOptions = {}): Promise<boolean> {
     version.check(expected, "SharedValue.trySet", "version");
-    const deadline = new Deadline(`setting ${this.path}`, WAIT.given(options, "SharedValue.trySet"));
+    const deadline = new Deadline(`setting ${this.path}`, WAIT.provided(options, "SharedValue.trySet"));
     const data = this.#encoded(value);
     return (await this.#write(data instanceof Promise ? await data : data, expected, deadline)) !== undefined;
   }
 
   /** Sets the value unconditionally and resolves with it and its new version. */
   async set(value: T, options: WaitOptions = {}): Promise<Versioned<T>> {
-    const deadline = new Deadline(`setting ${this.path}`, WAIT.given(options, "SharedValue.set"));
+    const deadline = new Deadline(`setting ${this.path}`, WAIT.provided(options, "SharedValue.set"));
     const data = this.#encoded(value);
     if (data instanceof Promise) await data;
     const own = (this.#codec as unknown) === RAW ? (ownData(value as Data) as T) : value;
@@ -103,7 +103,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     options: WaitOptions = {},
   ): Promise<{ readonly before: Versioned<T>; readonly after: Versioned<T> }> {
     aFunction.check(change, "SharedValue.update", "change");
-    const deadline = new Deadline(`changing ${this.path}`, WAIT.given(options, "SharedValue.update"));
+    const deadline = new Deadline(`changing ${this.path}`, WAIT.provided(options, "SharedValue.update"));
     return this.#update(change, deadline);
   }
 
@@ -133,7 +133,9 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     options: ErrorOptions = {},
   ): Promise<() => Promise<void>> {
     aFunction.check(listener, "SharedValue.watch", "listener");
-    const given = { onError: ERRORS.given(options, "SharedValue.watch").onError ?? this.#errors.onError };
+    const provided = {
+      onError: ERRORS.provided(options, "SharedValue.watch").onError ?? this.#errors.onError,
+    };
     let seen: Zxid | undefined;
     const probe = async (): Promise<void> => {
       const { data, stat } = await this.#load(new Deadline(`watching ${this.path}`));
@@ -159,7 +161,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
         return watch.isClosed ? Promise.resolve() : probe();
       };
       work = work.then(again, again);
-      work.catch((error) => report(`watching ${this.path}`, error, given));
+      work.catch((error) => report(`watching ${this.path}`, error, provided));
     });
     try {
       await first;

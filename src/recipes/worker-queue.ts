@@ -36,13 +36,13 @@ export class WorkerQueue<T = unknown> {
 
   constructor(client: Client, path: string, options: ValueOptions<T> = {}) {
     checkClientAndPath("WorkerQueue", client, path);
-    const given = VALUES.given(options, "WorkerQueue");
+    const provided = VALUES.provided(options, "WorkerQueue");
     this.path = path;
     this.#client = client;
     this.#items = new LockingQueue(client, path);
-    this.#format = new ValueFormat(given);
+    this.#format = new ValueFormat(provided);
     this.#deadLetters = new DeadLetters(client, path, this.#format);
-    this.#errors = given;
+    this.#errors = provided;
   }
 
   /**
@@ -51,14 +51,14 @@ export class WorkerQueue<T = unknown> {
    * @throws MisuseError if it takes more than 1,000,000 bytes
    */
   async put(job: T, options: LockingQueuePutOptions = {}): Promise<string> {
-    const given = LOCKING_QUEUE_PUT.given(options, "WorkerQueue.put");
+    const provided = LOCKING_QUEUE_PUT.provided(options, "WorkerQueue.put");
     const encoded = this.#format.encode(this.path, job);
     const data = encoded instanceof Promise ? await encoded : encoded;
     if (data.length > JOB_BYTES_MAX)
       throw new MisuseError(
         `WorkerQueue.put: job must take at most ${JOB_BYTES_MAX} bytes, not ${data.length}`,
       );
-    return nameOf(await this.#items.put(data, given));
+    return nameOf(await this.#items.put(data, provided));
   }
 
   /** Starts a worker that calls `handler` with each job and its {@link Job}, and returns that worker. */
@@ -76,12 +76,12 @@ export class WorkerQueue<T = unknown> {
 
   /** Resolves with the number of jobs that are waiting or running. */
   async size(options: WaitOptions = {}): Promise<number> {
-    return this.#items.size(WAIT.given(options, "WorkerQueue.size"));
+    return this.#items.size(WAIT.provided(options, "WorkerQueue.size"));
   }
 
   /** Resolves once every job has been completed or has become a dead letter. */
   async drained(options: WaitOptions = {}): Promise<void> {
-    return this.#items.drained(WAIT.given(options, "WorkerQueue.drained"));
+    return this.#items.drained(WAIT.provided(options, "WorkerQueue.drained"));
   }
 
   /** Resolves with the dead letters, oldest first. */
@@ -89,7 +89,7 @@ export class WorkerQueue<T = unknown> {
     return this.#deadLetters.list(
       new Deadline(
         `listing the dead letters of ${this.path}`,
-        WAIT.given(options, "WorkerQueue.deadLetters"),
+        WAIT.provided(options, "WorkerQueue.deadLetters"),
       ),
     );
   }
@@ -100,7 +100,7 @@ export class WorkerQueue<T = unknown> {
     return this.#deadLetters.remove(
       id,
       true,
-      new Deadline(`retrying ${id}`, WAIT.given(options, "WorkerQueue.retry")),
+      new Deadline(`retrying ${id}`, WAIT.provided(options, "WorkerQueue.retry")),
     );
   }
 
@@ -110,7 +110,7 @@ export class WorkerQueue<T = unknown> {
     return this.#deadLetters.remove(
       id,
       false,
-      new Deadline(`discarding ${id}`, WAIT.given(options, "WorkerQueue.discard")),
+      new Deadline(`discarding ${id}`, WAIT.provided(options, "WorkerQueue.discard")),
     );
   }
 }

@@ -8,7 +8,7 @@ import { recordStandaloneStart } from "../storage/directory/safety-record.ts";
 import { diskAdvice } from "../storage/disk-advice.ts";
 import type { ClientListener, ClientListenerOptions } from "../transport/client-listener.ts";
 import type { TlsAcceptor } from "../transport/tls/tls-acceptor.ts";
-import type { ClientEndpoint } from "./admin/client-admission.ts";
+import type { ClientEndpoint } from "./admin/port-rules.ts";
 import type { AssembledServer } from "./assembled-server.ts";
 import { type BackgroundPorts, BackgroundServices } from "./background-services.ts";
 import { ClientPort } from "./clients/client-port.ts";

@@ -14,7 +14,7 @@ type ShutdownContext = Pick<AssembledServer, "gateway" | "machine" | "ensemble">
 const CLOSE_MAX_MS = 2_000;
 /** A client whose output has been blocked for this long is disconnected. */
 const UNREAD_MAX_MS = 1_000;
-/** How long a leader's replies can delay its hand-over. The release of its clients waits twice as long at most. */
+/** How long a leader's replies can delay its transfer. The release of its clients waits twice as long at most. */
 const STEP_MAX_MS = 250;
 /** The longest wait for a connection's replies, as a fraction of its session timeout. Its pings are not read. */
 const SESSION_WAIT_MAX = 1 / 3;
@@ -40,7 +40,7 @@ export async function letSessionsLeave(context: ShutdownContext, { clock, timer 
  * Hands over the leadership, and releases each client as soon as its own accepted requests are answered. Reading must
  * be paused. A leader hands over first if that is quick, so that its clients reconnect to a settled ensemble.
  *
- * @param limitMs the limit for the hand-over and the replies
+ * @param limitMs the limit for the transfer and the replies
  */
 export async function finishClients(context: ShutdownContext, time: Time, limitMs: number): Promise<void> {
   const { timer } = time;
@@ -48,7 +48,7 @@ export async function finishClients(context: ShutdownContext, time: Time, limitM
   ensemble?.beginStop();
   const release = new ClientRelease(context, time);
   const resign = async (): Promise<void> => {
-    while (context.machine().role === "leader" && release.delaysHandOver) await pause(timer);
+    while (context.machine().role === "leader" && release.delaysTransfer) await pause(timer);
     await ensemble?.resign();
   };
   const finish = async (): Promise<void> => {
@@ -80,8 +80,8 @@ class ClientRelease {
     this.#beganMs = time.clock.now().elapsedMs;
   }
 
-  /** Whether a request waits for this server, and not for its own client, and may still delay the hand-over. */
-  get delaysHandOver(): boolean {
+  /** Whether a request waits for this server, and not for its own client, and may still delay the transfer. */
+  get delaysTransfer(): boolean {
     if (this.#time.clock.now().elapsedMs - this.#beganMs >= STEP_MAX_MS) return false;
     return [...this.#context.machine().connections.values()].some(
       (each) => hasUnanswered(each) && !each.isOutputFull,

@@ -81,7 +81,7 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     const join = config.joining && (await import("./joining/index.ts"));
     const joinPorts = join && { ...system, seeds: join.nodeSeeds(config, disk) };
     const { signal, waiting } = ports;
-    const admit = async () => join?.awaitAdmission(config, { ...joinPorts!, clientTls, signal, waiting });
+    const admit = async () => join?.awaitMembership(config, { ...joinPorts!, clientTls, signal, waiting });
     const admitted = (await withRoom(config, system, admit)) ?? config;
     const serverSystem: ServerSystem = {
       ...system,

@@ -28,15 +28,15 @@ export class Lifetime {
   }
 
   /** Whether {@link end} has been called. */
-  get isOver(): boolean {
+  get hasEnded(): boolean {
     return this.signal.aborted;
   }
 
   /** Runs `start`. After {@link end} it first waits for the cleanup, and then `end` has to be called again. */
   async begin(start: () => Promise<void>): Promise<void> {
-    if (this.isOver) {
+    if (this.hasEnded) {
       await this.#end;
-      if (this.isOver) this.#over = new AbortController();
+      if (this.hasEnded) this.#over = new AbortController();
     }
     await start();
   }

@@ -1,7 +1,10 @@
+import { nextTick } from "../base/real-time.ts";
+import { type ClientTime, connectBy } from "../client/connect.ts";
 import type { Client, ConnectOptions } from "../client/index.ts";
 import { CONNECT } from "../client/options.ts";
-import { connectForTest } from "./connect-for-test.ts";
+import { nodeClock } from "../server/node-ports.ts";
 import type { Lifetime } from "./lifetime.ts";
+import { TestTime } from "./test-time.ts";
 
 /** Tracks the clients that a test server or ensemble hands out, and closes them with it, even while they connect. */
 export class TestClients {
@@ -29,13 +32,27 @@ export class TestClients {
 
   async #connect(servers: string, options: ConnectOptions | undefined): Promise<Client> {
     this.#life.check("connect");
-    const given = CONNECT.given(options, "connect");
-    const signals = [this.#life.signal, given.signal].filter((signal) => signal !== undefined);
+    const provided = CONNECT.provided(options, "connect");
+    const signals = [this.#life.signal, provided.signal].filter((signal) => signal !== undefined);
     try {
-      return await connectForTest(servers, { ...given, signal: AbortSignal.any(signals) });
+      return await connectForTest(servers, { ...provided, signal: AbortSignal.any(signals) });
     } catch (error) {
       this.#life.check("connect");
       throw error;
     }
   }
+}
+
+/**
+ * Connects a client that uses real timers, so it reconnects and keeps its session even if the test framework fakes
+ * timers. Clients that the application opens itself use the application's timers. As with test servers, time during
+ * which this process is stalled does not count.
+ */
+function connectForTest(servers: string, options?: ConnectOptions): Promise<Client> {
+  const time = new TestTime(nodeClock);
+  const real: ClientTime = {
+    clock: time,
+    timer: { after: (ms, callback) => time.after(ms, callback), soon: nextTick },
+  };
+  return connectBy(real, servers, options);
 }

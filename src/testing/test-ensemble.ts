@@ -175,7 +175,7 @@ export class TestEnsemble implements AsyncDisposable {
    */
   async advanceClock(duration: Duration): Promise<void> {
     const ms = durationMs(duration, "advanceClock");
-    if (this.#life.isOver) return;
+    if (this.#life.hasEnded) return;
     await this.#advances.take(() => this.#advance(ms));
   }
 

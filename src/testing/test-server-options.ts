@@ -28,8 +28,8 @@ export interface TestServerOptions extends OptionsOf<typeof TEST_SERVER> {}
  * Validates the options and fills in the defaults.
  * @throws MisuseError that names the invalid option or value and what is allowed
  */
-export function readOptions(given: TestServerOptions | undefined): TestServerOptions {
-  const options = TEST_SERVER.read(given, "startTestServer");
+export function readOptions(provided: TestServerOptions | undefined): TestServerOptions {
+  const options = TEST_SERVER.read(provided, "startTestServer");
   if (options.dataDir !== undefined && options.storage !== "disk")
     throw new MisuseError('startTestServer: dataDir needs storage "disk": set that, or leave dataDir out');
   return options;

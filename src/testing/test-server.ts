@@ -108,7 +108,7 @@ export class TestServer implements AsyncDisposable {
    * answered until {@link resume}. The clock keeps running.
    */
   pause(): void {
-    if (this.#life.isOver) return;
+    if (this.#life.hasEnded) return;
     this.#time.stop();
     this.#side.stop();
   }

@@ -143,10 +143,10 @@ function connectWithin(
 ): () => void {
   const where = endpointText(host, port);
   const socket = connectTcp({ host, port, lookup, noDelay: true, keepAlive: hasTcpKeepAlive, ...reading });
-  let isOver = false;
+  let hasEnded = false;
   const abandon = (reason?: string): void => {
-    if (isOver) return;
-    isOver = true;
+    if (hasEnded) return;
+    hasEnded = true;
     clearTimeout(timeout);
     socket.destroy();
     if (reason !== undefined) failed(reason);
@@ -155,7 +155,7 @@ function connectWithin(
   socket.on("error", (error) => abandon(explain(error, where)));
   socket.once("close", () => abandon(explain(undefined, where)));
   socket.once("connect", () => {
-    isOver = true;
+    hasEnded = true;
     clearTimeout(timeout);
     connected(socket);
   });

@@ -154,7 +154,7 @@ async function crash(seed: number, kind: CrashKind, cutAt: number): Promise<Virt
     (reason: unknown) => reason,
   );
   if (error !== undefined && !disk.isOff) throw error;
-  const isOver = !disk.isOff;
+  const hasEnded = !disk.isOff;
   const rebooted = disk.reboot(kind, rng);
   await checkEpochs(rebooted, promises);
   const next = new Life(rebooted, promises, rng);
@@ -164,7 +164,7 @@ async function crash(seed: number, kind: CrashKind, cutAt: number): Promise<Virt
   // Crash again, to cover the repairs and the new writes.
   const again = rebooted.reboot(kind, rng);
   await new Life(again, promises, rng).start();
-  return isOver ? undefined : again;
+  return hasEnded ? undefined : again;
 }
 
 async function checkEpochs(disk: VirtualDisk, promises: Promises): Promise<void> {

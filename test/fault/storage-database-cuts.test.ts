@@ -93,11 +93,11 @@ async function live(
 describe("the database after a power failure at every write boundary", () => {
   it.each<CrashKind>(["lost", "kept", "torn", "reordered"])("unsynced writes %s", async (kind) => {
     const { payloads, trees } = script(7);
-    for (let cutAt = 0, isOver = false; !isOver; cutAt++) {
+    for (let cutAt = 0, hasEnded = false; !hasEnded; cutAt++) {
       const disk = newDisk(cutAt);
       let acknowledged = 0;
       disk.cutPowerAt(cutAt);
-      isOver = await live(disk, payloads, (zxid) => {
+      hasEnded = await live(disk, payloads, (zxid) => {
         acknowledged = Math.max(acknowledged, zxid);
       }).then(
         () => true,
@@ -110,7 +110,7 @@ describe("the database after a power failure at every write boundary", () => {
       expect(lastZxid).toBeGreaterThanOrEqual(acknowledged);
       expect(dump(target.tree)).toEqual(trees[lastZxid]);
       expect(target.mismatches).toEqual([]);
-      if (isOver) expect(acknowledged).toBe(COUNT);
+      if (hasEnded) expect(acknowledged).toBe(COUNT);
     }
   });
 });

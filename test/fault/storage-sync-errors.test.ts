@@ -80,8 +80,8 @@ test.each([
 
 test("a write for which the system accepts no bytes fails, unless it is empty", async () => {
   const disk = await diskWith({
-    write: (...given: unknown[]) =>
-      setImmediate(given.at(-1) as (error: null, count: number) => void, null, 0),
+    write: (...provided: unknown[]) =>
+      setImmediate(provided.at(-1) as (error: null, count: number) => void, null, 0),
   });
   const file = await disk.create(join(newDirectory(), "log.1"));
   onTestFinished(() => file.close());

@@ -96,9 +96,9 @@ test("a notification survives encoding and decoding", () => {
     peerEpoch: long,
   });
   fc.assert(
-    fc.property(vote, fc.string({ unit: "grapheme" }), (given, config) => {
-      const payload = encodeNotification(given, Buffer.from(config));
-      expect(decodeNotification(payload)).toEqual({ ...given, version: 2, config });
+    fc.property(vote, fc.string({ unit: "grapheme" }), (provided, config) => {
+      const payload = encodeNotification(provided, Buffer.from(config));
+      expect(decodeNotification(payload)).toEqual({ ...provided, version: 2, config });
     }),
   );
 });

@@ -215,16 +215,16 @@ describe("frames, handshakes, multis, txns", () => {
       fc.property(fc.array(anyBytes, { maxLength: 5 }), (chunks) => {
         const reader = new FrameReader(64);
         let taken = 0;
-        let given = 0;
+        let provided = 0;
         try {
           for (const chunk of chunks) {
             reader.push(chunk);
-            given += chunk.length;
+            provided += chunk.length;
             for (let payload = reader.next(); payload !== undefined; payload = reader.next()) {
               expect(payload.length).toBeLessThanOrEqual(64);
               taken += 4 + payload.length;
             }
-            expect(reader.pendingBytes).toBe(given - taken);
+            expect(reader.pendingBytes).toBe(provided - taken);
             expect(reader.pendingBytes).toBeLessThan(68);
           }
         } catch (error) {

@@ -14,7 +14,6 @@ import { callerOf } from "./http-caller.ts";
 import { type AdminTls, serveHttps } from "./https.ts";
 import { JsonMap, type JsonValue, jsonPieces } from "./json.ts";
 import { ADMIN_LIMITS_DEFAULT, type AdminLimits } from "./limits.ts";
-import { mountLazily } from "./mount-lazily.ts";
 import { limitBodyTime, setIdleTimeout, uploadOf } from "./request-body.ts";
 import { isLocalProgram } from "./request-origin.ts";
 import { type CommandCall, runCommand } from "./run-command.ts";
@@ -250,4 +249,27 @@ function firstValues(query: Readonly<Record<string, string | string[]>>): Readon
 function commandLinks(root: string): string {
   const names = Object.keys(ADMIN_COMMANDS).sort();
   return names.map((name) => `<a href="${root}/${name}">${name}</a>\n<br/>\n`).join("");
+}
+
+/**
+ * Passes requests on to the dashboard or the API, which is loaded at the first of them. Fastify accepts no plugin once
+ * it listens, so each has an instance of its own. That also keeps its hooks and parsers away from the commands.
+ */
+function mountLazily(
+  app: FastifyInstance,
+  isItsPath: (path: string) => boolean,
+  create: () => Promise<FastifyInstance>,
+): void {
+  let loading: Promise<FastifyInstance> | undefined;
+  app.addHook("onRequest", async (request, reply) => {
+    if (!request.is404 || !isItsPath(request.url.split("?")[0]!)) return;
+    loading ??= create();
+    const mounted = await loading;
+    reply.hijack();
+    mounted.routing(request.raw, reply.raw);
+  });
+  app.addHook("onClose", async () => {
+    const mounted = await loading?.catch(() => undefined);
+    await mounted?.close();
+  });
 }

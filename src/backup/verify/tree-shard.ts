@@ -188,9 +188,9 @@ export class TreeShard implements SnapshotSink {
   }
 
   /** Edits a znode's record if the shard has it, and returns what {@link #find} does. */
-  #change(givenPath: string | null, edit: (at: number, path: string) => void): number {
-    if (givenPath === null) return ABSENT;
-    const path = storedPath(givenPath);
+  #change(providedPath: string | null, edit: (at: number, path: string) => void): number {
+    if (providedPath === null) return ABSENT;
+    const path = storedPath(providedPath);
     const at = this.#find(path);
     if (at < 0) return at;
     this.sum.subtract(digestOf(this.#records.view, at, path));

@@ -11,9 +11,9 @@ export type Fields = Readonly<Record<string, Schema<unknown, Presence>>>;
 type TypeOf<K> = K extends Schema<infer T, Presence> ? T : never;
 
 /** The type of the options object that a caller passes. */
-export type OptionsOf<D> = D extends Options<infer F> ? Given<F> : never;
+export type OptionsOf<D> = D extends Options<infer F> ? Provided<F> : never;
 
-type Given<F> = {
+type Provided<F> = {
   readonly [K in keyof F as F[K] extends Schema<unknown, "required"> ? K : never]: TypeOf<F[K]>;
 } & {
   readonly [K in keyof F as F[K] extends Schema<unknown, "required"> ? never : K]?: TypeOf<F[K]> | undefined;
@@ -36,7 +36,7 @@ export interface OptionDocRow {
 type Rejected = "misspellings" | "all" | "none";
 
 /** Describes an options object. It is itself a {@link Schema}, so options can be nested. */
-export class Options<F extends Fields> extends Schema<Given<F>> {
+export class Options<F extends Fields> extends Schema<Provided<F>> {
   readonly fields: F;
   readonly #names: readonly string[];
   readonly #isRequired: boolean;
@@ -60,17 +60,17 @@ export class Options<F extends Fields> extends Schema<Given<F>> {
    * shared `{}`. Use the result, not the argument.
    * @throws MisuseError for example `create has no option "dat": did you mean "data"?`
    */
-  given(options: unknown, call: string): Given<F> {
-    if (options === undefined && !this.#isRequired) return NOTHING as Given<F>;
+  provided(options: unknown, call: string): Provided<F> {
+    if (options === undefined && !this.#isRequired) return NOTHING as Provided<F>;
     const value = options ?? NOTHING;
     if (this.#rejected === "misspellings") return this.isExact(value) ? value : this.pick(value, call);
     const issue = this.issueOf(value);
-    if (issue === undefined) return value as Given<F>;
+    if (issue === undefined) return value as Provided<F>;
     throw misuse(call, canHoldOptions(value) ? "" : "options", issue);
   }
 
   /** Whether the value is a plain object of valid options and nothing else. This runs on every API call. */
-  isExact(value: unknown): value is Given<F> {
+  isExact(value: unknown): value is Provided<F> {
     if (typeof value !== "object" || value === null || Object.getPrototypeOf(value) !== Object.prototype)
       return false;
     for (const name in value) {
@@ -87,7 +87,7 @@ export class Options<F extends Fields> extends Schema<Given<F>> {
    * AbortController. A null option counts as omitted, and so does the `false` of `condition && { … }`. Other libraries'
    * names are translated, and any other unknown name causes a process warning.
    */
-  pick(options: unknown, call: string): Given<F> {
+  pick(options: unknown, call: string): Provided<F> {
     const value = options === false ? NOTHING : (options ?? NOTHING);
     const hasOption = typeof value === "object" && this.#names.some((name) => name in value);
     if (!canHoldOptions(value) && !hasOption) throw misuse(call, "options", mustBe(this.expected, value));
@@ -107,7 +107,7 @@ export class Options<F extends Fields> extends Schema<Given<F>> {
     if (issue !== undefined) throw misuse(call, "", issue);
     if (this.#rejected === "misspellings")
       for (const [name, reason] of ignored) warnOfIgnored(call, name, reason);
-    return picked as Given<F>;
+    return picked as Provided<F>;
   }
 
   /** Returns the names that are not options, each with the text of its warning. @throws MisuseError for a misspelling */
@@ -142,14 +142,14 @@ export class Options<F extends Fields> extends Schema<Given<F>> {
   }
 
   /**
-   * Like {@link given}, but returns a new object with defaults filled in. Byte arrays are copied, because the caller
+   * Like {@link provided}, but returns a new object with defaults filled in. Byte arrays are copied, because the caller
    * may modify or transfer them while they are still needed. Nested options must be read through their own description.
    */
   read(options: unknown, call: string): Complete<F> {
-    const given = this.given(options, call) as Readonly<Record<string, unknown>>;
+    const provided = this.provided(options, call) as Readonly<Record<string, unknown>>;
     const out: Record<string, unknown> = {};
     for (const name of this.#names) {
-      const value = given[name] === undefined ? this.fields[name]!.fallback : given[name];
+      const value = provided[name] === undefined ? this.fields[name]!.fallback : provided[name];
       out[name] = isBytes(value) ? new Uint8Array(value) : value;
     }
     return out as Complete<F>;

@@ -60,7 +60,7 @@ function checkDirectories({ dataDir, dataLogDir }: BackupFlags): void {
   if (dataLogDir && dataDir === undefined)
     throw new BackupRejectedError("usage", "--data-log-dir needs --data-dir");
   // A server would not see what is restored into version-2/version-2, and would start empty.
-  for (const path of [dataDir, dataLogDir].flatMap((given) => (given ? resolve(given) : []))) {
+  for (const path of [dataDir, dataLogDir].flatMap((provided) => (provided ? resolve(provided) : []))) {
     if (basename(path) === "version-2")
       throw new BackupRejectedError(
         "usage",

@@ -128,8 +128,8 @@ function list({ folders, args: [name], options, nowMs, print }: Call): void {
   const { found, problems } =
     name === undefined ? everybody(folders) : { found: [folders.find(name)], problems: [] };
   const rows = found.map((one) => {
-    const isOver = Date.parse(one.certificate.validTo) < nowMs;
-    const age = isOver ? "expired" : isDue(one, nowMs) ? "due" : "";
+    const hasExpired = Date.parse(one.certificate.validTo) < nowMs;
+    const age = hasExpired ? "expired" : isDue(one, nowMs) ? "due" : "";
     const state = folders.isRevoked(one.certificate) ? "revoked" : age;
     return [one.name, one.use === CA_FOLDER ? "" : one.use, endOf(one), state, one.hosts.join(" ")];
   });

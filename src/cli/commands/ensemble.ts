@@ -119,7 +119,7 @@ async function run(
   );
   output.out(serverVariableHint(connectStringOf(members)));
   output.out("Ctrl-C stops all of them.\n");
-  const end = { isRequested: false, isOver: false };
+  const end = { isRequested: false, hasEnded: false };
   const stopped = new Promise<void>((resolve) => {
     for (const signal of stopSignals(process.env)) {
       process.on(signal, () => {
@@ -130,7 +130,7 @@ async function run(
   });
   const watched = processes.map((each) => watch(each, output, end));
   await Promise.race([stopped, Promise.all(processes.map(({ ended }) => ended))]);
-  end.isOver = true;
+  end.hasEnded = true;
   await proxy?.stop();
   await Promise.all(processes.map((each) => each.stop()));
   const othersRan = await Promise.all(watched);
@@ -145,7 +145,7 @@ async function run(
 async function watch(
   server: MemberProcess,
   output: Output,
-  end: { readonly isRequested: boolean; readonly isOver: boolean },
+  end: { readonly isRequested: boolean; readonly hasEnded: boolean },
 ): Promise<boolean> {
   const { sid, configFile } = server.member;
   const print = (what: string): void => output.out(`${timeOfDay()} server ${sid}: ${what}\n`);
@@ -160,10 +160,10 @@ async function watch(
     if (lines.length === 0) output.out(`  nothing is in ${server.logFile}: is the disk full?\n`);
     output.out(`  to start it again: ${serverScript()} start ${configFile}\n`);
   });
-  while (!end.isOver) {
+  while (!end.hasEnded) {
     const hadEnded = server.hasEnded;
     const now = (await server.role()) ?? (hadEnded ? GONE : "looking for a leader");
-    if (end.isOver) break;
+    if (end.hasEnded) break;
     // If the process exited during the poll, the response is out of date, so ignore it.
     if (hadEnded === server.hasEnded) {
       isOther = hadEnded && now !== GONE;

@@ -36,9 +36,9 @@ async function purgeAsRequested(
   output: Output,
 ): Promise<number> {
   const call = parseCall(args);
-  const given = call.configDir === undefined ? args : args.slice(2);
+  const provided = call.configDir === undefined ? args : args.slice(2);
   const { configFile } = scriptEnvironment({ ...call, configName: undefined }, variables);
-  const operands = [...configuredDirectories(configFile), ...given];
+  const operands = [...configuredDirectories(configFile), ...provided];
   const rejected = (message = ""): number => {
     output.err(message);
     if (variables.ZOOSCRIPT) output.out(USAGE);

@@ -50,7 +50,7 @@ export async function server(
 }
 
 /** Returns the quickstart options that were given, each with its equivalent configuration key. */
-function givenOptions({ port, address, data, adminPort }: ServerFlags): (readonly [string, string])[] {
+function providedOptions({ port, address, data, adminPort }: ServerFlags): (readonly [string, string])[] {
   const reported = [
     ["--port", port, "clientPort"],
     ["--address", address, "clientPortAddress"],
@@ -62,9 +62,9 @@ function givenOptions({ port, address, data, adminPort }: ServerFlags): (readonl
 
 /** Returns the error message for a quickstart option used outside quickstart mode, where it would have no effect. */
 function misplacedOption(options: ServerFlags): string | undefined {
-  const [given] = givenOptions(options);
-  if (given === undefined) return undefined;
-  const [option, key] = given;
+  const [provided] = providedOptions(options);
+  if (provided === undefined) return undefined;
+  const [option, key] = provided;
   return `${option} works only with --quickstart and no other arguments. With a configuration file, set ${key} in it`;
 }
 
@@ -102,7 +102,7 @@ async function quickstart(options: ServerFlags, flags: readonly string[], output
     });
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    const names = new Map(givenOptions(options).map(([option, key]) => [key, option]));
+    const names = new Map(providedOptions(options).map(([option, key]) => [key, option]));
     const problems = error.problems.map((problem) =>
       problem.key === undefined ? problem : { ...problem, key: names.get(problem.key) ?? problem.key },
     );

@@ -21,11 +21,11 @@ export function doctorTarget(
 ): { readonly target: string; readonly isServers: boolean } {
   if ([argument, flags.dataDir, flags.server].filter((each) => each !== undefined).length > 1)
     throw new CliError("Name one target: an argument, --server or --data-dir.", 3);
-  const given = argument ?? flags.dataDir;
-  if (given !== undefined && (given !== "localhost" || existsSync(given)))
-    return { target: given, isServers: /^[^/\\]+:\d+(\/.*)?$/.test(given) && !existsSync(given) };
+  const provided = argument ?? flags.dataDir;
+  if (provided !== undefined && (provided !== "localhost" || existsSync(provided)))
+    return { target: provided, isServers: /^[^/\\]+:\d+(\/.*)?$/.test(provided) && !existsSync(provided) };
   try {
-    const servers = addressesOf(given ?? serverOf(flags, variables));
+    const servers = addressesOf(provided ?? serverOf(flags, variables));
     return { target: servers.map(formatAddress).join(","), isServers: true };
   } catch (error) {
     throw error instanceof CliError ? new CliError(error.message, 3) : error;

@@ -36,8 +36,8 @@ export async function runCommandLine(
     const parser = parserOf(program, path, context.output, isJson, async (definition, parsed) => {
       const flags = parsed.optsWithGlobals();
       isJson = flags.json === true;
-      const given = definition.allowsSurplusArgs ? parsed.args : parsed.processedArgs.flat();
-      const positional = given.filter((arg) => arg !== undefined);
+      const provided = definition.allowsSurplusArgs ? parsed.args : parsed.processedArgs.flat();
+      const positional = provided.filter((arg) => arg !== undefined);
       exitCode = await definition.run!({ ...context, args: positional, trailing, flags: flags as never });
     });
     await parser.parseAsync([...names, ...own], { from: "user" });

@@ -74,13 +74,13 @@ function directoryOf(options: FileFlags, notes: Set<string>): { snapDir: string;
 }
 
 /** Accepts a data directory, and also its `version-2` or a copy of that. */
-function versionDirectory(option: string, given: string): string {
-  if (!statSync(given, { throwIfNoEntry: false })?.isDirectory()) {
+function versionDirectory(option: string, provided: string): string {
+  if (!statSync(provided, { throwIfNoEntry: false })?.isDirectory()) {
     throw new CliError(
-      `--${option}: there is no directory ${given}. Give the one that the server's zoo.cfg names`,
+      `--${option}: there is no directory ${provided}. Give the one that the server's zoo.cfg names`,
     );
   }
-  return existsSync(join(given, "version-2")) ? join(given, "version-2") : given;
+  return existsSync(join(provided, "version-2")) ? join(provided, "version-2") : provided;
 }
 
 async function readAuditLogs(files: readonly string[], notes: Set<string>): Promise<Actors> {

@@ -19,16 +19,16 @@ const NO_ORIGIN =
 /** Runs a historical command, for both the shell and `menagerie`. @throws CliError, or a client error */
 export async function runHistorical(
   name: HistoryCommandName,
-  given: HistoricalArgs,
+  provided: HistoricalArgs,
   context: HistoricalContext,
 ): Promise<void> {
   for (const option of ["at", "from", "to"] as const)
-    if (given.options[option] !== undefined) requireValue(option, given.options[option]);
+    if (provided.options[option] !== undefined) requireValue(option, provided.options[option]);
   try {
-    if (name === "history") await runHistory(given, context);
-    else if (name === "diff") await runDiff(given, context);
-    else if (name === "undo") await runUndo(given, context);
-    else await runRead(name, given, context);
+    if (name === "history") await runHistory(provided, context);
+    else if (name === "diff") await runDiff(provided, context);
+    else if (name === "undo") await runUndo(provided, context);
+    else await runRead(name, provided, context);
   } catch (error) {
     throw error instanceof HistoryError ? new CliError(error.message, CliExit.failed, error.code) : error;
   }

@@ -122,12 +122,12 @@ function newestOnly(sendQuery: QueryHistory, output: Output): QueryHistory {
 function filesOf(name: HistoryCommandName, flags: HistoryFlags): FileFlags | undefined {
   const { dataDir, dataLogDir, indexDir, auditLog, server } = flags;
   if (dataDir === undefined) {
-    const given = Object.entries({
+    const provided = Object.entries({
       "data-log-dir": dataLogDir,
       "index-dir": indexDir,
       "audit-log": auditLog,
     });
-    const [flag] = given.find(([, value]) => value !== undefined) ?? [];
+    const [flag] = provided.find(([, value]) => value !== undefined) ?? [];
     if (flag !== undefined) throw new CliError(`--${flag} needs --data-dir`);
     return undefined;
   }

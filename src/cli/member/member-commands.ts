@@ -123,11 +123,11 @@ function withEditor(
   return withPlainErrors(async () => {
     const servers = serverOf(flags, variables);
     const options = connectOptionsOf(flags, variables);
-    const given = addressesOf(servers);
+    const provided = addressesOf(servers);
     // The configuration is outside of any chroot.
     const client = await connect(servers.replace(/\/.*/s, ""), { ...options, requestDeadlineMs: TIMEOUT_MS });
     const status = async (server: ServerSpec, members: Members): Promise<string> => {
-      const address = clientAddressOf(server, members, options.tls !== undefined, given[0]!.port);
+      const address = clientAddressOf(server, members, options.tls !== undefined, provided[0]!.port);
       return address === undefined ? "" : memberAt({ ...address, adminUrl: undefined }, options).word("srvr");
     };
     try {

@@ -62,14 +62,14 @@ export function enforce(invocation: RuleInvocation): Promise<number> {
   );
 }
 
-async function added(sessions: MemberSessions, id: string, given?: Rule): Promise<Result> {
+async function added(sessions: MemberSessions, id: string, provided?: Rule): Promise<Result> {
   const reports = await reportsOf(sessions);
   const status = reports.flatMap(({ rules }) => rules).find((each) => each.id === id);
   if (status === undefined)
     throw new CliError(
       `Rule ${id} was stored, but has expired already. Compare this machine's clock with the servers'.`,
     );
-  const rule = given ?? parsed(status.source ?? status.rule);
+  const rule = provided ?? parsed(status.source ?? status.rule);
   const servers = reports
     .filter(({ rules }) => rules.some((each) => each.id === id))
     .map(({ serverId }) => serverId);

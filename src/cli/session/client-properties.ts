@@ -1,7 +1,7 @@
 import type { ConnectOptions } from "../../client/options.ts";
 import { MissingLoginError, saslFromJaas } from "./client-sasl.ts";
 import { tlsOptions } from "./client-tls.ts";
-import { GivenProperties, type PropertiesFile } from "./given-properties.ts";
+import { type PropertiesFile, ProvidedProperties } from "./provided-properties.ts";
 
 /**
  * Translates Apache's client properties into our client's options (configuration 8). The file takes precedence over
@@ -18,36 +18,36 @@ export function clientProperties(
   ignored: (what: string) => void = () => undefined,
   onMissingLogin?: (reason: string) => void,
 ): ConnectOptions {
-  const given = new GivenProperties(flags, file);
-  given.check(ignored);
-  const requestTimeoutMs = Number(given.get("zookeeper.request.timeout") ?? 0);
-  const bufferBytes = Number(given.get("jute.maxbuffer") ?? 0);
+  const provided = new ProvidedProperties(flags, file);
+  provided.check(ignored);
+  const requestTimeoutMs = Number(provided.get("zookeeper.request.timeout") ?? 0);
+  const bufferBytes = Number(provided.get("jute.maxbuffer") ?? 0);
   return {
     ...(requestTimeoutMs === 0 ? {} : { requestDeadlineMs: requestTimeoutMs }),
     ...(bufferBytes === 0
       ? {}
       : { requestBytesMax: bufferBytes, replyBytesMax: Math.max(bufferBytes, 1 << 24) }),
-    ...saslOptions(given, onMissingLogin),
-    ...(isOn(given, "zookeeper.client.secure") ? { tls: tlsOptions(given, ignored) } : {}),
+    ...saslOptions(provided, onMissingLogin),
+    ...(isOn(provided, "zookeeper.client.secure") ? { tls: tlsOptions(provided, ignored) } : {}),
   };
 }
 
-function isOn(given: GivenProperties, key: string): boolean {
-  return given.get(key)?.toLowerCase() === "true";
+function isOn(provided: ProvidedProperties, key: string): boolean {
+  return provided.get(key)?.toLowerCase() === "true";
 }
 
-function isOff(given: GivenProperties, key: string): boolean {
-  return given.get(key)?.toLowerCase() === "false";
+function isOff(provided: ProvidedProperties, key: string): boolean {
+  return provided.get(key)?.toLowerCase() === "false";
 }
 
 function saslOptions(
-  given: GivenProperties,
+  provided: ProvidedProperties,
   onMissingLogin: ((reason: string) => void) | undefined,
 ): Pick<ConnectOptions, "sasl"> {
-  const file = given.get("java.security.auth.login.config");
-  if (file === undefined || isOff(given, "zookeeper.sasl.client")) return {};
+  const file = provided.get("java.security.auth.login.config");
+  if (file === undefined || isOff(provided, "zookeeper.sasl.client")) return {};
   try {
-    const sasl = saslFromJaas(file, given.get("zookeeper.sasl.clientconfig"), given);
+    const sasl = saslFromJaas(file, provided.get("zookeeper.sasl.clientconfig"), provided);
     return sasl === undefined ? {} : { sasl };
   } catch (error) {
     if (!(error instanceof MissingLoginError) || onMissingLogin === undefined) throw error;

@@ -29,11 +29,11 @@ const WITHOUT_SASL = "To go on without SASL: CLIENT_JVMFLAGS=-Dzookeeper.sasl.cl
 export function saslFromJaas(
   location: string,
   section: string | undefined,
-  given: Properties,
+  provided: Properties,
 ): SaslOptions | KerberosOptions | undefined {
-  const file = jaasFilePath(location, given);
+  const file = jaasFilePath(location, provided);
   const name = section ?? "Client";
-  const modules = read(file, given).get(name);
+  const modules = read(file, provided).get(name);
   if (modules === undefined) {
     if (section === undefined) return undefined;
     throw new MissingLoginError(`${file} has no section ${name}, which zookeeper.sasl.clientconfig names`);
@@ -41,22 +41,22 @@ export function saslFromJaas(
   const { own, kerberos, foreignModules } = readLoginSection(modules);
   if (own !== undefined)
     return { mechanism: "DIGEST-MD5", username: own.username, password: own.password.reveal() };
-  if (kerberos !== undefined) return kerberosOptions(kerberos, given);
+  if (kerberos !== undefined) return kerberosOptions(kerberos, provided);
   const place = `section ${name} of ${file}`;
   if (foreignModules.length < modules.length) throw rejected(`${place}: ${name} needs username and password`);
   const found = foreignModules[0] ?? "an empty section";
   throw rejected(`${place}: the shell cannot log in with ${found}. Use DigestLoginModule or Krb5LoginModule`);
 }
 
-function kerberosOptions(login: KerberosLoginOptions, given: Properties): KerberosOptions {
-  const service = given.get("zookeeper.sasl.client.username") ?? "zookeeper";
-  const isCanonical = given.get("zookeeper.sasl.client.canonicalize.hostname")?.toLowerCase() !== "false";
+function kerberosOptions(login: KerberosLoginOptions, provided: Properties): KerberosOptions {
+  const service = provided.get("zookeeper.sasl.client.username") ?? "zookeeper";
+  const isCanonical = provided.get("zookeeper.sasl.client.canonicalize.hostname")?.toLowerCase() !== "false";
   const options: KerberosOptions = {
     mechanism: "GSSAPI",
     ...userIdentityOf(login),
-    serverPrincipal: given.get("zookeeper.server.principal") ?? `${service}/_HOST`,
+    serverPrincipal: provided.get("zookeeper.server.principal") ?? `${service}/_HOST`,
     hostName: isCanonical ? "canonical" : "asListed",
-    configFile: given.get("java.security.krb5.conf"),
+    configFile: provided.get("java.security.krb5.conf"),
   };
   const fault = KERBEROS.issueOf(options);
   if (fault === undefined) return options;
@@ -65,9 +65,9 @@ function kerberosOptions(login: KerberosLoginOptions, given: Properties): Kerber
   throw rejected(`${what} ${fault.problem}`);
 }
 
-function read(file: string, given: Properties): ReadonlyMap<string, readonly JaasModule[]> {
+function read(file: string, provided: Properties): ReadonlyMap<string, readonly JaasModule[]> {
   try {
-    return parseJaas(decodeText(readFileSync(file)), given);
+    return parseJaas(decodeText(readFileSync(file)), provided);
   } catch (error) {
     if (error instanceof JaasSyntaxError) throw rejected(`${file} line ${error.line}: ${error.message}`);
     const { code } = error as NodeJS.ErrnoException;

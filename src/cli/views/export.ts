@@ -7,7 +7,7 @@ import { withProgressBar } from "../print/progress-bar.ts";
 import type { ViewContext } from "./view-context.ts";
 
 /** Writes a subtree as JSON to a file, or to standard output without one or for `-`. Ephemeral znodes are skipped. */
-export async function writeExport(
+export async function exportToFile(
   path: string,
   file: string | undefined,
   context: ViewContext,

@@ -1,7 +1,7 @@
 import { CliError } from "../frame/cli-error.ts";
 import { type ChildrenOptions, showChildren } from "./children.ts";
 import { type DataOptions, showData } from "./data.ts";
-import { writeExport } from "./export.ts";
+import { exportToFile } from "./export.ts";
 import { showTree } from "./tree.ts";
 import type { ViewContext } from "./view-context.ts";
 
@@ -39,7 +39,7 @@ export const READS: Readonly<Record<"get" | "ls" | "tree" | "export", Read>> = {
     argsMax: 2,
     depth: () => -1,
     needsData: true,
-    show: (path, _options, context, file) => writeExport(path, file, context),
+    show: (path, _options, context, file) => exportToFile(path, file, context),
   },
 };
 

@@ -1,8 +1,12 @@
 import { listOf, options, type Schema } from "../../base/arguments/index.ts";
 import { znodePath } from "../../protocol/argument-schemas.ts";
+import { OpCode } from "../../protocol/opcode.ts";
 import type { CallDispatcher } from "../call-dispatcher.ts";
+import type { CreateOptions } from "../call-options.ts";
 import { CALL, type CallOptions, callOptionsOf, expectedVersion } from "../call-options.ts";
 import { asCall } from "../call-site.ts";
+import { createCall, withOwnData } from "../create-call.ts";
+import { Call } from "../machine/call.ts";
 import type { ReadResult } from "../multi-op.ts";
 import type { GetOp } from "../operations.ts";
 import type { ResolvedOptions } from "../options.ts";
@@ -18,8 +22,7 @@ import {
 } from "./bulk-options.ts";
 import { childrenWithData, getMany } from "./bulk-reads.ts";
 import { childrenPages, positionOf } from "./children-pages.ts";
-import { createIfAbsent } from "./create-if-absent.ts";
-import { ServerOffer } from "./server-offer.ts";
+import { hasCode, NOT_OFFERED, ServerOffer } from "./server-offer.ts";
 import { SubtreeDeletion } from "./subtree-deletion.ts";
 
 const PATHS: Schema<readonly string[]> = listOf(znodePath, "paths");
@@ -66,13 +69,13 @@ export class BulkCalls {
 
   async childrenWithData(path: string, options: CallOptions | undefined): Promise<ChildrenWithDataResult> {
     znodePath.check(path, "childrenWithData", "path");
-    const limits = callOptionsOf(CALL.given(options, "childrenWithData"));
+    const limits = callOptionsOf(CALL.provided(options, "childrenWithData"));
     return asCall("childrenWithData", path, childrenWithData(this.#context, path, limits));
   }
 
   async getMany(paths: readonly string[], options: CallOptions | undefined): Promise<ReadResult<GetOp>[]> {
     PATHS.check(paths, "getMany", "paths");
-    const limits = callOptionsOf(CALL.given(options, "getMany"));
+    const limits = callOptionsOf(CALL.provided(options, "getMany"));
     return getMany(this.#context, [...paths], limits);
   }
 
@@ -94,5 +97,39 @@ export class BulkCalls {
       path,
       new SubtreeDeletion(this.#context, callOptionsOf(settings), settings).run(path),
     );
+  }
+}
+
+/**
+ * Creates a znode unless it exists. It does not wait to learn what the server offers, so the call keeps its place among
+ * the application's other calls. `serverPath` includes the chroot.
+ */
+function createIfAbsent(
+  dispatcher: CallDispatcher,
+  offer: ServerOffer,
+  serverPath: string,
+  options: CreateOptions,
+): Promise<void> {
+  return dispatcher.retries.run("idempotent", withOwnData(options), (limits) =>
+    createOnce(dispatcher, offer, serverPath, limits),
+  );
+}
+
+async function createOnce(
+  dispatcher: CallDispatcher,
+  offer: ServerOffer,
+  serverPath: string,
+  options: CreateOptions,
+): Promise<void> {
+  const create = createCall(serverPath, options);
+  if (offer.has(OpCode.createIfNotExists)) {
+    const { data, acl, number } = create;
+    const call = new Call(OpCode.createIfNotExists, serverPath, { data, acl, number });
+    if ((await offer.submit(call, options)) !== NOT_OFFERED) return;
+  }
+  try {
+    await dispatcher.submit(create, options);
+  } catch (error) {
+    if (!hasCode(error, "NODEEXISTS")) throw error;
   }
 }

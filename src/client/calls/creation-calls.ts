@@ -30,13 +30,13 @@ export class CreationCalls {
   /** @param method the client's method that errors name */
   create(method: string, path: string, options: CreateOptions | undefined): Promise<CreateResult> {
     try {
-      const given = creationOptions(path, options, method);
-      if (given.parents === true) return this.#createWithParents(method, path, given);
-      if (given.protection !== undefined)
-        return createProtected(this.#client, randomGuid(this.#rng), path, withOwnData(given));
-      const call = createCall(withChroot(this.#dispatcher.chroot, path), given);
+      const provided = creationOptions(path, options, method);
+      if (provided.parents === true) return this.#createWithParents(method, path, provided);
+      if (provided.protection !== undefined)
+        return createProtected(this.#client, randomGuid(this.#rng), path, withOwnData(provided));
+      const call = createCall(withChroot(this.#dispatcher.chroot, path), provided);
       call.method = method;
-      return this.#dispatcher.submit(call, given);
+      return this.#dispatcher.submit(call, provided);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -44,8 +44,8 @@ export class CreationCalls {
 
   createJson(path: string, value: unknown, options?: Omit<CreateOptions, "data">): Promise<CreateResult> {
     try {
-      const given = creationOptions(path, options, "createJson");
-      return this.create("createJson", path, { ...given, data: encodeJson(value, "createJson") });
+      const provided = creationOptions(path, options, "createJson");
+      return this.create("createJson", path, { ...provided, data: encodeJson(value, "createJson") });
     } catch (error) {
       return Promise.reject(error);
     }
@@ -56,27 +56,28 @@ export class CreationCalls {
   }
 
   #createWithParents(method: string, path: string, options: CreateOptions): Promise<CreateResult> {
-    const given = withOwnData({ ...options, parents: false });
+    const provided = withOwnData({ ...options, parents: false });
     return asCall(
       method,
       path,
-      withParents(this.#client, path, given, () => this.#client.create(path, given)),
+      withParents(this.#client, path, provided, () => this.#client.create(path, provided)),
     );
   }
 
   async createIfAbsent(path: string, options: CreateIfAbsentOptions | undefined): Promise<void> {
     znodePath.check(path, "createIfAbsent", "path");
-    const given = IF_ABSENT.read(options, "createIfAbsent");
-    const create = (): Promise<void> => this.#bulk.ensure(withChroot(this.#dispatcher.chroot, path), given);
-    const created = given.parents === true ? withParents(this.#client, path, given, create) : create();
+    const provided = IF_ABSENT.read(options, "createIfAbsent");
+    const create = (): Promise<void> =>
+      this.#bulk.ensure(withChroot(this.#dispatcher.chroot, path), provided);
+    const created = provided.parents === true ? withParents(this.#client, path, provided, create) : create();
     this.#bulk.prefetchOffer();
     return asCall("createIfAbsent", path, created);
   }
 
   async ensurePath(path: string, options?: EnsureOptions): Promise<void> {
     znodePath.check(path, "ensurePath", "path");
-    const given = ENSURE.read(options, "ensurePath");
-    const create = (at: string): Promise<void> => this.#bulk.ensure(at, given);
+    const provided = ENSURE.read(options, "ensurePath");
+    const create = (at: string): Promise<void> => this.#bulk.ensure(at, provided);
     await asCall("ensurePath", path, ensureServerPath(withChroot(this.#dispatcher.chroot, path), create));
   }
 }

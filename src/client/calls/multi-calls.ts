@@ -13,10 +13,10 @@ export async function multi<const T extends readonly WriteOp[]>(
   options?: CallOptions,
 ): Promise<WriteResults<T>> {
   WRITES.check(operations, "multi", "operations");
-  const given = CALL.given(options, "multi");
+  const provided = CALL.provided(options, "multi");
   const extra = operations.map((operation) => wireOp(normalized(operation), dispatcher.chroot));
   const call = new Call(OpCode.multi, null, { extra });
-  const results = await dispatcher.submit<readonly MultiResult[]>(call, given);
+  const results = await dispatcher.submit<readonly MultiResult[]>(call, provided);
   try {
     return writeResults(operations, results, dispatcher.chroot, call.zxid) as WriteResults<T>;
   } catch (error) {
@@ -31,9 +31,9 @@ export async function multiRead<const T extends readonly ReadOp[]>(
   options?: ReadOptions,
 ): Promise<ReadResults<T>> {
   READS.check(operations, "multiRead", "operations");
-  const given = READ.given(options, "multiRead");
+  const provided = READ.provided(options, "multiRead");
   const extra = operations.map((operation) => wireOp(operation, dispatcher.chroot));
   const call = new Call(OpCode.multiRead, null, { extra });
-  const results = await dispatcher.submit<readonly MultiResult[]>(call, given);
+  const results = await dispatcher.submit<readonly MultiResult[]>(call, provided);
   return readResults(operations, results, call.zxid) as ReadResults<T>;
 }

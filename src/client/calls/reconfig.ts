@@ -16,22 +16,22 @@ export async function getConfig(
   dispatcher: CallDispatcher,
   options?: WatchableOptions,
 ): Promise<EnsembleConfig> {
-  const given = WATCHABLE.given(options, "config");
+  const provided = WATCHABLE.provided(options, "config");
   const call = new Call(OpCode.getData, CONFIG_PATH);
   call.method = "config";
-  if (given.watch !== undefined) {
-    call.watch(given.watch as Watcher, "data");
+  if (provided.watch !== undefined) {
+    call.watch(provided.watch as Watcher, "data");
   }
-  return configOf(await dispatcher.submit<GetResult>(call, given));
+  return configOf(await dispatcher.submit<GetResult>(call, provided));
 }
 
 export async function reconfig(
   dispatcher: CallDispatcher,
   options: ReconfigOptions,
 ): Promise<EnsembleConfig> {
-  const given = RECONFIG.given(options, "reconfig");
-  const extra = reconfigRequest(given);
-  return configOf(await dispatcher.submit<GetResult>(new Call(OpCode.reconfig, null, { extra }), given));
+  const provided = RECONFIG.provided(options, "reconfig");
+  const extra = reconfigRequest(provided);
+  return configOf(await dispatcher.submit<GetResult>(new Call(OpCode.reconfig, null, { extra }), provided));
 }
 
 function configOf({ data, stat }: GetResult): EnsembleConfig {

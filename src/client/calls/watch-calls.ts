@@ -1,4 +1,4 @@
-import { callable, type Schema } from "../../base/arguments/index.ts";
+import { callable, oneOf, type Schema } from "../../base/arguments/index.ts";
 import { znodePath } from "../../protocol/argument-schemas.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import type { CallDispatcher } from "../call-dispatcher.ts";
@@ -7,11 +7,23 @@ import { withChroot } from "../client-paths.ts";
 import { ConnectionError, KeeperError } from "../errors.ts";
 import type { Host } from "../host.ts";
 import { Call } from "../machine/call.ts";
+import { WatcherType } from "../machine/client-watch-manager.ts";
 import type { Watcher, WatchTableName } from "../machine/watch-registry.ts";
 import { CHECK_WATCHES } from "../path-request.ts";
 import type { WatchCallback, WatchKind } from "../types.ts";
 import { Watch } from "../watch.ts";
-import { WATCH_KINDS, watchKind } from "../watch-kinds.ts";
+
+const watchKind: Schema<WatchKind> = oneOf("any", "data", "children", "persistent", "persistent-recursive");
+/** For each kind of watch, its number on the wire and the local tables that it covers (client-protocol 5.7). */
+const WATCH_KINDS: Readonly<
+  Record<WatchKind, { readonly type: number; readonly tables: readonly WatchTableName[] }>
+> = {
+  children: { type: WatcherType.children, tables: ["child"] },
+  data: { type: WatcherType.data, tables: ["data", "exist"] },
+  any: { type: WatcherType.any, tables: ["data", "exist", "child", "persistent", "recursive"] },
+  persistent: { type: WatcherType.persistent, tables: ["persistent"] },
+  "persistent-recursive": { type: WatcherType.recursive, tables: ["recursive"] },
+};
 
 const ONE_SHOT_TABLES = ["data", "exist", "child"] as const;
 const aCallback: Schema<(...args: never[]) => unknown> = callable();
@@ -39,8 +51,8 @@ export class WatchCalls {
 
   async add(path: string, options: WatchOptions): Promise<Watch> {
     znodePath.check(path, "watch", "path");
-    const given = WATCH.given(options, "watch");
-    const isRecursive = given.mode === "persistent-recursive";
+    const provided = WATCH.provided(options, "watch");
+    const isRecursive = provided.mode === "persistent-recursive";
     const table = isRecursive ? "recursive" : "persistent";
     const watch = new Watch(path);
     const watcher = this.#dispatcher.watcherFor((event) => watch.deliver(event));
@@ -50,13 +62,13 @@ export class WatchCalls {
         const call = new Call(OpCode.addWatch, withChroot(this.#dispatcher.chroot, path));
         call.number = isRecursive ? 1 : 0;
         call.watch(watcher, table);
-        await this.#dispatcher.submit(call, given);
+        await this.#dispatcher.submit(call, provided);
         break;
       } catch (error) {
         if (!(error instanceof ConnectionError && error.kind === "lost")) throw error;
       }
     }
-    this.#keep(watch, table, watcher, given.signal);
+    this.#keep(watch, table, watcher, provided.signal);
     return watch;
   }
 
@@ -85,11 +97,11 @@ export class WatchCalls {
   async remove(path: string, kind: WatchKind, options?: CallOptions): Promise<void> {
     znodePath.check(path, "removeWatches", "path");
     watchKind.check(kind, "removeWatches", "kind");
-    const given = CALL.given(options, "removeWatches");
+    const provided = CALL.provided(options, "removeWatches");
     const { type, tables } = WATCH_KINDS[kind];
     const fields = { number: type, extra: tables };
     const at = withChroot(this.#dispatcher.chroot, path);
-    await this.#dispatcher.submit(new Call(OpCode.removeWatches, at, fields), given);
+    await this.#dispatcher.submit(new Call(OpCode.removeWatches, at, fields), provided);
     // Otherwise the iterators of the removed persistent watches would wait forever.
     for (const [watch, { table, serverPath }] of this.#watches)
       if (serverPath === at && tables.includes(table)) watch.end();

@@ -199,7 +199,7 @@ export class SessionMover {
   }
 
   /** Begins a planned move if it is due, and sends the held requests that may go now. */
-  #goOn(): void {
+  #resume(): void {
     if (this.#phase !== "relaying") return;
     const planned = this.#planned;
     if (planned !== undefined && !this.#mayChooseToMove) this.#planned = undefined;
@@ -222,7 +222,7 @@ export class SessionMover {
     this.#nowMs = nowMs;
     if (!this.#mayChooseToMove) return false;
     this.#planned = { server, sinceMs: this.#planned?.sinceMs ?? nowMs };
-    this.#goOn();
+    this.#resume();
     return true;
   }
 
@@ -261,7 +261,7 @@ export class SessionMover {
       else if (error instanceof JuteError) this.#unusable(undecodableFailure(error.message));
       else throw error;
     }
-    this.#goOn();
+    this.#resume();
   }
 
   #unusable(failure: LinkFailure): void {
@@ -308,7 +308,7 @@ export class SessionMover {
     if (result.kind === "send") this.#requests.addFrame(saslFrame(result.token));
     else if (result.kind === "done") this.#loggedIn();
     else this.#attemptFailed({ kind: "rejected", message: `was left because ${result.message}` }, true);
-    this.#goOn();
+    this.#resume();
   }
 
   #loggedIn(): void {

@@ -46,8 +46,8 @@ export function resolveAuth(
     ([, principal]) => principal,
   );
   if (switches.superUser !== null) saslSuperUsers.unshift(switches.superUser);
-  const given = reader.section(schema.auth);
-  const options = { ...given, jaasFile: given.jaasFile && jaasFilePath(given.jaasFile, properties) };
+  const provided = reader.section(schema.auth);
+  const options = { ...provided, jaasFile: provided.jaasFile && jaasFilePath(provided.jaasFile, properties) };
   return {
     ...options,
     saslLogin: loginOf(options, schemes, properties, readFile, reader),

@@ -43,8 +43,8 @@ export function resolveConfig(sources: ConfigSources): Config {
   if (dataDir === null) reader.missing("dataDir", NO_DATA_DIR);
   const myid = dataDir === null ? "invalid" : readServerId(dataDir, sources, reader);
   const sessions = resolveSessions(reader);
-  const given = { ...sources, dataDir, serverId: myid, tickTimeMs: sessions.tickTimeMs };
-  const { joining, sources: ensembleSources } = resolveJoining(given, reader);
+  const provided = { ...sources, dataDir, serverId: myid, tickTimeMs: sessions.tickTimeMs };
+  const { joining, sources: ensembleSources } = resolveJoining(provided, reader);
   const { serverId } = ensembleSources;
   const ensemble = resolveEnsemble(ensembleSources, reader);
   const own = ensemble.membership?.servers.find(({ id }) => id === serverId) ?? joining?.own;

@@ -1,6 +1,7 @@
+import { JavaRegexError, javaRegex } from "../../base/java-regex.ts";
 import { type Option, type OptionSection, type OptionSpec, passThrough } from "../option.ts";
-import { javaPattern } from "../pattern-type.ts";
-import { choice } from "../text-type.ts";
+import { choice, text } from "../text-type.ts";
+import type { ValueType } from "../value-type.ts";
 import { integer } from "../value-type.ts";
 
 /** The ZooKeeper forks that have these keys use either prefix, so both are accepted. */
@@ -57,3 +58,18 @@ export const certificateIdentityOptions = {
     ...ROW,
   }),
 } satisfies OptionSection;
+
+/** A regular expression in Java's syntax. */
+function javaPattern(): ValueType<RegExp> {
+  return {
+    ...text("regex"),
+    parse(value) {
+      try {
+        return { ok: true, value: javaRegex(value) };
+      } catch (error) {
+        if (!(error instanceof JavaRegexError)) throw error;
+        return { ok: false, reason: error.message, advice: "Write a regular expression" };
+      }
+    },
+  };
+}

@@ -1,7 +1,7 @@
 import type { LogLevel } from "../../base/ports.ts";
-import { memberUrls } from "../member-urls.ts";
 import { named, type Option, type OptionSection, passThrough } from "../option.ts";
 import { choice, list, orNull, text } from "../text-type.ts";
+import type { ValueType } from "../value-type.ts";
 import { bool, integer, port } from "../value-type.ts";
 
 /** Four-letter words and the HTTP admin server. */
@@ -312,3 +312,24 @@ export const logThresholds = {
   /** The same as `log.threshold`. If both are set, the more verbose level applies. */
   console: threshold("console.threshold"),
 } as const;
+
+/** The value of `admin.memberUrls`: URLs by server id. */
+function memberUrls(): ValueType<Readonly<Record<number, string>> | null> {
+  return {
+    name: "list",
+    range: "id=URL, comma separated",
+    isSecret: false,
+    parse(text) {
+      const urls: Record<number, string> = {};
+      for (const item of text.split(",").filter((each) => each.trim() !== "")) {
+        const [, id, url = ""] = /^\s*(\d+)\s*=\s*(https?:\/\/[^\s@?#]+)\s*$/.exec(item) ?? [];
+        if (!URL.canParse(url) || Number(id) in urls) {
+          const advice = "Name each server once, as in 1=http://zk1:8081,2=http://zk2:8082";
+          return { ok: false, reason: `"${item.trim()}" is not a new server id with a URL`, advice };
+        }
+        urls[Number(id)] = url.replace(/\/+$/, "");
+      }
+      return { ok: true, value: urls };
+    },
+  };
+}

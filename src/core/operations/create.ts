@@ -1,3 +1,4 @@
+import { markedCounter } from "../../protocol/counter-marker.ts";
 import { CONTAINER_OWNER, ttlOwner } from "../../protocol/ephemeral-owner.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { Int64 } from "../../protocol/int64.ts";
@@ -16,7 +17,6 @@ import { hasSlashAndNoNul, lastSlashOf, sequenceSuffix, validatePath } from "../
 import type { Prepared } from "../tree/tree-types.ts";
 import { checkCreateFlags, isEphemeralFlags, isSequentialFlags } from "./create-flags.ts";
 import { writeOperation } from "./define.ts";
-import { nextSequence } from "./next-sequence.ts";
 import type { PrepareContext, WriteOperation } from "./operation.ts";
 import { writeStat } from "./stat-writer.ts";
 
@@ -173,3 +173,11 @@ export const create = createOperation("create");
 export const create2 = createOperation("create2");
 export const createContainer = createOperation("createContainer");
 export const createTTL = createOperation("createTTL");
+
+/** The parent's counter after a create. A marker raises it only for an administrator, because it can exhaust it. */
+function nextSequence(context: PrepareContext, parent: ChangeRecord, path: string): number {
+  const next = (parent.sequence + 1) | 0;
+  const marked = markedCounter(path);
+  if (marked === undefined || next < 0 || marked <= next) return next;
+  return context.accessControl.allows(parent.acl, Perms.ADMIN, context.ids) ? marked : next;
+}

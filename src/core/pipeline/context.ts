@@ -35,7 +35,7 @@ export class Context {
   offersBulkWrites: boolean;
   readonly options: ServerOptions;
   /** The machine's constructor options. In an ensemble they include the access to the other servers. */
-  readonly given: MachineOptions;
+  readonly provided: MachineOptions;
 
   readonly turn = new Turn();
   readonly stats: ServerStats;
@@ -69,16 +69,16 @@ export class Context {
   /** Turns changes of the tree into watch events. */
   readonly watchEvents: WatchEvents;
 
-  constructor(given: MachineOptions) {
-    const { role = "standalone", server, database, startedAt } = given;
+  constructor(provided: MachineOptions) {
+    const { role = "standalone", server, database, startedAt } = provided;
     this.role = role;
     this.makesTxns = role === "standalone" || role === "leader";
     this.offersBulkWrites = this.makesTxns;
     this.options = server;
-    this.given = given;
+    this.provided = provided;
     this.turn.set(startedAt);
-    this.stats = given.stats ?? new ServerStats();
-    this.outbox = given.outbox ?? new Outbox();
+    this.stats = provided.stats ?? new ServerStats();
+    this.outbox = provided.outbox ?? new Outbox();
     const { stats, outbox, turn } = this;
 
     this.database = database;
@@ -103,7 +103,7 @@ export class Context {
       byId,
       this.replies,
       stats,
-      given.watches,
+      provided.watches,
     );
     this.pressure = new BackPressure(server.limits, outbox, database.budget.bufferBytesMax);
     const { tree } = database;
@@ -128,7 +128,7 @@ export class Context {
       stats,
       turn,
     });
-    const confirm = confirmOf(given);
+    const confirm = confirmOf(provided);
     this.leases = confirm && new SessionLeases(confirm, this.connections, outbox, turn);
     this.replyCounts = new ReplyCounts(database, stats, turn);
     this.connectAnswers = new ConnectResponder({
@@ -141,7 +141,8 @@ export class Context {
 
     this.changes = new OutstandingChanges(database.tree, server.hasDigest);
     const last = database.lastProcessedZxid;
-    this.broadcast = given.broadcast ?? (this.makesTxns ? new QuorumOfOne(outbox, last) : new Followed(last));
+    this.broadcast =
+      provided.broadcast ?? (this.makesTxns ? new QuorumOfOne(outbox, last) : new Followed(last));
   }
   /** Removes a session, and closes its connection if it has one on this server. */
   endSession(session: TrackedSession): void {

@@ -156,13 +156,13 @@ export class ServerMachine {
       default:
         unreachable(input, "input");
     }
-    this.#goOn();
+    this.#resume();
     this.#assertInvariants();
   }
 
   /** Retries the requests that admission or the throttle has held back. */
-  #goOn(): void {
-    this.moves.goOn();
+  #resume(): void {
+    this.moves.resume();
     this.#admission.resume();
     this.#throttle.drain();
   }
@@ -184,7 +184,7 @@ export class ServerMachine {
   /** On a leader: applies the proposals that have been committed since the last call. */
   commitsAdvanced(): void {
     this.#turns.commitsAdvanced();
-    this.#goOn();
+    this.#resume();
   }
 
   /** On a leader: another epoch has begun while it serves. Writes that have waited for it are proposed. */
@@ -195,19 +195,19 @@ export class ServerMachine {
   /** On a learner: the leader has committed `txn`, the next one in order. */
   committed(txn: LoggedTxn, entry: LogEntry): void {
     this.#leaderCommits.committed(txn, entry);
-    this.#goOn();
+    this.#resume();
   }
 
   /** On a learner: the leader has answered the oldest sync. */
   syncAnswered(): void {
     this.#turns.syncAnswered();
-    this.#goOn();
+    this.#resume();
   }
 
   /** On a learner: the leader has replied whether the session of a reconnecting client is still valid. */
   revalidated(session: SessionId, isValid: boolean): void {
     this.#handshakes.revalidated(session, isValid);
-    this.#goOn();
+    this.#resume();
   }
 
   /** Closes all connections after their pending output. It is called when the server's role ends. */
@@ -241,7 +241,7 @@ export class ServerMachine {
   adopt(state: KeptClients, now: Instant): number {
     this.moves.adopt(state.connections);
     const writes = resubmit(this.#context, state, this.#checked);
-    this.#goOn();
+    this.#resume();
     for (const input of state.inputs) this.step(input, now);
     return writes;
   }

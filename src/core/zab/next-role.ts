@@ -9,7 +9,7 @@ export interface NextRole {
 
 /** What a member does when a configuration is committed. */
 export type AfterReconfig =
-  | { readonly kind: "goOn" }
+  | { readonly kind: "continue" }
   /** The leader was removed or has changed its address, so an election is needed. */
   | { readonly kind: "elect" }
   /** The member's role or its leader changes, without an election. */
@@ -30,7 +30,7 @@ export function afterReconfig(
 ): AfterReconfig {
   if (leader === undefined && !isReachable(vote.leader, before, now)) return { kind: "elect" };
   const isSameLeader = leader === undefined || leader === vote.leader;
-  if (isSameLeader && peerTypeIn(before, sid) === peerTypeIn(now, sid)) return { kind: "goOn" };
+  if (isSameLeader && peerTypeIn(before, sid) === peerTypeIn(now, sid)) return { kind: "continue" };
   const next = isSameLeader ? vote : { ...vote, leader, zxid: now.version };
   return { kind: "change", next: roleUnder(sid, next, now) };
 }

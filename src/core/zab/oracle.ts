@@ -10,7 +10,7 @@ export interface OracleMember {
   readonly tickMs: number;
   readonly syncLimitMs: number;
   readonly durable: Zxid;
-  readonly out: { queryOracle(): void };
+  readonly peerOutbox: { queryOracle(): void };
   notice(level: "info" | "warn", message: string): void;
 }
 
@@ -163,10 +163,10 @@ export class Oracle {
 
   #sendQuery(): void {
     if (this.#unanswered !== undefined) return;
-    const { nowMs, tickMs, durable, out } = this.#member;
+    const { nowMs, tickMs, durable, peerOutbox } = this.#member;
     this.#queryAtMs = nowMs + tickMs / QUERIES_PER_TICK;
     if (this.partner === undefined) return;
     this.#unanswered = { number: ++this.#queries, queriedAtMs: nowMs, durable };
-    out.queryOracle();
+    peerOutbox.queryOracle();
   }
 }

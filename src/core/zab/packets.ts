@@ -34,11 +34,11 @@ export const PacketType = Object.freeze({
   LEADERINFO: 17,
   ACKEPOCH: 18,
   INFORMANDACTIVATE: 19,
-  /** Menagerie only: the leader's offer of a hand-over, and a follower's reply. */
+  /** Menagerie only: the leader's offer of a transfer, and a follower's reply. */
   SUCCESSION: 64,
   /** Menagerie only: the leader steps down and names its successor. */
   HANDOVER: 65,
-  /** Menagerie only: a learner's request for a hand-over, and the leader's reply if none follows. */
+  /** Menagerie only: a learner's request for a transfer, and the leader's reply if none follows. */
   TRANSFER: 66,
   /** Menagerie only: a learner's reply to LEADERINFO if it cannot follow. */
   DECLINE: 80,

@@ -43,7 +43,7 @@ export class PeerContext {
   readonly sid: number;
   readonly turn = new Turn();
   /** For other servers and for the disk. */
-  readonly out = new PeerOutbox();
+  readonly peerOutbox = new PeerOutbox();
   /** For the log, for clients and for operators. */
   readonly outbox = new Outbox();
   readonly stats: ServerStats;
@@ -204,7 +204,7 @@ export class PeerContext {
     invariant(epoch >= this.acceptedEpoch, `acceptedEpoch ${epoch} after ${this.acceptedEpoch}`);
     this.acceptedEpoch = epoch;
     this.#willStore();
-    this.out.storeAccepted(epoch);
+    this.peerOutbox.storeAccepted(epoch);
   }
 
   storeCurrent(epoch: number): void {
@@ -212,18 +212,18 @@ export class PeerContext {
     invariant(epoch <= this.acceptedEpoch, `currentEpoch ${epoch} above acceptedEpoch ${this.acceptedEpoch}`);
     this.currentEpoch = epoch;
     this.#willStore();
-    if (this.lineage !== undefined) this.out.storeLineage(this.lineage.enter());
-    this.out.storeCurrent(epoch);
+    if (this.lineage !== undefined) this.peerOutbox.storeLineage(this.lineage.enter());
+    this.peerOutbox.storeCurrent(epoch);
   }
 
   /** Stores a lineage that has changed within an epoch. */
   storeLineage(): void {
     this.#willStore();
-    this.out.storeLineage(this.lineage!.lineage);
+    this.peerOutbox.storeLineage(this.lineage!.lineage);
   }
 
   #willStore(): void {
-    if (!this.out.storesEpochs) this.#storesPending++;
+    if (!this.peerOutbox.storesEpochs) this.#storesPending++;
   }
 
   /** One Ready's epochs and memberships are durable. */
@@ -234,7 +234,7 @@ export class PeerContext {
 
   job(job: StorageJob): void {
     this.#jobsPending++;
-    this.out.job(job);
+    this.peerOutbox.job(job);
   }
 
   /** A job has been done; `zxid` is where the log ends now. */
@@ -364,7 +364,7 @@ export class PeerContext {
     this.view = view;
     if (!this.options.server.allowsReconfig) return;
     this.#willStore();
-    this.out.storeMemberships({ committed: view.committed, lastSeen: view.lastSeen });
+    this.peerOutbox.storeMemberships({ committed: view.committed, lastSeen: view.lastSeen });
   }
 
   /**

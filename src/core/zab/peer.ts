@@ -134,7 +134,7 @@ export class Peer {
   takeReady(): PeerReady {
     const { lineage, lastZxid, durable } = this.#context;
     if (this.isServing) lineage?.served(Math.min(lastZxid, durable) as Zxid);
-    return this.#context.out.take(this.#context.outbox.take());
+    return this.#context.peerOutbox.take(this.#context.outbox.take());
   }
 
   reuse(output: ConnectionOutput): void {
@@ -194,11 +194,11 @@ export class Peer {
         this.#roles.oracleAnswered();
         break;
       case "linkAccepted":
-        if (role === null) context.out.close(input.link);
+        if (role === null) context.peerOutbox.close(input.link);
         else role.linkAccepted(input);
         break;
       case "linkUp":
-        if (role === null) context.out.close(input.link);
+        if (role === null) context.peerOutbox.close(input.link);
         else role.linkUp(input.link);
         break;
       case "linkDown":

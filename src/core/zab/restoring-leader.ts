@@ -82,14 +82,14 @@ class RestoringLeader implements Role {
   }
 
   tick(): void {
-    const { nowMs, tickMs, initLimitMs, out } = this.#context;
+    const { nowMs, tickMs, initLimitMs, peerOutbox } = this.#context;
     if (nowMs >= this.#giveUpAtMs) {
       this.#end(`the restored snapshot was not written within initLimit (${initLimitMs} ms)`);
       return;
     }
     this.nextDeadline = nowMs + Math.min(tickMs / 2, PING_MAX_MS);
     for (const { link, isForwarding } of this.#leader.learners.values())
-      if (isForwarding) out.send(link, BUSY_PING);
+      if (isForwarding) peerOutbox.send(link, BUSY_PING);
   }
 
   jobDone(): void {
@@ -97,7 +97,7 @@ class RestoringLeader implements Role {
   }
 
   linkAccepted({ link }: LinkAccepted): void {
-    this.#context.out.close(link);
+    this.#context.peerOutbox.close(link);
   }
 
   linkUp(): void {}

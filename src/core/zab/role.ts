@@ -45,9 +45,9 @@ export interface RoleEnd {
   ended(reason: string): void;
   /** Ends the role, because the leader has named `successor`. The peer joins it without an election. */
   handedOver(successor: number): void;
-  /** On a leader: a learner has requested a hand-over. */
+  /** On a leader: a learner has requested a transfer. */
   transferRequested(successor: number | undefined, answer: (answer: TransferReply) => void): void;
-  /** On a learner: the leader has answered its request for a hand-over. */
+  /** On a learner: the leader has answered its request for a transfer. */
   transferAnswered(answer: TransferReply): void;
   /** Reports that the server is now serving in `epoch`. Its vote is updated to that epoch (quorum-protocol 2.7). */
   established(epoch: number): void;

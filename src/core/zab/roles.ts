@@ -157,7 +157,7 @@ export class Roles {
     this.#isHalted = true;
     this.#readOnlyAtMs = NEVER;
     this.#next = undefined;
-    this.#context.out.forgetNotifications();
+    this.#context.peerOutbox.forgetNotifications();
     this.#election.stop();
     if (!this.#between.isNow) this.#end(reason, undefined);
     this.#context.hold.release("this server halts");
@@ -184,17 +184,17 @@ export class Roles {
   /** Processes the election output and role changes caused by the last input, until nothing more changes. */
   settle(): void {
     for (;;) {
-      this.#goOn();
+      this.#resume();
       this.#monitor.observe(this.#current);
       if (this.#election.isSilent) return;
       const output = this.#election.take();
       for (const message of output.malformed)
         this.#context.notice("warn", `malformed notification of ${message}`);
-      for (const { from, reason } of output.invalid) this.#context.out.endElectionLink(from, reason);
+      for (const { from, reason } of output.invalid) this.#context.peerOutbox.endElectionLink(from, reason);
       if (output.disloyalVoters.length > 0) this.#current?.disloyal?.();
       const hasChanged = this.#elected(output);
       // Send after the role change, because entering a role discards all queued notifications.
-      if (output.send.length > 0 && !this.#between.isNow) this.#context.out.notify(output.send);
+      if (output.send.length > 0 && !this.#between.isNow) this.#context.peerOutbox.notify(output.send);
       if (!hasChanged) return;
     }
   }
@@ -212,7 +212,7 @@ export class Roles {
   // Looking for a leader
 
   /** If the server is between roles, enters the next role or starts an election as soon as the disk is ready. */
-  #goOn(): void {
+  #resume(): void {
     // This is a loop because the next role may end immediately.
     while (!this.#isHalted && this.#between.isNow && this.#between.finish()) {
       const next = this.#next;
@@ -242,7 +242,7 @@ export class Roles {
       epoch: context.currentEpoch,
     });
     this.#reason = "";
-    context.out.forgetNotifications();
+    context.peerOutbox.forgetNotifications();
     this.#vote = undefined;
     if (context.ensemble.hasReadOnlyMode) {
       this.#readOnlyAtMs = context.nowMs + Math.max(READ_ONLY_DELAY_MIN_MS, context.tickMs);
@@ -313,7 +313,7 @@ export class Roles {
     const context = this.#context;
     this.#readOnlyAtMs = this.#reportAtMs = NEVER;
     context.stopServer();
-    context.out.forgetNotifications();
+    context.peerOutbox.forgetNotifications();
     if (this.#lookingSinceMs !== undefined)
       context.peerStats.summaries.election_time.add(context.nowMs - this.#lookingSinceMs);
     this.#lookingSinceMs = undefined;
@@ -334,16 +334,16 @@ export class Roles {
 
   /** Creates the callbacks for a new role. Once that role has ended, further calls are ignored. */
   #endOfNext(): RoleEnd {
-    let isOver = false;
+    let hasEnded = false;
     return {
       ended: (reason) => {
-        if (isOver) return;
-        isOver = true;
+        if (hasEnded) return;
+        hasEnded = true;
         this.#end(reason, undefined);
       },
       handedOver: (successor) => {
-        if (isOver) return;
-        isOver = true;
+        if (hasEnded) return;
+        hasEnded = true;
         this.#transfer.directed(successor);
       },
       transferRequested: (successor, answer) => {
@@ -351,13 +351,13 @@ export class Roles {
       },
       transferAnswered: (answer) => this.#transfer.answered(answer),
       established: (epoch) => {
-        if (!isOver) this.#established(epoch);
+        if (!hasEnded) this.#established(epoch);
       },
       reconfigured: (membership, leader) => {
-        if (isOver) return false;
+        if (hasEnded) return false;
         const after = this.#reconfigured(membership, leader);
-        if (after.kind === "goOn") return true;
-        isOver = true;
+        if (after.kind === "continue") return true;
+        hasEnded = true;
         this.#end("the configuration has changed", after.kind === "change" ? after.next : undefined);
         return false;
       },
@@ -382,7 +382,7 @@ export class Roles {
   #reconfigured(membership: Membership, leader: number | undefined): AfterReconfig {
     const context = this.#context;
     const { committed: before } = context.view;
-    if (!context.setCommitted(membership)) return { kind: "goOn" };
+    if (!context.setCommitted(membership)) return { kind: "continue" };
     context.notice("info", `configuration ${membership.version.toString(16)} is committed`);
     context.showConfiguration();
     this.#election.setView(context.view);

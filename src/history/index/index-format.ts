@@ -98,8 +98,8 @@ export function summaryOf(head: Buffer): SegmentSummary | undefined {
 
 /** A correct checksum does not prove that the writer was correct, and readers use these numbers as file offsets. */
 function isPlausible({ start, end, first, last, lastOffset, rareKeys }: SegmentSummary): boolean {
-  const areWhole = [start, end, first, last, lastOffset, ...rareKeys].every(Number.isInteger);
-  return areWhole && start >= 0 && start <= lastOffset && lastOffset < end;
+  const areIntegers = [start, end, first, last, lastOffset, ...rareKeys].every(Number.isInteger);
+  return areIntegers && start >= 0 && start <= lastOffset && lastOffset < end;
 }
 
 /** Finds the blocks that are indexed under any of the keys, in ascending order. Undefined if a bucket is damaged. */

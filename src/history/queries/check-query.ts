@@ -17,8 +17,8 @@ const NUMBERS: Readonly<Record<string, readonly [number, number]>> = {
 };
 
 /** Validates an untrusted query. Numbers may be given as text, as in a URL. @throws InvalidQueryError */
-export function checkQuery(given: object): HistoryQuery {
-  const { queryType, ...parameters } = given as HistoryQuery;
+export function checkQuery(provided: object): HistoryQuery {
+  const { queryType, ...parameters } = provided as HistoryQuery;
   if (typeof queryType !== "string" || !Object.hasOwn(PARAMETERS, queryType)) {
     throw new InvalidQueryError(`Unknown query. Use one of: ${Object.keys(PARAMETERS).join(", ")}`);
   }

@@ -35,8 +35,8 @@ export interface QueryOptions {
 const COPIES = { changes: 1, state: 1, diff: 2, undo: 3 };
 
 /** Runs a history query. Every interface goes through this function. @throws HistoryError, DiskError */
-export async function* runQuery(given: HistoryQuery, options: QueryOptions): AsyncGenerator<HistoryLine> {
-  const query = checkQuery(given);
+export async function* runQuery(provided: HistoryQuery, options: QueryOptions): AsyncGenerator<HistoryLine> {
+  const query = checkQuery(provided);
   const {
     queryType,
     path,

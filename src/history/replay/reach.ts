@@ -17,7 +17,7 @@ export async function replayAt(archive: Archive, held: Held, zxid: Zxid, through
 }
 
 /** The log above `after` up to `through`. @throws HistoryUnavailableError if a txn is missing */
-export async function wholeSpan(archive: Archive, after: Zxid, through: Zxid): Promise<LogSpan> {
+export async function completeSpan(archive: Archive, after: Zxid, through: Zxid): Promise<LogSpan> {
   rejectFuture(archive, Math.max(after, through) as Zxid);
   const span = await archive.span({ zxid: after }, through);
   if (span.end < through) throw gapAfter(span.end);

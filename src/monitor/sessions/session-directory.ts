@@ -22,8 +22,21 @@ import type {
   Wait,
 } from "../types.ts";
 import { type PathsBySession, readConnections, readEphemerals, readWatches } from "./read-sessions.ts";
-import { sessionComparator } from "./session-orders.ts";
 import { type WaitQueue, type Waits, waitsOf } from "./waits.ts";
+
+const KEYS: Readonly<Record<SessionColumn, (session: SessionSummary) => string | number | null | undefined>> =
+  {
+    state: ({ holdsUp, waitsFor, isDisconnected, leads }) =>
+      holdsUp > 0 ? 3 + holdsUp : isDisconnected ? 3 : waitsFor > 0 ? 2 : Math.min(leads, 1),
+    name: ({ name }) => name,
+    address: ({ connection }) => connection?.address,
+    server: ({ connection }) => connection?.member,
+    rate: ({ connection }) => connection?.requestsPerS,
+    connected: ({ connection }) => connection?.connectedMs,
+    idle: ({ connection }) => connection?.idleMs,
+    ephemerals: ({ ephemerals }) => ephemerals,
+    watches: ({ watches }) => watches,
+  };
 
 const FRESH_MS = 2000;
 /** Names rarely change, so pages that only label sessions accept an older list. */
@@ -324,5 +337,19 @@ function summaryOf(
     watches: watchesOf(inventory, id)?.length ?? null,
     waitsFor: (inventory.waiting.get(id) ?? []).reduce((sum, { holders }) => sum + holders.length, 0),
     holdsUp: (inventory.holding.get(id) ?? []).reduce((sum, { waiters }) => sum + waiters.length, 0),
+  };
+}
+
+/** Compares sessions by one column. Those without a value come last in both directions, and ids break ties. */
+function sessionComparator(
+  order: SessionColumn,
+  isDescending: boolean,
+): (a: SessionSummary, b: SessionSummary) => number {
+  const collator = new Intl.Collator("en", { numeric: true });
+  return (a, b) => {
+    const [x, y] = [KEYS[order](a), KEYS[order](b)];
+    if (x == null || y == null) return Number(x == null) - Number(y == null) || (a.id < b.id ? -1 : 1);
+    const difference = typeof x === "number" ? x - Number(y) : collator.compare(x, String(y));
+    return (isDescending ? -difference : difference) || (a.id < b.id ? -1 : 1);
   };
 }

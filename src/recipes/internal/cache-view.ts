@@ -17,9 +17,9 @@ export abstract class CacheView<T> implements AsyncDisposable {
   constructor(name: string, client: Client, path: string, depth: number, options: ValueOptions<T>) {
     checkClientAndPath(name, client, path);
     this.path = path;
-    const given = OPTIONAL_VALUES.given(options, name);
-    this.cache = new TreeCache<T>(client, path, { depth, onError: given.onError });
-    this.cache[DECODE_WITH](ValueFormat.ifGiven(given), depth);
+    const provided = OPTIONAL_VALUES.provided(options, name);
+    this.cache = new TreeCache<T>(client, path, { depth, onError: provided.onError });
+    this.cache[DECODE_WITH](ValueFormat.ifGiven(provided), depth);
   }
 
   /**

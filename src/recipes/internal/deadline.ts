@@ -59,14 +59,14 @@ export class Deadline {
     this.#check();
     let timer: ReturnType<typeof setTimeout> | undefined;
     let abort = (): void => {};
-    const given = new Promise<never>((_, reject) => {
+    const provided = new Promise<never>((_, reject) => {
       abort = () => reject(this.#aborted());
       this.#signal?.addEventListener("abort", abort, { once: true });
       const leftMs = this.#leftMs;
       if (leftMs < TIMEOUT_MS_MAX) timer = setTimeout(() => reject(this.#late()), leftMs);
     });
     try {
-      return await Promise.race([promise, given]);
+      return await Promise.race([promise, provided]);
     } finally {
       clearTimeout(timer);
       this.#signal?.removeEventListener("abort", abort);

@@ -61,8 +61,10 @@ export class ValueFormat<T> {
   }
 
   /** Returns undefined if the options ask for plain bytes. */
-  static ifGiven<T>(given: GivenFormat): ValueFormat<T> | undefined {
-    return given.schema === undefined && given.codec === undefined ? undefined : new ValueFormat(given);
+  static ifGiven<T>(provided: GivenFormat): ValueFormat<T> | undefined {
+    return provided.schema === undefined && provided.codec === undefined
+      ? undefined
+      : new ValueFormat(provided);
   }
 
   /** @throws InvalidDataError */

@@ -12,7 +12,7 @@ import type { HistoryService } from "../history/history-service.ts";
 import type { Lazy } from "../lazy.ts";
 import type { Timeline } from "../observability/timeline.ts";
 import type { TrafficMeter } from "../observability/traffic/traffic-meter.ts";
-import type { ClientEndpoint } from "./client-admission.ts";
+import type { ClientEndpoint } from "./port-rules.ts";
 import type { ServerView } from "./server-view.ts";
 
 /** What only the AdminServer needs from the composition root. */

@@ -4,7 +4,7 @@ import { hasRequiredLogin, whyNotAdmitted } from "../../core/access/admission-po
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import { LocalConnections } from "../../transport/local-connections.ts";
 import type { AdminContext } from "./admin-context.ts";
-import { portRules } from "./client-admission.ts";
+import { portRules } from "./port-rules.ts";
 
 /** Client connections inside the process for those callers of the AdminServer that a client port would admit. */
 export function localSessions({

@@ -40,14 +40,14 @@ function optionSettings(config: Config): SettingInfo[] {
   const sections = config as unknown as Record<string, Record<string, unknown> | undefined>;
   return Object.entries<OptionSection>(schema).flatMap(([section, options]) =>
     Object.entries(options).map(([field, option]) => {
-      const given = config.admin.givenSettings?.[option.key];
+      const provided = config.admin.givenSettings?.[option.key];
       return {
         key: option.key,
         section,
-        value: valueText(option, given, sections[section]?.[field]),
+        value: valueText(option, provided, sections[section]?.[field]),
         default: option.type.isSecret ? null : (option.defaultText ?? written(option, option.default)),
-        source: given?.origin.kind ?? "default",
-        origin: given === undefined ? null : originText(given),
+        source: provided?.origin.kind ?? "default",
+        origin: provided === undefined ? null : originText(provided),
         range: option.type.range.trim(),
       };
     }),
@@ -57,17 +57,17 @@ function optionSettings(config: Config): SettingInfo[] {
 /** @param resolved the field of the configuration, which may have been derived from other options */
 function valueText(
   option: Option<unknown>,
-  given: GivenSetting | undefined,
+  provided: GivenSetting | undefined,
   resolved: unknown,
 ): string | null {
-  if (option.type.isSecret) return given === undefined ? null : "***";
-  if (given === undefined) return written(option, resolved ?? option.default);
-  const isNamed = option.isNamed && given.origin.kind !== "flag";
-  const parsed = option.type.parse(given.text ?? "", isNamed ? "named" : "property");
+  if (option.type.isSecret) return provided === undefined ? null : "***";
+  if (provided === undefined) return written(option, resolved ?? option.default);
+  const isNamed = option.isNamed && provided.origin.kind !== "flag";
+  const parsed = option.type.parse(provided.text ?? "", isNamed ? "named" : "property");
   if (!parsed.ok) return written(option, resolved ?? option.default);
   const value = resolved ?? parsed.value;
   const isAsWritten = parsed.correction === undefined && String(value) === String(parsed.value);
-  return isAsWritten ? given.text : written(option, value);
+  return isAsWritten ? provided.text : written(option, value);
 }
 
 /** Converts a value back to the way it is written in zoo.cfg. */

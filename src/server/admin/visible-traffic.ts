@@ -5,7 +5,7 @@ import { Perms } from "../../core/auth/perms.ts";
 import { trafficView } from "../observability/traffic/traffic-view.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { hasPermissions, identitiesOf } from "./authorize-caller.ts";
-import { portRules } from "./client-admission.ts";
+import { portRules } from "./port-rules.ts";
 
 /** The top lists for a caller of the AdminServer, who has the identities that it would have on a client port. */
 export function topTrafficFor(

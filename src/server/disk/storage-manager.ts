@@ -44,12 +44,12 @@ export class StorageManager {
   /** A learner's sync has found a gap in the log at or below this zxid. */
   #holeThrough = -1;
   /** The log is known to be complete from the snapshot with this zxid on. */
-  #wholeFrom: Zxid;
+  #completeFrom: Zxid;
 
   constructor(options: StorageManagerOptions) {
     this.#options = options;
     const { log, policy, recovered } = options.storage;
-    this.#wholeFrom = recovered.snapshotZxid ?? ZXID_ZERO;
+    this.#completeFrom = recovered.snapshotZxid ?? ZXID_ZERO;
     this.#log = log;
     this.#worker = options.createWorker(log, policy);
   }
@@ -110,7 +110,7 @@ export class StorageManager {
     const { disk, storage, log } = this.#options;
     const { directory, storageFactory } = storage;
     const { recordBytesMax } = storageFactory;
-    const known = { through: this.#log.lastDurableZxid, wholeFrom: this.#wholeFrom };
+    const known = { through: this.#log.lastDurableZxid, completeFrom: this.#completeFrom };
     try {
       return await inspectLog({ disk, directory, zxid, ...known, recordBytesMax, snapshotSizeFactor });
     } catch (error) {
@@ -167,7 +167,7 @@ export class StorageManager {
     });
     await this.#repair?.replaced(zxid);
     snapshots.written(zxid);
-    this.#wholeFrom = zxid;
+    this.#completeFrom = zxid;
     this.#openLog(endsAt(zxid), 0);
     return { kind: "snapshotInstalled", zxid };
   }
@@ -218,7 +218,7 @@ export class StorageManager {
 
   #continueWith(recovered: Recovered<Database>): JobDone & { kind: "recovered" } {
     const { target, lastZxid, logTail, recordsReplayed, snapshotZxid } = recovered;
-    this.#wholeFrom = snapshotZxid ?? ZXID_ZERO;
+    this.#completeFrom = snapshotZxid ?? ZXID_ZERO;
     this.#openLog(logTail, recordsReplayed);
     return { kind: "recovered", database: target, lastZxid };
   }

@@ -53,7 +53,7 @@ export class LearnerLink implements NetLinkHandler {
   #snapshot: { readonly database: Database; readonly zxid: Zxid } | undefined;
   #progressReportedMs: number;
   #hasSentPacket = false;
-  #isOver = false;
+  #hasEnded = false;
 
   constructor(id: LinkId, net: NetLink, context: LinkContext) {
     this.id = id;
@@ -106,13 +106,13 @@ export class LearnerLink implements NetLinkHandler {
 
   /** Closes the link after its queued packets. The machine requested this, so it is not notified. */
   close(): void {
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     this.#end();
     this.#net.close();
   }
 
   received(bytes: Uint8Array): void {
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     if (this.#snapshot !== undefined) this.#progress();
     try {
       this.#stream.push(bytes);
@@ -122,7 +122,7 @@ export class LearnerLink implements NetLinkHandler {
       for (; next !== undefined; next = this.#stream.next()) {
         if (next === SNAPSHOT_END) this.#giveSnapshot();
         else this.#givePacket(next);
-        if (this.#isOver) return;
+        if (this.#hasEnded) return;
       }
     } catch (error) {
       if (!(error instanceof JuteError)) throw error;
@@ -131,7 +131,7 @@ export class LearnerLink implements NetLinkHandler {
   }
 
   closed(reason: string): void {
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     this.#end();
     this.#context.step({ kind: "linkDown", link: this.id, reason });
   }
@@ -141,7 +141,7 @@ export class LearnerLink implements NetLinkHandler {
     this.#input.packet = packet;
     this.#context.step(this.#input);
     // Only a leader is dialed, and only a leader sends snapshots.
-    if (packet.type === PacketType.SNAP && this.id < 0 && !this.#isOver) this.#expectSnapshot(packet.zxid);
+    if (packet.type === PacketType.SNAP && this.id < 0 && !this.#hasEnded) this.#expectSnapshot(packet.zxid);
   }
 
   #expectSnapshot(zxid: Zxid): void {
@@ -181,13 +181,13 @@ export class LearnerLink implements NetLinkHandler {
   #reportSoon(input: PeerInput): void {
     const { timer, step } = this.#context;
     timer.soon(() => {
-      if (!this.#isOver) step(input);
+      if (!this.#hasEnded) step(input);
     });
   }
 
   /** Destroys the link because of an error, and logs the reason. */
   giveUp(reason: string): void {
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     const { log, timer, step } = this.#context;
     const { id, remote } = this;
     log.warn({ link: id, remote }, `closing the link to ${remote}: ${reason}`);
@@ -198,7 +198,7 @@ export class LearnerLink implements NetLinkHandler {
   }
 
   #end(): void {
-    this.#isOver = true;
+    this.#hasEnded = true;
     this.#snapshot = undefined;
     this.#outbox.close();
     this.#context.ended(this.id);

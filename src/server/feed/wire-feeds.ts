@@ -3,10 +3,13 @@ import { FeedEndedError, type FeedPage, parseFeedStart } from "../../protocol/fe
 import { encodeFeedReply, FeedRequest, QUERY_PREFIX } from "../../protocol/feed-wire.ts";
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { validatePath } from "../../protocol/path.ts";
+import { ZXID_ZERO } from "../../protocol/zxid.ts";
+import type { HistoryService } from "../history/history-service.ts";
 import type { FeedContext } from "./feed-context.ts";
 import type { FeedHub } from "./feed-hub.ts";
 import type { FeedReader as ChangeReader } from "./feed-reader.ts";
-import { queryAsFeed } from "./query-as-feed.ts";
+
+const EVENT = { kind: "znode", id: "", path: "/", zxid: ZXID_ZERO, time: 0, stat: null, more: true } as const;
 
 /** The pages of a change feed, or of an older client's history query. */
 type FeedReader = Pick<ChangeReader, "next" | "close">;
@@ -67,4 +70,19 @@ export class WireFeeds {
     this.#busy.add(reader);
     return reader.next().finally(() => this.#busy.delete(reader));
   }
+}
+
+/** Adapts a history query for older clients, which send it as a feed (see {@link QUERY_PREFIX}). */
+function queryAsFeed(
+  history: HistoryService,
+  connection: Connection,
+  from: string,
+): Pick<FeedReader, "next" | "close"> {
+  const json = from.slice(QUERY_PREFIX.length);
+  // Without a query, the client wants to continue a result that was begun on another connection.
+  const pages = json === "" ? undefined : history.open(connection, json);
+  return {
+    next: async () => ({ from: QUERY_PREFIX, events: [{ ...EVENT, data: (await pages?.next()) ?? null }] }),
+    close: () => pages?.close(),
+  };
 }

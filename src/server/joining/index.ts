@@ -1,3 +1,3 @@
-export { awaitAdmission } from "./admission.ts";
+export { awaitMembership } from "./await-membership.ts";
 export { nodeSeeds } from "./node-seeds.ts";
 export { completeJoin } from "./promotion.ts";

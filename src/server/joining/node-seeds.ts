@@ -44,8 +44,8 @@ async function loginOf({ authFile, authScheme }: JoiningConfig, disk: Disk): Pro
 
 async function tlsOf({ tls: { client: stores } }: Config, disk: Disk): Promise<TlsOptions> {
   const read = (path: string | null) => (path === null ? undefined : disk.readFile(path));
-  const password = async (path: string | null, given: string | undefined) =>
-    path === null ? given : decodeText(await disk.readFile(path)).trim();
+  const password = async (path: string | null, provided: string | undefined) =>
+    path === null ? provided : decodeText(await disk.readFile(path)).trim();
   return {
     keyStore: await read(stores.keyStoreLocation),
     passphrase: await password(stores.keyStorePasswordPath, stores.keyStorePassword?.reveal()),

@@ -1,7 +1,6 @@
 import { inspect } from "node:util";
 import type { Log, LogLevel } from "../../base/ports.ts";
 import { wallMs } from "../../base/real-time.ts";
-import { callerOf } from "./log-origin.ts";
 
 /** A log entry before it is formatted. */
 export interface LogMessage {
@@ -103,4 +102,29 @@ function localTime(wallMs: number): string {
   const day = `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`;
   const time = `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
   return `${day} ${time},${String(date.getMilliseconds()).padStart(3, "0")}`;
+}
+
+/**
+ * Returns the location from which `called` was called, such as `LogWorker@123`. The name is the class, or else the
+ * function, or else `server`. The number is the line in the file being run, which is normally the bundle.
+ */
+function callerOf(called: (...args: never[]) => unknown): string {
+  const { prepareStackTrace, stackTraceLimit } = Error;
+  const trace: { stack?: NodeJS.CallSite } = {};
+  // Capture only one stack frame, and have V8 return it as a CallSite object instead of text.
+  Error.stackTraceLimit = 1;
+  Error.prepareStackTrace = (_, calls) => calls[0];
+  Error.captureStackTrace(trace, called);
+  const caller = trace.stack;
+  Error.prepareStackTrace = prepareStackTrace;
+  Error.stackTraceLimit = stackTraceLimit;
+  return caller === undefined ? "server@0" : `${nameOf(caller)}@${caller.getLineNumber() ?? 0}`;
+}
+
+function nameOf(caller: NodeJS.CallSite): string {
+  const type = caller.getTypeName();
+  // The bundler prefixes some class names with an underscore.
+  if (type !== null && type !== "Object" && type !== "Function") return type.replace(/^_/, "");
+  // Do not fall back to the file name: it contains a content hash, so operators could not filter by it.
+  return caller.getFunctionName() ?? "server";
 }

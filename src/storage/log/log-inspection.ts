@@ -15,7 +15,7 @@ export interface InspectOptions {
    * The zxid after which the log is known to have no gaps: that of the snapshot this server's state started from. Every
    * later txn was checked to follow its predecessor, during recovery or since.
    */
-  readonly wholeFrom: Zxid;
+  readonly completeFrom: Zxid;
   /** `snapshotSizeFactor`: the most log data to send, as a fraction of the snapshot's size; 0 = no limit. */
   readonly snapshotSizeFactor: number;
   readonly recordBytesMax?: number | undefined;
@@ -39,7 +39,7 @@ const NOTHING: InspectedLog = { atOrBelow: undefined, above: undefined, bytes: 0
  * empty if the log may have a gap after that zxid. Usually only part of one file is read. Throws DiskError.
  */
 export async function inspectLog(options: InspectOptions): Promise<InspectedLog> {
-  const { disk, directory, zxid, wholeFrom, snapshotSizeFactor } = options;
+  const { disk, directory, zxid, completeFrom, snapshotSizeFactor } = options;
   const files = filesFrom(logNames(await disk.list(directory.logDir)), zxid);
   const { atOrBelow, above, holder } = await findAround(options, files);
   const readFiles = holder === undefined ? [] : files.slice(files.indexOf(holder));
@@ -53,18 +53,18 @@ export async function inspectLog(options: InspectOptions): Promise<InspectedLog>
     snapshots.slice(0, 1).map(({ name }) => pathIn(directory.snapDir, name)),
   );
   const found = { atOrBelow, above, bytes, snapshotBytes };
-  if (zxid >= wholeFrom || above === undefined) return found;
+  if (zxid >= completeFrom || above === undefined) return found;
   // This much log will not be sent anyway, so skip the search for gaps.
   if (snapshotSizeFactor > 0 && bytes > snapshotSizeFactor * snapshotBytes) return found;
-  const isWhole = await reachesWhole(
+  const isComplete = await reachesAll(
     options,
     snapshots.map((snapshot) => snapshot.zxid),
   );
-  return isWhole ? found : NOTHING;
+  return isComplete ? found : NOTHING;
 }
 
 /**
- * Whether the log contains every txn after `zxid` up to `wholeFrom`.
+ * Whether the log contains every txn after `zxid` up to `completeFrom`.
  *
  * At an epoch boundary, the zxids do not show whether the end of the earlier epoch is missing. It is missing if only a
  * snapshot had those txns, which happens in two ways. Apache keeps its old log when it receives a snapshot from its
@@ -73,13 +73,13 @@ export async function inspectLog(options: InspectOptions): Promise<InspectedLog>
  *
  * @param snapshots the zxids of the snapshots, newest first
  */
-async function reachesWhole(
-  { disk, directory, zxid, wholeFrom, recordBytesMax }: InspectOptions,
+async function reachesAll(
+  { disk, directory, zxid, completeFrom, recordBytesMax }: InspectOptions,
   snapshots: readonly Zxid[],
 ): Promise<boolean> {
-  const oldest = snapshots.at(-1) ?? wholeFrom;
+  const oldest = snapshots.at(-1) ?? completeFrom;
   let last = zxid;
-  const wanted = { from: nextZxid(zxid), through: wholeFrom };
+  const wanted = { from: nextZxid(zxid), through: completeFrom };
   for await (const records of readLog({ disk, directory: directory.logDir, ...wanted, recordBytesMax })) {
     for (const record of records) {
       // Apache can log a txn twice, once in its old role and once in its new one (quorum-protocol 3.8).
@@ -91,7 +91,7 @@ async function reachesWhole(
       last = record.zxid;
     }
   }
-  return last === wholeFrom;
+  return last === completeFrom;
 }
 
 async function findAround(options: InspectOptions, files: readonly LogName[]) {

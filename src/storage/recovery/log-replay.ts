@@ -165,8 +165,8 @@ class LogReplay {
     const { context } = this.#options;
     const verdict = this.#checkDigest();
     const isCutOff = this.#tornBefore !== undefined && before === "agrees" && verdict === "differs";
-    const isWhole = isNext && !isCutOff && (verdict !== "differs" || context.snapshot !== undefined);
-    if (verdict !== "agrees" && !isWhole) {
+    const isIntact = isNext && !isCutOff && (verdict !== "differs" || context.snapshot !== undefined);
+    if (verdict !== "agrees" && !isIntact) {
       throw rejectGap(context, this.#lastZxid, record, path, { torn: this.#tornBefore, bridge });
     }
     if (verdict === "differs" && before !== "differs") {

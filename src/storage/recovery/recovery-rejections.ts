@@ -38,7 +38,7 @@ interface Place {
 }
 
 /** Describes the last resort, which is to discard the log from this position on, and says what is lost. */
-function goOnWithout({ skipped }: RejectionContext, { file, offset, lastZxid }: Place): string {
+function continueWithout({ skipped }: RejectionContext, { file, offset, lastZxid }: Place): string {
   const isCut = offset > LOG_HEADER_BYTES;
   const cut = isCut ? `cut ${file} there (truncate -s ${offset} ${file}), ` : "";
   const moved = [
@@ -72,7 +72,7 @@ export function rejectDamage(
       formatFixes(
         FROM_THE_LEADER,
         "A single server: put this file back from a backup that has it intact.",
-        goOnWithout(context, place),
+        continueWithout(context, place),
       ),
     { file, offset },
   );
@@ -110,7 +110,7 @@ export function rejectGap(
         "A single server: the log must continue where the snapshot ends, even if they come from a backup. Look there, and wherever files " +
           `were moved to, for the log files with the txns from ${zxidText(nextZxid(lastZxid))} on, or for a newer snapshot, put them ` +
           "beside the others, and start again.",
-        goOnWithout(context, { file, offset, lastZxid }),
+        continueWithout(context, { file, offset, lastZxid }),
       ),
     { file, offset, lastZxid },
   );
@@ -132,7 +132,7 @@ export function rejectOrder(
       formatFixes(
         FROM_THE_LEADER,
         "A single server: decide which history is to stay, move the logs and snapshots of the other one out of version-2, and start again.",
-        goOnWithout(context, { file, offset, lastZxid }),
+        continueWithout(context, { file, offset, lastZxid }),
       ),
     { file, offset },
   );

@@ -68,9 +68,9 @@ export async function readSetup(file: string, sources: SetupSources): Promise<Se
   };
 }
 
-function readVariables(directory: string | null, given: Variables, gaps: string[]): Variables {
-  if (directory === null) return given;
-  let variables: Variables = { ZOOCFGDIR: directory, ...given };
+function readVariables(directory: string | null, provided: Variables, gaps: string[]): Variables {
+  if (directory === null) return provided;
+  let variables: Variables = { ZOOCFGDIR: directory, ...provided };
   for (const name of ["zookeeper-env.sh", "java.env"]) {
     const bytes = orGap(gaps, () => readFileOnDisk(join(directory, name)));
     if (bytes === undefined) continue;

@@ -32,7 +32,7 @@ export class MigrationStoppedError extends Error {}
 
 type States = readonly ServerReport[];
 
-/** What stopping the leader causes. A Menagerie leader tries a hand-over by itself, and logs the result. */
+/** What stopping the leader causes. A Menagerie leader tries a transfer by itself, and logs the result. */
 const LEADER_CHANGE: Readonly<Record<Program, string>> = {
   Apache: "  An Apache leader cannot hand over, so the others hold an ordinary election.",
   Menagerie:

@@ -42,9 +42,9 @@ export function parseToolkitCall(
 ): ToolkitCall | string {
   const names = [...flags, ...valued];
   const spelledOut = (arg: string): string =>
-    arg.replace(/^--?([a-z]+)(?==|$)/, (given, start) => {
+    arg.replace(/^--?([a-z]+)(?==|$)/, (provided, start) => {
       const name = names.find((each) => each.startsWith(start));
-      return name === undefined ? given : `--${name}`;
+      return name === undefined ? provided : `--${name}`;
     });
   const { tokens, positionals } = parseArgs({
     args: args.map(spelledOut),

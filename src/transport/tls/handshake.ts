@@ -21,7 +21,7 @@ export class TlsHandshake {
   readonly #cleanups: (() => void)[] = [];
   #socket: Socket;
   #cancelDeadline: (() => void) | undefined;
-  #isOver = false;
+  #hasEnded = false;
 
   constructor(socket: Socket, observer: HandshakeObserver, timer: Timer) {
     this.#socket = socket;
@@ -60,8 +60,8 @@ export class TlsHandshake {
 
   /** Ends the handshake and leaves the socket to the caller. Returns false if it was over already. */
   finish(): boolean {
-    if (this.#isOver) return false;
-    this.#isOver = true;
+    if (this.#hasEnded) return false;
+    this.#hasEnded = true;
     this.clearDeadline();
     for (const cleanup of this.#cleanups.splice(0)) cleanup();
     return true;

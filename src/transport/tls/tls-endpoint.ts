@@ -2,13 +2,17 @@ import { isIP, type Socket } from "node:net";
 import { connect, TLSSocket } from "node:tls";
 import { canonicalHost } from "../../base/certificate-hosts.ts";
 import type { ResolveHost } from "../address-cache.ts";
-import { holdFirstBytes } from "./first-bytes.ts";
 import { HANDSHAKE_MS, TlsHandshake } from "./handshake.ts";
 import { HandshakeQueue } from "./handshake-queue.ts";
 import { type PeerRules, peerVerdict } from "./peer-verdict.ts";
 import { CLOSED, type Rejection } from "./rejection.ts";
 import type { AcceptObserver, HandshakeObserver, TlsAcceptor } from "./tls-acceptor.ts";
 import { TlsContext, type TlsContextOptions } from "./tls-context.ts";
+
+/** The first byte of a TLS handshake. No plain greeting of ZooKeeper or HTTP begins with it. */
+const HANDSHAKE_RECORD = 0x16;
+/** Reading pauses beyond this. A real ClientHello is much smaller. */
+const HELD_BYTES_MAX = 32 * 1024;
 
 /** What {@link openTlsEndpoint} needs. */
 export interface TlsEndpointOptions extends TlsContextOptions {
@@ -185,5 +189,25 @@ function ignoreStaleSignatureError(secure: TLSSocket): void {
     const isStale =
       /:(rsa|dsa|elliptic curve|asn1 encoding) routines:/.test(error.message) && ssl.verifyError();
     if (!isStale) report.call(ssl, error);
+  };
+}
+
+/**
+ * Distinguishes TLS from a plain protocol by the first byte. It buffers what arrives and keeps reading, so that a peer
+ * that gives up while it waits for its handshake is noticed.
+ *
+ * @returns a function that pauses the socket and puts the bytes back for the next reader
+ */
+function holdFirstBytes(socket: Socket, detected: (isTls: boolean) => void): () => void {
+  const held: Buffer[] = [];
+  const hold = (bytes: Buffer): void => {
+    held.push(bytes);
+    if (socket.bytesRead > HELD_BYTES_MAX) socket.pause();
+    if (held.length === 1) detected(bytes[0] === HANDSHAKE_RECORD);
+  };
+  socket.on("data", hold).resume();
+  return () => {
+    socket.pause().off("data", hold);
+    if (held.length > 0) socket.unshift(Buffer.concat(held.splice(0)));
   };
 }

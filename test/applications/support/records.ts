@@ -37,16 +37,16 @@ export class Records {
 
   /** Writes until a batch that began after `fault` is acknowledged. Batches before that one may fail. */
   async writeDuring(store: string, fault: () => Promise<void>): Promise<void> {
-    let isOver = false;
+    let hasEnded = false;
     const writeBatch = async (): Promise<boolean> => {
-      const isLast = isOver;
+      const isLast = hasEnded;
       await this.write(store);
       return isLast;
     };
     await Promise.all([
       until("a write is acknowledged after the fault", writeBatch, 2 * DEADLINE_MS),
       fault().finally(() => {
-        isOver = true;
+        hasEnded = true;
       }),
     ]);
   }

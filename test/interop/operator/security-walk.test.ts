@@ -6,15 +6,15 @@ import { stepsToRun } from "../../docs/commands/pages.ts";
 /** Keeps a session writing. The returned function stops it, and checks that it has lost nothing. */
 async function keepWriting(servers: string, path: string, tls?: TlsOptions): Promise<() => Promise<void>> {
   const zk = await connect(servers, { tls, afterExpiry: "end", connectDeadlineMs: 60_000 });
-  let isOver = false;
+  let hasEnded = false;
   onTestFinished(() => {
-    isOver = true;
+    hasEnded = true;
     return zk.close();
   });
   await zk.create(path, { mode: "ephemeral" });
   const versions: number[] = [];
   const writing = (async () => {
-    while (!isOver) {
+    while (!hasEnded) {
       // A write that a restart interrupts is not acknowledged, so it may or may not have happened.
       await zk.set(path, "x").then(
         ({ version }) => versions.push(version),
@@ -24,7 +24,7 @@ async function keepWriting(servers: string, path: string, tls?: TlsOptions): Pro
     }
   })();
   return async () => {
-    isOver = true;
+    hasEnded = true;
     await writing;
     // The znode is ephemeral, so this fails if the session was lost. A lost write would repeat a version.
     versions.push((await zk.set(path, "x")).version);

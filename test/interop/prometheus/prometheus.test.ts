@@ -266,8 +266,8 @@ class HeldDisk {
 
   constructor() {
     const open = this.disk.createDurable.bind(this.disk);
-    this.disk.createDurable = async (...given) => {
-      const file = await open(...given);
+    this.disk.createDurable = async (...provided) => {
+      const file = await open(...provided);
       const write = file.write.bind(file);
       file.write = (...written) => this.#released.then(() => write(...written));
       return file;

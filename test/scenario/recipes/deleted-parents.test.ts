@@ -22,11 +22,11 @@ async function waiting<T>(
   wait: Promise<T>,
   unblock?: () => Promise<unknown>,
 ): Promise<T> {
-  let isOver = false;
-  const end = () => (isOver = true);
+  let hasEnded = false;
+  const end = () => (hasEnded = true);
   wait.then(end, end);
   await idle(zk);
-  expect(isOver).toBe(false);
+  expect(hasEnded).toBe(false);
   await deleted();
   return (await Promise.all([wait, unblock?.()]))[0];
 }

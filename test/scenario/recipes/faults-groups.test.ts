@@ -23,11 +23,11 @@ it("a barrier blocks everyone until it is opened, despite lost sessions and rest
   let waiting: Promise<unknown> = Promise.resolve();
   await storm(
     world,
-    async (isOver) => {
+    async (hasEnded) => {
       waiting = Promise.all(
         [one, two].map((client) => new Barrier(client, "/gate").wait().then(() => passed++)),
       );
-      await eventually(isOver);
+      await eventually(hasEnded);
     },
     { expiring: [one, two] },
   );
@@ -45,9 +45,9 @@ describe.each(["curator", "kazoo"] as const)("double barrier in the layout of %s
     let isLast = false;
     await storm(
       world,
-      async (isOver) => {
+      async (hasEnded) => {
         for (; !isLast; rounds++) {
-          isLast = isOver();
+          isLast = hasEnded();
           let [entered, left] = [0, 0];
           await Promise.all(
             clients.slice(0, 2).map(async (zk) => {
@@ -86,8 +86,8 @@ it("a queue of members starts when all have joined, despite cuts, delays, drops 
   let rounds = 0;
   await storm(
     world,
-    async (isOver) => {
-      for (; !isOver(); rounds++) {
+    async (hasEnded) => {
+      for (; !hasEnded(); rounds++) {
         let joined = 0;
         await Promise.all(
           clients.map(async (zk) => {
@@ -124,7 +124,7 @@ it("groups and parties list every member exactly once after lost sessions and re
     clients.map((zk, i) => new Party(zk, `/${kind}`, { identifier: `m${i}`, kind })),
   );
   await Promise.all([...members.map((member) => member.start()), ...parties.map((party) => party.join())]);
-  await storm(world, (isOver) => eventually(isOver), { expiring: [one, two] });
+  await storm(world, (hasEnded) => eventually(hasEnded), { expiring: [one, two] });
   const wanted = "m0,m1,m2";
   for (const member of members) await eventually(() => [...member.members().keys()].sort().join() === wanted);
   for (const party of parties)
@@ -143,8 +143,8 @@ it("no item of a set is assigned twice, and all are eventually assigned, despite
   const assigned = (): string[] => members.flatMap((member) => [...(member.current?.items ?? [])]);
   await storm(
     world,
-    async (isOver) => {
-      while (!isOver()) {
+    async (hasEnded) => {
+      while (!hasEnded()) {
         expect(new Set(assigned()).size).toBe(assigned().length);
         await new Promise((resolve) => setImmediate(resolve));
       }

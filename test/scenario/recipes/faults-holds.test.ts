@@ -28,9 +28,9 @@ describe.each(["curator", "kazoo"] as const)(
       const clients = await threeClients(world);
       const inside = { read: 0, write: 0 };
       const rounds = { read: 0, write: 0 };
-      const worker = async (zk: Client, kind: "read" | "write", isOver: () => boolean): Promise<void> => {
+      const worker = async (zk: Client, kind: "read" | "write", hasEnded: () => boolean): Promise<void> => {
         const lock = new ReadWriteLock(zk, "/rw", { layout, ...keep });
-        for (; !isOver(); rounds[kind]++) {
+        for (; !hasEnded(); rounds[kind]++) {
           await using _hold = await (kind === "read" ? lock.acquireRead() : lock.acquireWrite());
           inside[kind]++;
           expect(inside.write === 0 || (inside.write === 1 && inside.read === 0)).toBe(true);
@@ -41,9 +41,9 @@ describe.each(["curator", "kazoo"] as const)(
       };
       await storm(
         world,
-        (isOver) =>
+        (hasEnded) =>
           Promise.all(
-            clients.flatMap((zk) => (["read", "write"] as const).map((kind) => worker(zk, kind, isOver))),
+            clients.flatMap((zk) => (["read", "write"] as const).map((kind) => worker(zk, kind, hasEnded))),
           ),
         { progress: () => Math.min(rounds.read, rounds.write) },
       );
@@ -88,8 +88,8 @@ describe("multi-lock under faults", () => {
       ["/b", "/c"],
       ["/c", "/a"],
     ] as const;
-    const worker = async (zk: Client, index: number, isOver: () => boolean): Promise<void> => {
-      for (; !isOver(); rounds++) {
+    const worker = async (zk: Client, index: number, hasEnded: () => boolean): Promise<void> => {
+      for (; !hasEnded(); rounds++) {
         await using _hold = await new MultiLock(zk, pairs[index]!, keep).acquire();
         for (const path of pairs[index]!) {
           expect(holder.has(path)).toBe(false);
@@ -102,7 +102,7 @@ describe("multi-lock under faults", () => {
         }
       }
     };
-    await storm(world, (isOver) => Promise.all(clients.map((zk, i) => worker(zk, i, isOver))), {
+    await storm(world, (hasEnded) => Promise.all(clients.map((zk, i) => worker(zk, i, hasEnded))), {
       progress: () => rounds,
     });
     expect(rounds).toBeGreaterThan(6);
@@ -132,9 +132,9 @@ describe.each(["curator", "kazoo"] as const)("semaphore in the layout of %s, und
     const clients = await threeClients(world);
     let inside = 0;
     let most = 0;
-    const worker = async (zk: Client, isOver: () => boolean): Promise<void> => {
+    const worker = async (zk: Client, hasEnded: () => boolean): Promise<void> => {
       const semaphore = new Semaphore(zk, "/sem", { maxLeases: 2, layout, ...keep });
-      while (!isOver()) {
+      while (!hasEnded()) {
         await using _lease = await semaphore.acquire();
         most = Math.max(most, ++inside);
         // The first ones stay until the semaphore is full.
@@ -143,7 +143,7 @@ describe.each(["curator", "kazoo"] as const)("semaphore in the layout of %s, und
         inside--;
       }
     };
-    await storm(world, (isOver) => Promise.all([...clients, ...clients].map((zk) => worker(zk, isOver))));
+    await storm(world, (hasEnded) => Promise.all([...clients, ...clients].map((zk) => worker(zk, hasEnded))));
     expect(most).toBe(2);
     expect(await new Semaphore(clients[2], "/sem", { maxLeases: 2, layout }).held()).toBe(0);
   });
@@ -169,8 +169,8 @@ it("one leader latch leads at a time, despite cuts, delays, drops and restarts",
   const clients = await threeClients(world);
   let leading = 0;
   let terms = 0;
-  const candidate = async (zk: Client, isOver: () => boolean): Promise<void> => {
-    while (!isOver()) {
+  const candidate = async (zk: Client, hasEnded: () => boolean): Promise<void> => {
+    while (!hasEnded()) {
       await using latch = new LeaderLatch(zk, "/latch", keep).start();
       const hold = await latch.lead();
       expect(++leading).toBe(1);
@@ -180,7 +180,7 @@ it("one leader latch leads at a time, despite cuts, delays, drops and restarts",
       terms++;
     }
   };
-  await storm(world, (isOver) => Promise.all(clients.map((zk) => candidate(zk, isOver))), {
+  await storm(world, (hasEnded) => Promise.all(clients.map((zk) => candidate(zk, hasEnded))), {
     progress: () => terms,
   });
   expect(terms).toBeGreaterThan(6);
@@ -200,7 +200,7 @@ describe.each(["curator", "kazoo"] as const)(
       );
       await storm(
         world,
-        async (isOver) => {
+        async (hasEnded) => {
           const runs = selectors.map((selector, i) =>
             selector.run(async () => {
               expect(++leading).toBe(1);
@@ -209,7 +209,7 @@ describe.each(["curator", "kazoo"] as const)(
               terms[i]!++;
             }),
           );
-          await Promise.race([...runs, eventually(isOver)]);
+          await Promise.race([...runs, eventually(hasEnded)]);
           await Promise.all(selectors.map((selector) => selector.close()));
           await Promise.all(runs);
         },

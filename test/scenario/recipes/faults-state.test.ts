@@ -40,8 +40,8 @@ describe("caches under faults", () => {
     for (const last of ["the last", undefined]) {
       await storm(
         world,
-        async (isOver) => {
-          for (let i = 0; !isOver(); i++) await write(zk, "/n", i % 4 === 3 ? undefined : `v${i}`);
+        async (hasEnded) => {
+          for (let i = 0; !hasEnded(); i++) await write(zk, "/n", i % 4 === 3 ? undefined : `v${i}`);
         },
         { expiring: [faulty] },
       );
@@ -59,8 +59,8 @@ describe("caches under faults", () => {
     await using cache = await new ChildrenCache(faulty, "/c").start();
     await storm(
       world,
-      async (isOver) => {
-        for (let i = 0; !isOver(); i++)
+      async (hasEnded) => {
+        for (let i = 0; !hasEnded(); i++)
           await write(zk, `/c/n${i % 10}`, (i * 3) % 7 < 2 ? undefined : `v${i}`);
       },
       { expiring: [faulty] },
@@ -87,8 +87,8 @@ it("a tree cache converges despite lost sessions and restarts", async () => {
   const paths = ["/t/a/x", "/t/a/deep/y", "/t/b/z", "/t/b/deep/x", "/t/w"];
   await storm(
     world,
-    async (isOver) => {
-      for (let i = 0; !isOver(); i++) await write(zk, paths[i % 5]!, (i * 3) % 7 < 2 ? undefined : `v${i}`);
+    async (hasEnded) => {
+      for (let i = 0; !hasEnded(); i++) await write(zk, paths[i % 5]!, (i * 3) % 7 < 2 ? undefined : `v${i}`);
     },
     { expiring: [faulty] },
   );
@@ -116,8 +116,8 @@ it("a persistent node is restored after every fault, with our session and the ne
   let changes = 0;
   await storm(
     world,
-    async (isOver) => {
-      while (!isOver()) await node.setData(String(++changes));
+    async (hasEnded) => {
+      while (!hasEnded()) await node.setData(String(++changes));
     },
     { expiring: [faulty] },
   );
@@ -132,10 +132,10 @@ it("a persistent TTL node is restored after every fault with its data, and is to
   await using _node = await new PersistentTtlNode(faulty, "/ttl", { ttlMs: 200, data: "x" }).start();
   await storm(
     world,
-    async (isOver) => {
+    async (hasEnded) => {
       // It belongs to no session, so it may be missing only if it was unreachable for its whole TTL or was deleted
       // manually.
-      for (let i = 0; !isOver(); i++)
+      for (let i = 0; !hasEnded(); i++)
         if (i % 50 === 49) await write(zk, "/ttl/touch", undefined);
         else await answered(() => zk.exists("/ttl"));
     },
@@ -160,8 +160,8 @@ describe("discovery under faults", () => {
     let port = 1;
     await storm(
       world,
-      async (isOver) => {
-        while (!isOver()) await web.update({ port: ++port });
+      async (hasEnded) => {
+        while (!hasEnded()) await web.update({ port: ++port });
       },
       { expiring: [one, two], progress: () => port },
     );
@@ -183,7 +183,7 @@ describe("discovery under faults", () => {
     const urls = [1, 2].map((n) => `dubbo://10.0.0.${n}:20880/Greeter?version=1.0`);
     const registry = new DubboRegistry(one);
     const providers = await Promise.all(urls.map((url) => registry.register("Greeter", "providers", url)));
-    await storm(world, (isOver) => eventually(isOver), { expiring: [one, two] });
+    await storm(world, (hasEnded) => eventually(hasEnded), { expiring: [one, two] });
     await eventually(() => found.urls().sort().join() === urls.join());
     await providers[0]!.close();
     await eventually(() => found.urls().join() === urls[1]);

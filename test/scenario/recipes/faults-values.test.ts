@@ -43,8 +43,8 @@ describe.each(["kazoo", "curator"] as const)("priority queue in the layout of %s
     const put: string[] = [];
     await storm(
       world,
-      async (isOver) => {
-        for (let i = 0; !isOver(); i++) {
+      async (hasEnded) => {
+        for (let i = 0; !hasEnded(); i++) {
           const priority = (i * 7) % 10;
           put.push(`${priority}-${String(i).padStart(6, "0")}`);
           await queue.put(put.at(-1)!, priority, { onLoss: "again" });
@@ -102,16 +102,16 @@ describe("atomic long under faults", () => {
     const second = await world.faulty();
     let unsure = 0;
     const after: bigint[] = [];
-    const worker = async (client: Client, isOver: () => boolean): Promise<void> => {
+    const worker = async (client: Client, hasEnded: () => boolean): Promise<void> => {
       const long = new AtomicLong(client, "/n");
-      while (!isOver()) {
+      while (!hasEnded()) {
         const stepping = long.increment().then((counted) => after.push(counted.after));
         if (!(await isDone(stepping))) unsure++;
       }
     };
     await storm(
       world,
-      (isOver) => Promise.all([faulty, second, zk].map((client) => worker(client, isOver))),
+      (hasEnded) => Promise.all([faulty, second, zk].map((client) => worker(client, hasEnded))),
       {
         expiring: [faulty, second],
       },
@@ -129,14 +129,14 @@ it.each(["kazoo", "curator"] as const)(
     const { world, faulty, zk } = await worldOfTwo();
     await using _world = world;
     let [sure, unsure] = [0, 0];
-    const worker = async (client: Client, isOver: () => boolean): Promise<void> => {
+    const worker = async (client: Client, hasEnded: () => boolean): Promise<void> => {
       const counter = new Counter(client, "/c", { layout });
-      while (!isOver()) {
+      while (!hasEnded()) {
         if (await isDone(counter.add(1))) sure++;
         else unsure++;
       }
     };
-    await storm(world, (isOver) => Promise.all([faulty, zk].map((client) => worker(client, isOver))), {
+    await storm(world, (hasEnded) => Promise.all([faulty, zk].map((client) => worker(client, hasEnded))), {
       expiring: [faulty],
     });
     const value = await new Counter(zk, "/c", { layout }).get();
@@ -149,13 +149,13 @@ it("unique ids are unique and increasing, despite lost sessions and restarts", a
   const { world, faulty, zk } = await worldOfTwo();
   await using _world = world;
   const drawn: bigint[][] = [[], []];
-  const worker = async (client: Client, mine: bigint[], isOver: () => boolean): Promise<void> => {
+  const worker = async (client: Client, mine: bigint[], hasEnded: () => boolean): Promise<void> => {
     const ids = new UniqueIds(client, "/ids", { blockSize: 3 });
-    while (!isOver()) mine.push(await ids.next());
+    while (!hasEnded()) mine.push(await ids.next());
   };
   await storm(
     world,
-    (isOver) => Promise.all([faulty, zk].map((client, i) => worker(client, drawn[i]!, isOver))),
+    (hasEnded) => Promise.all([faulty, zk].map((client, i) => worker(client, drawn[i]!, hasEnded))),
     { expiring: [faulty] },
   );
   const all = drawn.flat();
@@ -207,8 +207,8 @@ it("a two-phase commit has one outcome for all, despite lost sessions and restar
   let rounds = 0;
   await storm(
     world,
-    async (isOver) => {
-      for (; !isOver(); rounds++) {
+    async (hasEnded) => {
+      for (; !hasEnded(); rounds++) {
         const path = `/tx${rounds}`;
         await beginning(zk, path);
         const vote = rounds % 3 === 0 ? "abort" : "commit";
@@ -244,17 +244,21 @@ describe("shared value under faults", () => {
     await watched.watch(({ value }) => seen.push(text(value)));
     const acknowledged: string[] = [];
     const unsure: string[] = [];
-    const worker = async (client: Client, name: string, isOver: () => boolean): Promise<void> => {
+    const worker = async (client: Client, name: string, hasEnded: () => boolean): Promise<void> => {
       const shared = new SharedValue(client, "/v", empty);
-      for (let i = 0; !isOver() && i < 200; i++) {
+      for (let i = 0; !hasEnded() && i < 200; i++) {
         const tag = `${name}${i}`;
         const changing = shared.update((value) => encoder.encode(`${text(value)} ${tag}`));
         ((await isDone(changing)) ? acknowledged : unsure).push(tag);
       }
     };
-    await storm(world, (isOver) => Promise.all([worker(faulty, "f", isOver), worker(zk, "z", isOver)]), {
-      expiring: [faulty],
-    });
+    await storm(
+      world,
+      (hasEnded) => Promise.all([worker(faulty, "f", hasEnded), worker(zk, "z", hasEnded)]),
+      {
+        expiring: [faulty],
+      },
+    );
     const last = text((await new SharedValue(zk, "/v", empty).get()).value);
     const tags = last.split(" ").filter((tag) => tag !== "");
     expect(new Set(tags).size).toBe(tags.length);
@@ -272,9 +276,9 @@ describe("lease under faults", () => {
     const startMs = Date.UTC(2026, 0, 1);
     let nowMs = startMs;
     const terms: { holder: string; fromMs: number; toMs: number }[] = [];
-    const worker = async (client: Client, holder: string, isOver: () => boolean): Promise<void> => {
+    const worker = async (client: Client, holder: string, hasEnded: () => boolean): Promise<void> => {
       const lease = new Lease(client, "/lease", { holder, durationMs: 5_000, wallClock: () => nowMs });
-      for (let i = 0; !isOver(); i++) {
+      for (let i = 0; !hasEnded(); i++) {
         // Occasionally longer than a lease lasts.
         nowMs += 1_000 * (i % 8);
         const toMs = await lease.obtain();
@@ -285,7 +289,7 @@ describe("lease under faults", () => {
     const handovers = (): number => terms.filter(({ holder }, i) => holder !== terms[i - 1]?.holder).length;
     await storm(
       world,
-      (isOver) => Promise.all([faulty, second, zk].map((client, i) => worker(client, `h${i}`, isOver))),
+      (hasEnded) => Promise.all([faulty, second, zk].map((client, i) => worker(client, `h${i}`, hasEnded))),
       { expiring: [faulty, second], progress: handovers },
     );
     const inOrder = terms.toSorted((a, b) => a.fromMs - b.fromMs);

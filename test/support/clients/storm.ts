@@ -20,13 +20,13 @@ const QUIET_CALLS = 30;
  */
 export async function storm<T>(
   world: RecipeWorld,
-  work: (isOver: () => boolean) => Promise<T>,
+  work: (hasEnded: () => boolean) => Promise<T>,
   { expiring = [], progress }: StormOptions = {},
 ): Promise<T> {
   const observer = await world.client();
-  let isOver = false;
+  let hasEnded = false;
   let isDone = false;
-  const working = work(() => isOver).finally(() => {
+  const working = work(() => hasEnded).finally(() => {
     isDone = true;
   });
   const { proxy, server } = world;
@@ -53,7 +53,7 @@ export async function storm<T>(
       }
       await calls(observer, QUIET_CALLS);
     }
-    isOver = true;
+    hasEnded = true;
   };
   const [result] = await Promise.all([working, injectFaults()]);
   return result;

@@ -41,7 +41,7 @@ export const one = (name: string, right: unknown, ...takes: SampleName[]): Argum
   takes,
 });
 /** An options object, and what each option accepts. */
-export function given(fields: Argument["fields"] = {}, right: object = {}): Argument {
+export function provided(fields: Argument["fields"] = {}, right: object = {}): Argument {
   return { name: "", right, takes: ["undefined", "null", "object"], fields };
 }
 export type AnyFunction = (...args: unknown[]) => unknown;

@@ -88,7 +88,7 @@ class VirtualSocket implements ClientLink {
   readonly #frames = new FrameReader();
   #upstream: ServerChannel | undefined;
   #lastAtMs = 0;
-  #isOver = false;
+  #hasEnded = false;
 
   constructor(clock: VirtualClock, rng: Rng, handler: ClientLinkHandler, gone: () => void) {
     this.#clock = clock;
@@ -102,7 +102,7 @@ class VirtualSocket implements ClientLink {
     const nowMs = this.#clock.now().elapsedMs;
     this.#lastAtMs = Math.max(this.#lastAtMs, nowMs + this.#rng.below(DELAY_MS_MAX));
     this.#clock.after(this.#lastAtMs - nowMs, () => {
-      if (!this.#isOver) callback();
+      if (!this.#hasEnded) callback();
     });
   }
 
@@ -143,13 +143,13 @@ class VirtualSocket implements ClientLink {
   }
 
   fail(kind: "lost" | "refused"): void {
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     this.#end();
     this.#handler.closed({ kind, message: kind === "lost" ? "broke" : "refuses connections" });
   }
 
   #end(): void {
-    this.#isOver = true;
+    this.#hasEnded = true;
     this.#gone();
   }
 }

@@ -37,8 +37,8 @@ it.each<[string, Options<Fields>, object, object]>([
   ],
   ["ioredis", CONNECT, { connectionName: "a", retries: 2 }, { name: "a", retry: { attemptsMax: 3 } }],
   ["stat", VERSION, { czxid: 1, mzxid: 1, version: 3, aversion: 0 }, { version: 3 }],
-])("honours the names of %s without a warning", (call, description, given, expected) => {
-  expect([description.given(given, call), warnings]).toEqual([expected, []]);
+])("honours the names of %s without a warning", (call, description, provided, expected) => {
+  expect([description.provided(provided, call), warnings]).toEqual([expected, []]);
 });
 
 it.each<[string, Options<Fields>, object, object, string]>([
@@ -56,8 +56,11 @@ it.each<[string, Options<Fields>, object, object, string]>([
   ["no unit", CREATE, { timeout: 5 }, {}, '"timeout": use deadlineMs'],
   ["invalid new option", CONNECT, { name: 42 }, {}, '"name": name must be a string'],
   ["misspelt new option", CREATE, { parent: true }, {}, '"parent"'],
-])("warns once and goes on: %s", (call, description, given, expected, warning) => {
-  expect([description.given(given, call), description.given(given, call)]).toEqual([expected, expected]);
+])("warns once and goes on: %s", (call, description, provided, expected, warning) => {
+  expect([description.provided(provided, call), description.provided(provided, call)]).toEqual([
+    expected,
+    expected,
+  ]);
   expect(warnings).toEqual([expect.stringContaining(`${call} ignores the option ${warning}`)]);
 });
 

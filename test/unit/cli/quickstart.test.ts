@@ -7,7 +7,7 @@ test.each([
 ])("names the invalid option: %j", async (options, message) => {
   let reported = "";
   const output = { out: () => undefined, err: (text: string) => void (reported += text) };
-  const given = {
+  const provided = {
     quickstart: true,
     data: "/none",
     port: "0",
@@ -15,6 +15,6 @@ test.each([
     define: [],
     ...options,
   } as const;
-  expect(await server([], given, {}, output)).toBe(2);
+  expect(await server([], provided, {}, output)).toBe(2);
   expect(reported).toMatch(message);
 });

@@ -182,9 +182,9 @@ test.each([
   ["a member without a client port", "a:1:2;2181 b:1:2", "zk", false, ""],
   ["the loopback of another machine", "localhost:1:2;2181", "zk", false, ""],
   ["the loopback of this machine", "localhost:1:2;2181", "127.0.0.1", false, "localhost:2181"],
-])("the members of a configuration with %s", (_, lines, given, usesTls, expected) => {
+])("the members of a configuration with %s", (_, lines, provided, usesTls, expected) => {
   const text = lines.split(" ").map((line, at) => `server.${at + 1}=${line}`);
   const config = parseEnsembleConfig(text.join("\n"), undefined as never);
-  const members = memberAddresses(config, addresses(given), usesTls);
+  const members = memberAddresses(config, addresses(provided), usesTls);
   expect(members.map(({ host, port }) => `${host}:${port}`).join()).toBe(expected);
 });

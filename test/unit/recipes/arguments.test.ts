@@ -5,9 +5,9 @@ import {
   ALL,
   type AnyFunction,
   type Argument,
-  given,
   methodsOf,
   one,
+  provided,
   refuses,
 } from "../../support/clients/wrong-arguments.ts";
 
@@ -22,7 +22,7 @@ const NAME = ["text"] as const;
 const TEXT = ["text", "path", "empty"] as const;
 const ANY_NUMBER = [...NUMBER, "negative"] as const;
 
-const WAITS = [given(WAIT)];
+const WAITS = [provided(WAIT)];
 const PATH = one("path", "/r", "path");
 const LISTENER = one("listener", () => {}, "function");
 
@@ -35,8 +35,8 @@ interface Subject {
 const CACHE = { start: WAITS, on: [LISTENER], settled: [], close: [] };
 const NODE = { start: WAITS, close: [] };
 const QUEUE = {
-  take: [given({ ...WAIT, onLoss: [] })],
-  poll: [given({ ...WAIT, onLoss: [] })],
+  take: [provided({ ...WAIT, onLoss: [] })],
+  poll: [provided({ ...WAIT, onLoss: [] })],
   size: WAITS,
 };
 const ITEM = one("data", "x", ...DATA);
@@ -55,7 +55,7 @@ const INSTANCE = { ...SERVICE, name: NAME, id: NAME, serviceType: [] } as const;
 
 const CLASSES: Readonly<Record<string, Subject>> = {
   AtomicLong: {
-    constructor: [PATH, given({ initial: ["bigint"] })],
+    constructor: [PATH, provided({ initial: ["bigint"] })],
     methods: {
       get: WAITS,
       set: [BIG("value"), ...WAITS],
@@ -67,15 +67,15 @@ const CLASSES: Readonly<Record<string, Subject>> = {
     },
   },
   Barrier: {
-    constructor: [PATH, given()],
-    methods: { close: [given({ ...WAIT, data: DATA })], open: WAITS, wait: WAITS },
+    constructor: [PATH, provided()],
+    methods: { close: [provided({ ...WAIT, data: DATA })], open: WAITS, wait: WAITS },
   },
   ChildrenCache: {
-    constructor: [PATH, given()],
+    constructor: [PATH, provided()],
     methods: { ...CACHE, names: [], get: [one("name", "a", ...TEXT)], nodes: [], values: [] },
   },
   Counter: {
-    constructor: [PATH, given({ initial: [...NUMBER, "negative"], layout: [] })],
+    constructor: [PATH, provided({ initial: [...NUMBER, "negative"], layout: [] })],
     methods: {
       get: WAITS,
       add: [one("step", 1, ...NUMBER, "negative"), ...WAITS],
@@ -83,11 +83,11 @@ const CLASSES: Readonly<Record<string, Subject>> = {
     },
   },
   DoubleBarrier: {
-    constructor: [PATH, given({ members: ONE_ON, data: DATA, layout: [] }, { members: 2 })],
+    constructor: [PATH, provided({ members: ONE_ON, data: DATA, layout: [] }, { members: 2 })],
     methods: { enter: WAITS, leave: WAITS },
   },
   DubboRegistry: {
-    constructor: [one("path", "/dubbo", "path", "undefined"), given(ERRORS)],
+    constructor: [one("path", "/dubbo", "path", "undefined"), provided(ERRORS)],
     methods: {
       register: [
         one("service", "s", "text"),
@@ -107,7 +107,7 @@ const CLASSES: Readonly<Record<string, Subject>> = {
     constructor: [
       PATH,
       one("id", "me", "text", "undefined"),
-      given({ payload: DATA, onForeign: [], ...ERRORS }),
+      provided({ payload: DATA, onForeign: [], ...ERRORS }),
     ],
     methods: {
       start: WAITS,
@@ -118,13 +118,13 @@ const CLASSES: Readonly<Record<string, Subject>> = {
     },
   },
   LeaderLatch: {
-    constructor: [PATH, given({ id: ["text", "path", "empty"], ...HOLD, ...ERRORS })],
+    constructor: [PATH, provided({ id: ["text", "path", "empty"], ...HOLD, ...ERRORS })],
     methods: { start: [], on: [LISTENER], lead: WAITS, participants: [], close: [] },
   },
   LeaderSelector: {
-    constructor: [PATH, given({ id: ["text", "path", "empty"], layout: [], ...HOLD })],
+    constructor: [PATH, provided({ id: ["text", "path", "empty"], layout: [], ...HOLD })],
     methods: {
-      run: [one("lead", async () => {}, "function"), given({ terms: ANY_NUMBER })],
+      run: [one("lead", async () => {}, "function"), provided({ terms: ANY_NUMBER })],
       participants: [],
       close: [],
     },
@@ -132,7 +132,7 @@ const CLASSES: Readonly<Record<string, Subject>> = {
   Lease: {
     constructor: [
       PATH,
-      given(
+      provided(
         { holder: ["text", "path", "empty"], durationMs: [], wallClock: ["function"] },
         { holder: "h", durationMs: 1000 },
       ),
@@ -142,7 +142,7 @@ const CLASSES: Readonly<Record<string, Subject>> = {
   MultiLease: {
     constructor: [
       PATH,
-      given(
+      provided(
         { holder: ["text", "path", "empty"], durationMs: [], wallClock: ["function"], count: ONE_ON },
         { holder: "h", durationMs: 1000, count: 2 },
       ),
@@ -150,57 +150,62 @@ const CLASSES: Readonly<Record<string, Subject>> = {
     methods: { obtain: WAITS },
   },
   Lock: {
-    constructor: [PATH, given(LOCK)],
+    constructor: [PATH, provided(LOCK)],
     methods: {
-      acquire: [given({ ...WAIT, owner: ALL })],
+      acquire: [provided({ ...WAIT, owner: ALL })],
       tryAcquire: WAITS,
-      run: [one("work", async () => {}, "function"), given({ ...WAIT, owner: ALL })],
+      run: [one("work", async () => {}, "function"), provided({ ...WAIT, owner: ALL })],
       contenders: WAITS,
     },
   },
   LockingQueue: {
-    constructor: [PATH, given()],
-    methods: { put: [ITEM, given({ ...PUT, priority: NUMBER })], take: WAITS, size: WAITS, drained: WAITS },
+    constructor: [PATH, provided()],
+    methods: {
+      put: [ITEM, provided({ ...PUT, priority: NUMBER })],
+      take: WAITS,
+      size: WAITS,
+      drained: WAITS,
+    },
   },
   MemberQueue: {
-    constructor: [PATH, given({ members: ONE_ON }, { members: 2 })],
-    methods: { join: [given({ ...WAIT, data: DATA })], reset: WAITS },
+    constructor: [PATH, provided({ members: ONE_ON }, { members: 2 })],
+    methods: { join: [provided({ ...WAIT, data: DATA })], reset: WAITS },
   },
   MultiLock: {
-    constructor: [one("paths", ["/a"]), given(LOCK)],
+    constructor: [one("paths", ["/a"]), provided(LOCK)],
     methods: { acquire: WAITS, tryAcquire: WAITS },
   },
-  NodeCache: { constructor: [PATH, given()], methods: CACHE },
+  NodeCache: { constructor: [PATH, provided()], methods: CACHE },
   Party: {
-    constructor: [PATH, given({ identifier: ["text", "path", "empty"], kind: [], ...ERRORS })],
+    constructor: [PATH, provided({ identifier: ["text", "path", "empty"], kind: [], ...ERRORS })],
     methods: { join: WAITS, leave: [], members: WAITS },
   },
   PersistentNode: {
-    constructor: [PATH, given({ mode: [], data: DATA, acl: [], onForeign: [], onClose: [], ...ERRORS })],
+    constructor: [PATH, provided({ mode: [], data: DATA, acl: [], onForeign: [], onClose: [], ...ERRORS })],
     methods: { ...NODE, created: WAITS, setData: [one("data", "x", ...DATA), ...WAITS] },
   },
   PersistentTtlNode: {
-    constructor: [PATH, given({ ttlMs: ONE_ON, data: DATA, ...ERRORS }, { ttlMs: 1000 })],
+    constructor: [PATH, provided({ ttlMs: ONE_ON, data: DATA, ...ERRORS }, { ttlMs: 1000 })],
     methods: { start: WAITS, close: [one("removal", "now", "undefined")] },
   },
   PriorityQueue: {
-    constructor: [PATH, given({ layout: [] })],
-    methods: { ...QUEUE, put: [ITEM, one("priority", 1, ...NUMBER), given(PUT)] },
+    constructor: [PATH, provided({ layout: [] })],
+    methods: { ...QUEUE, put: [ITEM, one("priority", 1, ...NUMBER), provided(PUT)] },
   },
-  Queue: { constructor: [PATH, given({ layout: [] })], methods: { ...QUEUE, put: [ITEM, given(PUT)] } },
+  Queue: { constructor: [PATH, provided({ layout: [] })], methods: { ...QUEUE, put: [ITEM, provided(PUT)] } },
   ReadWriteLock: {
-    constructor: [PATH, given(LOCK)],
+    constructor: [PATH, provided(LOCK)],
     methods: { acquireRead: WAITS, acquireWrite: WAITS, downgrade: [one("write", undefined)] },
   },
   Semaphore: {
-    constructor: [PATH, given({ maxLeases: ONE_ON, ...LOCK }, { maxLeases: 1 })],
+    constructor: [PATH, provided({ maxLeases: ONE_ON, ...LOCK }, { maxLeases: 1 })],
     methods: { acquire: WAITS, tryAcquire: WAITS, held: WAITS },
   },
   ServiceDiscovery: {
-    constructor: [PATH, given(ERRORS)],
+    constructor: [PATH, provided(ERRORS)],
     methods: {
       start: WAITS,
-      register: [{ ...given(INSTANCE, { name: "web", address: "10.0.0.1" }), takes: [] }, ...WAITS],
+      register: [{ ...provided(INSTANCE, { name: "web", address: "10.0.0.1" }), takes: [] }, ...WAITS],
       names: [],
       instances: [one("name", "web", ...TEXT)],
       pick: [one("name", "web", ...TEXT)],
@@ -212,7 +217,7 @@ const CLASSES: Readonly<Record<string, Subject>> = {
   SetPartitioner: {
     constructor: [
       PATH,
-      given(
+      provided(
         { items: ["array"], identifier: NAME, settleMs: ANY_NUMBER, partition: ["function"], ...ERRORS },
         { items: [] },
       ),
@@ -226,12 +231,12 @@ const CLASSES: Readonly<Record<string, Subject>> = {
       trySet: [one("the value", "x", ...DATA), one("version", 1, ...NUMBER), ...WAITS],
       set: [one("the value", "x", ...DATA), ...WAITS],
       update: [one("change", () => "", "function"), ...WAITS],
-      watch: [LISTENER, given(ERRORS)],
+      watch: [LISTENER, provided(ERRORS)],
       close: [],
     },
   },
   TreeCache: {
-    constructor: [PATH, given({ depth: ANY_NUMBER })],
+    constructor: [PATH, provided({ depth: ANY_NUMBER })],
     methods: {
       ...CACHE,
       get: [one("path", "/r", ...TEXT, "undefined")],
@@ -240,7 +245,7 @@ const CLASSES: Readonly<Record<string, Subject>> = {
     },
   },
   TwoPhaseCommit: {
-    constructor: [PATH, given()],
+    constructor: [PATH, provided()],
     methods: {
       begin: [one("sites", ["a"], "array"), one("data", "x", ...DATA), ...WAITS],
       proposal: WAITS,
@@ -250,12 +255,12 @@ const CLASSES: Readonly<Record<string, Subject>> = {
       forget: WAITS,
     },
   },
-  UniqueIds: { constructor: [PATH, given({ blockSize: ONE_ON })], methods: { next: WAITS } },
+  UniqueIds: { constructor: [PATH, provided({ blockSize: ONE_ON })], methods: { next: WAITS } },
   WorkerQueue: {
-    constructor: [PATH, given({ schema: [], codec: [], ...ERRORS })],
+    constructor: [PATH, provided({ schema: [], codec: [], ...ERRORS })],
     methods: {
-      put: [one("value", 1, ...ALL), given({ ...PUT, priority: NUMBER })],
-      work: [one("handler", () => {}, "function"), given({ concurrency: ONE_ON })],
+      put: [one("value", 1, ...ALL), provided({ ...PUT, priority: NUMBER })],
+      work: [one("handler", () => {}, "function"), provided({ concurrency: ONE_ON })],
       size: WAITS,
       drained: WAITS,
       deadLetters: WAITS,
@@ -263,7 +268,7 @@ const CLASSES: Readonly<Record<string, Subject>> = {
       discard: [one("id", "a", ...TEXT), ...WAITS],
     },
   },
-  WorkerIds: { constructor: [PATH, given({ count: ONE_ON, ...HOLD })], methods: { claim: WAITS } },
+  WorkerIds: { constructor: [PATH, provided({ count: ONE_ON, ...HOLD })], methods: { claim: WAITS } },
 };
 
 /** Classes that only the recipes create. Their methods take no arguments, or are covered by another test. */
@@ -279,12 +284,12 @@ const RESULTS = [
 ];
 
 const FUNCTIONS: Readonly<Record<string, readonly Argument[]>> = {
-  formatInstance: [{ ...given(INSTANCE, { name: "web", address: "10.0.0.1", id: "1" }), takes: [] }],
+  formatInstance: [{ ...provided(INSTANCE, { name: "web", address: "10.0.0.1", id: "1" }), takes: [] }],
   jsonCodec: [],
   liveConfig: [
     one("client", undefined, "object"),
     PATH,
-    given({ ...WAIT, ...ERRORS, schema: [], codec: [] }),
+    provided({ ...WAIT, ...ERRORS, schema: [], codec: [] }),
   ],
   parseInstance: [one("text", '{"name":"a","id":"b"}', "text", "path", "empty")],
   partition: [
@@ -332,7 +337,7 @@ describe.each(Object.entries(CLASSES))(
     it("new", async () => {
       const { client, invoked } = silentClient();
       const args = [one("client", client, "object"), ...subject.constructor];
-      await refuses(args, (...given) => new Recipe(...given), invoked);
+      await refuses(args, (...provided) => new Recipe(...provided), invoked);
     });
 
     it.each([["new", []], ...Object.entries(subject.methods)] as [string, readonly Argument[]][])(
@@ -353,7 +358,7 @@ describe.each(Object.entries(CLASSES))(
 
     it.each(Object.entries(subject.methods))("%s", async (method, args) => {
       const { client, invoked } = silentClient();
-      await refuses(args, (...given) => new Recipe(client, ...right)[method]!(...given), invoked);
+      await refuses(args, (...provided) => new Recipe(client, ...right)[method]!(...provided), invoked);
     });
   },
 );

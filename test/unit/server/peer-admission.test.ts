@@ -10,7 +10,7 @@ import { AuthStatus, encodeAuthStep } from "../../../src/protocol/quorum-auth.ts
 import { openInitiators, type SaslAcceptors } from "../../../src/server/clients/section-login.ts";
 import { GuardedNetwork } from "../../../src/server/ensemble/security/guarded-network.ts";
 import { HeldLink } from "../../../src/server/ensemble/security/held-link.ts";
-import { PeerAdmission } from "../../../src/server/ensemble/security/peer-admission.ts";
+import { PeerAuthorizer } from "../../../src/server/ensemble/security/peer-authorizer.ts";
 import {
   principalRejection,
   servicePrincipalAt,
@@ -54,7 +54,7 @@ async function guardedPort(
   const network = new MemoryNetwork(clock).at("s1");
   const state = { view: viewOf(3), passed: [] as number[], closed: 0 };
   const entries = { dataDir: "/data", "quorum.auth.kerberos.servicePrincipal": "zk/_HOST", ...settings };
-  const admission = new PeerAdmission({
+  const admission = new PeerAuthorizer({
     ensemble: configFromEntries(entries, [], () => undefined).ensemble,
     timer: clock,
     view: () => state.view,

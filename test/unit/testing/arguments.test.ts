@@ -3,9 +3,9 @@ import * as testing from "../../../src/testing/index.ts";
 import {
   type AnyFunction,
   type Argument,
-  given,
   methodsOf,
   one,
+  provided,
   refuses,
 } from "../../support/clients/wrong-arguments.ts";
 
@@ -34,12 +34,12 @@ const TEST_ENSEMBLE = {
 } as const;
 
 it.each<[string, AnyFunction, Argument]>([
-  ["startTestServer", startTestServer as AnyFunction, given(TEST_SERVER, { storage: "disk" })],
-  ["startTestEnsemble", startTestEnsemble as AnyFunction, given(TEST_ENSEMBLE)],
+  ["startTestServer", startTestServer as AnyFunction, provided(TEST_SERVER, { storage: "disk" })],
+  ["startTestEnsemble", startTestEnsemble as AnyFunction, provided(TEST_ENSEMBLE)],
   [
     "startFaultProxy",
     startFaultProxy as AnyFunction,
-    { ...given({ target: [], port: ["zero", "number"] }, { target: "127.0.0.1:1" }), takes: [] },
+    { ...provided({ target: [], port: ["zero", "number"] }, { target: "127.0.0.1:1" }), takes: [] },
   ],
 ])("%s rejects an invalid option", async (_, start, options) => {
   await refuses([options], start, []);

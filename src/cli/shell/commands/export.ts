@@ -1,5 +1,5 @@
 import { checkPath } from "../../frame/path-check.ts";
-import { writeExport } from "../../views/export.ts";
+import { exportToFile } from "../../views/export.ts";
 import type { ShellCommand } from "../command.ts";
 
 /** `export path [file]`: writes a subtree as JSON to a file or to standard output. Ephemeral znodes are skipped. */
@@ -7,5 +7,5 @@ export const exportTree: ShellCommand = {
   options: { rows: [] },
   argsMin: 1,
   argsMax: 2,
-  run: async ({ args: [path = "", file] }, context) => writeExport(checkPath(path), file, context),
+  run: async ({ args: [path = "", file] }, context) => exportToFile(checkPath(path), file, context),
 };

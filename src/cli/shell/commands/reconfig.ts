@@ -39,13 +39,13 @@ export const reconfig: ShellCommand = {
 };
 
 async function readRequest(args: ParsedArgs, synopsis: string): Promise<ReconfigOptions> {
-  const isWhole = args.has("file") || args.has("members");
+  const isReplacement = args.has("file") || args.has("members");
   const isPartial = args.has("add") || args.has("remove");
-  if (!isWhole && !isPartial) throw new CliError(synopsis);
+  if (!isReplacement && !isPartial) throw new CliError(synopsis);
   const version = args.value("v");
   if (version !== undefined && !/^\+?[0-9a-fA-F]{1,16}$/.test(version))
     throw new CliError("-v must be followed by a long (configuration version)");
-  if (isWhole && isPartial) throw new CliError(MIXED);
+  if (isReplacement && isPartial) throw new CliError(MIXED);
   if (args.has("file") && args.has("members")) throw new CliError(CONFLICTING);
   const [joining, leaving] = [args.value("add")?.toLowerCase(), args.value("remove")?.toLowerCase()];
   const file = args.value("file");

@@ -26,7 +26,7 @@ export interface LongOptions {
  */
 export function takeLongOptions(args: readonly string[], table: LongOptionTable): LongOptions {
   const { valued = [], flags = [], checkValue, isEnd = (arg) => arg === "--", shellValued } = table;
-  const given = new Map<string, string[]>();
+  const provided = new Map<string, string[]>();
   const rest: string[] = [];
   const waiting = [...args];
   while (waiting.length > 0 && !isEnd(waiting[0]!)) {
@@ -35,15 +35,15 @@ export function takeLongOptions(args: readonly string[], table: LongOptionTable)
     if (valued.includes(name)) {
       const value = attached ?? waiting.shift();
       checkValue?.(name, value);
-      if (value) given.set(name, [...(given.get(name) ?? []), value]);
+      if (value) provided.set(name, [...(provided.get(name) ?? []), value]);
       else rest.push(arg);
-    } else if (flags.includes(name) && attached === undefined) given.set(name, []);
+    } else if (flags.includes(name) && attached === undefined) provided.set(name, []);
     else rest.push(arg, ...waiting.splice(0, shellValued?.test(arg) ? 1 : 0));
   }
   return {
     rest: [...rest, ...waiting],
-    has: (name) => given.has(name),
-    value: (name) => given.get(name)?.at(-1),
-    values: (name) => given.get(name) ?? [],
+    has: (name) => provided.has(name),
+    value: (name) => provided.get(name)?.at(-1),
+    values: (name) => provided.get(name) ?? [],
   };
 }

@@ -55,7 +55,7 @@ export function parseOptions(args: readonly string[], table: OptionTable): Parse
 
 class Parsing {
   readonly #table: OptionTable;
-  readonly #given = new Map<string, string | undefined>();
+  readonly #provided = new Map<string, string | undefined>();
   readonly #rest: string[] = [];
   /** The option whose value is expected next. */
   #open: OptionRow | undefined;
@@ -66,10 +66,10 @@ class Parsing {
   }
 
   parse(args: readonly string[]): ParsedArgs {
-    let isOver = false;
+    let hasEnded = false;
     for (const arg of args) {
-      if (isOver) this.#rest.push(arg);
-      else if (arg === "--") isOver = true;
+      if (hasEnded) this.#rest.push(arg);
+      else if (arg === "--") hasEnded = true;
       else if (this.#open !== undefined && this.#isValue(arg)) this.#giveValue(unquote(arg));
       else if (arg.startsWith("--")) throw this.#unrecognized(arg);
       else if (arg.startsWith("-") && arg.length > 1) this.#option(arg);
@@ -77,8 +77,8 @@ class Parsing {
     }
     this.#requireValue();
     this.#requireGroup();
-    const given = this.#given;
-    return { args: this.#rest, has: (name) => given.has(name), value: (name) => given.get(name) };
+    const provided = this.#provided;
+    return { args: this.#rest, has: (name) => provided.has(name), value: (name) => provided.get(name) };
   }
 
   #row(name: string): OptionRow | undefined {
@@ -142,13 +142,13 @@ class Parsing {
       }
       this.#selected = row;
     }
-    if (!this.#given.has(row.name)) this.#given.set(row.name, undefined);
+    if (!this.#provided.has(row.name)) this.#provided.set(row.name, undefined);
     this.#open = row.hasValue === true ? row : undefined;
   }
 
   #giveValue(value: string): void {
     const { name } = this.#open!;
-    if (this.#given.get(name) === undefined) this.#given.set(name, value);
+    if (this.#provided.get(name) === undefined) this.#provided.set(name, value);
     this.#open = undefined;
   }
 

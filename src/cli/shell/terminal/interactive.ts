@@ -35,7 +35,7 @@ class Terminal {
   readonly #lines: string[] = [];
   readonly #readline: Interface;
   #isAtPrompt = false;
-  #isOver = false;
+  #hasEnded = false;
   #running: AbortController | undefined;
   #wake: () => void = () => undefined;
 
@@ -100,13 +100,13 @@ class Terminal {
     this.#readline.on("close", () => {
       if (this.#isAtPrompt) processOutput.out("\n");
       this.#isAtPrompt = false;
-      this.#isOver = true;
+      this.#hasEnded = true;
       this.#wake();
     });
   }
 
   async #nextLine(): Promise<string | undefined> {
-    while (this.#lines.length === 0 && !this.#isOver) {
+    while (this.#lines.length === 0 && !this.#hasEnded) {
       this.#prompt(false);
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
@@ -118,7 +118,7 @@ class Terminal {
   /** Prompts on behalf of the running command. Ctrl-C and the end of the input count as an empty answer. */
   #promptFor(query: string): Promise<string> {
     const { signal } = this.#running!;
-    if (this.#isOver || signal.aborted) return Promise.resolve("");
+    if (this.#hasEnded || signal.aborted) return Promise.resolve("");
     return new Promise((resolve) => {
       this.#wake = () => resolve("");
       signal.addEventListener("abort", this.#wake);

@@ -92,9 +92,9 @@ function limitsOf(settings: readonly string[], invalid: Invalid): Rule["max"] {
 }
 
 function clientsOf(key: string, settings: readonly string[], invalid: Invalid): string[] | undefined {
-  const given = settings.filter((setting) => setting.startsWith(key));
-  if (given.length === 0) return undefined;
-  const clients = given.map((setting) => decoded(setting.slice(key.length), invalid));
+  const provided = settings.filter((setting) => setting.startsWith(key));
+  if (provided.length === 0) return undefined;
+  const clients = provided.map((setting) => decoded(setting.slice(key.length), invalid));
   for (const client of clients) {
     if (/,(digest|sasl|x509|ip):/.test(client)) throw invalid(`needs a separate ${key} for each client`);
     if (/^digest:[^:]+(:x?)?$/.test(client))

@@ -43,9 +43,9 @@ export class SessionMoves {
   #told = { zxid: ZXID_ZERO, journalBytes: 0, nextMs: 0 };
 
   constructor(context: Context) {
-    const { database, given } = context;
+    const { database, provided } = context;
     this.#context = context;
-    if (given.offersMoves !== true || given.recordsMoves !== true) return;
+    if (provided.offersMoves !== true || provided.recordsMoves !== true) return;
     database.journal ??= new Journal(database.tree, database.sessions.keys(), database.budget.bufferBytesMax);
     this.#journal = database.journal;
     this.#arrivals = new Arrivals(context, database.journal);
@@ -139,7 +139,7 @@ export class SessionMoves {
   }
 
   /** Continues the connections whose fence has been applied. Call it after each input, outside of any txn. */
-  goOn(): void {
+  resume(): void {
     if (!this.#hasClients) return;
     for (let next = this.#fenced.peek(); next !== undefined; next = this.#fenced.peek()) {
       const move = next.move!;

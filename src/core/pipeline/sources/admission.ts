@@ -42,7 +42,7 @@ export class Admission {
     this.#moves = moves;
     this.#next = next;
     this.#reader = new JuteReader(new Uint8Array(0), context.options.fieldBytesMax);
-    this.#sasl = new SaslManager(context.given.sasl, context.options.auth);
+    this.#sasl = new SaslManager(context.provided.sasl, context.options.auth);
     this.#requiredSchemes = context.options.auth.requiredSchemes;
   }
 

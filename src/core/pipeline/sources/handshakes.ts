@@ -112,7 +112,7 @@ export class Handshakes {
    * in.
    */
   #hasComeToNothing(zxid: number): boolean {
-    const { completeBeforeEpoch } = this.#context.given;
+    const { completeBeforeEpoch } = this.#context.provided;
     return completeBeforeEpoch !== undefined && zxid < makeZxid(completeBeforeEpoch, 0);
   }
 
@@ -150,7 +150,7 @@ export class Handshakes {
       this.#rejectConnection(connection, "its session can be continued only by a server with a quorum");
       return;
     }
-    const { leader, quorum } = this.#context.given;
+    const { leader, quorum } = this.#context.provided;
     if (leader !== undefined && session?.isLocal !== true) {
       this.#moves.reclaim(sessionId, connection);
       this.#awaitRevalidation(connection, sessionId, frame, timeoutMs);
@@ -234,7 +234,7 @@ export class Handshakes {
     connection.queue = queues.adopt(session);
     this.#attach(connection, session);
     connectAnswers.opened(connection, session, "sessionRenewed");
-    if (session.isLocal || this.#context.given.recordsMoves !== true) return;
+    if (session.isLocal || this.#context.provided.recordsMoves !== true) return;
     const record = moveRecord(this.#context, connection);
     this.#moves.awaitFence(connection, record);
     this.#next.take(record);

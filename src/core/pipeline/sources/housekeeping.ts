@@ -34,7 +34,7 @@ export class Housekeeping {
         maxPerMinute: containersPerMinuteMax,
         maxNeverUsedIntervalMs: containerNeverUsedMaxMs,
       },
-      context.given.startedAt,
+      context.provided.startedAt,
     );
   }
 
@@ -79,7 +79,7 @@ export class Housekeeping {
 
   /** Ends a session for an operator. Every server sees the same txn as for an expiry, and closes the connection. */
   end(id: SessionId): void {
-    const { database, given, makesTxns, sessions, turn } = this.#context;
+    const { database, provided, makesTxns, sessions, turn } = this.#context;
     const session = sessions.get(id);
     if (session === undefined || session.isClosing) return;
     // A session whose createSession is not committed yet cannot be closed.
@@ -89,7 +89,7 @@ export class Housekeeping {
       this.#close(session);
     }
     // The request skips this learner's stages, because no client of it waits for the reply.
-    else given.leader?.forward(ownRequest(turn, closeSession, session));
+    else provided.leader?.forward(ownRequest(turn, closeSession, session));
   }
 
   #close(session: TrackedSession): void {

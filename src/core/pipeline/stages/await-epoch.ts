@@ -8,15 +8,15 @@ import type { EpochGuard } from "../machine-options.ts";
 import type { Stage } from "../stage.ts";
 import type { Broadcast } from "../txns/broadcast.ts";
 
-/** Holds writes while the leader moves to a new epoch or hands over (`epoch-roll.ts`, `hand-over.ts` in `core/zab`). */
+/** Holds writes while the leader moves to a new epoch or hands over (`epoch-roll.ts`, `outgoing-transfer.ts` in `core/zab`). */
 export class AwaitEpoch implements Stage {
   readonly #epochs: EpochGuard | undefined;
   readonly #broadcast: Broadcast;
   readonly #next: Stage;
   readonly #held = new Fifo<Request>();
 
-  constructor({ broadcast, given }: Context, next: Stage) {
-    this.#epochs = given.epochs;
+  constructor({ broadcast, provided }: Context, next: Stage) {
+    this.#epochs = provided.epochs;
     this.#broadcast = broadcast;
     this.#next = next;
   }

@@ -41,7 +41,7 @@ export class AwaitTurn implements Stage {
     else if (request.entry !== null) this.#proposed.push(request);
     else if (request.operation.kind !== "write") {
       this.#syncs.push(request);
-      this.#context.given.confirmSync?.(() => this.#syncConfirmed());
+      this.#context.provided.confirmSync?.(() => this.#syncConfirmed());
     }
   }
 

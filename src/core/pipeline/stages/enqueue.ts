@@ -18,7 +18,7 @@ export class Enqueue implements Stage {
   constructor(context: Context, next: Stage) {
     this.#context = context;
     this.#next = next;
-    this.#leaderSyncs = context.given.leader !== undefined || context.given.confirmSync !== undefined;
+    this.#leaderSyncs = context.provided.leader !== undefined || context.provided.confirmSync !== undefined;
   }
 
   take(request: Request): void {

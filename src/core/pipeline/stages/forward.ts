@@ -14,9 +14,9 @@ export class Forward implements Stage {
   readonly #stats: ServerStats;
   readonly #next: Stage;
 
-  constructor({ given, stats }: Context, next: Stage) {
-    invariant(given.leader !== undefined, "a learner without a leader");
-    this.#leader = given.leader;
+  constructor({ provided, stats }: Context, next: Stage) {
+    invariant(provided.leader !== undefined, "a learner without a leader");
+    this.#leader = provided.leader;
     this.#stats = stats;
     this.#next = next;
   }

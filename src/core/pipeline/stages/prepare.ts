@@ -49,7 +49,7 @@ export class Prepare implements Stage, PrepareContext {
   #quotaPath: string | undefined;
 
   constructor(context: Context, next: Stage) {
-    const { accessControl, changes, database, given, options } = context;
+    const { accessControl, changes, database, provided, options } = context;
     this.tree = database.tree;
     this.changes = changes;
     this.accessControl = accessControl;
@@ -58,7 +58,7 @@ export class Prepare implements Stage, PrepareContext {
     this.listsEphemeralsInCloseSession = options.listsEphemeralsInCloseSession;
     this.budget = new TxnBudget(options.fieldBytesMax);
     this.growth = new TxnGrowth(context.memory, database.tree, this);
-    this.reconfigHandler = given.reconfigHandler;
+    this.reconfigHandler = provided.reconfigHandler;
     this.#context = context;
     this.#next = next;
     this.#reader = new JuteReader(new Uint8Array(0), options.fieldBytesMax);

@@ -97,14 +97,14 @@ export class LeaderMonitor {
   }
 
   #check(learner: Learner): void {
-    const { nowMs, out, sid, view } = this.#context;
+    const { nowMs, peerOutbox, sid, view } = this.#context;
     const isLate = nowMs - this.#checkAtMs > this.detectionTimeMs / CHECKS;
     this.#checkedAtMs = nowMs;
     if (learner.heardAtMs !== this.#heardAtMs) {
       this.#heardAtMs = learner.heardAtMs;
       this.#missed = 0;
       // The host would repeat the last report on a new link, however old it is.
-      if (this.#isReporting) out.forgetNotifications();
+      if (this.#isReporting) peerOutbox.forgetNotifications();
       this.#isReporting = false;
     }
     if (!learner.probes.isWaiting) learner.probes.send(() => {});
@@ -217,7 +217,7 @@ export class LeaderMonitor {
 
   #send(members: Iterable<number>, message: StatusMessage): void {
     const payload = encodeStatus(this.#context.sid, message);
-    this.#context.out.notify([...members].map((to) => ({ to, payload })));
+    this.#context.peerOutbox.notify([...members].map((to) => ({ to, payload })));
   }
 }
 

@@ -151,7 +151,7 @@ export class EpochChoice {
     const { epoch, lastProposed } = this.#deps.leadership;
     const lineage = learner.isOurs ? this.#context.lineage?.latest : undefined;
     const offer = lineage && { ...lineage, lastProposed };
-    this.#context.out.sendDurable(learner.link, encodeLeaderInfo(epoch, offer));
+    this.#context.peerOutbox.sendDurable(learner.link, encodeLeaderInfo(epoch, offer));
   }
 
   /** Handles ACKEPOCH, the reply to LEADERINFO. @throws JuteError if it is too short */

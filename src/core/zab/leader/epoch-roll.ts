@@ -137,7 +137,7 @@ export class EpochRoll implements EpochGuard {
     for (const learner of this.#learners) {
       if (learner.phase !== "serving") continue;
       this.#requested.add(learner);
-      this.#context.out.sendDurable(learner.link, encodeLeaderInfo(this.#epoch));
+      this.#context.peerOutbox.sendDurable(learner.link, encodeLeaderInfo(this.#epoch));
     }
     this.#countEpochAcks();
   }
@@ -175,7 +175,7 @@ export class EpochRoll implements EpochGuard {
 
   #sendNewLeader({ link }: ServedLearner): void {
     const { committed } = this.#context.view;
-    this.#context.out.send(link, encodeNewLeader(this.#epoch, formatMembership(committed)));
+    this.#context.peerOutbox.send(link, encodeNewLeader(this.#epoch, formatMembership(committed)));
   }
 
   epochsStored(current: number | undefined): void {
@@ -194,7 +194,7 @@ export class EpochRoll implements EpochGuard {
       if (!learner.isObserver) this.#acked.add(learner.sid);
       this.#finish();
     } else {
-      this.#context.out.send(learner.link, UPTODATE_PACKET);
+      this.#context.peerOutbox.send(learner.link, UPTODATE_PACKET);
     }
     return true;
   }
@@ -208,7 +208,7 @@ export class EpochRoll implements EpochGuard {
     this.#stage = "idle";
     this.#deadlineMs = Number.POSITIVE_INFINITY;
     this.#proposals?.startEpoch(zxid);
-    for (const { link } of this.#confirmed) this.#context.out.send(link, UPTODATE_PACKET);
+    for (const { link } of this.#confirmed) this.#context.peerOutbox.send(link, UPTODATE_PACKET);
     this.#events.done(this.#epoch);
     this.#context.server?.epochBegun();
   }

@@ -18,10 +18,10 @@ import {
 } from "../transfer/transfer-packets.ts";
 import { EpochChoice } from "./epoch-choice.ts";
 import { EpochRoll } from "./epoch-roll.ts";
-import { HandOver, type HandOverListener } from "./hand-over.ts";
 import { Leadership } from "./leadership.ts";
-import { LearnerAdmission } from "./learner-admission.ts";
+import { LearnerActivation } from "./learner-activation.ts";
 import { LearnerRequests } from "./learner-requests.ts";
+import { OutgoingTransfer, type TransferListener } from "./outgoing-transfer.ts";
 import { type Activation, Proposals } from "./proposals.ts";
 import { QuorumContact } from "./quorum-contact.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
@@ -39,12 +39,12 @@ export class Leader implements Role {
   readonly #learners: ServedLearners;
   readonly #roll: EpochRoll;
   readonly #epochChoice: EpochChoice;
-  readonly #admission: LearnerAdmission;
+  readonly #admission: LearnerActivation;
   readonly #contact: QuorumContact;
   readonly #syncs: SyncRounds;
   readonly #requests: LearnerRequests;
   readonly #reconfiguration: Reconfiguration;
-  readonly #handOver: HandOver;
+  readonly #transfer: OutgoingTransfer;
   readonly #startedMs: number;
   #servingSinceMs: number | undefined;
   #nextPingMs: number;
@@ -73,7 +73,7 @@ export class Leader implements Role {
         end.established(epoch);
       },
     });
-    this.#admission = new LearnerAdmission(context, leadership, learners, () => this.#establish());
+    this.#admission = new LearnerActivation(context, leadership, learners, () => this.#establish());
     this.#epochChoice = new EpochChoice(context, {
       leadership,
       learners,
@@ -90,13 +90,13 @@ export class Leader implements Role {
       holdsWrites: () => this.#holdsWrites,
     });
     this.#reconfiguration = new Reconfiguration(context, learners);
-    this.#handOver = new HandOver(context, {
+    this.#transfer = new OutgoingTransfer(context, {
       learners,
       isDrained: () => leadership.proposals?.outstanding.length === 0 && !this.#roll.isRolling,
       resume: () => this.#resumeWrites(),
       ping: () => learners.ping(this.lastProposed),
     });
-    context.out.listen({ quorum: true, observerMaster: false });
+    context.peerOutbox.listen({ quorum: true, observerMaster: false });
     this.#epochChoice.begin();
   }
 
@@ -146,14 +146,14 @@ export class Leader implements Role {
     if (epoch >= this.epoch) this.#roll.raise(epoch);
   }
 
-  /** Starts a hand-over to `successor`, or to any follower that is ready. The leader must be serving. */
-  handOver(successor: number | undefined, listener: HandOverListener): void {
-    this.#handOver.start(successor, listener);
+  /** Starts a transfer to `successor`, or to any follower that is ready. The leader must be serving. */
+  handOver(successor: number | undefined, listener: TransferListener): void {
+    this.#transfer.start(successor, listener);
   }
 
   /** Whether new writes wait, because this leader is about to name its successor. */
   get #holdsWrites(): boolean {
-    return this.#handOver.holdsWrites || this.#reconfiguration.isLeaving;
+    return this.#transfer.holdsWrites || this.#reconfiguration.isLeaving;
   }
 
   #resumeWrites(): void {
@@ -167,7 +167,7 @@ export class Leader implements Role {
       this.#leadership.deadlineMs,
       this.#learners.nextDeadline,
       this.#roll.nextDeadline,
-      this.#handOver.nextDeadline,
+      this.#transfer.nextDeadline,
     );
   }
 
@@ -184,7 +184,7 @@ export class Leader implements Role {
     if (learner === undefined) return;
     if (learner.phase !== "connected") this.#context.notice("info", `lost ${learner.name}: ${reason}`);
     this.#learners.forget(learner);
-    this.#handOver.advance();
+    this.#transfer.advance();
   }
 
   linkProgress(link: LinkId): void {
@@ -219,7 +219,7 @@ export class Leader implements Role {
       this.#learners.close(learner, error.message);
     }
     this.#releaseWaiters();
-    this.#handOver.advance();
+    this.#transfer.advance();
   }
 
   #packet(learner: ServedLearner, packet: QuorumPacket): void {
@@ -258,7 +258,7 @@ export class Leader implements Role {
         this.#requests.touched(data);
         readMemoryReport(data, learner.sid, this.#context);
         this.#syncs.pingAnswered(learner, zxid);
-        this.#handOver.pingAnswered(learner);
+        this.#transfer.pingAnswered(learner);
         break;
       case PacketType.REQUEST:
         if (isServing) this.#requests.request(learner, requireData(data), authinfo);
@@ -267,13 +267,13 @@ export class Leader implements Role {
         if (isServing) this.#requests.revalidate(learner, requireData(data));
         break;
       case PacketType.SUCCESSION:
-        this.#handOver.answered(learner, decodeSuccessionReply(data));
+        this.#transfer.answered(learner, decodeSuccessionReply(data));
         break;
       case PacketType.TRANSFER:
         if (!isServing) break;
         this.#end.transferRequested(decodeTransferRequest(data), (answer) => {
           if (this.#learners.get(learner.link) === learner)
-            this.#context.out.send(learner.link, encodeTransferReply(answer));
+            this.#context.peerOutbox.send(learner.link, encodeTransferReply(answer));
         });
         break;
       case PacketType.ACKEPOCH:
@@ -355,7 +355,7 @@ export class Leader implements Role {
   /** More of the log is durable. The server has counted that acknowledgement already; this handles the consequences. */
   persisted(): void {
     this.#advanced();
-    this.#handOver.advance();
+    this.#transfer.advance();
   }
 
   logInspected(inspection: LogInspected): void {
@@ -410,7 +410,7 @@ export class Leader implements Role {
       this.#end.ended("the change of the epoch was not acknowledged in time");
       return;
     }
-    this.#handOver.advance();
+    this.#transfer.advance();
     if (this.#isStopped || nowMs < this.#nextPingMs) return;
     this.#nextPingMs = nowMs + tickMs / 2;
     this.#isTickDue = !this.#isTickDue;
@@ -459,9 +459,9 @@ export class Leader implements Role {
     this.#context.oracle?.leadershipEnded();
     this.#isStopped = true;
     this.#syncs.stop();
-    this.#handOver.stop();
+    this.#transfer.stop();
     this.#learners.closeAll();
-    this.#context.out.listen({ quorum: false, observerMaster: false });
+    this.#context.peerOutbox.listen({ quorum: false, observerMaster: false });
     return this.#leadership.proposals?.entries() ?? [];
   }
 }

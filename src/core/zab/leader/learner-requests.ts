@@ -55,7 +55,7 @@ export class LearnerRequests {
     }
   }
 
-  /** Handles the requests that were held for a hand-over that did not happen. */
+  /** Handles the requests that were held for a transfer that did not happen. */
   resume(): void {
     while (this.#held.length > 0 && !this.#holdsWrites()) {
       const { learner, handle } = this.#held.shift()!;
@@ -113,7 +113,7 @@ export class LearnerRequests {
   #answerProbe(learner: ServedLearner, senderSid: number, token: number | undefined): void {
     if (senderSid === (learner.sid | 0)) {
       learner.confirmedProbe = token;
-      this.#context.out.send(learner.link, encodeProbeReply());
+      this.#context.peerOutbox.send(learner.link, encodeProbeReply());
     } else this.#leadership.proposals?.answer(learner, encodeProbeReply());
   }
 

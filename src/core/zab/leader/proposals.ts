@@ -110,7 +110,7 @@ export class Proposals implements Broadcast {
     for (const learner of this.#learners) {
       if (!learner.isForwarding || learner.isObserver) continue;
       learner.proposed(zxid, context.nowMs);
-      context.out.send(learner.link, packet);
+      context.peerOutbox.send(learner.link, packet);
     }
   }
 
@@ -132,7 +132,7 @@ export class Proposals implements Broadcast {
   /** Sends a reply once all earlier proposals are committed, so that replies keep the order of the requests. */
   answer(learner: ServedLearner, packet: Packet): void {
     if (this.#outstanding.length === 0) {
-      this.#context.out.send(learner.link, packet);
+      this.#context.peerOutbox.send(learner.link, packet);
       return;
     }
     const waiting = this.#answers.get(this.#proposed);
@@ -183,7 +183,7 @@ export class Proposals implements Broadcast {
     const waiting = this.#answers.get(zxid);
     if (waiting !== undefined) {
       this.#answers.delete(zxid);
-      for (const { learner, packet } of waiting) this.#context.out.send(learner.link, packet);
+      for (const { learner, packet } of waiting) this.#context.peerOutbox.send(learner.link, packet);
     }
     if (reconfig === undefined || leader === undefined) return;
     this.#systems = [quorumSystemOf(reconfig)];
@@ -201,7 +201,7 @@ export class Proposals implements Broadcast {
   }
 
   #announceCommit({ zxid, bytes }: LogEntry): void {
-    const { out } = this.#context;
+    const { peerOutbox } = this.#context;
     const commit = encodeCommit(zxid);
     let inform: ReturnType<typeof encodeInform> | undefined;
     for (const learner of this.#learners) {
@@ -209,24 +209,24 @@ export class Proposals implements Broadcast {
       if (!learner.isObserver) this.#sendCommit(learner, commit);
       else {
         inform ??= encodeInform(zxid, bytes);
-        out.send(learner.link, inform);
+        peerOutbox.send(learner.link, inform);
       }
     }
   }
 
   #announceActivation({ zxid, bytes }: LogEntry, leader: number): void {
-    const { out } = this.#context;
+    const { peerOutbox } = this.#context;
     const commit = encodeCommitAndActivate(zxid, leader);
     const inform = encodeInformAndActivate(zxid, leader, bytes);
     for (const learner of this.#learners) {
       if (!learner.isForwarding) continue;
-      if (learner.isObserver) out.send(learner.link, inform);
+      if (learner.isObserver) peerOutbox.send(learner.link, inform);
       else this.#sendCommit(learner, commit);
     }
   }
 
   #sendCommit({ heldCommits, link }: ServedLearner, commit: Packet): void {
-    if (heldCommits === null) this.#context.out.send(link, commit);
+    if (heldCommits === null) this.#context.peerOutbox.send(link, commit);
     else heldCommits.push(commit);
   }
 

@@ -39,7 +39,7 @@ export class QuorumContact implements QuorumAccess {
    * older than they seem. Only replies to PINGs then count, with the time of the PING, until one comes quickly.
    */
   heard(learner: ServedLearner, { type, zxid }: QuorumPacket): void {
-    const { ensemble, nowMs, out } = this.#context;
+    const { ensemble, nowMs, peerOutbox } = this.#context;
     const { challenge, isOurs, isObserver, phase } = learner;
     if (challenge !== undefined) {
       if (type !== PacketType.PING || zxid !== challenge.token) return;
@@ -49,7 +49,7 @@ export class QuorumContact implements QuorumAccess {
     const mayLeaveEarly = isOurs && !isObserver && phase === "serving" && ensemble.detectionTimeMs > 0;
     if (mayLeaveEarly && nowMs - learner.followedAtMs > ensemble.detectionTimeMs * GAP_MAX) {
       learner.challenge = { token: this.#leadership.nextPingToken(), sentMs: nowMs };
-      out.send(learner.link, encodeBare(PacketType.PING, learner.challenge.token));
+      peerOutbox.send(learner.link, encodeBare(PacketType.PING, learner.challenge.token));
     } else learner.followedAtMs = nowMs;
   }
 

@@ -22,7 +22,7 @@ export class Reconfiguration implements ReconfigHandler {
     this.#learners = learners;
   }
 
-  /** Whether a pending reconfig ends this leadership. Nothing is proposed after it, as in any hand-over. */
+  /** Whether a pending reconfig ends this leadership. Nothing is proposed after it, as in any transfer. */
   get isLeaving(): boolean {
     return this.#isLeaving;
   }

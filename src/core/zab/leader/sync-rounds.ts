@@ -107,12 +107,12 @@ export class SyncRounds {
 
   /** Also pings the followers that the round has not reached yet, such as those that have joined since it began. */
   #isConfirmed({ token, oracleQueries, pinged, confirmed }: Round): boolean {
-    const { oracle, out, view } = this.#context;
+    const { oracle, peerOutbox, view } = this.#context;
     if (containsAllQuorums(view, confirmed) || oracle?.confirmsAfter(oracleQueries, confirmed)) return true;
     for (const learner of this.#learners) {
       if (learner.phase !== "serving" || learner.isObserver || pinged.has(learner)) continue;
       pinged.add(learner);
-      out.send(learner.link, encodeBare(PacketType.PING, token));
+      peerOutbox.send(learner.link, encodeBare(PacketType.PING, token));
     }
     return false;
   }
@@ -120,7 +120,7 @@ export class SyncRounds {
   #answerOldest(): void {
     const { origin } = this.#waiting.shift()!;
     if (typeof origin === "function") origin();
-    else if (this.#isConnected(origin)) this.#context.out.send(origin.link, SYNC_PACKET);
+    else if (this.#isConnected(origin)) this.#context.peerOutbox.send(origin.link, SYNC_PACKET);
   }
 
   #isConnected(learner: ServedLearner): boolean {

@@ -33,7 +33,7 @@ export class CatchUp {
   readonly #proposals: ReceivedProposals;
   readonly #end: RoleEnd;
   /** Whether the leader is sending its entire state, which is durable only once it is saved as a snapshot. */
-  #isWhole = false;
+  #isComplete = false;
   /** Set if there is no usable data or the log could not be truncated. The learner then requests the entire state. */
   #requestsSnapshot: boolean;
   #mode: SyncMode | undefined;
@@ -152,7 +152,7 @@ export class CatchUp {
   }
 
   #replaceAll(): void {
-    this.#isWhole = true;
+    this.#isComplete = true;
     this.#context.hold.release(
       "the leader sends its whole state, which does not show the results of single writes",
     );
@@ -215,7 +215,7 @@ export class CatchUp {
         return false;
       case "snapshotInstalled":
         this.#databaseIsOnDisk();
-        this.#isWhole = false;
+        this.#isComplete = false;
         this.#haveHistory();
         return true;
       default:
@@ -242,7 +242,7 @@ export class CatchUp {
     this.#newLeader = { zxid, membership };
     if (this.#link.phase !== "syncing") this.#acknowledge();
     else if (this.#mayHaveLostCountedAck) this.#awaitCommit(this.#proposals.last);
-    else if (this.#isWhole || this.#mustKeep) this.#install();
+    else if (this.#isComplete || this.#mustKeep) this.#install();
     else this.#haveHistory();
   }
 
@@ -295,7 +295,7 @@ export class CatchUp {
   #install(): void {
     const context = this.#context;
     this.#proposals.applyCommitted();
-    if (this.#isWhole) context.database.endFuzziness();
+    if (this.#isComplete) context.database.endFuzziness();
     if (!this.#link.isLogging && !this.#mustKeep && !context.isDamaged) {
       context.hasUnlogged = true;
       context.isDatabaseLost = false;
@@ -305,7 +305,7 @@ export class CatchUp {
     this.#link.phase = "installing";
     this.#link.deadlineMs = Number.POSITIVE_INFINITY;
     // The snapshot replaces the whole local log. Any reconfig that the leader has is in its tree or in NEWLEADER.
-    if (this.#isWhole) this.#dropReconfigAbove(ZXID_ZERO);
+    if (this.#isComplete) this.#dropReconfigAbove(ZXID_ZERO);
     const { lastZxid: zxid, database } = context;
     context.job({ kind: "installSnapshot", zxid, database, dropped: this.#dropped });
   }

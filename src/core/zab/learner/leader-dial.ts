@@ -143,7 +143,7 @@ export class LeaderDial {
 
   /** Cancels all connection attempts. */
   stop(): void {
-    for (const { link } of this.#lanes) if (link !== 0) this.#context.out.close(link);
+    for (const { link } of this.#lanes) if (link !== 0) this.#context.peerOutbox.close(link);
     this.#lanes = [];
     this.#laneEndMs = Number.POSITIVE_INFINITY;
   }
@@ -178,13 +178,18 @@ class DialLane {
   }
 
   dial(): void {
-    const { nowMs, out } = this.#context;
+    const { nowMs, peerOutbox } = this.#context;
     const { sid, host, port } = this.#targets[this.#tries++ % this.#targets.length]!;
     this.sid = sid;
     this.#triedAtMs = nowMs;
     this.retryAtMs = Number.POSITIVE_INFINITY;
     this.link = this.#context.nextLink();
-    out.dial({ link: this.link, host, port, timeoutMs: Math.min(this.#timeoutMs, this.#endMs - nowMs) });
+    peerOutbox.dial({
+      link: this.link,
+      host,
+      port,
+      timeoutMs: Math.min(this.#timeoutMs, this.#endMs - nowMs),
+    });
   }
 
   /** Schedules the attempt again that was cancelled when another lane's link opened. */

@@ -112,15 +112,15 @@ export class LeaderLink {
   }
 
   send(bytes: Packet): void {
-    this.#context.out.send(this.#id, bytes);
+    this.#context.peerOutbox.send(this.#id, bytes);
   }
 
   sendDurable(bytes: DurablePacket): void {
-    this.#context.out.sendDurable(this.#id, bytes);
+    this.#context.peerOutbox.sendDurable(this.#id, bytes);
   }
 
   acknowledgeUpTo(zxid: Zxid): void {
-    this.#context.out.acknowledgeUpTo(this.#id, zxid);
+    this.#context.peerOutbox.acknowledgeUpTo(this.#id, zxid);
   }
 
   /** Returns to dialing, because the link has ended before the leader's first packet. */
@@ -132,7 +132,7 @@ export class LeaderLink {
 
   /** Closes the link. Packets that arrive before the host has closed the socket are ignored. */
   close(): void {
-    if (this.#id !== 0) this.#context.out.close(this.#id);
+    if (this.#id !== 0) this.#context.peerOutbox.close(this.#id);
     this.#id = 0;
   }
 }

@@ -115,7 +115,7 @@ export class Learner implements Role {
     );
   }
 
-  /** Passes an operator's request for a hand-over to the leader. Returns the reason if that is not possible. */
+  /** Passes an operator's request for a transfer to the leader. Returns the reason if that is not possible. */
   requestTransfer(successor: number | undefined): string | undefined {
     if (this.masterSid !== this.leaderSid) return "this observer has no link to the leader. Use a voter";
     // Both features came with the same version, and an earlier leader would close the link.
@@ -151,7 +151,7 @@ export class Learner implements Role {
 
   linkAccepted(input: LinkAccepted): void {
     const { master } = this.#relay;
-    if (master === undefined) this.#context.out.close(input.link);
+    if (master === undefined) this.#context.peerOutbox.close(input.link);
     else master.linkAccepted(input);
   }
 

@@ -12,13 +12,13 @@ const AT_ONCE_BYTES_MAX = 1 << 20;
 export class BegunWalk implements SnapshotWalk {
   readonly #rest: SnapshotWalk;
   readonly #begun: Uint8Array;
-  readonly #isWhole: boolean;
+  readonly #isComplete: boolean;
   #at = 0;
 
   constructor(walk: SnapshotWalk) {
     this.#rest = walk;
     const out = new JuteWriter(4096);
-    this.#isWhole = walk.writeNext(out, AT_ONCE_BYTES_MAX);
+    this.#isComplete = walk.writeNext(out, AT_ONCE_BYTES_MAX);
     this.#begun = out.take(0);
   }
 
@@ -28,10 +28,10 @@ export class BegunWalk implements SnapshotWalk {
     const left = bytesMax - (end - this.#at);
     this.#at = end;
     if (end < this.#begun.length) return false;
-    return this.#isWhole || (left > 0 && this.#rest.writeNext(out, left));
+    return this.#isComplete || (left > 0 && this.#rest.writeNext(out, left));
   }
 
   abandon(): void {
-    if (!this.#isWhole) this.#rest.abandon();
+    if (!this.#isComplete) this.#rest.abandon();
   }
 }

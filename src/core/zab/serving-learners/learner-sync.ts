@@ -29,7 +29,7 @@ export class LearnerSync {
    * - Too many learners are being synchronized. The link has been closed.
    */
   start(learner: ServedLearner, inspection: LogInspection | undefined, learners: ServedLearners): boolean {
-    const { currentEpoch, database, ensemble, out } = this.#context;
+    const { currentEpoch, database, ensemble, peerOutbox } = this.#context;
     const { committed } = database;
     // A learner that holds clients is only seconds behind, and a snapshot would disconnect them. 0 means no limit.
     const snapshotSizeFactor = Math.min(
@@ -50,7 +50,7 @@ export class LearnerSync {
     });
     if (plan.mode === "inspect") {
       learner.phase = "inspecting";
-      out.inspection({ link: learner.link, zxid: learner.lastZxid, snapshotSizeFactor });
+      peerOutbox.inspection({ link: learner.link, zxid: learner.lastZxid, snapshotSizeFactor });
       return false;
     }
     if (plan.mode === "wait") {
@@ -105,23 +105,23 @@ export class LearnerSync {
   }
 
   #send({ link }: ServedLearner, plan: DecidedPlan): void {
-    const { database, out } = this.#context;
+    const { database, peerOutbox } = this.#context;
     switch (plan.mode) {
       case "SNAP":
-        out.send(link, encodeBare(PacketType.SNAP, plan.zxid));
-        out.stream({ kind: "snapshot", link, walk: new BegunWalk(database.snapshotSource()) });
+        peerOutbox.send(link, encodeBare(PacketType.SNAP, plan.zxid));
+        peerOutbox.stream({ kind: "snapshot", link, walk: new BegunWalk(database.snapshotSource()) });
         return;
       case "DIFF":
       case "TRUNC": {
-        out.send(link, encodeBare(PacketType[plan.mode], plan.zxid));
+        peerOutbox.send(link, encodeBare(PacketType[plan.mode], plan.zxid));
         const { diskThrough } = plan;
         if (diskThrough !== undefined)
-          out.stream({ kind: "log", link, after: plan.after, through: diskThrough });
+          peerOutbox.stream({ kind: "log", link, after: plan.after, through: diskThrough });
         const after = diskThrough ?? plan.after;
         for (const { zxid, bytes } of database.committed) {
           if (zxid <= after) continue;
-          out.send(link, encodeProposal(zxid, bytes));
-          out.send(link, encodeCommit(zxid));
+          peerOutbox.send(link, encodeProposal(zxid, bytes));
+          peerOutbox.send(link, encodeCommit(zxid));
         }
         return;
       }
@@ -134,7 +134,7 @@ export class LearnerSync {
   outstanding(learner: ServedLearner, entries: readonly LogEntry[]): void {
     for (const { zxid, bytes } of entries) {
       learner.proposed(zxid, this.#context.nowMs);
-      this.#context.out.send(learner.link, encodeProposal(zxid, bytes));
+      this.#context.peerOutbox.send(learner.link, encodeProposal(zxid, bytes));
     }
   }
 }

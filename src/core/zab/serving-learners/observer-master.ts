@@ -56,7 +56,7 @@ export class ObserverMaster {
     this.#sync = new LearnerSync(context, () => true);
     this.#learners = new ServedLearners(context, (learner) => void this.#changing.delete(learner));
     this.#nextPingMs = context.nowMs + context.tickMs / 2;
-    context.out.listen({ quorum: false, observerMaster: true });
+    context.peerOutbox.listen({ quorum: false, observerMaster: true });
   }
 
   get observers(): ReadonlyMap<LinkId, ServedLearner> {
@@ -130,7 +130,7 @@ export class ObserverMaster {
     const lineage = learner.isOurs ? this.#context.lineage?.lineage : undefined;
     // A follower may be behind its observer, so it sets no upper bound for the epoch's txns.
     const offer = lineage && { ...lineage, lastProposed: makeZxid(this.#epoch + 1, 0) };
-    this.#context.out.sendDurable(learner.link, encodeLeaderInfo(this.#epoch, offer));
+    this.#context.peerOutbox.sendDurable(learner.link, encodeLeaderInfo(this.#epoch, offer));
   }
 
   #epochAcknowledged(learner: ServedLearner, { type, zxid }: QuorumPacket): void {
@@ -174,8 +174,8 @@ export class ObserverMaster {
   }
 
   #sendNewLeader({ link }: ServedLearner): void {
-    const { view, out } = this.#context;
-    out.send(link, encodeNewLeader(this.#epoch, formatMembership(view.committed)));
+    const { view, peerOutbox } = this.#context;
+    peerOutbox.send(link, encodeNewLeader(this.#epoch, formatMembership(view.committed)));
   }
 
   #followed(learner: ServedLearner, { type, zxid, data, authinfo }: QuorumPacket): void {
@@ -212,7 +212,7 @@ export class ObserverMaster {
       this.#upstream.confirmSessions(() => {
         if (this.#learners.get(learner.link) !== learner) return;
         learner.confirmedProbe = token;
-        this.#context.out.send(learner.link, encodeProbeReply());
+        this.#context.peerOutbox.send(learner.link, encodeProbeReply());
       });
       return;
     }
@@ -228,7 +228,7 @@ export class ObserverMaster {
     this.#changing.delete(learner);
     learner.followedEpoch = this.#epoch;
     const offersBulkWrites = learner.isOurs && this.#context.server?.offersBulkWrites === true;
-    this.#context.out.send(learner.link, offersBulkWrites ? UPTODATE_BULK_PACKET : UPTODATE_PACKET);
+    this.#context.peerOutbox.send(learner.link, offersBulkWrites ? UPTODATE_BULK_PACKET : UPTODATE_PACKET);
     if (!isJoining) return;
     learner.phase = "serving";
     this.#context.notice("info", `${learner.name} is in sync (${learner.syncMode})`);
@@ -246,7 +246,7 @@ export class ObserverMaster {
         learner.isOurs && learner.phase === "serving" && learner.followedEpoch === this.#epoch;
       if (comesAlong) {
         this.#changing.set(learner, "requested");
-        this.#context.out.sendDurable(learner.link, encodeLeaderInfo(epoch));
+        this.#context.peerOutbox.sendDurable(learner.link, encodeLeaderInfo(epoch));
       } else this.#learners.close(learner, "the epoch is changing; it can join again afterwards");
     }
   }
@@ -285,17 +285,18 @@ export class ObserverMaster {
     const packet =
       leader === undefined ? encodeInform(zxid, bytes) : encodeInformAndActivate(zxid, leader, bytes);
     for (const { link, isForwarding } of this.#learners) {
-      if (isForwarding) this.#context.out.send(link, packet);
+      if (isForwarding) this.#context.peerOutbox.send(link, packet);
     }
   }
 
   syncAnswered(requester: ServedLearner): void {
-    if (this.#learners.get(requester.link) === requester) this.#context.out.send(requester.link, SYNC_PACKET);
+    if (this.#learners.get(requester.link) === requester)
+      this.#context.peerOutbox.send(requester.link, SYNC_PACKET);
   }
 
   revalidated(requester: ServedLearner, zxid: Zxid, data: Uint8Array): void {
     if (this.#learners.get(requester.link) !== requester) return;
-    this.#context.out.send(requester.link, encodeWithData(PacketType.REVALIDATE, zxid, data));
+    this.#context.peerOutbox.send(requester.link, encodeWithData(PacketType.REVALIDATE, zxid, data));
   }
 
   tick(): void {
@@ -309,6 +310,6 @@ export class ObserverMaster {
   /** The follower changes its role: its observers look for another master. */
   stop(): void {
     this.#learners.closeAll();
-    this.#context.out.listen({ quorum: false, observerMaster: false });
+    this.#context.peerOutbox.listen({ quorum: false, observerMaster: false });
   }
 }

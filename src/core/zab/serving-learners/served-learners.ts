@@ -67,7 +67,7 @@ export class ServedLearners {
 
   close(learner: ServedLearner, reason: string): void {
     this.#context.notice("warn", `closing the connection of ${learner.name}: ${reason}`);
-    this.#context.out.close(learner.link);
+    this.#context.peerOutbox.close(learner.link);
     this.forget(learner);
   }
 
@@ -108,13 +108,13 @@ export class ServedLearners {
   ping(zxid: Zxid): void {
     const ping = encodeBare(PacketType.PING, zxid);
     for (const { link, isForwarding } of this.#byLink.values()) {
-      if (isForwarding) this.#context.out.send(link, ping);
+      if (isForwarding) this.#context.peerOutbox.send(link, ping);
     }
   }
 
   /** Closes all links when the role ends, without calling `onGone`. */
   closeAll(): void {
-    for (const { link } of this.#byLink.values()) this.#context.out.close(link);
+    for (const { link } of this.#byLink.values()) this.#context.peerOutbox.close(link);
     this.#byLink.clear();
   }
 }

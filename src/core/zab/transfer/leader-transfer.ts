@@ -1,6 +1,6 @@
 import type { Zxid } from "../../../protocol/zxid.ts";
-import { DRAIN_MAX_MS, OFFER_MAX_MS } from "../leader/hand-over.ts";
 import { Leader } from "../leader/leader.ts";
+import { DRAIN_MAX_MS, OFFER_MAX_MS } from "../leader/outgoing-transfer.ts";
 import { Learner } from "../learner/learner.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { Role } from "../role.ts";
@@ -34,7 +34,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 /**
  * Follows a requested change of leader across this member's roles, and reports its result as the event
- * `transferEnded`. `leader/hand-over.ts` does the leader's part.
+ * `transferEnded`. `leader/outgoing-transfer.ts` does the leader's part.
  */
 export class LeaderTransfer {
   readonly #context: PeerContext;
@@ -88,7 +88,7 @@ export class LeaderTransfer {
     else answer({ outcome: "rejected", reason: "another transfer is in progress" });
   }
 
-  /** Handles the leader's decision, unless that is a directed hand-over. */
+  /** Handles the leader's decision, unless that is a directed transfer. */
   answered({ outcome, reason }: TransferReply): void {
     const transfer = this.#current;
     if (transfer === undefined) return;

@@ -1,4 +1,4 @@
-// The packets of a hand-over (decision 47). Only Menagerie servers get them.
+// The packets of a transfer (decision 47). Only Menagerie servers get them.
 import { JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";

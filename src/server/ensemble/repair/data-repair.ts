@@ -129,7 +129,7 @@ export class DataRepair implements RepairProgress {
     const isTolerated = tolerated !== undefined && damage?.suspectAfter === tolerated;
     if (damage !== undefined && !isTolerated) return await this.begin(damage);
     const { current } = await openEpochs(this.#epochs, directory.snapDir, recovered!.lastZxid);
-    if (isTolerated) await this.#goOnUnrepaired();
+    if (isTolerated) await this.#continueUnrepaired();
     else await this.#finish(`its log is intact up to ${zxidText(recovered!.lastZxid)}`);
     return { ...recovered!, repairedEpoch: current };
   }
@@ -173,7 +173,7 @@ export class DataRepair implements RepairProgress {
     );
   }
 
-  async #goOnUnrepaired(): Promise<void> {
+  async #continueUnrepaired(): Promise<void> {
     await this.#epochs.unfence();
     this.#damage = undefined;
     const text =

@@ -85,10 +85,10 @@ export class GuardedNetwork implements Network {
   /** Calls `done` at most once. The timeout does not wait for `handshake`, which may be stuck at a KDC or in DNS. */
   #supervise(held: HeldLink, handshake: Promise<void>, done: (error?: Error) => void): Cancel {
     const { timer, timeoutMs } = this.#options;
-    let isOver = false;
+    let hasEnded = false;
     const finish = (action: () => void): void => {
-      if (isOver) return;
-      isOver = true;
+      if (hasEnded) return;
+      hasEnded = true;
       stopTimer();
       action();
     };

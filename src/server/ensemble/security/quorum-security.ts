@@ -8,7 +8,7 @@ import type { StoragePorts } from "../../disk/storage-factory.ts";
 import { ExitCode, ServerFailure } from "../../startup/exit-code.ts";
 import { GuardedNetwork, type GuardedNetworkOptions } from "./guarded-network.ts";
 import type { HeldLink } from "./held-link.ts";
-import { PeerAdmission } from "./peer-admission.ts";
+import { PeerAuthorizer } from "./peer-authorizer.ts";
 import { hostsOf, servicePrincipalAt } from "./peer-identity.ts";
 import {
   acceptsTls,
@@ -28,7 +28,7 @@ type Ports = StoragePorts & { readonly network: Network };
 export class QuorumSecurity {
   readonly #config: Config;
   readonly #credentials: QuorumCredentials;
-  readonly #admission: PeerAdmission;
+  readonly #admission: PeerAuthorizer;
   readonly #shared: Pick<GuardedNetworkOptions, "network" | "timer" | "rejections">;
   #view: QuorumView;
 
@@ -52,7 +52,7 @@ export class QuorumSecurity {
     const network =
       credentials.tls === undefined ? ports.network : this.#encrypted(credentials.tls, rejections);
     this.#shared = { network, timer, rejections };
-    this.#admission = new PeerAdmission({
+    this.#admission = new PeerAuthorizer({
       ensemble: config.ensemble,
       timer,
       view: () => this.#view,

@@ -20,12 +20,12 @@ export function conveniencesSuite(world: SuiteWorld): void {
       [{ createMode: "EPHEMERAL" }, "ephemeral"],
     ])("%j, in every kind of create", async (options, expected) => {
       const [zk, base] = [await world.client(), world.fresh()];
-      const given = untyped(options);
+      const provided = untyped(options);
       await zk.create(`${base}/a`, untyped({ ...options, makepath: true }));
-      await zk.createAll(`${base}/b`, given);
-      await zk.createJson(`${base}/c`, 1, given);
+      await zk.createAll(`${base}/b`, provided);
+      await zk.createJson(`${base}/c`, 1, provided);
       await zk.multi([
-        op.create(`${base}/d`, given),
+        op.create(`${base}/d`, provided),
         untyped({ type: "create", path: `${base}/e`, ...options }),
       ]);
       const kinds = (await zk.childrenWithData(base)).children.map(({ name, stat }) =>

@@ -19,8 +19,8 @@ function file(name: string, text: string | Uint8Array): string {
 }
 
 function tlsOf(...flags: string[]) {
-  const given = ["-Dzookeeper.client.secure=true", ...flags.map((flag) => `-Dzookeeper.ssl.${flag}`)];
-  return clientProperties(undefined, given.join(" ")).tls;
+  const provided = ["-Dzookeeper.client.secure=true", ...flags.map((flag) => `-Dzookeeper.ssl.${flag}`)];
+  return clientProperties(undefined, provided.join(" ")).tls;
 }
 
 describe("key and trust stores in the client properties", () => {
@@ -81,11 +81,11 @@ describe("a JAAS file", () => {
   const DIGEST = "org.apache.zookeeper.server.auth.DigestLoginModule required";
   const saslOf = (text: string, ...flags: string[]) => {
     const path = file("jaas.conf", text);
-    const given = [
+    const provided = [
       `-Djava.security.auth.login.config=${path}`,
       ...flags.map((flag) => `-Dzookeeper.sasl.${flag}`),
     ];
-    return clientProperties(undefined, given.join(" ")).sasl;
+    return clientProperties(undefined, provided.join(" ")).sasl;
   };
   const BOB = { mechanism: "DIGEST-MD5", username: "bob", password: "secret" };
 

@@ -19,32 +19,32 @@ const GROUP: OptionTable = {
 
 function parse(args: readonly string[], table = TABLE): unknown {
   const parsed = parseOptions(args, table);
-  const given = table.rows
+  const provided = table.rows
     .filter(({ name }) => parsed.has(name))
     .map(({ name }) => [name, parsed.value(name)]);
-  return { args: parsed.args, given: Object.fromEntries(given) };
+  return { args: parsed.args, provided: Object.fromEntries(provided) };
 }
 
 describe("options in any position, combined, and with values in every form", () => {
   it.each([
-    [["/a", "-s"], { args: ["/a"], given: { s: undefined } }],
-    [["-sw", "/a"], { args: ["/a"], given: { s: undefined, w: undefined } }],
-    [["-v1", "/a"], { args: ["/a"], given: { v: "1" } }],
-    [["-v=1", "/a"], { args: ["/a"], given: { v: "1" } }],
-    [["-v", "-1", "/a"], { args: ["/a"], given: { v: "-1" } }],
-    [["-sv3"], { args: [], given: { s: undefined, v: "3" } }],
-    [["-v", "1", "-v", "2"], { args: [], given: { v: "1" } }],
-    [["-v", '"1"'], { args: [], given: { v: "1" } }],
-    [["--", "/n", "-5"], { args: ["/n", "-5"], given: {} }],
-    [["-", "x"], { args: ["-", "x"], given: {} }],
-    [["-add", "1=h:1:2;3"], { args: [], given: { add: "1=h:1:2;3" } }],
-    [["-v", "-zz"], { args: [], given: { v: "-zz" } }],
+    [["/a", "-s"], { args: ["/a"], provided: { s: undefined } }],
+    [["-sw", "/a"], { args: ["/a"], provided: { s: undefined, w: undefined } }],
+    [["-v1", "/a"], { args: ["/a"], provided: { v: "1" } }],
+    [["-v=1", "/a"], { args: ["/a"], provided: { v: "1" } }],
+    [["-v", "-1", "/a"], { args: ["/a"], provided: { v: "-1" } }],
+    [["-sv3"], { args: [], provided: { s: undefined, v: "3" } }],
+    [["-v", "1", "-v", "2"], { args: [], provided: { v: "1" } }],
+    [["-v", '"1"'], { args: [], provided: { v: "1" } }],
+    [["--", "/n", "-5"], { args: ["/n", "-5"], provided: {} }],
+    [["-", "x"], { args: ["-", "x"], provided: {} }],
+    [["-add", "1=h:1:2;3"], { args: [], provided: { add: "1=h:1:2;3" } }],
+    [["-v", "-zz"], { args: [], provided: { v: "-zz" } }],
   ])("%j", (args, expected) => {
     expect(parse(args)).toEqual(expected);
   });
 
   it("parses no argument as an option if the command takes literal arguments", () => {
-    expect(parse(["-1"], { rows: [], isLiteral: true })).toEqual({ args: ["-1"], given: {} });
+    expect(parse(["-1"], { rows: [], isLiteral: true })).toEqual({ args: ["-1"], provided: {} });
   });
 });
 

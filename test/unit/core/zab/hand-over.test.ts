@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { DRAIN_MAX_MS, OFFER_MAX_MS } from "../../../../src/core/zab/leader/hand-over.ts";
+import { DRAIN_MAX_MS, OFFER_MAX_MS } from "../../../../src/core/zab/leader/outgoing-transfer.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";

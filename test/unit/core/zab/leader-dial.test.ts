@@ -26,7 +26,7 @@ function dialsWhile(
   let pending: { readonly link: number; readonly endMs: number }[] = [];
   dial.start();
   while (dial.failure === undefined) {
-    const ready = context.out.take(context.outbox.take());
+    const ready = context.peerOutbox.take(context.outbox.take());
     for (const { link, host, timeoutMs } of ready.dial) {
       dials.push({ host, atMs: context.nowMs });
       pending.push({ link, endMs: context.nowMs + (silent(host) ? timeoutMs : 1) });
@@ -96,7 +96,7 @@ function throughProxy(listensAtMs: number, membership = membershipOf(5)) {
   const hosts: string[] = [];
   while (ends.length === 0) {
     // The first to open makes the learner cancel the others.
-    const [first] = context.out.take(context.outbox.take()).dial;
+    const [first] = context.peerOutbox.take(context.outbox.take()).dial;
     if (first !== undefined) {
       hosts.push(first.host);
       learner.linkUp(first.link);

@@ -30,5 +30,5 @@ test("a configuration from NEWLEADER needs an election only if the leader has le
   const outcomes = [membershipOf(4), membershipOf(2), moved].map(
     (now) => afterReconfig(1, { leader: 3 } as ElectionVote, before, now, undefined).kind,
   );
-  expect(outcomes).toEqual(["goOn", "elect", "elect"]);
+  expect(outcomes).toEqual(["continue", "elect", "elect"]);
 });

@@ -20,7 +20,7 @@ beforeEach(async () => {
 });
 
 /** The server started from snapshot.13. */
-const KNOWN = { wholeFrom: zx(0x13), snapshotSizeFactor: 0 };
+const KNOWN = { completeFrom: zx(0x13), snapshotSizeFactor: 0 };
 
 function inspection(zxid: number, through = 0x1_0000_0004, known = KNOWN) {
   return inspectLog({ disk, directory, zxid: zx(zxid), through: zx(through), ...known });
@@ -50,7 +50,7 @@ describe("inspectLog", () => {
   });
 
   it("ignores everything after the last durable record of a file that is being written", async () => {
-    const begun = { ...KNOWN, wholeFrom: zx(4) };
+    const begun = { ...KNOWN, completeFrom: zx(4) };
     const whole = logBytes(range(10, 19));
     disk.put("/data/version-2/log.a", whole.subarray(0, whole.length - 7));
     disk.put("/data/version-2/log.100000001", Buffer.from("half a header"));
@@ -93,7 +93,7 @@ describe("inspectLog", () => {
 
   describe("for a learner that is older than the snapshot from which the server started", () => {
     const E1 = 0x1_0000_0000;
-    const begunAt = (zxid: number) => ({ ...KNOWN, wholeFrom: zx(zxid) });
+    const begunAt = (zxid: number) => ({ ...KNOWN, completeFrom: zx(zxid) });
     const end = E1 + 4;
 
     it("offers the log across the start of an epoch if there is no snapshot at that point", async () => {
@@ -139,7 +139,7 @@ describe("inspectLog", () => {
           return watched.openRead(path);
         },
       };
-      const known = { wholeFrom: zx(E1 + 2), snapshotSizeFactor: 0.33 };
+      const known = { completeFrom: zx(E1 + 2), snapshotSizeFactor: 0.33 };
       const found = await inspectLog({ disk: counting, directory, zxid: zx(12), through: zx(end), ...known });
       expect(found.bytes).toBeGreaterThan(0.33 * found.snapshotBytes);
       expect(opened).toBe(1);

@@ -28,8 +28,8 @@ const crl = testCa.revocationList([bad.revoked.pem]);
 const ADDRESSES: Record<string, string[]> = { "here.test": ["127.0.0.1"], "there.test": ["192.0.2.1"] };
 
 /** An endpoint whose files, name resolution and timeouts the test controls. */
-async function side(settings: Partial<TlsSettings> = {}, given: Record<string, string | Buffer> = {}) {
-  const files: Record<string, string | Buffer> = { key: good, trust: testCa.pem, crl, ...given };
+async function side(settings: Partial<TlsSettings> = {}, provided: Record<string, string | Buffer> = {}) {
+  const files: Record<string, string | Buffer> = { key: good, trust: testCa.pem, crl, ...provided };
   const lines: string[] = [];
   const note = (_: object, line: string) => void lines.push(line);
   const timeouts = new Map<() => void, number>();

@@ -11,7 +11,7 @@ export interface PropertiesFile {
   readonly bytes: Uint8Array;
 }
 
-interface Given {
+interface Provided {
   readonly value: string;
   /** Where the property was set, such as `client.properties line 3`. */
   readonly place: string;
@@ -19,16 +19,16 @@ interface Given {
 }
 
 /** The client properties passed to the shell, with their origins. The properties file overrides system properties. */
-export class GivenProperties {
-  readonly #given = new Map<string, Given>();
+export class ProvidedProperties {
+  readonly #provided = new Map<string, Provided>();
 
   /** @throws {@link CliError} for a file that cannot be read as properties */
   constructor(flags: string, file: PropertiesFile | undefined) {
     for (const [key, value] of parseJvmFlags(splitFlags(flags)).properties)
-      this.#given.set(key, { value, place: "system property", isInFile: false });
+      this.#provided.set(key, { value, place: "system property", isInFile: false });
     if (file === undefined) return;
     for (const { key, value, line } of propertiesOf(file))
-      this.#given.set(key.trim(), {
+      this.#provided.set(key.trim(), {
         value: value.trim(),
         place: `${file.name} line ${line}`,
         isInFile: true,
@@ -37,7 +37,7 @@ export class GivenProperties {
 
   /** Returns a property's value, or undefined if it is unset or empty. */
   get(key: string): string | undefined {
-    return this.#given.get(key)?.value || undefined;
+    return this.#provided.get(key)?.value || undefined;
   }
 
   /**
@@ -48,7 +48,7 @@ export class GivenProperties {
    */
   check(ignored: (what: string) => void): void {
     const problems: string[] = [];
-    for (const [key, { value, place, isInFile }] of this.#given) {
+    for (const [key, { value, place, isInFile }] of this.#provided) {
       // Templates write `key=` for an unset variable. That must not turn off encryption, though.
       const isUnset = value === "" && key !== "zookeeper.client.secure" && wantedOf(key, value) !== undefined;
       if (isUnset) ignored(`${key} (${place}): it is empty`);
@@ -65,15 +65,15 @@ export class GivenProperties {
 
   /** Warns if the file names a key store or trust store without enabling TLS, which the user probably expects. */
   #reportUnusedStores(ignored: (what: string) => void): void {
-    if (this.#given.has("zookeeper.client.secure")) return;
-    for (const [key, { place, isInFile }] of this.#given)
+    if (this.#provided.has("zookeeper.client.secure")) return;
+    for (const [key, { place, isInFile }] of this.#provided)
       if (isInFile && /^zookeeper\.ssl\.\w+Store\.location$/.test(key))
         ignored(`${key} (${place}): TLS needs zookeeper.client.secure=true`);
   }
 
   /** Builds the error for an invalid value. `wanted` describes the valid values. */
   wrong(key: string, wanted: string): CliError {
-    const { value, place } = this.#given.get(key)!;
+    const { value, place } = this.#provided.get(key)!;
     const advice = hasComment(value) ? ". Write the comment on a line of its own" : "";
     const text = `${place}: ${key} is "${value}": it must be ${wanted}${advice}`;
     return new CliError(text, CliExit.badConfiguration);

@@ -13,7 +13,7 @@ import { falseClaim, hostsOf, principalRejection } from "./peer-identity.ts";
 import { acceptLogin } from "./sasl-dialogue.ts";
 
 /** What decides whether a peer is admitted. */
-export interface PeerAdmissionOptions {
+export interface PeerAuthorizerOptions {
   readonly ensemble: Pick<EnsembleSettings, "sasl" | "allowsReconfig">;
   readonly timer: Timer;
   readonly view: () => QuorumView;
@@ -44,12 +44,12 @@ const SID_BYTES = 8;
  * Checks a peer that has dialed this server: first who it is, then whether that identity may be the server that it
  * claims to be (CVE-2018-8012). Until then the state machine sees none of its bytes. A rejection is thrown as an Error.
  */
-export class PeerAdmission {
-  readonly #options: PeerAdmissionOptions;
+export class PeerAuthorizer {
+  readonly #options: PeerAuthorizerOptions;
   /** Peers whose id has no host in the configuration. Their claims are checked when a reconfig gives it one. */
   readonly #joining = new Map<HeldLink, ClaimedIdentity>();
 
-  constructor(options: PeerAdmissionOptions) {
+  constructor(options: PeerAuthorizerOptions) {
     this.#options = options;
   }
 

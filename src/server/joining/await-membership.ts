@@ -27,7 +27,7 @@ import { WaitingPorts, type WaitingPortsOptions } from "./waiting-ports.ts";
 const PROBE_MS_MAX = 3000;
 
 /** What a server needs until it is admitted. */
-export interface AdmissionPorts extends JoinPorts, WaitingPortsOptions {
+export interface MembershipPorts extends JoinPorts, WaitingPortsOptions {
   /** Ends the wait. */
   readonly signal?: AbortSignal | undefined;
   /** Called once if the server has to wait, when its client ports are open. */
@@ -41,7 +41,7 @@ export interface AdmissionPorts extends JoinPorts, WaitingPortsOptions {
  *
  * @throws StartRejectedError, DiskError, the system's error if a client port is taken, or ServerFailure if aborted
  */
-export async function awaitAdmission(config: Config, ports: AdmissionPorts): Promise<Config> {
+export async function awaitMembership(config: Config, ports: MembershipPorts): Promise<Config> {
   const directory = await openDataDirectory(directoryOptionsOf(config, ports.disk));
   try {
     const files = new JoinFiles(config, ports.disk, directory);
@@ -81,7 +81,7 @@ function atOwnPorts(config: Config): Config {
 
 class Admission {
   readonly #context: JoinContext;
-  readonly #ports: AdmissionPorts;
+  readonly #ports: MembershipPorts;
   readonly #files: JoinFiles;
   readonly #hasData: boolean;
   /** Set if the data is another server's. Only an operator may then list this one. */
@@ -90,7 +90,7 @@ class Admission {
 
   constructor(
     config: Config,
-    ports: AdmissionPorts,
+    ports: MembershipPorts,
     files: JoinFiles,
     contents: DiskContents,
     copy?: SafetyStatus,

@@ -12,7 +12,7 @@ import type { Leadership } from "./leadership.ts";
  * Takes learners from the agreed epoch to UPTODATE (quorum-protocol 3.4, 3.9). It sends them the leader's history and
  * counts who has stored it. The leader is established when a quorum has.
  */
-export class LearnerAdmission {
+export class LearnerActivation {
   readonly #context: PeerContext;
   readonly #leadership: Leadership;
   readonly #learners: ServedLearners;
@@ -60,14 +60,14 @@ export class LearnerAdmission {
   }
 
   #sendNewLeader(learner: ServedLearner): void {
-    const { out, view } = this.#context;
+    const { peerOutbox, view } = this.#context;
     const { epoch, phase, proposals } = this.#leadership;
     const isAwaiting = proposals !== undefined && proposals.outstanding.length > 0;
     if (isAwaiting && !learner.isObserver) learner.heldCommits = [];
     // The learner treats this configuration as committed at UPTODATE. That is correct for the one that the leader
     // starts with. A reconfig that is proposed later reaches the learner as PROPOSAL and COMMIT instead.
     const membership = phase === "broadcast" ? view.committed : (view.lastSeen ?? view.committed);
-    out.send(learner.link, encodeNewLeader(epoch, formatMembership(membership)));
+    peerOutbox.send(learner.link, encodeNewLeader(epoch, formatMembership(membership)));
   }
 
   /** Once the new epoch is stored as `current`, the leader's own disk counts towards the quorum. */
@@ -133,22 +133,22 @@ export class LearnerAdmission {
 
   /** Records that the learner has this history. The learners store that too, because any of them may lead next. */
   #shareLineage(joined: ServedLearner): void {
-    const { lineage, out, sid } = this.#context;
+    const { lineage, peerOutbox, sid } = this.#context;
     if (lineage === undefined) return;
     const hasChanged = lineage.addJoined([sid, joined.sid]);
     if (hasChanged) this.#context.storeLineage();
     const ping = encodeLineagePing(this.#leadership.lastProposed, lineage.lineage);
     for (const learner of hasChanged ? this.#learners : [joined]) {
-      if (learner.isOurs && learner.phase === "serving") out.send(learner.link, ping);
+      if (learner.isOurs && learner.phase === "serving") peerOutbox.send(learner.link, ping);
     }
   }
 
   #upToDate(learner: ServedLearner): void {
-    const { nowMs, out } = this.#context;
+    const { nowMs, peerOutbox } = this.#context;
     learner.phase = "serving";
     learner.restartAckClock(nowMs);
-    out.send(learner.link, learner.isOurs ? UPTODATE_BULK_PACKET : UPTODATE_PACKET);
-    for (const commit of learner.heldCommits ?? []) out.send(learner.link, commit);
+    peerOutbox.send(learner.link, learner.isOurs ? UPTODATE_BULK_PACKET : UPTODATE_PACKET);
+    for (const commit of learner.heldCommits ?? []) peerOutbox.send(learner.link, commit);
     learner.heldCommits = null;
     this.#shareLineage(learner);
     this.#context.notice(

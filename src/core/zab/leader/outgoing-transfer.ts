@@ -7,11 +7,11 @@ import { encodeHandOver, SUCCESSION_OFFER } from "../transfer/transfer-packets.t
 
 /** How long followers may take to reply to the offer. Writes continue meanwhile. */
 export const OFFER_MAX_MS = 2000;
-/** How long writes may be held for a hand-over. */
+/** How long writes may be held for a transfer. */
 export const DRAIN_MAX_MS = 1000;
 
 /** Receives the end of an attempt. Exactly one method is called, unless the leader's role ends first. */
-export interface HandOverListener {
+export interface TransferListener {
   /** The attempt was not begun, or was aborted. The leader continues. */
   declined(outcome: "rejected" | "failed", reason: string): void;
   /** The learners have been sent the successor's id. The leader's role must end now. */
@@ -20,8 +20,8 @@ export interface HandOverListener {
   needsElection(reason: string): void;
 }
 
-/** The parts of the leader that a hand-over needs. */
-interface HandOverDeps {
+/** The parts of the leader that a transfer needs. */
+interface OutgoingTransferDeps {
   readonly learners: ServedLearners;
   /** Whether no proposal and no change of the epoch is in progress. */
   isDrained(): boolean;
@@ -32,9 +32,9 @@ interface HandOverDeps {
 }
 
 interface Attempt {
-  readonly listener: HandOverListener;
+  readonly listener: TransferListener;
   readonly requested: number | undefined;
-  /** Why an election is needed, or undefined for a directed hand-over. */
+  /** Why an election is needed, or undefined for a directed transfer. */
   readonly blocker: string | undefined;
   /** The followers that have answered, in order, and whether each is willing to lead. */
   readonly answers: Map<ServedLearner, boolean>;
@@ -44,12 +44,12 @@ interface Attempt {
 }
 
 /** The leader's part of a planned change of leader: offer, drain, hand over (decision 47). */
-export class HandOver {
+export class OutgoingTransfer {
   readonly #context: PeerContext;
-  readonly #deps: HandOverDeps;
+  readonly #deps: OutgoingTransferDeps;
   #attempt: Attempt | undefined;
 
-  constructor(context: PeerContext, deps: HandOverDeps) {
+  constructor(context: PeerContext, deps: OutgoingTransferDeps) {
     this.#context = context;
     this.#deps = deps;
   }
@@ -63,8 +63,8 @@ export class HandOver {
   }
 
   /** @param requested the successor, or undefined for the first follower that is ready */
-  start(requested: number | undefined, listener: HandOverListener): void {
-    const { isStopping, nowMs, out } = this.#context;
+  start(requested: number | undefined, listener: TransferListener): void {
+    const { isStopping, nowMs, peerOutbox } = this.#context;
     const blocker = this.#blocker(requested);
     const rejection = this.#rejection(requested, blocker);
     if (rejection !== undefined) {
@@ -82,7 +82,8 @@ export class HandOver {
         deadlineMs: nowMs + OFFER_MAX_MS,
       };
       if (blocker !== undefined) this.#deps.ping();
-      else for (const { isOurs, link } of this.#followers) if (isOurs) out.send(link, SUCCESSION_OFFER);
+      else
+        for (const { isOurs, link } of this.#followers) if (isOurs) peerOutbox.send(link, SUCCESSION_OFFER);
       this.advance();
     }
   }
@@ -205,11 +206,11 @@ export class HandOver {
   }
 
   /** The successor is notified first, because the others connect to it. */
-  #direct(successor: ServedLearner, listener: HandOverListener): void {
-    const { lastZxid, out } = this.#context;
+  #direct(successor: ServedLearner, listener: TransferListener): void {
+    const { lastZxid, peerOutbox } = this.#context;
     const packet = encodeHandOver(lastZxid, successor.sid);
     for (const { isOurs, phase, link } of new Set([successor, ...this.#deps.learners])) {
-      if (isOurs && phase === "serving") out.send(link, packet);
+      if (isOurs && phase === "serving") peerOutbox.send(link, packet);
     }
     listener.directed(successor.sid);
   }
