@@ -99,7 +99,7 @@ const sessions: Session[] = [];
 for await (const line of createInterface({ input: process.stdin })) {
   const [command, path = "", servers = ""] = line.split(" ");
   if (command === "open") {
-    const zk = await connect(servers, { sessionTimeoutMs: 30_000 });
+    const zk = await connect(servers, { sessionTimeoutMs: 30_000, failover: "reconnect" });
     await zk.create(path);
     sessions.push(new Session(zk, path));
   } else if (command === "close") {

@@ -19,6 +19,8 @@ export class SessionGroup {
         sessionTimeoutMs,
         serverOrder: "asListed",
         afterExpiry: "end",
+        // Like an unchanged client, which cannot move its session.
+        failover: "reconnect",
         connectDeadlineMs: CONNECT_DEADLINE_MS,
         backoff: { initialMs: 100, maxMs: 1000 },
       });

@@ -21,6 +21,7 @@ export async function startSlowReader(server: DrillServer): Promise<() => void> 
   await once(proxy.listen(0, "127.0.0.1"), "listening");
   const client = await connect(`127.0.0.1:${(proxy.address() as AddressInfo).port}`, {
     sessionTimeoutMs: 600_000,
+    failover: "reconnect",
   });
   const { path } = await client.create("/large-", {
     data: Buffer.alloc(REPLY_BYTES),

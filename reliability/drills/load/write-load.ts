@@ -16,6 +16,8 @@ export function connectTo(
 ): Promise<Client> {
   return connect(address, {
     sessionTimeoutMs: SESSION_TIMEOUT_MS,
+    // Like an unchanged client, which cannot move its session.
+    failover: "reconnect",
     connectDeadlineMs,
     requestDeadlineMs: WRITE_DEADLINE_MS,
     backoff: { initialMs: RETRY_MS, maxMs: 2 * RETRY_MS },

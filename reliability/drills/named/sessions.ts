@@ -239,13 +239,17 @@ export const DRILLS: readonly Drill[] = [
     async run(op) {
       const leader = await op.leader();
       const [first, second] = (await op.followers()) as [number, number];
-      const before = await connect(op.server(first).address, { sessionTimeoutMs: 30_000 });
+      const before = await connect(op.server(first).address, {
+        sessionTimeoutMs: 30_000,
+        failover: "reconnect",
+      });
       op.hazards.drop(first, leader);
       before.create("/lock", { mode: "ephemeral" }).catch(() => {});
       await op.wait(200);
       const after = await connect(op.server(second).address, {
         sessionTimeoutMs: 30_000,
         session: before.session!,
+        failover: "reconnect",
       });
       await after.exists("/lock");
       await op.kill(leader);
