@@ -61,7 +61,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "configuration-not-synced",
     source: "S23, quorum-protocol 5.2",
     detectedBy: ["membership"],
-    seed: 3,
+    seed: 6,
     wrapDisk: (disk) => lyingDisk(disk, { sync: (path) => path.endsWith("zoo.cfg.tmp") }),
   },
   {
@@ -76,14 +76,14 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "stopped-role-appends",
     source: "ZOOKEEPER-4712, -4541, -4502",
     detectedBy: ["votes", "ack-epoch", "alive"],
-    seed: 2,
+    seed: 5,
     mutate: stoppedRoleAppends,
   },
   {
     name: "session-missing-in-snapshot",
     source: "ZOOKEEPER-3144",
     detectedBy: ["same-trees"],
-    seed: 14,
+    seed: 2,
     mutate: sessionMissingInSnapshot,
   },
   {
