@@ -1,6 +1,13 @@
 import type { CallOptions } from "./call-options.ts";
 import type { ClientPorts } from "./client-ports.ts";
-import { AbortedError, ConnectionError, KeeperError, SessionExpiredError } from "./errors.ts";
+import {
+  AbortedError,
+  ConnectionError,
+  KeeperError,
+  type Outcome,
+  SessionExpiredError,
+  ZooKeeperError,
+} from "./errors.ts";
 import { RETRY, type RetryOptions } from "./retry-options.ts";
 import type { Session } from "./types.ts";
 
@@ -53,6 +60,7 @@ export class RetryPolicy {
     const { attemptsMax, initialMs, maxMs } = RETRY.read(policyOf(options.retry ?? this.#fallback), "retry");
     const endMs = clock.now().elapsedMs + (options.deadlineMs ?? this.#deadlineMs);
     let session = this.#machine.session;
+    let outcome: Outcome = "not-applied";
     for (let count = 1; ; count++) {
       try {
         return await attempt({
@@ -61,20 +69,20 @@ export class RetryPolicy {
           deadlineMs: Math.max(1, endMs - clock.now().elapsedMs),
         });
       } catch (error) {
+        if (!(error instanceof ZooKeeperError)) throw error;
+        // The failure of a later attempt does not rule out that an earlier one was applied.
+        if (outcome === "unknown") error.withOutcome(outcome);
+        outcome = error.outcome;
         if (count >= attemptsMax || !this.#isRepeatable(effect, error)) throw error;
         const longestMs = Math.min(maxMs, initialMs * 2 ** Math.min(count - 1, 31));
         const delayMs = longestMs - rng.below((longestMs >> 1) + 1);
         if (clock.now().elapsedMs + delayMs >= endMs) throw error;
         session ??= this.#machine.session;
         await this.#delay(delayMs, options.signal);
-        const { outcome } = error as ConnectionError;
         if (options.signal?.aborted === true)
           throw new AbortedError("the call was aborted between two attempts", outcome, options.signal.reason);
-        // A write may depend on a lock of its session, so it never continues in the next one.
-        if (
-          effect !== "read" &&
-          !(session !== undefined && this.#machine.session?.id.equals(session.id) === true)
-        )
+        // A write may depend on a lock of its session, and so may the write that follows a read, as in `updateJson`.
+        if (session === undefined || this.#machine.session?.id.equals(session.id) !== true)
           throw new SessionExpiredError("the session expired before the call could be repeated", outcome);
       }
     }
@@ -82,7 +90,6 @@ export class RetryPolicy {
 
   #isRepeatable(effect: Effect, error: unknown): boolean {
     if (this.#machine.endError !== undefined) return false;
-    if (error instanceof SessionExpiredError) return effect === "read";
     if (!(error instanceof ConnectionError || error instanceof KeeperError) || !error.retryable) return false;
     return effect !== "write" || error.outcome === "not-applied";
   }

@@ -21,7 +21,7 @@ const UNKNOWN = new ConnectionError("lost", "lost", { outcome: "unknown" });
 /** Runs a call that always fails, on virtual time. Returns the times of its attempts, and its error. */
 async function attemptsOf(
   effect: Effect,
-  failure: Error,
+  failure: Error | readonly Error[],
   options: CallOptions = {},
   duringDelay?: (machine: { session: unknown }) => void,
 ) {
@@ -31,7 +31,7 @@ async function attemptsOf(
   const times: number[] = [];
   const attempt = async (): Promise<never> => {
     times.push(ports.nowMs);
-    throw failure;
+    throw Array.isArray(failure) ? failure[times.length - 1] : failure;
   };
   const ended = policy.run(effect, options, attempt).catch((error: Error) => error);
   for (await new Promise(setImmediate); ports.timers.size > 0; await new Promise(setImmediate)) {
@@ -44,7 +44,7 @@ async function attemptsOf(
 it.each<[string, Error, number[]]>([
   ["throttling", THROTTLED, [3, 3, 3]],
   ["a lost reply", UNKNOWN, [3, 3, 1]],
-  ["an expired session", new SessionExpiredError(""), [3, 1, 1]],
+  ["an expired session", new SessionExpiredError(""), [1, 1, 1]],
   ["a rejection", rejected("BADVERSION"), [1, 1, 1]],
   ["a deadline", new DeadlineError("", "not-applied"), [1, 1, 1]],
   ["a closed client", new ClosedError(""), [1, 1, 1]],
@@ -80,15 +80,18 @@ it("doubles the delay up to its maximum, and ends before the deadline", async ()
   expect(times.at(-1)).toBeLessThan(3000);
 });
 
-it("never repeats a write in another session", async () => {
-  const { times, error } = await attemptsOf(
-    "write",
-    THROTTLED,
-    {},
-    (machine) => (machine.session = sessionOf(2)),
-  );
-  expect([times.length, error.name]).toEqual([1, "SessionExpiredError"]);
-});
+it.each<Effect>(["read", "idempotent", "write"])(
+  "never repeats a call in another session: %s",
+  async (effect) => {
+    const { times, error } = await attemptsOf(
+      effect,
+      THROTTLED,
+      {},
+      (machine) => (machine.session = sessionOf(2)),
+    );
+    expect([times.length, error.name]).toEqual([1, "SessionExpiredError"]);
+  },
+);
 
 it("an abort during a delay keeps the outcome of the last attempt", async () => {
   const controller = new AbortController();
@@ -97,3 +100,11 @@ it("an abort during a delay keeps the outcome of the last attempt", async () => 
   );
   expect([times.length, error]).toMatchObject([1, { name: "AbortError", outcome: "unknown" }]);
 });
+
+it.each([new DeadlineError("", "not-applied"), new SessionExpiredError(""), rejected("NOAUTH")])(
+  "an earlier attempt with an unknown outcome shows in a final $name",
+  async (last) => {
+    const { error } = await attemptsOf("idempotent", [UNKNOWN, rejected("THROTTLEDOP"), last]);
+    expect(error).toMatchObject({ name: last.name, outcome: "unknown" });
+  },
+);
