@@ -132,7 +132,7 @@ export const VERSION = options({
 export interface VersionOptions extends OptionsOf<typeof VERSION> {}
 
 export const DELETE = options({
-  /** Also deletes all descendants, as `deleteAll` does. */
+  /** Also deletes all descendants, as `deleteAll` does. A `version` is checked once, on the znode itself, beforehand. */
   recursive: lenient(boolean),
   ...VERSION.fields,
 });

@@ -2,6 +2,7 @@ import type { Issue, Schema } from "../base/arguments/index.ts";
 import { sequentialPath, znodePath } from "../protocol/argument-schemas.ts";
 import { OpCode } from "../protocol/opcode.ts";
 import type { CreateMode } from "./call-options.ts";
+import { withChroot } from "./client-paths.ts";
 
 interface CreateKind {
   readonly op: typeof OpCode.create2 | typeof OpCode.createContainer | typeof OpCode.createTTL;
@@ -39,4 +40,9 @@ export function creationIssue(
   return ttlMs === undefined
     ? { at: ".ttlMs", problem: `must be given for the mode "${mode}"` }
     : { at: ".ttlMs", problem: `belongs to the ttl modes, not to "${mode}"` };
+}
+
+/** Prepends the chroot. A sequential "/" names a child of the chroot, so its slash must stay. */
+export function serverPathOfCreate(chroot: string, path: string, mode: CreateMode | undefined): string {
+  return createKind(mode).path === sequentialPath ? chroot + path : withChroot(chroot, path);
 }

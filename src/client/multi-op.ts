@@ -7,7 +7,7 @@ import type { Stat } from "../protocol/records/data.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { OPEN_ACL } from "./acl.ts";
 import { dataBytes, withChroot } from "./client-paths.ts";
-import { createKind } from "./create-flags.ts";
+import { createKind, serverPathOfCreate } from "./create-flags.ts";
 import { KeeperError } from "./errors.ts";
 import type { CreateOp, DeleteOp, GetOp, ReadOp, SetOp, WriteOp } from "./operations.ts";
 
@@ -47,7 +47,7 @@ export function wireOp(operation: WriteOp | ReadOp, chroot: string): MultiOp {
   const path = withChroot(chroot, operation.path);
   switch (operation.type) {
     case "create":
-      return wireCreate(operation, path);
+      return wireCreate(operation, serverPathOfCreate(chroot, operation.path, operation.mode));
     case "set":
       return {
         type: OpCode.setData,

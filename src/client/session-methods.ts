@@ -139,7 +139,9 @@ export abstract class SessionMethods {
    */
   async ephemerals(prefix = "/", options?: ReadOptions): Promise<string[]> {
     string.check(prefix, "ephemerals", "prefix");
-    const path = prefix === "/" && this.chroot !== "" ? `${this.chroot}/` : this.chroot + prefix;
+    // A blank prefix matches every path. Appending one without a slash would match the siblings of the chroot.
+    const relative = prefix.trim() === "" ? "/" : prefix;
+    const path = relative.startsWith("/") ? this.chroot + relative : relative;
     return this.#dispatcher.submit(
       new Call(OpCode.getEphemerals, path),
       READ.provided(options, "ephemerals"),

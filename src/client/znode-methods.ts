@@ -2,6 +2,7 @@ import { misuse } from "../base/arguments/index.ts";
 import { encodeJson } from "../base/values/codecs.ts";
 import { ANY_VERSION } from "../protocol/any-version.ts";
 import { aclEntries, type Data, znodeData } from "../protocol/argument-schemas.ts";
+import { isCode } from "../protocol/is-code.ts";
 import type { ACL, Stat } from "../protocol/records/data.ts";
 import { BulkCalls } from "./bulk/bulk-calls.ts";
 import type {
@@ -182,8 +183,14 @@ export abstract class ZnodeMethods extends SessionMethods {
     if (options === undefined) return this.#dispatcher.request(requests.DELETE, path, options, ANY_VERSION);
     try {
       const { recursive, ...provided } = DELETE.provided(options, "delete");
-      if (recursive === true) return this.deleteAll(path, provided);
-      return this.#dispatcher.request(requests.DELETE, path, provided, provided.version ?? ANY_VERSION);
+      const { version = ANY_VERSION, ...limits } = provided;
+      const deleted = this.#dispatcher.request<void>(requests.DELETE, path, limits, version);
+      if (recursive !== true) return deleted;
+      // The server checks the version before the children, so a wrong one deletes nothing.
+      return deleted.catch((error: unknown) => {
+        if (!isCode(error, "NOTEMPTY")) throw error;
+        return this.deleteAll(path, limits);
+      });
     } catch (error) {
       return Promise.reject(error);
     }

@@ -9,6 +9,7 @@ import { type CreateOptions, ENSURE, type EnsureOptions } from "../call-options.
 import { asCall } from "../call-site.ts";
 import { withChroot } from "../client-paths.ts";
 import { createCall, creationOptions, withOwnData } from "../create-call.ts";
+import { serverPathOfCreate } from "../create-flags.ts";
 import type { CreateResult } from "../types.ts";
 import { createProtected, randomGuid } from "./protected-create.ts";
 import { ensureServerPath, withParents } from "./subtrees.ts";
@@ -34,7 +35,7 @@ export class CreationCalls {
       if (provided.parents === true) return this.#createWithParents(method, path, provided);
       if (provided.protection !== undefined)
         return createProtected(this.#client, randomGuid(this.#rng), path, withOwnData(provided));
-      const call = createCall(withChroot(this.#dispatcher.chroot, path), provided);
+      const call = createCall(serverPathOfCreate(this.#dispatcher.chroot, path, provided.mode), provided);
       call.method = method;
       return this.#dispatcher.submit(call, provided);
     } catch (error) {
