@@ -27,6 +27,8 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
   readonly takenAtMs: number;
   readonly #client: Client;
   readonly #hold: Hold;
+  /** The version that a worker has written. A new item has another, even if it has this name after a deletion. */
+  #version: number | undefined;
 
   /** @internal */
   constructor(client: Client, { path, data, value, stat }: Entry<T>, lock: OwnedZnode) {
@@ -77,13 +79,18 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
       }
       try {
         await this.#client.multi(
-          [op.delete(this.#hold.path, { version: 0 }), op.delete(this.path), ...operations],
+          [
+            op.delete(this.#hold.path, { version: 0 }),
+            op.delete(this.path, { version: this.#version }),
+            ...operations,
+          ],
           deadline.options,
         );
         this.#hold.releaseDeleted();
         return true;
       } catch (error) {
-        if (isCode(error, "NONODE") && (error as KeeperError).index !== undefined) {
+        const isReplaced = isCode(error, "BADVERSION") && (error as KeeperError).index === 1;
+        if (isReplaced || (isCode(error, "NONODE") && (error as KeeperError).index !== undefined)) {
           await this.#hold.release();
           // If an earlier reply was lost and the item is gone too, that earlier attempt succeeded.
           return unsure !== undefined && !(await this.#isThere(deadline));
@@ -104,6 +111,7 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
     if (!this.#hold.isHeld) return false;
     try {
       await this.#client.multi(operations, { deadlineMs: Number.POSITIVE_INFINITY });
+      this.#version = this.stat.version + 1;
       return this.#hold.isHeld;
     } catch (error) {
       const isOvertaken = isCode(error, "NONODE") || isCode(error, "BADVERSION");

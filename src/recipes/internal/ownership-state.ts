@@ -16,6 +16,7 @@ export async function tryCreateOwned(
   id: string,
   deadline: Deadline,
 ): Promise<OwnedZnode | undefined> {
+  let wasReplyLost = false;
   try {
     for (;;) {
       try {
@@ -24,10 +25,12 @@ export async function tryCreateOwned(
       } catch (error) {
         if (isCode(error, "NODEEXISTS")) return await ours(client, path, id, deadline);
         if (!isConnectionLost(error)) throw error;
+        wasReplyLost = true;
       }
     }
   } catch (error) {
-    if (error instanceof ZooKeeperError && error.outcome === "unknown") void giveUp(client, path, id);
+    if (wasReplyLost || (error instanceof ZooKeeperError && error.outcome === "unknown"))
+      void giveUp(client, path, id);
     throw error;
   }
 }
