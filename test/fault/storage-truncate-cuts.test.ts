@@ -3,7 +3,7 @@ import type { CrashKind, VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import { truncateLog } from "../../src/storage/log/log-truncate.ts";
 import { setsOn, zxidsInSet } from "../support/data/set-aside.ts";
-import { range, recoverZxids, zx } from "../support/data/storage.ts";
+import { logBytes, payloadOf, range, recoverZxids, zx } from "../support/data/storage.ts";
 import { HISTORY_LAST, writeHistory } from "../support/data/storage-history.ts";
 
 /**
@@ -53,5 +53,35 @@ describe("F25, F66: a power failure at every write boundary of a truncation", ()
       while (!(await truncateWithCut(to * 100 + cuts, kind, to, cuts))) cuts++;
       expect(cuts).toBeGreaterThanOrEqual(2);
     }
+  });
+});
+
+describe("a power failure at every write boundary of a truncation in pieces", () => {
+  const large = (zxid: number) => payloadOf(zxid, Buffer.alloc(20_000, zxid));
+  const drop = { state: "doubtful", after: zx(46), last: zx(HISTORY_LAST) } as const;
+
+  it.each<CrashKind>(["lost", "reordered"])("unsynced writes %s", async (kind) => {
+    const lengths = new Set<number>();
+    for (let [cutAt, isDone] = [0, false]; !isDone; cutAt++) {
+      const rng = createPrng(cutAt);
+      const { disk, directory } = await writeHistory([20, 40]);
+      disk.put(`${directory.logDir}/log.2e`, logBytes(range(46, HISTORY_LAST), large));
+      disk.capacityBytes = disk.usedBytes + 100_000;
+      disk.cutPowerAt(disk.changes + cutAt);
+      isDone = await truncateLog({ disk, directory, zxid: zx(46), drop }).then(
+        () => true,
+        () => false,
+      );
+      const rebooted = disk.reboot(kind, rng);
+      rebooted.capacityBytes = Number.POSITIVE_INFINITY;
+      const { lastZxid, directory: again } = await recoverZxids(rebooted);
+      lengths.add(lastZxid);
+      if (lastZxid < HISTORY_LAST) await expectSetAside(rebooted);
+      await truncateLog({ disk: rebooted, directory: again, zxid: zx(46), drop });
+      const last = rebooted.reboot("lost", rng);
+      await expectSetAside(last);
+      expect((await recoverZxids(last)).lastZxid).toBe(46);
+    }
+    expect(lengths.size).toBeGreaterThan(3);
   });
 });
