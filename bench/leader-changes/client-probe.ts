@@ -15,6 +15,9 @@ const { connect }: typeof import("../../src/client/index.ts") = await import(
   join(REPOSITORY, "dist/client.js")
 );
 
+/** The workloads of the proxy ask for moves. Those of leader changes measure the servers alone. */
+const failover = process.argv[2] === "true" ? "transparent" : "reconnect";
+
 const WRITES = 4;
 const REST_MS = 5;
 const EVENT_TIMEOUT_MS = 5000;
@@ -99,7 +102,7 @@ const sessions: Session[] = [];
 for await (const line of createInterface({ input: process.stdin })) {
   const [command, path = "", servers = ""] = line.split(" ");
   if (command === "open") {
-    const zk = await connect(servers, { sessionTimeoutMs: 30_000, failover: "reconnect" });
+    const zk = await connect(servers, { sessionTimeoutMs: 30_000, failover });
     await zk.create(path);
     sessions.push(new Session(zk, path));
   } else if (command === "close") {

@@ -76,7 +76,8 @@ export class ClientProbes implements AsyncDisposable {
 
   /**
    * @param scratch a directory for the compiled programs
-   * @param isThorough adds the C client, persistent watches, a CuratorCache and Curator's ensemble tracker
+   * @param isThorough adds the C client, persistent watches, a CuratorCache, Curator's ensemble tracker, and the
+   *   session moves of our client
    */
   constructor(scratch: string, isThorough = false) {
     if (!["maven", "python"].every((name) => existsSync(join(PEERS, name))))
@@ -100,7 +101,7 @@ export class ClientProbes implements AsyncDisposable {
           new ProbeProcess(name, "java", ...flags, "-cp", classPath, "ClientProbe", name, `${isThorough}`),
       ),
       new ProbeProcess("kazoo", "python3", join(SOURCES, "client_probe.py")),
-      new ProbeProcess("menagerie", process.execPath, ours),
+      new ProbeProcess("menagerie", process.execPath, ours, `${isThorough}`),
       ...(isThorough ? [new ProbeProcess("c", compiledC(scratch))] : []),
     ];
   }
