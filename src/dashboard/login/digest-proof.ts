@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type Client, Perms } from "../../client/index.ts";
+import { type Client, type Identity, Perms } from "../../client/index.ts";
 import { absence } from "../failure.ts";
 
 /** What the servers' data says about a digest password. */
@@ -21,7 +21,9 @@ export async function proveDigest(
   paths: readonly string[],
   isForbiddenWithout: (path: string) => Promise<boolean>,
 ): Promise<Proof> {
-  if (user === "super" && (await client.whoAmI()).some(({ scheme }) => scheme === "super")) return "right";
+  // A super identity that has a name comes from a certificate, which may be the dashboard's own.
+  const isSuper = (id: Identity): boolean => id.scheme === "super" && id.user === "";
+  if (user === "super" && (await client.whoAmI()).some(isSuper)) return "right";
   const ownIds = ALGORITHMS.map(
     (name) => `${user}:${createHash(name).update(`${user}:${password}`).digest("base64")}`,
   );

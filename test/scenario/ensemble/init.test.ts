@@ -5,9 +5,11 @@ import { fetchCommand } from "../../../src/admin/http/admin-client.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { connect, OPEN_ACL } from "../../../src/client/index.ts";
 import { loadConfig } from "../../../src/config/load.ts";
+import { startDashboard } from "../../../src/dashboard/standalone.ts";
 import type { RunningServer } from "../../../src/server/running-server.ts";
 import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { initialise, OF_THE_MACHINE } from "../../support/servers/initialised-ensemble.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
@@ -96,6 +98,21 @@ test("a single server runs as written, and grows by --add", { timeout: 180_000 }
   );
   expect(JSON.parse(doctor).findings).toEqual([]);
   await succeeds("create", "/early");
+
+  // As `menagerie dashboard` after `. admin.env`. Its certificate must not confirm a visitor's password.
+  const dashboard = await startDashboard({
+    servers: [{ host: "127.0.0.1", port, adminUrl: undefined }],
+    client: { tls: pemOf("admin") },
+    address: "127.0.0.1",
+    port: 0,
+    allowedHosts: [],
+    isReadOnly: false,
+    log: SILENT_LOG,
+  });
+  const visitor = new DashboardCaller(dashboard.port, { via: "1.1 proxy" });
+  const signIn = visitor.signIn({ user: "super", password: "guess" }).finally(() => dashboard.close());
+  await expect(signIn).rejects.toThrow("UNPROVEN");
+
   const { out } = await asAdmin("init", "--add", "127.0.0.2", "127.0.0.3", "--dir", directory);
   await Promise.all(["127.0.0.2", "127.0.0.3"].map(start));
   const steps = [...out.matchAll(/^ {2}menagerie (member .*|status .*)$/gm)].map(([, step]) =>
