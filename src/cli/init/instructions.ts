@@ -16,6 +16,12 @@ import {
 export function installScript(plan: EnsemblePlan, host: PlannedServer): string {
   const { configDir, dataDir, backupTo } = pathsOf(plan, host);
   const owned = "-o zookeeper -g zookeeper";
+  // Other hosts or programs may be using a directory that has files.
+  const backups = backupTo.startsWith("s3://")
+    ? ""
+    : `if has_files ${backupTo}; then echo "${backupTo} has files, so it keeps its owner. The user zookeeper must be able to write there."
+else install -d ${owned} -m 750 ${backupTo}; fi
+`;
   return `#!/bin/sh
 # Installs and starts server ${host.id}. Run it as root on ${host.name}, after installing Menagerie in /opt/menagerie.
 set -eu
@@ -24,9 +30,11 @@ cd "$(dirname "$0")"
 for file in ${configDir}/zoo.cfg ${configDir}/tls ${configDir}/quorum-tls ${dataDir}/myid ${dataDir}/version-2 /etc/systemd/system/zookeeper.service; do
   if [ -e "$file" ]; then echo "$file exists already, and nothing was changed." >&2; exit 1; fi
 done
+has_files() { ls -A "$1" 2>/dev/null | grep -qvx lost+found; }
+if has_files ${dataDir}; then echo "${dataDir} is not empty, and nothing was changed." >&2; exit 1; fi
 id zookeeper >/dev/null 2>&1 || useradd --system --user-group --shell /usr/sbin/nologin zookeeper
-install -d ${owned} -m 750 ${configDir} ${configDir}/tls ${configDir}/quorum-tls ${dataDir}${backupTo.startsWith("s3://") ? "" : ` ${backupTo}`}
-for file in zoo.cfg tls/*.pem quorum-tls/*.pem; do install ${owned} -m 600 "$file" "${configDir}/$file"; done
+install -d ${owned} -m 750 ${configDir} ${configDir}/tls ${configDir}/quorum-tls ${dataDir}
+${backups}for file in zoo.cfg tls/*.pem quorum-tls/*.pem; do install ${owned} -m 600 "$file" "${configDir}/$file"; done
 install ${owned} -m 644 myid ${dataDir}/myid
 install -m 644 zookeeper.service /etc/systemd/system/
 systemctl enable --now zookeeper

@@ -1,6 +1,6 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../../../src/config/load.ts";
@@ -39,6 +39,34 @@ test("each host gets its own keys and no CA's, and nobody else may read anything
   expect(trusts("zk1.example/quorum-tls/truststore.pem", "zk2.example/quorum-tls/keystore.pem")).toBe(true);
   expect(trusts("zk1.example/quorum-tls/truststore.pem", "certs/admin/keystore.pem")).toBe(false);
   execFileSync("sh", ["-n", join(directory, "zk1.example/install.sh")]);
+});
+
+test("install.sh takes over no directory that has files", async () => {
+  const { directory, init, read } = workspace();
+  const [data, backups] = [join(directory, "data"), join(directory, "shared")];
+  await init("zk1.example", "--data-dir", "/ROOT/data", "--backup-to", "/ROOT/shared");
+  // The commands that would change this machine only print their arguments.
+  const stubs = ["menagerie", "id", "useradd", "install", "systemctl"].map(
+    (name) => `${name}() { echo "$@"; }`,
+  );
+  const script = read("zk1.example/install.sh")
+    .replaceAll("/opt/menagerie/bin/", "")
+    .replaceAll(/\/ROOT|\/etc/g, ".");
+  const run = () =>
+    spawnSync("sh", ["-c", [...stubs, script].join("\n"), "./install.sh"], {
+      cwd: directory,
+      encoding: "utf8",
+    });
+  for (const path of [data, backups]) mkdirSync(join(path, "lost+found"), { recursive: true });
+  expect(run()).toMatchObject({ status: 0, stdout: expect.stringMatching(/^-d .*data\n-d .*shared$/m) });
+  writeFileSync(join(backups, "other"), "");
+  expect(run()).toMatchObject({ status: 0, stdout: expect.not.stringMatching(/^-d .*shared$/m) });
+  writeFileSync(join(data, "other"), "");
+  expect(run()).toMatchObject({
+    status: 1,
+    stdout: "version\n",
+    stderr: expect.stringContaining("not empty"),
+  });
 });
 
 test("the unit has every setting of the one in deploy/", async () => {
