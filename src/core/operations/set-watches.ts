@@ -47,6 +47,8 @@ function setWatchesOperation(name: "setWatches" | "setWatches2", hasPersistent: 
         const node = context.tree.lookup(path);
         if (node === NO_NODE || context.allows(node, Perms.READ)) events.push({ type, path });
       },
+      // Pings and other replies take a client's zxid past the events that its previous server has withheld.
+      (path) => context.access.hiddenSince(path),
     );
     context.notifyFirst(events);
     return ErrorCode.OK;

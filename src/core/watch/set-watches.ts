@@ -18,6 +18,8 @@ export interface WatchPaths {
  * `relativeZxid`, the last zxid the client saw, its watch fires immediately through `emit` instead. These events come
  * in the order data, exist, child. They carry zxid -1, and `emit` must check READ. Persistent watches never fire here.
  * It yields each path after handling it.
+ *
+ * @param hiddenSince the txn since which the events of a path have been kept from the client, if any
  */
 export function* restoreWatches(
   tree: DataTree,
@@ -26,11 +28,14 @@ export function* restoreWatches(
   relativeZxid: Zxid,
   paths: WatchPaths,
   emit: (type: WatchEventCode, path: string) => void,
+  hiddenSince?: (path: string) => Zxid | undefined,
 ): Generator<string, void> {
+  const isUnseen = (zxid: number, path: string): boolean =>
+    zxid > relativeZxid || zxid > (hiddenSince?.(path) ?? relativeZxid);
   for (const path of paths.data) {
     const node = tree.lookup(path);
     if (node < 0) emit(WatchEventCode.NodeDeleted, path);
-    else if (tree.mzxid(node) > relativeZxid) emit(WatchEventCode.NodeDataChanged, path);
+    else if (isUnseen(tree.mzxid(node), path)) emit(WatchEventCode.NodeDataChanged, path);
     else watches.addDataWatch(connection, path);
     yield path;
   }
@@ -42,7 +47,7 @@ export function* restoreWatches(
   for (const path of paths.child) {
     const node = tree.lookup(path);
     if (node < 0) emit(WatchEventCode.NodeDeleted, path);
-    else if (tree.pzxid(node) > relativeZxid) emit(WatchEventCode.NodeChildrenChanged, path);
+    else if (isUnseen(tree.pzxid(node), path)) emit(WatchEventCode.NodeChildrenChanged, path);
     else watches.addChildWatch(connection, path);
     yield path;
   }

@@ -1,6 +1,7 @@
 import { OFFER_PATH_PREFIX } from "../../../protocol/bulk-discovery.ts";
 import { CONFIG_PATH } from "../../../protocol/path.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
+import type { Zxid } from "../../../protocol/zxid.ts";
 import { type AuthId, identityNameOf } from "../../auth/auth-scheme.ts";
 import { isInPrefix, parseIpAddress } from "../../auth/ip-address.ts";
 import { isInSubtree } from "../../tree/subtree-counter.ts";
@@ -77,6 +78,13 @@ export class ClientAccess {
     if (!this.may("write", top, observe)) return false;
     const below = this.#denying("write").filter((rule) => topsOf(rule).some((each) => isBelow(each, top)));
     return this.#passes(below, "write", top, observe);
+  }
+
+  /** The txn since which the rules have hidden a path from the client. Undefined if they do not hide it. */
+  hiddenSince(path: string): Zxid | undefined {
+    if (!this.set.deniesReads || this.may("read", path)) return undefined;
+    const denying = [...this.blocks, ...(this.#deniedReads ?? this.#buildIndex("read")).find(path)];
+    return Math.min(...denying.flatMap((rule) => (rule.isReportOnly ? [] : rule.znode!.czxid))) as Zxid;
   }
 
   /** The outermost subtrees below `top` that the client may not read. */

@@ -9,6 +9,7 @@ import {
   type StoredRule,
 } from "../../../protocol/rules.ts";
 import type { TxnBody } from "../../../protocol/txn.ts";
+import type { Zxid } from "../../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import { NO_NODE } from "../../tree/tree-types.ts";
 import { parseRule, type Rule, RuleError } from "./rule.ts";
@@ -18,7 +19,12 @@ type Content =
   | { readonly stored: StoredRule; readonly rule: Rule; readonly problem?: undefined }
   | { readonly stored?: undefined; readonly rule?: undefined; readonly problem: string };
 
-export type RuleZnode = Content & { readonly id: string; readonly path: string; readonly createdMs: number };
+export type RuleZnode = Content & {
+  readonly id: string;
+  readonly path: string;
+  readonly createdMs: number;
+  readonly czxid: Zxid;
+};
 
 /** Reads all stored rules, oldest first. */
 export function readStoredRules(tree: DataTree): RuleZnode[] {
@@ -32,6 +38,7 @@ export function readStoredRules(tree: DataTree): RuleZnode[] {
       id,
       path: childOf(RULES_PATH, name),
       createdMs: tree.stat(node).ctime,
+      czxid: tree.czxid(node),
       ...decodeRule(tree.data(node)),
     };
   });

@@ -15,8 +15,11 @@ import type { ServerStats } from "../accounting/server-stats.ts";
 import type { Connection } from "../connections/connection.ts";
 import { type Replies, writeNotification } from "./replies.ts";
 
-/** The most events that are kept for a connection while a rule hides their znodes from it. */
-const WITHHELD_MAX = 1000;
+/** The events that are always kept for a connection while a rule hides their znodes from it. */
+const WITHHELD_MIN = 1000;
+/** The memory for the further events of all connections. */
+const OVERFLOW_BYTES_MAX = 16 * 1024 * 1024;
+const WITHHELD_EVENT_BYTES = 160;
 const WITHHELD_PATH_CHARS_MAX = 1024;
 
 /**
@@ -32,6 +35,9 @@ export class WatchEvents implements ChangeSink {
   readonly #replies: Replies;
   readonly #stats: ServerStats;
   readonly #frame = new JuteWriter(256);
+  /** The memory of each connection's withheld events beyond {@link WITHHELD_MIN}, and their sum. */
+  readonly #overflow = new Map<Connection, number>();
+  #overflowBytes = 0;
   #encoded = this.#frame.bytes();
   #zxid: Zxid = ZXID_NONE;
   #encodedType = 0;
@@ -111,15 +117,38 @@ export class WatchEvents implements ChangeSink {
     connection.withheldEvents ??= new Map();
     const [withheld, key] = [connection.withheldEvents, `${type}${path}`];
     // A repeated event moves to the end, so that the last one for a path tells its state.
-    withheld.delete(key);
-    if (withheld.size < WITHHELD_MAX && path.length <= WITHHELD_PATH_CHARS_MAX)
-      withheld.set(key, { type, path });
+    const isKept =
+      withheld.delete(key) ||
+      (path.length <= WITHHELD_PATH_CHARS_MAX &&
+        (withheld.size < WITHHELD_MIN || this.#reserveOverflow(connection, path)));
+    if (isKept) withheld.set(key, { type, path });
     return false;
   }
 
-  /** Sends the withheld events that the rules now permit. Call it when they have changed. */
-  releaseWithheld(): void {
-    for (const connection of this.#connections.values()) {
+  #reserveOverflow(connection: Connection, path: string): boolean {
+    // The path is stored in the key too.
+    const bytes = WITHHELD_EVENT_BYTES + 4 * path.length;
+    if (!this.#overflow.has(connection)) {
+      this.#releaseOverflow();
+      this.#overflow.set(connection, 0);
+    }
+    if (this.#overflowBytes + bytes > OVERFLOW_BYTES_MAX) return false;
+    this.#overflow.set(connection, this.#overflow.get(connection)! + bytes);
+    this.#overflowBytes += bytes;
+    return true;
+  }
+
+  #releaseOverflow(): void {
+    for (const [connection, bytes] of this.#overflow) {
+      if (connection.phase !== "closed" && connection.withheldEvents!.size >= WITHHELD_MIN) continue;
+      this.#overflow.delete(connection);
+      this.#overflowBytes -= bytes;
+    }
+  }
+
+  /** Sends the withheld events that the rules now permit. Call it when they or a connection's identities have changed. */
+  releaseWithheld(connections: Iterable<Connection> = this.#connections.values()): void {
+    for (const connection of connections) {
       const withheld = connection.withheldEvents;
       if (withheld === undefined) continue;
       const access = this.#rules.accessOf(connection, connection.ids, connection.sessionId);
@@ -128,6 +157,7 @@ export class WatchEvents implements ChangeSink {
         withheld.delete(key);
         this.sendMissed(connection, type, path);
       }
+      if (this.#overflow.has(connection)) this.#releaseOverflow();
     }
   }
 

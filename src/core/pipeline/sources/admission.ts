@@ -198,6 +198,7 @@ export class Admission {
     const writer = replies.begin(connection, xid, NO_ZXID);
     if (outcome.token !== undefined) writer.writeBuffer(outcome.token);
     replies.end(connection, outcome.err);
+    this.#context.watchEvents.releaseWithheld([connection]);
   }
 
   #authFailed(connection: Connection, scheme: string, reason: string): void {
