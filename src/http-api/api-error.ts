@@ -25,7 +25,7 @@ export function badRequest(message: string): ApiError {
 const KEEPER_ERRORS: Readonly<Record<string, readonly [status: number, text?: string]>> = {
   NOAUTH: [
     403,
-    "is protected by an ACL. Send the credentials of a user who has the permission, as with curl -u USER:PASSWORD.",
+    "is protected by an ACL or a rule. Send the credentials of a user who has the permission, as with curl -u USER:PASSWORD.",
   ],
   NONODE: [404, "or its parent does not exist."],
   NODEEXISTS: [409, "already exists."],

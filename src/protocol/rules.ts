@@ -8,10 +8,13 @@
 export const RULES_PATH = "/zookeeper/config/rules";
 /** The name of a rule's znode, before its sequence number. */
 export const RULE_PREFIX = "rule-";
-/** A getData of this path returns a {@link RulesReport}. It is no znode, so a member without rules answers NONODE. */
-export const RULES_REPORT_PATH = "/zookeeper/config/rules-report";
+/**
+ * A getData of this path returns a {@link RulesReport}. It is no znode, so a member without rules answers NONODE. It
+ * lies among the rules so that no client can create a znode in its place, which an administrator would trust.
+ */
+export const RULES_REPORT_PATH = "/zookeeper/config/rules/report";
 /** The same for a list of {@link SubtreeWriters}. */
-export const WRITERS_REPORT_PATH = "/zookeeper/config/writers-report";
+export const WRITERS_REPORT_PATH = "/zookeeper/config/rules/writers";
 
 export const STORED_RULES_MAX = 200;
 export const STORED_RULE_BYTES_MAX = 4096;

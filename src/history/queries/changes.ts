@@ -34,7 +34,7 @@ export class ChangeList {
     if (!access.mayRead(scope.path, null, (archive.present + 1) as Zxid)) throw notAllowed();
     yield* last === undefined ? this.#all(from) : this.#newest(from, last);
     if (this.#hasHidden)
-      yield { type: "note", text: "Some changes are left out, because the ACLs do not let you read them" };
+      yield { type: "note", text: "Some changes are left out, because an ACL or a rule hides them from you" };
     if (this.#hasRedacted)
       yield { type: "note", text: "Some changes are left out, because their values have been redacted" };
     yield await this.#range();

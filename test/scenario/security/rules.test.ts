@@ -99,6 +99,21 @@ test("the dashboard lets only an administrator see and change the rules", async 
   await (await server.client()).get("/");
 });
 
+test("a blocked caller of the HTTP API keeps its lease, and can revoke it", async () => {
+  await using server = await startWithDashboard();
+  await initAdmin(server.address);
+  const api = (method: string, path: string) =>
+    fetch(`http://127.0.0.1:${server.port}/v1/${path}`, {
+      method,
+      ...(method === "POST" && { headers: { "content-type": "application/json" }, body: "{}" }),
+    });
+  const { lease } = JSON.parse(await (await api("POST", "leases")).text());
+  await runMenagerie(["rule", "add", "address * block", "--server", server.address], { variables: AUTH });
+  expect(await (await api("GET", "znodes/app")).text()).toContain("/app is protected by an ACL or a rule");
+  expect((await api("PUT", `leases/${lease}`)).status).toBe(200);
+  expect((await api("DELETE", `leases/${lease}`)).status).toBe(204);
+});
+
 test("a backup restores the rules with the data", async () => {
   await using server = await startWithDashboard({ "admin.rateLimiterIntervalInMS": "0" });
   await initAdmin(server.address);

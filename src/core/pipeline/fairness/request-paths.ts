@@ -89,6 +89,7 @@ function readSingle(type: number, reader: JuteReader): Arguments {
     case OpCode.create:
     case OpCode.create2:
     case OpCode.createIfNotExists:
+    case OpCode.createTTL:
       return CreateRequest.read(reader);
     case OpCode.exists:
     case OpCode.getData:

@@ -29,6 +29,8 @@ export function checkRules(context: Context, request: Request, connection: Conne
   const { accessControl, database, makesTxns, rules } = context;
   const access = rules.accessOf(connection, request.ids, connection.sessionId);
   if (access.blocks.length > 0) {
+    // The HTTP API logs in with whoAmI, and a caller who could not would lose its lease.
+    if (request.operation.type === OpCode.whoAmI) return request;
     if (isSentByLibrary(request) || releasesEphemerals(request, database.tree, accessControl)) return request;
     const isBlocked = access.isBlocked(
       opName(request.operation.type) ?? "",

@@ -22,7 +22,8 @@ export function trafficView(
     for (let end = 0; end >= 0; end = path.indexOf("/", end + 1)) {
       const ancestor = path.slice(0, end) || "/";
       if (!policy.allowsNow(ancestor)) return ancestor;
-      if (server().database.tree.lookup(ancestor) === NO_NODE) return isMissingOpen ? path : ancestor;
+      // A rule also hides the names below a znode that does not exist.
+      if (!isMissingOpen && server().database.tree.lookup(ancestor) === NO_NODE) return ancestor;
     }
     return path;
   };

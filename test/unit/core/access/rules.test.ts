@@ -16,6 +16,7 @@ import { boolean, buffer, int, long, ustring } from "../../../../src/protocol/re
 import { SetACLRequest, SetWatches } from "../../../../src/protocol/records/proto.ts";
 import { RULES_PATH, RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "../../../../src/protocol/rules.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
+import { trafficView } from "../../../../src/server/observability/traffic/traffic-view.ts";
 import { ANY_STAT, bulkMulti, createOp, removeOp } from "../../../support/core/bulk-requests.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
 import { CoreHarness, encode, type HarnessClient, OPEN_ACL } from "../../../support/core/core-harness.ts";
@@ -212,6 +213,27 @@ describe("a restriction", () => {
     expect(zk.create(other, "/t/kafka", { flags: 2 })).toBe(OK);
   });
 
+  it("lets a follower forward a sequential sibling whose name begins like the top", () => {
+    const { harness, admin } = start();
+    storeRule(admin, ONLY_KAFKA_WRITES);
+    const { follower, forwarded } = followerOf(harness);
+    const client = follower.connect();
+    client.request(OpCode.create, zk.createBody("/t/kafka", { flags: 2 }));
+    client.request(
+      OpCode.createTTL,
+      Buffer.concat([zk.createBody("/t/kafka", { flags: 6 }), encode(long, 1000)]),
+    );
+    expect(forwarded).toHaveLength(2);
+  });
+
+  it("hides names from the top views, also below a znode that does not exist", () => {
+    const { harness, admin } = start();
+    storeRule(admin, "subtree /missing/kafka block");
+    const { visiblePath } = trafficView(() => harness.machine, []);
+    expect(visiblePath("/missing/kafka/customer", true)).toBe("/missing/kafka");
+    expect(visiblePath("/missing/other/customer", true)).toBe("/missing/other/customer");
+  });
+
   it("hides descendants from lists and counts of an ancestor", () => {
     const { admin, other } = start();
     zk.create(other, "/t/kafka/mine", { flags: 1 });
@@ -394,6 +416,13 @@ describe("a stored rule", () => {
     expect(zk.create(logIn(new CoreHarness().connect(), "root"), RULES_PATH, { acl: ADMIN_ACL })).toBe(
       NOAUTH,
     );
+  });
+
+  it("has reports that a user who may reconfigure the ensemble cannot forge", () => {
+    const { admin, other } = start({ auth: { skipsAcl: true } });
+    for (const path of [RULES_REPORT_PATH, WRITERS_REPORT_PATH])
+      expect(zk.create(other, path, { data: bytes('{"expired":["/t/kafka/a"]}') })).toBe(NOAUTH);
+    expect(reportOf(admin).expired).toEqual([]);
   });
 
   it("passes to the next administrator", () => {
