@@ -3,10 +3,6 @@
  * `timeline`, `load_samples`, `settings` and `members`, which is why their fields are in snake case.
  */
 
-import type { AdminCredential } from "./admin-view.ts";
-import type { EndSessionOutcome, HttpCaller } from "./dashboard-host.ts";
-import type { TopTraffic } from "./top-traffic.ts";
-
 /** What a {@link TimelineEvent} is about. */
 export type TimelineKind =
   | "start"
@@ -96,35 +92,8 @@ export type MemberLocation = {
   readonly admin_url: string | null;
 };
 
-/** The caller of a command. A member of the ensemble sees everything, and filters it for its own caller. */
-export type CommandViewer =
-  | "member"
-  | { readonly caller: HttpCaller; readonly credential: AdminCredential | null };
-
 /** The users and addresses of a session, as the member that served it has recorded them. */
 export type Author = { readonly users: readonly string[]; readonly addresses: readonly string[] };
-
-/** The source of these responses. */
-export interface Insights {
-  /** The recent events, oldest first. */
-  timeline(): readonly TimelineEvent[];
-  disks(): Promise<readonly DiskSpace[]>;
-  /** The samples of the last hour, oldest first. */
-  loadSamples(): readonly LoadSample[];
-  settings(): readonly SettingInfo[];
-  /** The server's notices about its configuration at startup. */
-  notices(): readonly { readonly level: string; readonly key: string | null; readonly message: string }[];
-  /** Empty on a standalone server. */
-  members(): readonly MemberLocation[];
-  /** The `limit` top clients, sessions and paths by each measure, as far as the viewer may see them. */
-  topTraffic(limit: number, viewer: CommandViewer): TopTraffic;
-  /** Looks up the sessions that wrote the txns with these zxids. The result has the known ones, by session. */
-  authors(writes: readonly (readonly [session: string, zxid: string])[]): Promise<Record<string, Author>>;
-  /** A `RulesReport` and a list of `SubtreeWriters`, each as JSON text. */
-  ruleReports(): { readonly rules: string; readonly writers: string };
-  /** Ends a session, given in hexadecimal. The caller must have been authorised. */
-  endSession(id: string, caller: HttpCaller): Promise<Exclude<EndSessionOutcome, "denied">>;
-}
 
 /** The time between two load samples. */
 export const LOAD_SAMPLE_INTERVAL_MS = 5_000;

@@ -1,4 +1,5 @@
-import type { Insights, SettingInfo } from "../admin/insights.ts";
+import type { SettingInfo } from "../admin/insights.ts";
+import type { Insights } from "../admin/insights-source.ts";
 import { ignoreFailure, isNotServing, pairsOf, queryCommand, queryFourLetterWord } from "./commands.ts";
 import type { Member } from "./member.ts";
 import type { MemberMonitor } from "./member-monitor.ts";

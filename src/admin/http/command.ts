@@ -2,7 +2,7 @@ import type { AdminView } from "../admin-view.ts";
 import type { AuditOperation } from "../audit-log.ts";
 import type { Backups } from "../backups.ts";
 import type { HttpCaller } from "../dashboard-host.ts";
-import type { CommandViewer, Insights } from "../insights.ts";
+import type { CommandViewer, Insights } from "../insights-source.ts";
 import type { JsonValue } from "./json.ts";
 import type { MemberCalls } from "./member-calls.ts";
 

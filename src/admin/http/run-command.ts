@@ -1,7 +1,7 @@
 import type { AdminCredential } from "../admin-view.ts";
 import { BackupError } from "../backups.ts";
 import type { HttpCaller } from "../dashboard-host.ts";
-import type { CommandViewer } from "../insights.ts";
+import type { CommandViewer } from "../insights-source.ts";
 import { NOT_SERVING } from "../not-serving.ts";
 import type { AdminCommand, AdminServices, CommandInput, CommandReply } from "./command.ts";
 import { ADMIN_COMMANDS, COMMAND_NAMES } from "./command-table.ts";

@@ -1,6 +1,6 @@
 import { MemberCalls } from "../../admin/http/member-calls.ts";
 import { type AdminServer, startAdminServer } from "../../admin/http/start-admin-server.ts";
-import type { Insights } from "../../admin/insights.ts";
+import type { Insights } from "../../admin/insights-source.ts";
 import { Int64 } from "../../protocol/int64.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { openAdminTls } from "./admin-tls.ts";

@@ -1,4 +1,4 @@
-import type { CommandViewer } from "../../admin/insights.ts";
+import type { CommandViewer } from "../../admin/insights-source.ts";
 import { NO_ACCESS, TOP_ENTRIES_MAX, type TopTraffic, visibleTraffic } from "../../admin/top-traffic.ts";
 import { hasRequiredLogin, whyNotAdmitted } from "../../core/access/admission-policy.ts";
 import { Perms } from "../../core/auth/perms.ts";
