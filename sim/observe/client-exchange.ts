@@ -1,7 +1,7 @@
 import { FrameReader } from "../../src/protocol/frame.ts";
 import { decodeConnectRequest, decodeConnectResponse } from "../../src/protocol/handshake.ts";
 import { JuteReader } from "../../src/protocol/jute-reader.ts";
-import { MOVE_XID, MoveIntent, MoveRequest, moveIntentOf } from "../../src/protocol/move-wire.ts";
+import { intAt, MOVE_XID, MoveIntent, MoveRequest, moveIntentOf } from "../../src/protocol/move-wire.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { GetDataResponse } from "../../src/protocol/records/proto.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
@@ -105,6 +105,8 @@ export class ClientExchange {
   }
 
   #handshake(frame: Uint8Array): void {
+    // A server that takes no moves declines the handshake with a notice.
+    if (intAt(frame, 0) === MOVE_XID) return;
     const { record } = decodeConnectResponse(frame);
     const session = record.timeOut <= 0 || record.sessionId.isZero() ? undefined : record.sessionId.key;
     this.#exchange = { requested: this.#requested!, session, isReadOnly: record.readOnly };

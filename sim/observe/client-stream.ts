@@ -1,5 +1,6 @@
 import { FrameReader } from "../../src/protocol/frame.ts";
 import { decodeConnectResponse } from "../../src/protocol/handshake.ts";
+import { MOVE_XID } from "../../src/protocol/move-wire.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
 import { zxidFromHalves } from "../../src/protocol/zxid.ts";
 
@@ -19,6 +20,7 @@ export class ClientStream {
   push(bytes: Uint8Array): void {
     this.#frames.push(Buffer.from(bytes));
     for (let frame = this.#frames.next(); frame !== undefined; frame = this.#frames.next()) {
+      if (frame.readInt32BE(0) === MOVE_XID) continue;
       if (this.#session === undefined) this.#session = decodeConnectResponse(frame).record.sessionId.key;
       else if (frame.readInt32BE(0) > XID_MAX_SPECIAL) {
         this.#answered(

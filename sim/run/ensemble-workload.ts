@@ -29,6 +29,7 @@ export interface WorkloadClientOptions {
   readonly takesReadOnly?: boolean;
   /** Whether the session moves between servers unnoticed. By default the client reconnects, as other clients do. */
   readonly movesSession?: boolean;
+  readonly serverOrder?: "shuffled" | "asListed";
   /** How the client logs in, if it does. */
   readonly sasl?: SaslOptions | undefined;
   /** Actions to perform in addition to the standard ones. */
@@ -104,6 +105,7 @@ export class WorkloadClient {
         requestDeadlineMs: DEADLINE_MS,
         readOnly: takesReadOnly === true ? "allowed" : "refused",
         failover: options.movesSession === true ? "transparent" : "reconnect",
+        serverOrder: options.serverOrder ?? "shuffled",
         backoff: { initialMs: 50, maxMs: 400 },
         ...(options.sasl === undefined ? {} : { sasl: options.sasl }),
       }),

@@ -1,10 +1,13 @@
 // The extension by which a session moves between servers (docs/internals/protocol/session-move.md).
 import { Buffer } from "node:buffer";
+import { OFFER_PATH_PREFIX } from "./bulk-discovery.ts";
 import { encodeConnectRequest } from "./handshake.ts";
 import { JuteWriter } from "./jute-writer.ts";
 import { OpCode } from "./opcode.ts";
+import { QUOTA_PATH } from "./path.ts";
 import { boolean, int, record, type ValueOf, zxid } from "./record.ts";
 import type { ConnectRequest } from "./records/proto.ts";
+import { RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "./rules.ts";
 import type { Zxid } from "./zxid.ts";
 
 /** "move" in ASCII. It is the opcode of the client's frames, and the tag of its field in a handshake's trailer. */
@@ -155,6 +158,15 @@ export function writeMoveNotice(writer: JuteWriter, notice: MoveNotice, position
 
 /** The part of its timeout for which a session counts as alive after a confirmed request. The rest is a margin. */
 export const MOVE_LEASE: number = 11 / 12;
+
+/** Reads of paths that begin like this cannot be rewound, because a server computes their results without a txn. */
+export const COMPUTED_PATH_PREFIXES: readonly string[] = [
+  OFFER_PATH_PREFIX,
+  "/keeper/",
+  `${QUOTA_PATH}/`,
+  RULES_REPORT_PATH,
+  WRITERS_REPORT_PATH,
+];
 
 /** Whether a server can answer this read as of an earlier zxid. A write is not sent while any other is unanswered. */
 export function isRewindable(opcode: number): boolean {

@@ -44,7 +44,10 @@ export class Attempts {
   }
 
   /** Records the failure and returns the delay in milliseconds before the next attempt. */
-  failed(server: ServerAddress, { kind, message, cause }: LinkFailure, wasServing: boolean): number {
+  failed(server: ServerAddress, failure: LinkFailure, wasServing: boolean): number {
+    const { kind, message, cause, silentServer } = failure;
+    // The session has no time to wait for the same servers again.
+    if (silentServer !== undefined) this.list.continueAfter(silentServer);
     const name = formatAddress(server);
     this.lastFailure = new ConnectionError(kind, `${name} ${message}`, { server: name, cause });
     this.#failures.set(name, this.lastFailure);

@@ -406,7 +406,7 @@ export class ConnectionLife {
     const message = `the session has moved from ${formatAddress(this.#server!)} to ${formatAddress(server)} in ${Math.round(pauseMs)} ms`;
     this.#flow.calls.deliver({ kind: "notice", level: "info", message });
     this.#server = server;
-    this.#attempts.list.movedTo(server);
+    this.#attempts.list.continueAfter(server);
   }
 
   // Server list

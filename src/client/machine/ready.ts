@@ -13,6 +13,8 @@ export interface LinkFailure {
   readonly message: string;
   readonly problem?: SettingProblem | undefined;
   readonly cause?: unknown;
+  /** The last server for which a failed move has waited in vain. */
+  readonly silentServer?: DialTarget | undefined;
 }
 
 /** A step of a SASL exchange that the host performs, because the mechanism needs I/O. */

@@ -54,8 +54,8 @@ export class ServerList {
     return targets;
   }
 
-  /** Records that the session has moved to `server`. */
-  movedTo(server: DialTarget): void {
+  /** Treats `server` as the one that was chosen last. */
+  continueAfter(server: DialTarget): void {
     this.#last = server;
   }
 

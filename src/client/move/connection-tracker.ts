@@ -69,6 +69,10 @@ export class ConnectionTracker implements WatchChanges {
     return !this.isPinned && this.#unanswered.blocking === 0 && this.#missed.length === 0;
   }
 
+  get watchBytes(): number {
+    return this.#watches.bytes;
+  }
+
   /** Whether every request but pings has its reply. */
   get isQuiet(): boolean {
     return this.#sent.length === 0;

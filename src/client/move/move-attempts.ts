@@ -6,6 +6,8 @@ import type { DialTarget } from "../machine/server-list.ts";
  * second of failures means that the application has to know.
  */
 const PAUSES_MS = [10, 20, 40, 80, 150, 300, 400];
+/** The rounds for the server that was left, once all others have declined. If it has died, so has its journal. */
+const LAST_SERVER_ROUNDS = 3;
 
 /** Chooses the servers that one move tries. */
 export class MoveAttempts {
@@ -31,7 +33,9 @@ export class MoveAttempts {
   /** Begins another round and returns the pause before it, or undefined if the move has failed. */
   nextRound(): number | undefined {
     this.#round = this.#candidates().filter((server) => !this.#excluded.has(targetKeyOf(server)));
-    return this.#round.length === 0 ? undefined : PAUSES_MS[this.#rounds++];
+    const hasOthers = this.#round.some((server) => targetKeyOf(server) !== targetKeyOf(this.#left));
+    const isFutile = !hasOthers && this.#excluded.size > 0 && this.#rounds >= LAST_SERVER_ROUNDS;
+    return this.#round.length === 0 || isFutile ? undefined : PAUSES_MS[this.#rounds++];
   }
 
   /** Does not try this server again. */

@@ -1,5 +1,4 @@
-import { OFFER_PATH_PREFIX } from "../../protocol/bulk-discovery.ts";
-import { intAt, isRewindable } from "../../protocol/move-wire.ts";
+import { COMPUTED_PATH_PREFIXES, intAt, isRewindable } from "../../protocol/move-wire.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import { byOpcode } from "../../protocol/operations/by-opcode.ts";
 import { PATH_AT, REQUEST_HEADER_BYTES } from "./watch-effects.ts";
@@ -14,7 +13,6 @@ import { PATH_AT, REQUEST_HEADER_BYTES } from "./watch-effects.ts";
 export type RequestKind = "read" | "write" | "barrier" | "auth" | "ping" | "blocking" | "pinning";
 
 export const KEEPER_DIALECT_PATHS: readonly string[] = ["/keeper/feature_flags", "/keeper/api_version"];
-const DISCOVERY_PREFIXES = [OFFER_PATH_PREFIX, "/keeper/"];
 /** Servers reject these from a client. */
 const INTERNAL: readonly number[] = [OpCode.check, OpCode.createSession, OpCode.deleteContainer];
 
@@ -34,11 +32,11 @@ export function requestKindOf(frame: Uint8Array, frameBytesMax: number, repeatsS
   if (kind === "pinning") return kind;
   // Servers use cxids below 1 for their own txns. An oversize request would make the next server close as well.
   if (frame.length > frameBytesMax || (kind === "write" && intAt(frame, 0) <= 0)) return "blocking";
-  return type === OpCode.getData && isDiscovery(frame) ? "barrier" : kind;
+  return kind === "read" && isComputed(frame) ? "barrier" : kind;
 }
 
-function isDiscovery(frame: Uint8Array): boolean {
-  for (const prefix of DISCOVERY_PREFIXES) {
+function isComputed(frame: Uint8Array): boolean {
+  for (const prefix of COMPUTED_PATH_PREFIXES) {
     let at = 0;
     while (at < prefix.length && frame[PATH_AT + at] === prefix.charCodeAt(at)) at++;
     if (at === prefix.length) return true;

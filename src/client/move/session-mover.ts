@@ -30,6 +30,8 @@ const SILENCE = 1 / 2;
 const PATIENCE = 1 / 8;
 /** A request that has been through this many moves may be what makes the servers close the connection. */
 const FRUITLESS_MOVES_MAX = 3;
+/** Servers with little memory may all decline more watches, and a move by choice must not cost the connection. */
+const CHOSEN_WATCH_BYTES_MAX = 1024 * 1024;
 
 /**
  * The state of the connection to the server. It is `pausing` between two rounds of a move. `relaying` follows the
@@ -52,6 +54,7 @@ interface Move {
   readonly endsMs: number;
   /** Why the latest attempt has failed. */
   obstacle: string;
+  silentServer?: DialTarget;
 }
 
 /**
@@ -220,7 +223,7 @@ export class SessionMover {
   /** Moves to `server` as soon as no request is in flight. Returns false, and stays, if the session cannot move. */
   moveTo(server: DialTarget, nowMs: number): boolean {
     this.#nowMs = nowMs;
-    if (!this.#mayChooseToMove) return false;
+    if (!this.#mayChooseToMove || this.#tracker.watchBytes > CHOSEN_WATCH_BYTES_MAX) return false;
     this.#planned = { server, sinceMs: this.#planned?.sinceMs ?? nowMs };
     this.#resume();
     return true;
@@ -270,7 +273,8 @@ export class SessionMover {
   }
 
   readonly #reply = (frame: Uint8Array): boolean => {
-    if (this.#phase === "handshaking") {
+    // A ConnectResponse begins with the protocol version, 0.
+    if (this.#phase === "handshaking" && (this.#move === undefined || intAt(frame, 0) !== MOVE_XID)) {
       this.#handshakeAnswered(frame);
       return false;
     }
@@ -382,7 +386,10 @@ export class SessionMover {
       const message = `sent nothing for ${Math.round(nowMs - this.#receivedMs)} ms`;
       if (this.isMovable && nowMs < this.#leaseEndsMs) this.#begin({ kind: "lost", message });
       else this.#receivedMs = nowMs;
-    } else if (nowMs >= move.endsMs) this.#giveUp(move.obstacle);
+      return;
+    }
+    if (this.#phase === "dialing" || this.#phase === "handshaking") move.silentServer = this.#server;
+    if (nowMs >= move.endsMs) this.#giveUp(move.obstacle);
     else if (this.#phase === "pausing") this.#tryNext(move);
     else this.#attemptFailed({ kind: "timeout", message: "did not answer in time" }, false);
   }
@@ -456,8 +463,9 @@ export class SessionMover {
   }
 
   #giveUp(obstacle: string): void {
-    const { cause } = this.#move!;
-    this.#end({ ...cause, message: `${cause.message}, and the session could not move: ${obstacle}` });
+    const { cause, silentServer } = this.#move!;
+    const message = `${cause.message}, and the session could not move: ${obstacle}`;
+    this.#end({ ...cause, message, silentServer });
   }
 
   #end(failure: LinkFailure): void {

@@ -1,7 +1,13 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
-import { DeclineReason, intAt, isRewindable, MoveIntent } from "../../protocol/move-wire.ts";
+import {
+  COMPUTED_PATH_PREFIXES,
+  DeclineReason,
+  intAt,
+  isRewindable,
+  MoveIntent,
+} from "../../protocol/move-wire.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
@@ -21,8 +27,6 @@ import { intentOfCxid, isMoveCxid } from "./cxids.ts";
 import { type Acl, ChangeKind } from "./journal-format.ts";
 import { type Change, indexAfter, type JournalIndex, type JournalRecord } from "./journal-index.ts";
 
-/** The most output of one replay. */
-const OUTPUT_BYTES_MAX = 32 * 1024 * 1024;
 /** The most changes, children and ancestors that one replay visits, which bounds how long it delays other clients. */
 const STEPS_MAX = 2_000_000;
 const STAT_MZXID_AT = 8;
@@ -48,6 +52,7 @@ export interface ReplayRequest {
   /** Its watches as of {@link position}. The replay brings them up to date. */
   readonly watches: WatchSet;
   readonly policy: ReadPolicy;
+  readonly outputBytesMax: number;
 }
 
 /**
@@ -232,6 +237,8 @@ export class Replay {
       return;
     }
     if (path === null || path === "" || path.includes("\0")) throw new Declined(DeclineReason.mismatch);
+    if (COMPUTED_PATH_PREFIXES.some((prefix) => path.startsWith(prefix)))
+      throw new Declined(DeclineReason.journal);
     const err = this.#read(type, path, zxid, writeZxid);
     const isOnData = type === OpCode.getData || type === OpCode.exists;
     if (
@@ -291,7 +298,7 @@ export class Replay {
   }
 
   #checkSize(): void {
-    if (this.#out.length > OUTPUT_BYTES_MAX) throw new Declined(DeclineReason.size);
+    if (this.#out.length > this.#request.outputBytesMax) throw new Declined(DeclineReason.size);
   }
 
   #spend(steps: number): void {

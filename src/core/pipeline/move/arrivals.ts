@@ -10,12 +10,17 @@ import type { Journal } from "../../move/journal.ts";
 import { JournalIndex } from "../../move/journal-index.ts";
 import { Declined, Replay } from "../../move/replay.ts";
 import { BULK_REPLY_BYTES_MAX } from "../../operations/bulk/dialect.ts";
+import { OUTPUT_BYTES_LARGE } from "../answers/outbox.ts";
 import { type Connection, REQUEST_HEADER_BYTES } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import type { Arrival } from "./move-state.ts";
 
 /** The most that all arriving sessions together may have sent. */
 const ARRIVAL_BYTES_MAX = 64 * 1024 * 1024;
+/** The most output of one replay, and of one turn. The latter is also limited to this many of the budget's buffers. */
+const OUTPUT_BYTES_MAX = 32 * 1024 * 1024;
+const TURN_OUTPUT_BYTES_MAX = 512 * 1024 * 1024;
+const TURN_OUTPUT_BUFFERS = 4;
 const FRAME_OVERHEAD_BYTES = 100;
 const REPLY_BYTES_MIN = 1024;
 /** How long the index is kept for further sessions of the same server. */
@@ -97,20 +102,20 @@ export class Arrivals {
 
   /** Continues the session on `connection`, after its fence. @throws Declined or JuteError before any output */
   complete(connection: Connection, { requests, watches }: Arrival, resume: Resume): void {
-    const { database, offersBulkWrites, options, outbox } = this.#context;
+    const { database, offersBulkWrites, options, outbox, pressure } = this.#context;
     const { position, isKeeperDialect, replyBytesMax } = resume;
     this.#forget(connection);
     if (!offersBulkWrites || (isKeeperDialect && !options.hasKeeperDiscovery))
       throw new Declined(DeclineReason.unavailable);
     if (position > database.lastProcessedZxid) throw new Declined(DeclineReason.mismatch);
-    // A session without watches and unanswered writes cannot have missed anything.
-    if (requests.length > 0 || watches.size > 0 || position >= this.#journal.after) {
-      const policy = new ReadPolicy(() => this.#context, connection.ids, connection.sessionId);
-      const request = { session: connection.sessionId, position, requests, watches, policy };
-      outbox
-        .writer(connection)
-        .writeRaw(new Replay(this.#indexAfter(position), database.tree, request).run());
-    }
+    // Even a session that has missed nothing needs the journal, which shows whether its program has reconnected.
+    const index = this.#indexAfter(position);
+    const policy = new ReadPolicy(() => this.#context, connection.ids, connection.sessionId);
+    const outputBytesMax = this.#outputBytesMax;
+    const request = { session: connection.sessionId, position, requests, watches, policy, outputBytesMax };
+    const frames = new Replay(index, database.tree, request).run();
+    outbox.writer(connection).writeRaw(frames);
+    if (outbox.becameFull(connection)) pressure.outputFull(connection);
     this.#install(connection, watches);
     connection.dialect = {
       kind: isKeeperDialect ? "keeper" : "apache",
@@ -119,6 +124,16 @@ export class Arrivals {
           ? BULK_REPLY_BYTES_MAX
           : Math.min(replyBytesMax, BULK_REPLY_BYTES_MAX),
     };
+  }
+
+  /** A replay cannot wait for back pressure, and all sessions of a lost server may arrive in one turn. */
+  get #outputBytesMax(): number {
+    const { database, outbox } = this.#context;
+    const turnBytesMax = Math.min(
+      TURN_OUTPUT_BYTES_MAX,
+      TURN_OUTPUT_BUFFERS * database.budget.bufferBytesMax,
+    );
+    return Math.max(OUTPUT_BYTES_LARGE, Math.min(OUTPUT_BYTES_MAX, turnBytesMax - outbox.largeBytes));
   }
 
   #indexAfter(position: Zxid): JournalIndex {

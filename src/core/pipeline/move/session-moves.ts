@@ -57,15 +57,22 @@ export class SessionMoves {
     return Math.min(isBehind ? this.#told.nextMs : NEVER, this.#arrivals.nextDeadline);
   }
 
+  /** An Apache leader checks who owns a session in another thread than it changes the owner. */
+  get #isOffering(): boolean {
+    return this.#journal !== undefined && this.#context.offersBulkWrites;
+  }
+
   /** Takes what a handshake asks for. Returns the reason to reject it, if any. */
   negotiate(connection: Connection, intent: MoveIntent): string | undefined {
     connection.move = null;
     if (intent === MoveIntent.none) return undefined;
-    // An Apache leader checks who owns a session in another thread than it changes the owner.
-    if (this.#journal === undefined || !this.#context.offersBulkWrites)
-      return intent === MoveIntent.move
-        ? `this server ${declinedBecause(DeclineReason.unavailable)}`
-        : undefined;
+    if (!this.#isOffering) {
+      if (intent !== MoveIntent.move) return undefined;
+      // After a bare close, the client would keep trying this server.
+      const { unavailable } = DeclineReason;
+      writeMoveNotice(this.#context.outbox.writer(connection), MoveNotice.declined, ZXID_ZERO, unavailable);
+      return `this server ${declinedBecause(unavailable)}`;
+    }
     this.#hasClients = true;
     connection.move = new MoveState(intent);
     if (intent === MoveIntent.move)
@@ -99,7 +106,7 @@ export class SessionMoves {
       const { move } = connection;
       if (move === null) continue;
       this.#hasClients = true;
-      if (this.#arrivals === undefined) forbidMove(this.#context.outbox, connection);
+      if (!this.#isOffering) forbidMove(this.#context.outbox, connection);
       if (move.fence !== undefined) this.#fenced.push(connection);
       if (move.arrival !== undefined) this.#arrivals?.add(connection, move.arrival);
     }

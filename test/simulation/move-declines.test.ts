@@ -1,0 +1,156 @@
+import { describe, expect, it, onTestFinished } from "vitest";
+import { patched } from "../../sim/bugs/of-moves.ts";
+import { hostOf } from "../../sim/world.ts";
+import { OPEN_ACL } from "../../src/client/index.ts";
+import { ConnectionTracker } from "../../src/client/move/connection-tracker.ts";
+import { ServerMachine } from "../../src/core/pipeline/server-machine.ts";
+import { Xid } from "../../src/protocol/opcode.ts";
+import { RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "../../src/protocol/rules.ts";
+import { type MoveScene, moveScene } from "../support/move/move-scene.ts";
+import { framesOf, type RelayedApplication, targetOf } from "../support/move/relayed-application.ts";
+import { leaderOf, member, untilServing } from "./script.ts";
+
+const UNCHECKED = { checkers: [] };
+const creation = (path: string) => ({ path, data: null, acl: OPEN_ACL, flags: 0 });
+
+const untilAnswered = ({ until }: MoveScene, application: RelayedApplication, xid: number) =>
+  until("the request is answered", () => application.errOf(xid) !== undefined);
+
+describe.each([
+  ["getData", RULES_REPORT_PATH],
+  ["getData", WRITERS_REPORT_PATH],
+  ["getData", "/zookeeper/quota/q/zookeeper_stats"],
+  ["exists", "/zookeeper/quota/q/zookeeper_stats"],
+] as const)("%s %s, whose reply is not in the journal, before a write", (name, path) => {
+  const interrupted = (check: (application: RelayedApplication, first: Buffer) => void) =>
+    moveScene(async (scene) => {
+      const { other, settled, wait } = scene;
+      await settled(other.create("/q"));
+      await settled(other.create("/zookeeper/quota/q"));
+      await settled(other.create("/zookeeper/quota/q/zookeeper_limits", { data: "count=9,bytes=-1" }));
+      await settled(other.create("/zookeeper/quota/q/zookeeper_stats", { data: "count=0,bytes=0" }));
+      const application = await scene.application();
+      application.withhold();
+      application.send(name, { path, watch: false });
+      application.send("create", { ...creation("/q/a"), data: Buffer.alloc(100) });
+      await wait(100);
+      const [first] = framesOf(application.withheld!);
+      await scene.interrupt(application);
+      await wait(100);
+      check(application, first!);
+    }, UNCHECKED);
+
+  it("gets the reply of the first server", () =>
+    interrupted((application, first) => {
+      expect(application.frames[0]!.subarray(12)).toEqual(first.subarray(12));
+      expect(application.errOf(application.xid)).toBe(0);
+    }));
+
+  it("is declined if the mover has not held the write back", () => {
+    onTestFinished(patched(ConnectionTracker.prototype, { admits: () => true }));
+    return interrupted(({ frames, loss }) => expect([frames, loss]).toEqual([[], expect.any(String)]));
+  });
+});
+
+it("a connection that its program has replaced cannot write through a server that has no journal of that", () =>
+  moveScene(async (scene) => {
+    const { cluster, followers, leader, other, settled, until, wait } = scene;
+    const abandoned = await scene.application(followers);
+    abandoned.withhold();
+    await scene.application([leader], abandoned.session);
+    member(cluster, followers[1]).kill();
+    member(cluster, followers[1]).start();
+    await untilServing(cluster, 1, 2, 3);
+    abandoned.breakAfter();
+    abandoned.send("create", creation("/late"));
+    await until("the move has ended", () => abandoned.movedTo.length > 0 || abandoned.loss !== undefined);
+    await wait(100);
+    expect(await settled(other.exists("/late"))).toBeFalsy();
+  }));
+
+it("a replay that is too large for the server's memory is declined", () =>
+  moveScene(async (scene) => {
+    await scene.settled(scene.other.create("/large", { data: Buffer.alloc(100_000) }));
+    const application = await scene.application();
+    for (const { database } of scene.cluster.members)
+      Object.assign(database!.budget, { bufferBytesMax: 100_000 });
+    const interruptAfter = async (reads: number): Promise<string | undefined> => {
+      application.withhold();
+      for (let left = reads; left > 0; left--) application.send("getData", { path: "/large", watch: false });
+      application.send("create", creation(`/after-${reads}`));
+      await scene.wait(300);
+      await scene.interrupt(application);
+      return application.loss;
+    };
+    expect(await interruptAfter(3)).toBeUndefined();
+    expect(await interruptAfter(5)).toMatch(/has no room/);
+  }, UNCHECKED));
+
+it("a session with more watches than a small server takes does not move by choice", () =>
+  moveScene(async (scene) => {
+    const application = await scene.application();
+    for (const top of ["a", "b"]) {
+      const existWatches = Array.from({ length: 150 }, (_, at) => `/${top}${at}`.padEnd(4000, "x"));
+      const lists = { relativeZxid: 0, dataWatches: [], existWatches, childWatches: [] };
+      application.send("setWatches", lists, Xid.setWatches);
+    }
+    await untilAnswered(scene, application, application.send("sync", { path: "/" }));
+    expect(application.link.moveTo(targetOf(scene.leader))).toBe(false);
+    await scene.interrupt(application);
+    expect(application.loss).toBeUndefined();
+  }, UNCHECKED));
+
+describe("under a leader with which sessions cannot move", () => {
+  /** Every member that begins to follow takes its leader for an Apache server. */
+  function followApache(): void {
+    const { get, set } = Object.getOwnPropertyDescriptor(ServerMachine.prototype, "offersBulkWrites")!;
+    onTestFinished(
+      patched(ServerMachine.prototype, {
+        get offersBulkWrites() {
+          return get!.call(this);
+        },
+        set offersBulkWrites(_) {
+          set!.call(this, false);
+        },
+      }),
+    );
+  }
+
+  it("a session that was held through the election stays on its server", () =>
+    moveScene(async (scene) => {
+      const { cluster, followers, leader, until, wait } = scene;
+      const applications = [await scene.application([followers[0]]), await scene.application([followers[1]])];
+      followApache();
+      member(cluster, leader).kill();
+      await until("there is another leader", () => followers.includes(leaderOf(cluster)!));
+      await untilServing(cluster, ...followers);
+      await wait(50);
+      const { link, loss } = applications[followers.findIndex((sid) => sid !== leaderOf(cluster))]!;
+      expect([loss, link.moveTo(targetOf(leaderOf(cluster)!))]).toEqual([undefined, false]);
+    }, UNCHECKED));
+
+  it("the loss of a dead server is reported as soon as the others have declined", () =>
+    moveScene(async (scene) => {
+      const { cluster, followers, wait } = scene;
+      followApache();
+      member(cluster, followers[1]).kill();
+      member(cluster, followers[1]).start();
+      await untilServing(cluster, 1, 2, 3);
+      const application = await scene.application(followers);
+      member(cluster, followers[0]).kill();
+      await wait(400);
+      expect(application.loss).toMatch(/could not move/);
+    }, UNCHECKED));
+});
+
+it("our client does not wait again for the servers that a failed move has found silent", () =>
+  moveScene(async ({ cluster, followers, settled, until }) => {
+    const servers = [followers[0], 7, 8, followers[1]];
+    const { client, name } = cluster.client(servers, { movesSession: true, serverOrder: "asListed" });
+    for (const sid of [7, 8]) cluster.network.cut(name, hostOf(sid));
+    await settled(client.create("/a"));
+    member(cluster, followers[0]).kill();
+    await until("it is suspended", () => client.state === "suspended");
+    await cluster.advanceUntil(500, () => client.state === "connected");
+    expect(client.state).toBe("connected");
+  }));
