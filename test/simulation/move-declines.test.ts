@@ -154,3 +154,19 @@ it("our client does not wait again for the servers that a failed move has found 
     await cluster.advanceUntil(500, () => client.state === "connected");
     expect(client.state).toBe("connected");
   }));
+
+it.each([100, 1200])("an idle client leaves a server that falls silent %i ms after a ping", (afterMs) =>
+  moveScene(async ({ cluster, followers, other, settled, until, wait }) => {
+    const { client, name } = cluster.client(followers, { movesSession: true, serverOrder: "asListed" });
+    await settled(client.when("connected"));
+    const noticed: string[] = [];
+    client.on("state", (state) => noticed.push(state));
+    // It pings every third of its timeout. Meanwhile, writes of others make the server send it positions.
+    await wait(2 * 1350 + afterMs - 100);
+    await settled(other.create("/a"));
+    await wait(50);
+    cluster.network.cut(hostOf(followers[0]), name);
+    await until("it has left", () => client.server?.startsWith(hostOf(followers[1])) === true);
+    expect(noticed).toEqual([]);
+  }),
+);

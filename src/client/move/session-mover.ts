@@ -135,8 +135,10 @@ export class SessionMover {
     if (this.#move !== undefined) return Math.min(this.#attemptEndsMs, this.#move.endsMs);
     if (this.#phase !== "relaying") return NEVER;
     const { timeoutMs } = this.#negotiation;
-    const awaitedMs = this.#tracker.awaitedSinceMs + timeoutMs * PATIENCE;
-    const silentMs = Math.max(this.#receivedMs + timeoutMs * SILENCE, awaitedMs);
+    const patienceMs = timeoutMs * PATIENCE;
+    // The lease of an idle client counts from the ping before its last, so it can end before the silence does.
+    const dueMs = Math.min(this.#receivedMs + timeoutMs * SILENCE, this.#leaseEndsMs - patienceMs);
+    const silentMs = Math.max(dueMs, Math.max(this.#tracker.awaitedSinceMs, this.#receivedMs) + patienceMs);
     return silentMs < this.#leaseEndsMs ? silentMs : NEVER;
   }
 
