@@ -79,7 +79,7 @@ export class CallDispatcher {
     let provided: WatchableOptions | undefined;
     if (options !== undefined) {
       try {
-        provided = what.takes.provided(options, what.call) as WatchableOptions;
+        provided = what.takes.validate(options, what.call) as WatchableOptions;
       } catch (error) {
         return Promise.reject(error);
       }

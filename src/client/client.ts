@@ -139,7 +139,7 @@ export class Client extends ZnodeMethods implements AsyncDisposable {
    * are invalid. On a view, it only closes the view's persistent watches.
    */
   async close(options?: CloseOptions): Promise<void> {
-    const { session } = CLOSE.provided(options, "close");
+    const { session } = CLOSE.validate(options, "close");
     if (this.#isView) this.#watches.endOwn();
     else await this.#shared.close(session === "keep");
   }

@@ -11,7 +11,7 @@ export function creationOptions(
   options: CreateOptions | undefined,
   call: string,
 ): CreateOptions {
-  const provided = CREATE.provided(options, call);
+  const provided = CREATE.validate(options, call);
   const fault = creationIssue(path, provided.mode, provided.ttlMs);
   if (fault !== undefined) throw misuse(call, "", fault);
   return provided;

@@ -140,7 +140,7 @@ export const READS: Schema<readonly ReadOp[]> = operations(
 
 /** Returns a valid operation as `op` builds it. One that was written by hand may have other libraries' option names. */
 export function normalized(operation: WriteOp): WriteOp {
-  return WRITE_KINDS[operation.type].provided(operation, "multi") as WriteOp;
+  return WRITE_KINDS[operation.type].validate(operation, "multi") as WriteOp;
 }
 
 function operations<T>(

@@ -181,7 +181,7 @@ export function resolveOptions(provided: ConnectOptions | undefined, call = "con
   const options = CONNECT.read(provided, call);
   // Nested options are checked once more for the warnings about their unknown names.
   const { tls, sasl } = options;
-  if (tls !== undefined) TLS.provided(tls, `${call} (tls)`);
-  if (sasl !== undefined) (sasl.mechanism === "GSSAPI" ? KERBEROS : SASL).provided(sasl, `${call} (sasl)`);
+  if (tls !== undefined) TLS.validate(tls, `${call} (tls)`);
+  if (sasl !== undefined) (sasl.mechanism === "GSSAPI" ? KERBEROS : SASL).validate(sasl, `${call} (sasl)`);
   return { ...options, backoff: BACKOFF.read(options.backoff, call) };
 }

@@ -8,7 +8,7 @@ export interface PathRequest {
   readonly call: string;
   readonly op: number;
   /** Checks the options. */
-  readonly takes: { provided(options: unknown, call: string): CallOptions };
+  readonly takes: { validate(options: unknown, call: string): CallOptions };
   /** The table in which the `watch` option is registered, or null if the method has no such option. */
   readonly table: WatchTableName | null;
 }

@@ -124,13 +124,13 @@ export abstract class SessionMethods {
     credential.check(auth, "addAuth", "auth");
     const extra = { type: 0, scheme, auth: ownBytes(auth) };
     const call = new Call(OpCode.auth, null, { extra });
-    await this.#dispatcher.submit(call, CALL.provided(options, "addAuth"), { kind: "auth", call });
+    await this.#dispatcher.submit(call, CALL.validate(options, "addAuth"), { kind: "auth", call });
     this.#shared.feeds.authenticated(scheme, extra.auth);
   }
 
   /** Resolves with the identities that this connection is authenticated as. Requires ZooKeeper 3.7 or later. */
   async whoAmI(options?: CallOptions): Promise<Identity[]> {
-    return this.#dispatcher.submit(new Call(OpCode.whoAmI, null), CALL.provided(options, "whoAmI"));
+    return this.#dispatcher.submit(new Call(OpCode.whoAmI, null), CALL.validate(options, "whoAmI"));
   }
 
   /**
@@ -144,7 +144,7 @@ export abstract class SessionMethods {
     const path = relative.startsWith("/") ? this.chroot + relative : relative;
     return this.#dispatcher.submit(
       new Call(OpCode.getEphemerals, path),
-      READ.provided(options, "ephemerals"),
+      READ.validate(options, "ephemerals"),
     );
   }
 

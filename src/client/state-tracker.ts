@@ -50,7 +50,7 @@ export class StateTracker {
   async when(state: ClientState | readonly ClientState[], options?: CallOptions): Promise<ClientState> {
     someStates.check(state, "when", "state");
     if (state.length === 0) throw new MisuseError("when: state must name at least one state");
-    const { signal, deadlineMs = Number.POSITIVE_INFINITY } = CALL.provided(options, "when");
+    const { signal, deadlineMs = Number.POSITIVE_INFINITY } = CALL.validate(options, "when");
     const wanted = typeof state === "string" ? [state] : state;
     const late = new AbortController();
     const cancel =

@@ -182,7 +182,7 @@ export abstract class ZnodeMethods extends SessionMethods {
   delete(path: string, options?: DeleteOptions): Promise<void> {
     if (options === undefined) return this.#dispatcher.request(requests.DELETE, path, options, ANY_VERSION);
     try {
-      const { recursive, ...provided } = DELETE.provided(options, "delete");
+      const { recursive, ...provided } = DELETE.validate(options, "delete");
       const { version = ANY_VERSION, ...limits } = provided;
       const deleted = this.#dispatcher.request<void>(requests.DELETE, path, limits, version);
       if (recursive !== true) return deleted;

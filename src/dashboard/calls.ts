@@ -28,7 +28,7 @@ export interface PageCall extends Services {
   readonly operator: DashboardUser | null;
   readonly isLocal: boolean;
   /** The body, checked against one of {@link ARGUMENTS}. */
-  provided<T>(table: { read(value: never, call: string): T }): T;
+  validate<T>(table: { read(value: never, call: string): T }): T;
   /** The visitor's session. It is only opened for calls that need it. */
   client(): Promise<Client>;
 }
@@ -68,8 +68,8 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
   async about({ site: { isEmbedded, isReadOnly }, caller: { hasCertificate }, operator, isLocal }) {
     return { version: MENAGERIE_VERSION, isEmbedded, isReadOnly, hasCertificate, isLocal, operator };
   },
-  async signIn({ signIn, caller, provided, isLocal }) {
-    return { token: await signIn.attempt(caller, provided(ARGUMENTS.signIn), isLocal) };
+  async signIn({ signIn, caller, validate, isLocal }) {
+    return { token: await signIn.attempt(caller, validate(ARGUMENTS.signIn), isLocal) };
   },
   async signOut({ visitors, token }) {
     await visitors.signOut(token);
@@ -77,36 +77,36 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
   },
 
   overview: ({ ensemble }) => ensemble.overview(),
-  async metrics({ ensemble, provided }) {
-    const { after } = provided(ARGUMENTS.metrics);
+  async metrics({ ensemble, validate }) {
+    const { after } = validate(ARGUMENTS.metrics);
     return {
       members: (await ensemble.monitors()).map((monitor) => monitor.loadSamples(after)),
       time: wallMs(),
     };
   },
   settings: ({ settings }) => settings(),
-  sessions({ sessions, site, provided, client }) {
-    const { filter, order, direction } = provided(ARGUMENTS.sessions);
+  sessions({ sessions, site, validate, client }) {
+    const { filter, order, direction } = validate(ARGUMENTS.sessions);
     return sessions.list(filter, readableBy(client), order, direction === "descending", () =>
       viewOf(site, client),
     );
   },
-  session: ({ sessions, site, provided, client }) =>
-    sessions.detail(provided(ARGUMENTS.session).id, readableBy(client), () => viewOf(site, client)),
-  addresses: ({ sessions, provided, client }) =>
-    sessions.addresses(provided(ARGUMENTS.addresses).ids, readableBy(client)),
+  session: ({ sessions, site, validate, client }) =>
+    sessions.detail(validate(ARGUMENTS.session).id, readableBy(client), () => viewOf(site, client)),
+  addresses: ({ sessions, validate, client }) =>
+    sessions.addresses(validate(ARGUMENTS.addresses).ids, readableBy(client)),
   traffic: (call) => readNamedTraffic(call, call.client),
-  endSession: async ({ caller, client, provided }) =>
-    endSession(caller, await client(), provided(ARGUMENTS.session).id),
+  endSession: async ({ caller, client, validate }) =>
+    endSession(caller, await client(), validate(ARGUMENTS.session).id),
   rules: readRulesPage,
   addRule: addRuleOfPage,
-  enforceRule: async ({ client, provided }) => enforceRule(await client(), provided(ARGUMENTS.rule).id),
-  async removeRule({ client, provided }) {
-    await removeRules(await client(), [provided(ARGUMENTS.rule).id]);
+  enforceRule: async ({ client, validate }) => enforceRule(await client(), validate(ARGUMENTS.rule).id),
+  async removeRule({ client, validate }) {
+    await removeRules(await client(), [validate(ARGUMENTS.rule).id]);
     return null;
   },
-  async changes({ site, provided, client }) {
-    const { after, path, values } = provided(ARGUMENTS.changes);
+  async changes({ site, validate, client }) {
+    const { after, path, values } = validate(ARGUMENTS.changes);
     const { changes, cursor, hasGap } = await site.changes(await client(), after, values === "include");
     const wanted = path === undefined ? changes : changes.filter((change) => change.path === path);
     return {
@@ -116,28 +116,28 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
     };
   },
 
-  stats: async ({ client, provided }) => readStats(await client(), provided(ARGUMENTS.paths).paths),
-  read: async ({ client, provided }) => readMany(await client(), provided(ARGUMENTS.paths).paths),
-  znode: async ({ client, provided }) => readZnode(await client(), provided(ARGUMENTS.path).path),
-  count: async ({ client, provided }) => (await client()).countDescendants(provided(ARGUMENTS.path).path),
-  quota: async ({ client, provided }) => readQuota(await client(), provided(ARGUMENTS.path).path),
-  async history({ client, provided }) {
-    const { path, to } = provided(ARGUMENTS.history);
+  stats: async ({ client, validate }) => readStats(await client(), validate(ARGUMENTS.paths).paths),
+  read: async ({ client, validate }) => readMany(await client(), validate(ARGUMENTS.paths).paths),
+  znode: async ({ client, validate }) => readZnode(await client(), validate(ARGUMENTS.path).path),
+  count: async ({ client, validate }) => (await client()).countDescendants(validate(ARGUMENTS.path).path),
+  quota: async ({ client, validate }) => readQuota(await client(), validate(ARGUMENTS.path).path),
+  async history({ client, validate }) {
+    const { path, to } = validate(ARGUMENTS.history);
     return readStops(await client(), path, to);
   },
-  deleted: async ({ client, provided }) => readDeletedChildren(await client(), provided(ARGUMENTS.path).path),
-  async versions({ client, provided }) {
-    const { path, to } = provided(ARGUMENTS.history);
+  deleted: async ({ client, validate }) => readDeletedChildren(await client(), validate(ARGUMENTS.path).path),
+  async versions({ client, validate }) {
+    const { path, to } = validate(ARGUMENTS.history);
     return readVersions(await client(), path, to);
   },
-  childRows: async ({ client, provided }) => readChildRows(await client(), provided(ARGUMENTS.paths).paths),
-  async past({ client, provided }) {
-    const { path, at, after } = provided(ARGUMENTS.past);
+  childRows: async ({ client, validate }) => readChildRows(await client(), validate(ARGUMENTS.paths).paths),
+  async past({ client, validate }) {
+    const { path, at, after } = validate(ARGUMENTS.past);
     return readHistorical(await client(), path, at, after);
   },
 
-  async create({ client, provided }) {
-    const { path, data, acl, mode } = provided(ARGUMENTS.create);
+  async create({ client, validate }) {
+    const { path, data, acl, mode } = validate(ARGUMENTS.create);
     const created = await (await client()).create(path, {
       data: bytesOf(data, path),
       acl: aclOf(acl, path),
@@ -146,23 +146,23 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
     return { path: created.path };
   },
   async set(call) {
-    const [client, { data, ...seen }] = [await call.client(), call.provided(ARGUMENTS.set)];
+    const [client, { data, ...seen }] = [await call.client(), call.validate(ARGUMENTS.set)];
     await checkUnchanged(client, seen, "version");
     const bytes = data === null ? null : bytesOf(data, seen.path);
     return statOf(await client.set(seen.path, bytes, { version: seen.version }));
   },
   async setAcl(call) {
-    const [client, { acl, ...seen }] = [await call.client(), call.provided(ARGUMENTS.setAcl)];
+    const [client, { acl, ...seen }] = [await call.client(), call.validate(ARGUMENTS.setAcl)];
     await checkUnchanged(client, seen, "aversion");
     return statOf(await client.setAcl(seen.path, aclOf(acl, seen.path), { aversion: seen.version }));
   },
-  async setQuota({ client, provided }) {
-    const { path, ...limits } = provided(ARGUMENTS.setQuota);
+  async setQuota({ client, validate }) {
+    const { path, ...limits } = validate(ARGUMENTS.setQuota);
     await writeQuota(await client(), path, limits);
     return null;
   },
-  async transferLeadership({ caller, client, provided }) {
-    const { serverId } = provided(ARGUMENTS.transferLeadership);
+  async transferLeadership({ caller, client, validate }) {
+    const { serverId } = validate(ARGUMENTS.transferLeadership);
     if (caller.transferLeadership === undefined)
       throw new CallRejectedError(
         "UNAVAILABLE",
@@ -178,40 +178,40 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
       throw new CallRejectedError("NOTTRANSFERRED", `The transfer did not succeed: ${result.message}.`);
     return { leader: result.leader ?? null, message: result.message };
   },
-  import: async ({ client, provided }) => importBatch(await client(), provided(ARGUMENTS.import)),
-  importInspect: async ({ client, provided }) =>
-    clientTarget(await client()).inspect(provided(ARGUMENTS.importWrites).znodes),
-  importTrial: async ({ client, provided }) =>
-    clientTarget(await client()).trial(provided(ARGUMENTS.importWrites).znodes),
-  importWrite: async ({ client, provided }) =>
-    clientTarget(await client()).write(provided(ARGUMENTS.importWrites).znodes),
+  import: async ({ client, validate }) => importBatch(await client(), validate(ARGUMENTS.import)),
+  importInspect: async ({ client, validate }) =>
+    clientTarget(await client()).inspect(validate(ARGUMENTS.importWrites).znodes),
+  importTrial: async ({ client, validate }) =>
+    clientTarget(await client()).trial(validate(ARGUMENTS.importWrites).znodes),
+  importWrite: async ({ client, validate }) =>
+    clientTarget(await client()).write(validate(ARGUMENTS.importWrites).znodes),
 };
 
 /** The calls whose response is streamed. */
 export const STREAMS: {
   readonly [Name in keyof Pieces]: (call: PageCall, client: Client) => AsyncIterable<Pieces[Name]>;
 } = {
-  children: ({ provided }, client) => readChildren(client, provided(ARGUMENTS.path).path),
-  search({ provided, limitWalks }, client) {
-    const { text, scope } = provided(ARGUMENTS.search);
+  children: ({ validate }, client) => readChildren(client, validate(ARGUMENTS.path).path),
+  search({ validate, limitWalks }, client) {
+    const { text, scope } = validate(ARGUMENTS.search);
     return limitWalks(search(client, text, scope));
   },
-  export: ({ provided, limitWalks }, client) =>
-    limitWalks(exportSubtree(client, provided(ARGUMENTS.path).path)),
-  childRange({ provided, limitWalks }, client) {
-    const query = provided(ARGUMENTS.childRange);
+  export: ({ validate, limitWalks }, client) =>
+    limitWalks(exportSubtree(client, validate(ARGUMENTS.path).path)),
+  childRange({ validate, limitWalks }, client) {
+    const query = validate(ARGUMENTS.childRange);
     return query.filter === "" ? readChildRange(client, query) : limitWalks(readChildRange(client, query));
   },
-  copy: ({ provided, limitWalks }, client) => limitWalks(copyOrMove(client, provided(ARGUMENTS.copy))),
-  restorePlan: ({ provided, limitWalks }, client) =>
-    limitWalks(previewRestore(client, provided(ARGUMENTS.restorePlan))),
-  restore: ({ provided, limitWalks }, client) => limitWalks(restore(client, provided(ARGUMENTS.restore))),
-  setAclOfSubtree({ provided, limitWalks }, client) {
-    const { acl, ...seen } = provided(ARGUMENTS.setAcl);
+  copy: ({ validate, limitWalks }, client) => limitWalks(copyOrMove(client, validate(ARGUMENTS.copy))),
+  restorePlan: ({ validate, limitWalks }, client) =>
+    limitWalks(previewRestore(client, validate(ARGUMENTS.restorePlan))),
+  restore: ({ validate, limitWalks }, client) => limitWalks(restore(client, validate(ARGUMENTS.restore))),
+  setAclOfSubtree({ validate, limitWalks }, client) {
+    const { acl, ...seen } = validate(ARGUMENTS.setAcl);
     return limitWalks(setAclOfSubtree(client, seen, acl));
   },
-  delete({ provided, limitWalks }, client) {
-    const { scope, ...seen } = provided(ARGUMENTS.delete);
+  delete({ validate, limitWalks }, client) {
+    const { scope, ...seen } = validate(ARGUMENTS.delete);
     return limitWalks(deleteZnodes(client, seen, scope));
   },
 };

@@ -83,7 +83,7 @@ function callOf(name: string, request: FastifyRequest, services: Services): Page
     token,
     operator: visitors.signedIn(caller, token)?.operator ?? null,
     isLocal: isLocalBrowser(request.raw),
-    provided: (table) => table.read((request.body ?? {}) as never, name),
+    validate: (table) => table.read((request.body ?? {}) as never, name),
     async client() {
       checkAdmitted();
       const visit = visitors.signedIn(caller, token);

@@ -13,7 +13,7 @@ import type { Answers } from "./shared/api.ts";
 
 /** What these functions need of a page's call. */
 interface RuleCall extends Pick<Services, "ensemble"> {
-  provided<T>(table: { read(value: never, call: string): T }): T;
+  validate<T>(table: { read(value: never, call: string): T }): T;
   client(): Promise<Client>;
 }
 
@@ -49,7 +49,7 @@ export async function readRulesPage(call: RuleCall): Promise<Answers["rules"]> {
 
 /** Adds a rule for the visitor. */
 export async function addRuleOfPage(call: RuleCall): Promise<Answers["addRule"]> {
-  const { rule, mode, expiresInMs, comment } = call.provided(ARGUMENTS.addRule);
+  const { rule, mode, expiresInMs, comment } = call.validate(ARGUMENTS.addRule);
   try {
     parseRule(rule);
   } catch (error) {

@@ -13,7 +13,7 @@ export function grantLease({ request, reply, leases, caller }: ApiCall): Promise
 
 /** `GET /v1/leases/{lease}` */
 export function readLease(call: ApiCall): Promise<LeaseState> {
-  strictOptions({}).provided(call.request.query, "The query");
+  strictOptions({}).validate(call.request.query, "The query");
   return call.withClient(async (client) => {
     // Another server may have granted or ended the lease a moment ago.
     await client.exists("/", { linearizable: true }).catch(unlessDenied);
@@ -27,7 +27,7 @@ function unlessDenied(error: unknown): void {
 
 /** `PUT /v1/leases/{lease}` */
 export function renewLease(call: ApiCall): Promise<ApiLease> {
-  strictOptions({}).provided(call.request.body, "The body");
+  strictOptions({}).validate(call.request.body, "The body");
   return call.withClient(async (client) => leaseOf(client), nameOf(call));
 }
 

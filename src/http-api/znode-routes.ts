@@ -130,7 +130,7 @@ export function putZnode(call: ApiCall) {
   const path = pathOf(call);
   const { headers, body: sent = Buffer.alloc(0) } = call.request;
   const query = PUT_QUERY.read(call.request.query, "The query");
-  const body = isSet(query.raw) ? undefined : PUT.provided(parsePutBody(sent as Buffer, headers), "The body");
+  const body = isSet(query.raw) ? undefined : PUT.validate(parsePutBody(sent as Buffer, headers), "The body");
   const bytes = body === undefined ? rawBody(sent as Buffer, headers) : dataFromJson(body);
   const expected = versionOf(query.version, body?.version);
   const hasParents = body?.parents ?? isSet(query.parents);
@@ -145,7 +145,7 @@ export function putZnode(call: ApiCall) {
 
 /** `POST /v1/znodes/{path}` */
 export function createZnode(call: ApiCall) {
-  const body = CREATE.provided(call.request.body, "The body");
+  const body = CREATE.validate(call.request.body, "The body");
   const { lease, mode = lease === undefined ? "persistent" : "ephemeral" } = body;
   const options = creationOf({ ...body, mode }, lease);
   return call.withClient((client) => create(call, client, options, body.parents), lease);
@@ -157,7 +157,7 @@ export async function deleteZnode(call: ApiCall): Promise<void> {
   const query = DELETE_QUERY.read(request.query, "The query");
   const expected = versionOf(
     query.version,
-    strictOptions({ version }).provided(request.body, "The body").version,
+    strictOptions({ version }).validate(request.body, "The body").version,
   );
   if (isSet(query.recursive)) {
     if (expected !== undefined)
@@ -170,7 +170,7 @@ export async function deleteZnode(call: ApiCall): Promise<void> {
 
 /** `POST /v1/multi` */
 export async function multi(call: ApiCall) {
-  const { operations, lease } = MULTI.provided(call.request.body, "The body");
+  const { operations, lease } = MULTI.validate(call.request.body, "The body");
   const writes = operations.map((each, index) => writeOf(each, `operations[${index}]`, lease));
   const results = await call.withClient((client) => client.multi(writes), lease);
   return {
@@ -188,10 +188,10 @@ function writeOf(
   lease: string | undefined,
 ): WriteOp {
   const { op: type, path } = provided;
-  if (type === "create") return op.create(path, creationOf(CREATE_OPERATION.provided(provided, name), lease));
+  if (type === "create") return op.create(path, creationOf(CREATE_OPERATION.validate(provided, name), lease));
   if (type === "set")
-    return op.set(path, dataFromJson(SET_OPERATION.provided(provided, name)), { version: provided.version });
-  return op[type](path, { version: VERSION_OPERATION.provided(provided, name).version });
+    return op.set(path, dataFromJson(SET_OPERATION.validate(provided, name)), { version: provided.version });
+  return op[type](path, { version: VERSION_OPERATION.validate(provided, name).version });
 }
 
 async function create(call: ApiCall, client: Client, options: CreateOptions, hasParents = false) {

@@ -32,7 +32,7 @@ export class AtomicLong {
 
   /** Resolves with the number as the connected server sees it. Creates the znode if it is missing. */
   async get(options: WaitOptions = {}): Promise<bigint> {
-    return (await this.#value.get(WAIT.provided(options, "AtomicLong.get"))).value;
+    return (await this.#value.get(WAIT.validate(options, "AtomicLong.get"))).value;
   }
 
   /**
@@ -42,30 +42,30 @@ export class AtomicLong {
    */
   async set(value: bigint, options: WaitOptions = {}): Promise<void> {
     bigint.check(value, "AtomicLong.set", "value");
-    await this.#value.set(value, WAIT.provided(options, "AtomicLong.set"));
+    await this.#value.set(value, WAIT.validate(options, "AtomicLong.set"));
   }
 
   /** Atomically adds `step` and resolves with the old and new values. Fails in the same cases as {@link update}. */
   async add(step: bigint, options: WaitOptions = {}): Promise<Counted<bigint>> {
     bigint.check(step, "AtomicLong.add", "step");
-    return this.#update((value) => value + step, WAIT.provided(options, "AtomicLong.add"));
+    return this.#update((value) => value + step, WAIT.validate(options, "AtomicLong.add"));
   }
 
   /** Atomically adds 1 and resolves with the old and new values. */
   async increment(options: WaitOptions = {}): Promise<Counted<bigint>> {
-    return this.#update((value) => value + 1n, WAIT.provided(options, "AtomicLong.increment"));
+    return this.#update((value) => value + 1n, WAIT.validate(options, "AtomicLong.increment"));
   }
 
   /** Atomically subtracts 1 and resolves with the old and new values. */
   async decrement(options: WaitOptions = {}): Promise<Counted<bigint>> {
-    return this.#update((value) => value - 1n, WAIT.provided(options, "AtomicLong.decrement"));
+    return this.#update((value) => value - 1n, WAIT.validate(options, "AtomicLong.decrement"));
   }
 
   /** Sets the number to `value` if it currently equals `expected`. Resolves with whether it was set. */
   async compareAndSet(expected: bigint, value: bigint, options: WaitOptions = {}): Promise<boolean> {
     bigint.check(expected, "AtomicLong.compareAndSet", "expected");
     bigint.check(value, "AtomicLong.compareAndSet", "value");
-    const deadline = new Deadline(`setting ${this.path}`, WAIT.provided(options, "AtomicLong.compareAndSet"));
+    const deadline = new Deadline(`setting ${this.path}`, WAIT.validate(options, "AtomicLong.compareAndSet"));
     for (;;) {
       const found = await this.#value.get(deadline.options);
       if (found.value !== expected) return false;
@@ -86,7 +86,7 @@ export class AtomicLong {
       bigint.check(changed, "AtomicLong.update", "what `change` returns");
       return changed;
     };
-    return this.#update(checked, WAIT.provided(options, "AtomicLong.update"));
+    return this.#update(checked, WAIT.validate(options, "AtomicLong.update"));
   }
 
   async #update(change: (value: bigint) => bigint, options: WaitOptions): Promise<Counted<bigint>> {

@@ -53,7 +53,7 @@ export class Barrier {
 
   /** Opens the barrier by deleting its znode. Does nothing if it is already open. */
   async open(options: WaitOptions = {}): Promise<void> {
-    const deadline = new Deadline(`opening the barrier ${this.path}`, WAIT.provided(options, "Barrier.open"));
+    const deadline = new Deadline(`opening the barrier ${this.path}`, WAIT.validate(options, "Barrier.open"));
     try {
       await retryAcrossSessions(this.#client, () => this.#client.delete(this.path, deadline.options));
     } catch (error) {
@@ -65,7 +65,7 @@ export class Barrier {
   async wait(options: WaitOptions = {}): Promise<void> {
     const deadline = new Deadline(
       `waiting at the barrier ${this.path}`,
-      WAIT.provided(options, "Barrier.wait"),
+      WAIT.validate(options, "Barrier.wait"),
     );
     const wakeup = new Wakeup();
     const stop = wakeup.notifyOnEnd(this.#client);

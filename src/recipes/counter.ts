@@ -97,7 +97,7 @@ export class Counter {
 
   /** Resolves with the count as the connected server sees it. Creates the znode if it is missing. */
   async get(options: WaitOptions = {}): Promise<number> {
-    return (await this.#value.get(WAIT.provided(options, "Counter.get"))).value;
+    return (await this.#value.get(WAIT.validate(options, "Counter.get"))).value;
   }
 
   /**
@@ -106,7 +106,7 @@ export class Counter {
    */
   async add(step: number, options: WaitOptions = {}): Promise<Counted> {
     number.check(step, "Counter.add", "step");
-    const provided = WAIT.provided(options, "Counter.add");
+    const provided = WAIT.validate(options, "Counter.add");
     const { before, after } = await this.#value.update((value) => value + step, provided);
     return { before: before.value, after: after.value };
   }
@@ -114,6 +114,6 @@ export class Counter {
   /** Sets the count unconditionally. */
   async set(value: number, options: WaitOptions = {}): Promise<void> {
     number.check(value, "Counter.set", "value");
-    await this.#value.set(value, WAIT.provided(options, "Counter.set"));
+    await this.#value.set(value, WAIT.validate(options, "Counter.set"));
   }
 }

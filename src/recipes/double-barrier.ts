@@ -58,7 +58,7 @@ export class DoubleBarrier {
    * @throws MisuseError if this member has already entered
    */
   async enter(options: WaitOptions = {}): Promise<void> {
-    const deadline = new Deadline(`entering ${this.path}`, WAIT.provided(options, "DoubleBarrier.enter"));
+    const deadline = new Deadline(`entering ${this.path}`, WAIT.validate(options, "DoubleBarrier.enter"));
     if (this.#own !== undefined) throw new MisuseError(`this member has entered ${this.path} already`);
     // A waiting member holds nothing yet, so after a session expiry it can simply enter again.
     while (this.#own === undefined) {
@@ -137,7 +137,7 @@ export class DoubleBarrier {
    * @throws MisuseError if this member has not entered
    */
   async leave(options: WaitOptions = {}): Promise<void> {
-    const provided = WAIT.provided(options, "DoubleBarrier.leave");
+    const provided = WAIT.validate(options, "DoubleBarrier.leave");
     const own = this.#own;
     if (own === undefined) throw new MisuseError(`this member has not entered ${this.path}`);
     const deadline = new Deadline(`leaving ${this.path}`, provided);

@@ -27,7 +27,7 @@ export class DubboRegistry {
     checkClientAndPath("DubboRegistry", client, root);
     this.#client = client;
     this.#root = root;
-    this.#options = ERRORS.provided(options, "DubboRegistry");
+    this.#options = ERRORS.validate(options, "DubboRegistry");
   }
 
   /**
@@ -40,7 +40,7 @@ export class DubboRegistry {
     url: string,
     options: WaitOptions = {},
   ): Promise<PersistentNode> {
-    const provided = WAIT.provided(options, "DubboRegistry.register");
+    const provided = WAIT.validate(options, "DubboRegistry.register");
     const directory = this.#directory("DubboRegistry.register", service, kind);
     nonEmptyString.check(url, "DubboRegistry.register", "url");
     const path = childOf(directory, encodeURIComponent(url));
@@ -60,7 +60,7 @@ export class DubboRegistry {
     listener: (urls: string[]) => void = () => {},
     options: WaitOptions = {},
   ): Promise<{ urls(): string[] } & AsyncDisposable> {
-    const provided = WAIT.provided(options, "DubboRegistry.follow");
+    const provided = WAIT.validate(options, "DubboRegistry.follow");
     aFunction.check(listener, "DubboRegistry.follow", "listener");
     const cache = new ChildrenCache(this.#client, this.#directory("DubboRegistry.follow", service, kind));
     const urls = (): string[] => cache.names().map(urlOf);

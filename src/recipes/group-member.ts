@@ -56,7 +56,7 @@ export class GroupMember implements AsyncDisposable {
 
   /** Joins the group. Resolves once this process is a member and has loaded the member list. */
   async start(options: WaitOptions = {}): Promise<this> {
-    const deadline = new Deadline(`joining ${this.path}`, WAIT.provided(options, "GroupMember.start"));
+    const deadline = new Deadline(`joining ${this.path}`, WAIT.validate(options, "GroupMember.start"));
     if (this.#isMember) await this.#node.start(deadline.options);
     await this.#cache.start(deadline.options);
     return this;
@@ -77,7 +77,7 @@ export class GroupMember implements AsyncDisposable {
   async setPayload(payload: Data, options: WaitOptions = {}): Promise<void> {
     znodeData.check(payload, "GroupMember.setPayload", "payload");
     if (!this.#isMember) throw new MisuseError("GroupMember.setPayload: an observer (no id) has no payload");
-    await this.#node.setData(payload, WAIT.provided(options, "GroupMember.setPayload"));
+    await this.#node.setData(payload, WAIT.validate(options, "GroupMember.setPayload"));
   }
 
   /**

@@ -110,7 +110,7 @@ export class LeaderLatch implements AsyncDisposable {
    * @throws MisuseError if the latch was closed
    */
   async lead(options: WaitOptions = {}): Promise<Hold> {
-    const deadline = new Deadline("the leadership", WAIT.provided(options, "LeaderLatch.lead"));
+    const deadline = new Deadline("the leadership", WAIT.validate(options, "LeaderLatch.lead"));
     for (;;) {
       if (this.#hold?.isHeld === true) return this.#hold;
       if (this.#failure !== undefined) throw this.#failure.error;

@@ -77,7 +77,7 @@ export class LeaderSelector implements AsyncDisposable {
     options: LeaderSelectorRunOptions = {},
   ): Promise<void> {
     aFunction.check(lead, "LeaderSelector.run", "lead");
-    const provided = LEADER_SELECTOR_RUN.provided(options, "LeaderSelector.run");
+    const provided = LEADER_SELECTOR_RUN.validate(options, "LeaderSelector.run");
     if (this.#running !== undefined)
       throw new MisuseError("a leader selector can be run only once: create a new one");
     let termsLeft = provided.terms ?? Number.POSITIVE_INFINITY;

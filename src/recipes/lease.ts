@@ -71,7 +71,7 @@ export class Lease {
    * holder has it.
    */
   async obtain(options: WaitOptions = {}): Promise<number | undefined> {
-    const deadline = new Deadline(`the lease ${this.path}`, WAIT.provided(options, "Lease.obtain"));
+    const deadline = new Deadline(`the lease ${this.path}`, WAIT.validate(options, "Lease.obtain"));
     const lock = new Lock(this.#client, this.path, { layout: "kazoo", data: this.#options.holder });
     for (;;) {
       try {
@@ -151,7 +151,7 @@ export class MultiLease {
   async obtain(
     options: WaitOptions = {},
   ): Promise<{ readonly path: string; readonly endMs: number } | undefined> {
-    const deadline = new Deadline("one of several leases", WAIT.provided(options, "MultiLease.obtain"));
+    const deadline = new Deadline("one of several leases", WAIT.validate(options, "MultiLease.obtain"));
     for (const lease of this.#leases) {
       const endMs = await lease.obtain(deadline.options);
       if (endMs !== undefined) return { path: lease.path, endMs };

@@ -36,7 +36,7 @@ export async function liveConfig<T = unknown>(
   options: LiveConfigOptions<T> = {},
 ): Promise<LiveConfig<T>> {
   checkClientAndPath("liveConfig", client, path);
-  const provided = LIVE_CONFIG.provided(options, "liveConfig");
+  const provided = LIVE_CONFIG.validate(options, "liveConfig");
   const config = new LiveConfig<T>(
     client,
     path,

@@ -84,7 +84,7 @@ export class Lock {
    * @throws DeadlineError, AbortedError, or the error that ended the client
    */
   async acquire(options: AcquireOptions = {}): Promise<Hold> {
-    const { owner, ...wait } = ACQUIRE.provided(options, "Lock.acquire");
+    const { owner, ...wait } = ACQUIRE.validate(options, "Lock.acquire");
     const deadline = new Deadline(`the lock ${this.path}`, wait);
     return owner === undefined ? this.#acquire(deadline) : this.#reenter(owner, deadline);
   }
@@ -119,7 +119,7 @@ export class Lock {
 
   /** Acquires the lock if it is free. Resolves with undefined if another contender holds it or is waiting for it. */
   async tryAcquire(options: WaitOptions = {}): Promise<Hold | undefined> {
-    const deadline = new Deadline(`the lock ${this.path}`, WAIT.provided(options, "Lock.tryAcquire"));
+    const deadline = new Deadline(`the lock ${this.path}`, WAIT.validate(options, "Lock.tryAcquire"));
     const place = await this.#contention.tryAcquire(deadline);
     return place === undefined ? undefined : new Hold(this.#client, place, this.#hold);
   }
@@ -130,7 +130,7 @@ export class Lock {
    */
   async run<T>(work: (hold: Hold) => Promise<T>, options: AcquireOptions = {}): Promise<T> {
     aFunction.check(work, "Lock.run", "work");
-    const hold = await this.acquire(ACQUIRE.provided(options, "Lock.run"));
+    const hold = await this.acquire(ACQUIRE.validate(options, "Lock.run"));
     try {
       return await work(hold);
     } finally {
@@ -142,7 +142,7 @@ export class Lock {
   async contenders(options: WaitOptions = {}): Promise<string[]> {
     const deadline = new Deadline(
       `the contenders of ${this.path}`,
-      WAIT.provided(options, "Lock.contenders"),
+      WAIT.validate(options, "Lock.contenders"),
     );
     const names = await this.#contention.contenders(deadline);
     const texts = await mapCalls(names, (name) => this.#textOf(name, deadline));

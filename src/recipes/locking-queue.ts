@@ -41,7 +41,7 @@ export class LockingQueue<T = Uint8Array> {
 
   constructor(client: Client, path: string, options: ValueOptions<T> = {}) {
     checkClientAndPath("LockingQueue", client, path);
-    this.#values = new ItemValues(path, OPTIONAL_VALUES.provided(options, "LockingQueue"));
+    this.#values = new ItemValues(path, OPTIONAL_VALUES.validate(options, "LockingQueue"));
     this.path = path;
     this.#client = client;
     this.#entries = childOf(path, "entries");
@@ -57,7 +57,7 @@ export class LockingQueue<T = Uint8Array> {
 
   /** Locks the first available item and resolves with it, waiting for one if there is none. */
   async take(options: WaitOptions = {}): Promise<TakenItem<T>> {
-    const deadline = new Deadline(`taking from ${this.path}`, WAIT.provided(options, "LockingQueue.take"));
+    const deadline = new Deadline(`taking from ${this.path}`, WAIT.validate(options, "LockingQueue.take"));
     const wakeup = new Wakeup();
     const stop = wakeup.notifyOnEnd(this.#client);
     try {
@@ -77,14 +77,14 @@ export class LockingQueue<T = Uint8Array> {
 
   /** Resolves with the number of items, including those that are locked. */
   async size(options: WaitOptions = {}): Promise<number> {
-    const deadline = new Deadline(`the size of ${this.path}`, WAIT.provided(options, "LockingQueue.size"));
+    const deadline = new Deadline(`the size of ${this.path}`, WAIT.validate(options, "LockingQueue.size"));
     return (await this.#items.names(deadline)).length;
   }
 
   /** Resolves once every item has been consumed. */
   async drained(options: WaitOptions = {}): Promise<void> {
     return this.#items.drained(
-      new Deadline(`draining ${this.path}`, WAIT.provided(options, "LockingQueue.drained")),
+      new Deadline(`draining ${this.path}`, WAIT.validate(options, "LockingQueue.drained")),
     );
   }
 

@@ -71,7 +71,7 @@ export class MemberQueue {
 
   /** Deletes the `start` znode so that the queue can be used again. Call it after all members have left. */
   async reset(options: WaitOptions = {}): Promise<void> {
-    const deadline = new Deadline(`resetting ${this.path}`, WAIT.provided(options, "MemberQueue.reset"));
+    const deadline = new Deadline(`resetting ${this.path}`, WAIT.validate(options, "MemberQueue.reset"));
     try {
       await retryAcrossSessions(this.#client, () =>
         this.#client.delete(childOf(this.path, START), deadline.options),

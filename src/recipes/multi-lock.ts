@@ -21,13 +21,13 @@ export class MultiLock {
   constructor(client: Client, lockPaths: readonly string[], options: LockOptions = {}) {
     aClient.check(client, "MultiLock", "client");
     paths.check(lockPaths, "MultiLock", "paths");
-    LOCK.provided(options, "MultiLock");
+    LOCK.validate(options, "MultiLock");
     this.#locks = [...new Set(lockPaths)].sort().map((path) => new Lock(client, path, options));
   }
 
   /** Resolves with a {@link MultiHold} once all locks are held. On failure, the locks acquired so far are released. */
   async acquire(options: WaitOptions = {}): Promise<MultiHold> {
-    const deadline = new Deadline("the multi-lock", WAIT.provided(options, "MultiLock.acquire"));
+    const deadline = new Deadline("the multi-lock", WAIT.validate(options, "MultiLock.acquire"));
     for (;;) {
       const holds = await this.#acquireEach(deadline);
       if (holds.every((hold) => hold.isHeld)) return new MultiHold(holds);
@@ -49,7 +49,7 @@ export class MultiLock {
 
   /** Acquires all locks if all are free. Otherwise resolves with undefined, without waiting. */
   async tryAcquire(options: WaitOptions = {}): Promise<MultiHold | undefined> {
-    const deadline = new Deadline("the multi-lock", WAIT.provided(options, "MultiLock.tryAcquire"));
+    const deadline = new Deadline("the multi-lock", WAIT.validate(options, "MultiLock.tryAcquire"));
     const holds: Hold[] = [];
     try {
       for (const lock of this.#locks) {

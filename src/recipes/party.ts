@@ -58,7 +58,7 @@ export class Party implements AsyncDisposable {
 
   /** Joins the party and resolves once this member is listed. It rejoins automatically after a session expiry. */
   async join(options: WaitOptions = {}): Promise<this> {
-    await this.#node.start(WAIT.provided(options, "Party.join"));
+    await this.#node.start(WAIT.validate(options, "Party.join"));
     return this;
   }
 
@@ -73,7 +73,7 @@ export class Party implements AsyncDisposable {
 
   /** Resolves with the identifiers of all members, in no particular order. */
   async members(options: WaitOptions = {}): Promise<string[]> {
-    const deadline = new Deadline(`the party ${this.path}`, WAIT.provided(options, "Party.members"));
+    const deadline = new Deadline(`the party ${this.path}`, WAIT.validate(options, "Party.members"));
     const names = await this.#names(deadline);
     if (this.#isShallow) return names.map((name) => name.slice(GUID_LENGTH + 1));
     const found = await mapCalls(

@@ -73,7 +73,7 @@ export class PersistentNode implements AsyncDisposable {
    * @throws MisuseError if this node was already started
    */
   async start(options: WaitOptions = {}): Promise<this> {
-    const provided = WAIT.provided(options, "PersistentNode.start");
+    const provided = WAIT.validate(options, "PersistentNode.start");
     if (this.#running !== undefined)
       throw new MisuseError(`${this.path} is already maintained: start can be called only once`);
     this.#running = this.#run();
@@ -83,7 +83,7 @@ export class PersistentNode implements AsyncDisposable {
 
   /** Resolves once the znode exists, as far as this process knows. */
   async created(options: WaitOptions = {}): Promise<void> {
-    const deadline = new Deadline(`creating ${this.path}`, WAIT.provided(options, "PersistentNode.created"));
+    const deadline = new Deadline(`creating ${this.path}`, WAIT.validate(options, "PersistentNode.created"));
     while (!this.#isThere) {
       if (this.#failure !== undefined) throw this.#failure.error;
       await deadline.until(new Promise<void>((resolve) => this.#waiters.push(resolve)));
@@ -93,7 +93,7 @@ export class PersistentNode implements AsyncDisposable {
   /** Replaces the znode's data. The new data is also used whenever the znode is recreated. */
   async setData(data: Data, options: WaitOptions = {}): Promise<void> {
     znodeData.check(data, "PersistentNode.setData", "data");
-    const deadline = new Deadline(`setting ${this.path}`, WAIT.provided(options, "PersistentNode.setData"));
+    const deadline = new Deadline(`setting ${this.path}`, WAIT.validate(options, "PersistentNode.setData"));
     const own = ownData(data);
     this.#data = own;
     for (;;) {

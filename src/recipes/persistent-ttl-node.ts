@@ -60,7 +60,7 @@ export class PersistentTtlNode implements AsyncDisposable {
    * @throws KeeperError UNIMPLEMENTED if TTL znodes are not enabled on the servers
    */
   async start(options: WaitOptions = {}): Promise<this> {
-    const deadline = new Deadline(`creating ${this.path}`, WAIT.provided(options, "PersistentTtlNode.start"));
+    const deadline = new Deadline(`creating ${this.path}`, WAIT.validate(options, "PersistentTtlNode.start"));
     await this.#touch(deadline);
     await retryAcrossSessions(this.#client, () =>
       this.#client.set(this.path, this.#options.data, deadline.options),

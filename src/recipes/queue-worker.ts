@@ -112,7 +112,7 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
   async stop(options: WaitOptions = {}): Promise<void> {
     const deadline = new Deadline(
       `stopping a worker of ${this.#queue.items.path}`,
-      WAIT.provided(options, "QueueWorker.stop"),
+      WAIT.validate(options, "QueueWorker.stop"),
     );
     this.#stop.abort();
     for (const delay of this.#delayed) delay.abort();

@@ -60,23 +60,23 @@ export class Queue<T = Uint8Array> {
 
   /** Appends an item; resolves with its path. */
   async put(data: Item<T>, options: PutOptions = {}): Promise<string> {
-    const provided = PUT.provided(options, "Queue.put");
+    const provided = PUT.validate(options, "Queue.put");
     return this.#values.store("Queue.put", data, (bytes) => this.#items.put(bytes, KAZOO_PRIORITY, provided));
   }
 
   /** Removes the first item and resolves with it, waiting for an item if the queue is empty. */
   async take(options: TakeOptions = {}): Promise<T> {
-    return this.#items.take(TAKE.provided(options, "Queue.take"));
+    return this.#items.take(TAKE.validate(options, "Queue.take"));
   }
 
   /** Removes the first item and resolves with it, or with undefined if the queue is empty. */
   async poll(options: TakeOptions = {}): Promise<T | undefined> {
-    return this.#items.poll(TAKE.provided(options, "Queue.poll"));
+    return this.#items.poll(TAKE.validate(options, "Queue.poll"));
   }
 
   /** Resolves with the number of items in the queue. */
   async size(options: WaitOptions = {}): Promise<number> {
-    const deadline = new Deadline(`the size of ${this.path}`, WAIT.provided(options, "Queue.size"));
+    const deadline = new Deadline(`the size of ${this.path}`, WAIT.validate(options, "Queue.size"));
     return (await this.#items.names(deadline)).length;
   }
 }
@@ -126,7 +126,7 @@ export class PriorityQueue<T = Uint8Array> {
    */
   async put(data: Item<T>, priority: number, options: PutOptions = {}): Promise<string> {
     this.#priorities.check(priority, "PriorityQueue.put", "priority");
-    const provided = PUT.provided(options, "PriorityQueue.put");
+    const provided = PUT.validate(options, "PriorityQueue.put");
     return this.#values.store("PriorityQueue.put", data, (bytes) =>
       this.#items.put(bytes, priority, provided),
     );
@@ -134,17 +134,17 @@ export class PriorityQueue<T = Uint8Array> {
 
   /** Removes the first item and resolves with it, waiting for an item if the queue is empty. */
   async take(options: TakeOptions = {}): Promise<T> {
-    return this.#items.take(TAKE.provided(options, "PriorityQueue.take"));
+    return this.#items.take(TAKE.validate(options, "PriorityQueue.take"));
   }
 
   /** Removes the first item and resolves with it, or with undefined if the queue is empty. */
   async poll(options: TakeOptions = {}): Promise<T | undefined> {
-    return this.#items.poll(TAKE.provided(options, "PriorityQueue.poll"));
+    return this.#items.poll(TAKE.validate(options, "PriorityQueue.poll"));
   }
 
   /** Resolves with the number of items in the queue. */
   async size(options: WaitOptions = {}): Promise<number> {
-    const deadline = new Deadline(`the size of ${this.path}`, WAIT.provided(options, "PriorityQueue.size"));
+    const deadline = new Deadline(`the size of ${this.path}`, WAIT.validate(options, "PriorityQueue.size"));
     return (await this.#items.names(deadline)).length;
   }
 }

@@ -52,12 +52,12 @@ export class ReadWriteLock {
 
   /** Acquires the read lock. Resolves with a {@link Hold} once no writer is ahead in the queue. */
   async acquireRead(options: WaitOptions = {}): Promise<Hold> {
-    return this.#acquireRead(WAIT.provided(options, "ReadWriteLock.acquireRead"));
+    return this.#acquireRead(WAIT.validate(options, "ReadWriteLock.acquireRead"));
   }
 
   /** Acquires the write lock. Resolves with a {@link Hold} once no reader or writer is ahead in the queue. */
   async acquireWrite(options: WaitOptions = {}): Promise<Hold> {
-    return this.#acquire("write", nextLower, WAIT.provided(options, "ReadWriteLock.acquireWrite"));
+    return this.#acquire("write", nextLower, WAIT.validate(options, "ReadWriteLock.acquireWrite"));
   }
 
   /**
@@ -67,7 +67,7 @@ export class ReadWriteLock {
    */
   async downgrade(write: Hold, options: WaitOptions = {}): Promise<Hold> {
     aHold.check(write, "ReadWriteLock.downgrade", "write");
-    const provided = WAIT.provided(options, "ReadWriteLock.downgrade");
+    const provided = WAIT.validate(options, "ReadWriteLock.downgrade");
     write.signal.throwIfAborted();
     if (!write.isHeld || parentOf(write.path) !== this.path) return this.#acquireRead(provided);
     const { layout, data, onSuspended } = this.#options;

@@ -64,7 +64,7 @@ export class Semaphore {
 
   /** Waits for a free lease and resolves with a {@link Hold}, which the caller must release. */
   async acquire(options: WaitOptions = {}): Promise<Hold> {
-    const deadline = new Deadline(`the semaphore ${this.path}`, WAIT.provided(options, "Semaphore.acquire"));
+    const deadline = new Deadline(`the semaphore ${this.path}`, WAIT.validate(options, "Semaphore.acquire"));
     for (;;) {
       try {
         await this.#check(deadline);
@@ -83,7 +83,7 @@ export class Semaphore {
   async tryAcquire(options: WaitOptions = {}): Promise<Hold | undefined> {
     const deadline = new Deadline(
       `the semaphore ${this.path}`,
-      WAIT.provided(options, "Semaphore.tryAcquire"),
+      WAIT.validate(options, "Semaphore.tryAcquire"),
     );
     await this.#check(deadline);
     const guard = await this.#guard.tryAcquire(deadline.options);
@@ -114,7 +114,7 @@ export class Semaphore {
 
   /** Resolves with the number of leases currently held. */
   async held(options: WaitOptions = {}): Promise<number> {
-    return this.#count(new Deadline(`the leases of ${this.path}`, WAIT.provided(options, "Semaphore.held")));
+    return this.#count(new Deadline(`the leases of ${this.path}`, WAIT.validate(options, "Semaphore.held")));
   }
 
   /** Waits for a free lease and takes it, while holding the guard. Resolves with undefined if the guard is lost. */

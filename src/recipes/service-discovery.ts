@@ -59,7 +59,7 @@ export class ServiceDiscovery<T = unknown> implements AsyncDisposable {
     checkClientAndPath("ServiceDiscovery", client, path);
     this.path = path;
     this.#client = client;
-    const provided = SERVICE_DISCOVERY.provided(options, "ServiceDiscovery");
+    const provided = SERVICE_DISCOVERY.validate(options, "ServiceDiscovery");
     this.#options = provided;
     this.#payloads = ValueFormat.ifGiven(provided);
     this.#cache = new TreeCache(client, path, { depth: 2, onError: provided.onError });
@@ -81,8 +81,8 @@ export class ServiceDiscovery<T = unknown> implements AsyncDisposable {
    * @throws MisuseError if the description is invalid or its type is DYNAMIC_SEQUENTIAL
    */
   async register(service: ServiceDescription<T>, options: WaitOptions = {}): Promise<Registration<T>> {
-    const provided = WAIT.provided(options, "ServiceDiscovery.register");
-    SERVICE.provided(service, "ServiceDiscovery.register");
+    const provided = WAIT.validate(options, "ServiceDiscovery.register");
+    SERVICE.validate(service, "ServiceDiscovery.register");
     const instance = completed(service, Date.now()) as ServiceInstance<T>;
     if (instance.serviceType === "DYNAMIC_SEQUENTIAL")
       throw new MisuseError("DYNAMIC_SEQUENTIAL instances can be read, not registered: use DYNAMIC");
@@ -215,7 +215,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
       (field) => (changes as Partial<ServiceInstance> | null)?.[field] === before[field],
     );
     const own = isCopy ? { ...changes, name: undefined, id: undefined, serviceType: undefined } : changes;
-    const defined = Object.entries(CHANGES.provided(own, "Registration.update")).filter(
+    const defined = Object.entries(CHANGES.validate(own, "Registration.update")).filter(
       ([, value]) => value !== undefined,
     );
     const after = { ...before, ...Object.fromEntries(defined) };

@@ -114,7 +114,7 @@ const INSTANCE = options({ ...SERVICE.fields, id: storedName.required() });
  * reject unknown fields, so `enabled` is omitted when it is true, as it is by default in Curator.
  */
 export function formatInstance(instance: ServiceInstance): string {
-  INSTANCE.provided(instance, "formatInstance");
+  INSTANCE.validate(instance, "formatInstance");
   const { name, id, address, port, sslPort, payload, registrationTimeUTC } = instance;
   const { serviceType, uriSpec, enabled } = instance;
   const fields = {

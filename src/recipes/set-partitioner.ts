@@ -146,7 +146,7 @@ export class SetPartitioner implements AsyncDisposable {
   async acquired(options: WaitOptions = {}): Promise<Partition> {
     const deadline = new Deadline(
       `the partition of ${this.path}`,
-      WAIT.provided(options, "SetPartitioner.acquired"),
+      WAIT.validate(options, "SetPartitioner.acquired"),
     );
     for (;;) {
       const { current } = this;

@@ -60,7 +60,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
   ) {
     checkClientAndPath("SharedValue", client, path);
     if (isOptions(codec)) {
-      const provided = VALUES.provided(codec, "SharedValue");
+      const provided = VALUES.validate(codec, "SharedValue");
       this.#format = new ValueFormat(provided);
       this.#errors = provided;
     } else aCodec.check(codec, "SharedValue", "codec");
@@ -73,20 +73,20 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
 
   /** Resolves with the value and version as the connected server sees them. Creates the znode if it is missing. */
   async get(options: WaitOptions = {}): Promise<Versioned<T>> {
-    return this.#read(new Deadline(`reading ${this.path}`, WAIT.provided(options, "SharedValue.get")));
+    return this.#read(new Deadline(`reading ${this.path}`, WAIT.validate(options, "SharedValue.get")));
   }
 
   /** Sets the value if the znode still has the version `expected`. Resolves with whether it was set. */
   async trySet(value: T, expected: number, options: WaitOptions = {}): Promise<boolean> {
     version.check(expected, "SharedValue.trySet", "version");
-    const deadline = new Deadline(`setting ${this.path}`, WAIT.provided(options, "SharedValue.trySet"));
+    const deadline = new Deadline(`setting ${this.path}`, WAIT.validate(options, "SharedValue.trySet"));
     const data = this.#encoded(value);
     return (await this.#write(data instanceof Promise ? await data : data, expected, deadline)) !== undefined;
   }
 
   /** Sets the value unconditionally and resolves with it and its new version. */
   async set(value: T, options: WaitOptions = {}): Promise<Versioned<T>> {
-    const deadline = new Deadline(`setting ${this.path}`, WAIT.provided(options, "SharedValue.set"));
+    const deadline = new Deadline(`setting ${this.path}`, WAIT.validate(options, "SharedValue.set"));
     const data = this.#encoded(value);
     if (data instanceof Promise) await data;
     const own = (this.#codec as unknown) === RAW ? (ownData(value as Data) as T) : value;
@@ -103,7 +103,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     options: WaitOptions = {},
   ): Promise<{ readonly before: Versioned<T>; readonly after: Versioned<T> }> {
     aFunction.check(change, "SharedValue.update", "change");
-    const deadline = new Deadline(`changing ${this.path}`, WAIT.provided(options, "SharedValue.update"));
+    const deadline = new Deadline(`changing ${this.path}`, WAIT.validate(options, "SharedValue.update"));
     return this.#update(change, deadline);
   }
 
@@ -134,7 +134,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
   ): Promise<() => Promise<void>> {
     aFunction.check(listener, "SharedValue.watch", "listener");
     const provided = {
-      onError: ERRORS.provided(options, "SharedValue.watch").onError ?? this.#errors.onError,
+      onError: ERRORS.validate(options, "SharedValue.watch").onError ?? this.#errors.onError,
     };
     let seen: Zxid | undefined;
     const probe = async (): Promise<void> => {

@@ -60,7 +60,7 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
   async consume(options: WaitOptions = {}): Promise<boolean> {
     return this.consumeWith(
       [],
-      new Deadline(`consuming ${this.path}`, WAIT.provided(options, "TakenItem.consume")),
+      new Deadline(`consuming ${this.path}`, WAIT.validate(options, "TakenItem.consume")),
     );
   }
 

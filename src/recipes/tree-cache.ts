@@ -83,7 +83,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
   async start(options: WaitOptions = {}): Promise<this> {
     if (this.#watch !== undefined)
       throw new MisuseError(`the cache of ${this.path} has been started already`);
-    const deadline = new Deadline(`filling the cache of ${this.path}`, WAIT.provided(options, "start"));
+    const deadline = new Deadline(`filling the cache of ${this.path}`, WAIT.validate(options, "start"));
     // Add the watch before reading, so that no change during the initial load is missed.
     const mode = this.#depth === 0 ? "persistent" : "persistent-recursive";
     // Do not pass the caller's signal: aborting it later would close the watch of a running cache.

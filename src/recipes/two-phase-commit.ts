@@ -48,7 +48,7 @@ export class TwoPhaseCommit {
     if (sites.length === 0)
       throw new MisuseError("TwoPhaseCommit.begin: a transaction needs at least one site");
     znodeData.check(data, "TwoPhaseCommit.begin", "data");
-    const deadline = new Deadline(`beginning ${this.path}`, WAIT.provided(options, "TwoPhaseCommit.begin"));
+    const deadline = new Deadline(`beginning ${this.path}`, WAIT.validate(options, "TwoPhaseCommit.begin"));
     const parent = this.path.slice(0, this.path.lastIndexOf("/"));
     if (parent !== "")
       await retryAcrossSessions(this.#client, () => this.#client.ensurePath(parent, deadline.options));
@@ -60,7 +60,7 @@ export class TwoPhaseCommit {
 
   /** Resolves with the proposal that the coordinator passed to {@link begin}. A site calls this before voting. */
   async proposal(options: WaitOptions = {}): Promise<Uint8Array> {
-    const deadline = new Deadline(`reading ${this.path}`, WAIT.provided(options, "TwoPhaseCommit.proposal"));
+    const deadline = new Deadline(`reading ${this.path}`, WAIT.validate(options, "TwoPhaseCommit.proposal"));
     return (
       (await retryAcrossSessions(this.#client, () => this.#client.get(this.path, deadline.options))).data ??
       new Uint8Array(0)
@@ -74,7 +74,7 @@ export class TwoPhaseCommit {
   async vote(site: string, vote: Vote, options: WaitOptions = {}): Promise<void> {
     znodeName.check(site, "TwoPhaseCommit.vote", "site");
     aVote.check(vote, "TwoPhaseCommit.vote", "vote");
-    const deadline = new Deadline(`voting in ${this.path}`, WAIT.provided(options, "TwoPhaseCommit.vote"));
+    const deadline = new Deadline(`voting in ${this.path}`, WAIT.validate(options, "TwoPhaseCommit.vote"));
     const path = this.#siteOf(site);
     for (;;) {
       try {
@@ -99,7 +99,7 @@ export class TwoPhaseCommit {
   async decide(options: WaitOptions = {}): Promise<Vote> {
     const deadline = new Deadline(
       `the votes of ${this.path}`,
-      WAIT.provided(options, "TwoPhaseCommit.decide"),
+      WAIT.validate(options, "TwoPhaseCommit.decide"),
     );
     try {
       return await this.#write(await this.#count(deadline), deadline);
@@ -113,7 +113,7 @@ export class TwoPhaseCommit {
   async outcome(options: WaitOptions = {}): Promise<Vote> {
     const deadline = new Deadline(
       `the outcome of ${this.path}`,
-      WAIT.provided(options, "TwoPhaseCommit.outcome"),
+      WAIT.validate(options, "TwoPhaseCommit.outcome"),
     );
     return this.#pollUntil(async (wakeup) => {
       const decision = childOf(this.path, DECISION);
@@ -126,7 +126,7 @@ export class TwoPhaseCommit {
 
   /** Deletes the transaction's znodes. Call it after all sites have acted on the decision. */
   async forget(options: WaitOptions = {}): Promise<void> {
-    const deadline = new Deadline(`forgetting ${this.path}`, WAIT.provided(options, "TwoPhaseCommit.forget"));
+    const deadline = new Deadline(`forgetting ${this.path}`, WAIT.validate(options, "TwoPhaseCommit.forget"));
     try {
       await retryAcrossSessions(this.#client, () => this.#client.deleteAll(this.path, deadline.options));
     } catch (error) {

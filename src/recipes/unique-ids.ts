@@ -46,7 +46,7 @@ export class UniqueIds {
 
   /** Resolves with the next id. A timeout or abort affects only this call, not others that wait for the same block. */
   async next(options: WaitOptions = {}): Promise<bigint> {
-    const deadline = new Deadline(`an id of ${this.path}`, WAIT.provided(options, "UniqueIds.next"));
+    const deadline = new Deadline(`an id of ${this.path}`, WAIT.validate(options, "UniqueIds.next"));
     while (this.#next >= this.#end) await deadline.until(this.#reserved());
     return this.#next++;
   }
@@ -114,7 +114,7 @@ export class WorkerIds {
    * @throws MisuseError if all ids are taken
    */
   async claim(options: WaitOptions = {}): Promise<{ readonly id: number; readonly hold: Hold }> {
-    const deadline = new Deadline(`a worker id of ${this.path}`, WAIT.provided(options, "WorkerIds.claim"));
+    const deadline = new Deadline(`a worker id of ${this.path}`, WAIT.validate(options, "WorkerIds.claim"));
     for (;;) {
       try {
         return await this.#claim(deadline);
@@ -149,7 +149,7 @@ export async function uniqueName(
 ): Promise<Hold> {
   checkClientAndPath("uniqueName", client, path);
   if (prefix !== "") znodeName.check(prefix, "uniqueName", "prefix");
-  const deadline = new Deadline(`a unique name in ${path}`, WAIT.provided(options, "uniqueName"));
+  const deadline = new Deadline(`a unique name in ${path}`, WAIT.validate(options, "uniqueName"));
   const create = { prefix: `${prefix}${hexGuid()}-`, mode: "ephemeral-sequential", data: "" } as const;
   return new Hold(client, await createOwned(client, path, create, deadline));
 }

@@ -36,7 +36,7 @@ export class WorkerQueue<T = unknown> {
 
   constructor(client: Client, path: string, options: ValueOptions<T> = {}) {
     checkClientAndPath("WorkerQueue", client, path);
-    const provided = VALUES.provided(options, "WorkerQueue");
+    const provided = VALUES.validate(options, "WorkerQueue");
     this.path = path;
     this.#client = client;
     this.#items = new LockingQueue(client, path);
@@ -51,7 +51,7 @@ export class WorkerQueue<T = unknown> {
    * @throws MisuseError if it takes more than 1,000,000 bytes
    */
   async put(job: T, options: LockingQueuePutOptions = {}): Promise<string> {
-    const provided = LOCKING_QUEUE_PUT.provided(options, "WorkerQueue.put");
+    const provided = LOCKING_QUEUE_PUT.validate(options, "WorkerQueue.put");
     const encoded = this.#format.encode(this.path, job);
     const data = encoded instanceof Promise ? await encoded : encoded;
     if (data.length > JOB_BYTES_MAX)
@@ -76,12 +76,12 @@ export class WorkerQueue<T = unknown> {
 
   /** Resolves with the number of jobs that are waiting or running. */
   async size(options: WaitOptions = {}): Promise<number> {
-    return this.#items.size(WAIT.provided(options, "WorkerQueue.size"));
+    return this.#items.size(WAIT.validate(options, "WorkerQueue.size"));
   }
 
   /** Resolves once every job has been completed or has become a dead letter. */
   async drained(options: WaitOptions = {}): Promise<void> {
-    return this.#items.drained(WAIT.provided(options, "WorkerQueue.drained"));
+    return this.#items.drained(WAIT.validate(options, "WorkerQueue.drained"));
   }
 
   /** Resolves with the dead letters, oldest first. */
@@ -89,7 +89,7 @@ export class WorkerQueue<T = unknown> {
     return this.#deadLetters.list(
       new Deadline(
         `listing the dead letters of ${this.path}`,
-        WAIT.provided(options, "WorkerQueue.deadLetters"),
+        WAIT.validate(options, "WorkerQueue.deadLetters"),
       ),
     );
   }
@@ -100,7 +100,7 @@ export class WorkerQueue<T = unknown> {
     return this.#deadLetters.remove(
       id,
       true,
-      new Deadline(`retrying ${id}`, WAIT.provided(options, "WorkerQueue.retry")),
+      new Deadline(`retrying ${id}`, WAIT.validate(options, "WorkerQueue.retry")),
     );
   }
 
@@ -110,7 +110,7 @@ export class WorkerQueue<T = unknown> {
     return this.#deadLetters.remove(
       id,
       false,
-      new Deadline(`discarding ${id}`, WAIT.provided(options, "WorkerQueue.discard")),
+      new Deadline(`discarding ${id}`, WAIT.validate(options, "WorkerQueue.discard")),
     );
   }
 }

@@ -32,7 +32,7 @@ export class TestClients {
 
   async #connect(servers: string, options: ConnectOptions | undefined): Promise<Client> {
     this.#life.check("connect");
-    const provided = CONNECT.provided(options, "connect");
+    const provided = CONNECT.validate(options, "connect");
     const signals = [this.#life.signal, provided.signal].filter((signal) => signal !== undefined);
     try {
       return await connectForTest(servers, { ...provided, signal: AbortSignal.any(signals) });

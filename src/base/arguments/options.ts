@@ -60,7 +60,7 @@ export class Options<F extends Fields> extends Schema<Provided<F>> {
    * shared `{}`. Use the result, not the argument.
    * @throws MisuseError for example `create has no option "dat": did you mean "data"?`
    */
-  provided(options: unknown, call: string): Provided<F> {
+  validate(options: unknown, call: string): Provided<F> {
     if (options === undefined && !this.#isRequired) return NOTHING as Provided<F>;
     const value = options ?? NOTHING;
     if (this.#rejected === "misspellings") return this.isExact(value) ? value : this.pick(value, call);
@@ -142,11 +142,11 @@ export class Options<F extends Fields> extends Schema<Provided<F>> {
   }
 
   /**
-   * Like {@link provided}, but returns a new object with defaults filled in. Byte arrays are copied, because the caller
+   * Like {@link validate}, but returns a new object with defaults filled in. Byte arrays are copied, because the caller
    * may modify or transfer them while they are still needed. Nested options must be read through their own description.
    */
   read(options: unknown, call: string): Complete<F> {
-    const provided = this.provided(options, call) as Readonly<Record<string, unknown>>;
+    const provided = this.validate(options, call) as Readonly<Record<string, unknown>>;
     const out: Record<string, unknown> = {};
     for (const name of this.#names) {
       const value = provided[name] === undefined ? this.fields[name]!.fallback : provided[name];

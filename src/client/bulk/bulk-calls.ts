@@ -69,13 +69,13 @@ export class BulkCalls {
 
   async childrenWithData(path: string, options: CallOptions | undefined): Promise<ChildrenWithDataResult> {
     znodePath.check(path, "childrenWithData", "path");
-    const limits = callOptionsOf(CALL.provided(options, "childrenWithData"));
+    const limits = callOptionsOf(CALL.validate(options, "childrenWithData"));
     return asCall("childrenWithData", path, childrenWithData(this.#context, path, limits));
   }
 
   async getMany(paths: readonly string[], options: CallOptions | undefined): Promise<ReadResult<GetOp>[]> {
     PATHS.check(paths, "getMany", "paths");
-    const limits = callOptionsOf(CALL.provided(options, "getMany"));
+    const limits = callOptionsOf(CALL.validate(options, "getMany"));
     return getMany(this.#context, [...paths], limits);
   }
 

@@ -13,7 +13,7 @@ export async function multi<const T extends readonly WriteOp[]>(
   options?: CallOptions,
 ): Promise<WriteResults<T>> {
   WRITES.check(operations, "multi", "operations");
-  const provided = CALL.provided(options, "multi");
+  const provided = CALL.validate(options, "multi");
   const extra = operations.map((operation) => wireOp(normalized(operation), dispatcher.chroot));
   const call = new Call(OpCode.multi, null, { extra });
   const results = await dispatcher.submit<readonly MultiResult[]>(call, provided);
@@ -31,7 +31,7 @@ export async function multiRead<const T extends readonly ReadOp[]>(
   options?: ReadOptions,
 ): Promise<ReadResults<T>> {
   READS.check(operations, "multiRead", "operations");
-  const provided = READ.provided(options, "multiRead");
+  const provided = READ.validate(options, "multiRead");
   const extra = operations.map((operation) => wireOp(operation, dispatcher.chroot));
   const call = new Call(OpCode.multiRead, null, { extra });
   const results = await dispatcher.submit<readonly MultiResult[]>(call, provided);

@@ -16,7 +16,7 @@ export async function getConfig(
   dispatcher: CallDispatcher,
   options?: WatchableOptions,
 ): Promise<EnsembleConfig> {
-  const provided = WATCHABLE.provided(options, "config");
+  const provided = WATCHABLE.validate(options, "config");
   const call = new Call(OpCode.getData, CONFIG_PATH);
   call.method = "config";
   if (provided.watch !== undefined) {
@@ -29,7 +29,7 @@ export async function reconfig(
   dispatcher: CallDispatcher,
   options: ReconfigOptions,
 ): Promise<EnsembleConfig> {
-  const provided = RECONFIG.provided(options, "reconfig");
+  const provided = RECONFIG.validate(options, "reconfig");
   const extra = reconfigRequest(provided);
   return configOf(await dispatcher.submit<GetResult>(new Call(OpCode.reconfig, null, { extra }), provided));
 }

@@ -51,7 +51,7 @@ export class WatchCalls {
 
   async add(path: string, options: WatchOptions): Promise<Watch> {
     znodePath.check(path, "watch", "path");
-    const provided = WATCH.provided(options, "watch");
+    const provided = WATCH.validate(options, "watch");
     const isRecursive = provided.mode === "persistent-recursive";
     const table = isRecursive ? "recursive" : "persistent";
     const watch = new Watch(path);
@@ -97,7 +97,7 @@ export class WatchCalls {
   async remove(path: string, kind: WatchKind, options?: CallOptions): Promise<void> {
     znodePath.check(path, "removeWatches", "path");
     watchKind.check(kind, "removeWatches", "kind");
-    const provided = CALL.provided(options, "removeWatches");
+    const provided = CALL.validate(options, "removeWatches");
     const { type, tables } = WATCH_KINDS[kind];
     const fields = { number: type, extra: tables };
     const at = withChroot(this.#dispatcher.chroot, path);

@@ -67,5 +67,5 @@ const NONE = options({});
  * @throws MisuseError if there is anything else
  */
 export function checkNoOptions(call: string, rest: readonly unknown[]): void {
-  NONE.provided(rest[0], call);
+  NONE.validate(rest[0], call);
 }

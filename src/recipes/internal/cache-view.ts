@@ -17,7 +17,7 @@ export abstract class CacheView<T> implements AsyncDisposable {
   constructor(name: string, client: Client, path: string, depth: number, options: ValueOptions<T>) {
     checkClientAndPath(name, client, path);
     this.path = path;
-    const provided = OPTIONAL_VALUES.provided(options, name);
+    const provided = OPTIONAL_VALUES.validate(options, name);
     this.cache = new TreeCache<T>(client, path, { depth, onError: provided.onError });
     this.cache[DECODE_WITH](ValueFormat.ifGiven(provided), depth);
   }

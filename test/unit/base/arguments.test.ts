@@ -123,26 +123,26 @@ describe("options", () => {
     ["data", 'call: options must be an object with size, mode, waitMs, isLoud, …, not a string ("data")'],
     [[], "call: options must be an object with size, mode, waitMs, isLoud, …, not an array"],
   ])("%j: %s", (provided, message) => {
-    expect(() => OPTIONS.provided(provided, "call")).toThrow(new MisuseError(message));
+    expect(() => OPTIONS.validate(provided, "call")).toThrow(new MisuseError(message));
   });
 
   it("ignore an unknown name and a null, unless they are strict", () => {
     const strict = strictOptions(OPTIONS.fields);
     expect(OPTIONS.pick({ size: 1, colour: 5, mode: null }, "call")).toEqual({ size: 1 });
-    expect(() => strict.provided({ size: 1, colour: 5 }, "call")).toThrow(
+    expect(() => strict.validate({ size: 1, colour: 5 }, "call")).toThrow(
       'call has no option "colour": it has size, mode, waitMs, isLoud, tls',
     );
-    expect(() => strict.provided({ size: 1, mode: null }, "call")).toThrow("call: mode must be");
+    expect(() => strict.validate({ size: 1, mode: null }, "call")).toThrow("call: mode must be");
   });
 
   it("are returned as they are, or with defaults filled in", () => {
     const provided: OptionsOf<typeof OPTIONS> = { size: 3, isLoud: undefined };
-    expect(OPTIONS.provided(provided, "call")).toBe(provided);
+    expect(OPTIONS.validate(provided, "call")).toBe(provided);
     const filled = OPTIONS.read(provided, "call");
     const mode: "slow" | "fast" = filled.mode;
     expect(mode).toBe("fast");
     expect(filled).toEqual({ size: 3, mode: "fast", waitMs: undefined, isLoud: undefined, tls: undefined });
-    expect(TLS.provided(null, "call")).toEqual({});
+    expect(TLS.validate(null, "call")).toEqual({});
   });
 
   it("generate the rows of the manual", () => {

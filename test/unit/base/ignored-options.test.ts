@@ -38,7 +38,7 @@ it.each<[string, Options<Fields>, object, object]>([
   ["ioredis", CONNECT, { connectionName: "a", retries: 2 }, { name: "a", retry: { attemptsMax: 3 } }],
   ["stat", VERSION, { czxid: 1, mzxid: 1, version: 3, aversion: 0 }, { version: 3 }],
 ])("honours the names of %s without a warning", (call, description, provided, expected) => {
-  expect([description.provided(provided, call), warnings]).toEqual([expected, []]);
+  expect([description.validate(provided, call), warnings]).toEqual([expected, []]);
 });
 
 it.each<[string, Options<Fields>, object, object, string]>([
@@ -57,7 +57,7 @@ it.each<[string, Options<Fields>, object, object, string]>([
   ["invalid new option", CONNECT, { name: 42 }, {}, '"name": name must be a string'],
   ["misspelt new option", CREATE, { parent: true }, {}, '"parent"'],
 ])("warns once and goes on: %s", (call, description, provided, expected, warning) => {
-  expect([description.provided(provided, call), description.provided(provided, call)]).toEqual([
+  expect([description.validate(provided, call), description.validate(provided, call)]).toEqual([
     expected,
     expected,
   ]);
