@@ -34,14 +34,17 @@ export class Transparency implements Checker {
   readonly #next = new Map<string, number>();
   /** An event can reach a client before the commit of its txn shows on any link between servers. */
   readonly #unchecked: Extract<Observation, { kind: "streamed" }>[] = [];
+  /** So can a result, if its server is the only voter. */
+  readonly #earlyResults: Extract<Observation, { kind: "pipelined" }>[] = [];
 
   see(seen: Observation): string | undefined {
     switch (seen.kind) {
       case "committed":
         for (const { bytes } of seen.txns) this.#apply(bytes);
-        return this.#checkEvents();
+        return this.#checkEarlyResults() ?? this.#checkEvents();
       case "pipelined":
-        return this.#checkResults(seen.client, seen.results);
+        this.#earlyResults.push(seen);
+        return this.#checkEarlyResults();
       case "streamed":
         this.#unchecked.push(seen);
         return this.#checkEvents();
@@ -84,6 +87,19 @@ export class Transparency implements Checker {
     const states = this.#states.get(path) ?? [{ from: ZXID_ZERO, stat: null }];
     this.#states.set(path, states);
     return states;
+  }
+
+  /** Reports a mismatch only once the history has passed every zxid that the results show. */
+  #checkEarlyResults(): string | undefined {
+    const known = this.#database.lastProcessedZxid;
+    for (const seen of this.#earlyResults.splice(0)) {
+      const problem = this.#checkResults(seen.client, seen.results);
+      if (problem === undefined) continue;
+      if (seen.results.every(({ stat }) => stat === null || Math.max(stat.mzxid, stat.pzxid) <= known))
+        return problem;
+      this.#earlyResults.push(seen);
+    }
+    return undefined;
   }
 
   /** Places each result at the earliest possible point, which leaves the most room for those after it. */
