@@ -95,7 +95,8 @@ describe.each(Object.entries(nodes))("on the %s Node, twice on one server", (_, 
       stdin: { contents: lines.join("\n"), resolveDir: ROOT, loader: "ts" },
       outfile: join(project.directory, "examples.mjs"),
       bundle: true,
-      packages: "external",
+      // Other libraries, such as the one for schemas, are bundled.
+      external: ["menagerie"],
       // This checkout's own file maps "menagerie" to the sources.
       tsconfigRaw: {},
       format: "esm",

@@ -176,6 +176,12 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   {
     page: "docs/internals/simulation.md",
+    command: "npm run sim -- --seeds 100 --moves",
+    why: "takes minutes",
+    instead: "npm run sim -- --seeds 2 --moves",
+  },
+  {
+    page: "docs/internals/simulation.md",
     command: "npm run sim -- --seeds 100 --memory",
     why: "takes minutes",
     instead: "npm run sim -- --seeds 2 --memory",
