@@ -60,7 +60,7 @@ describe("a power failure at every write boundary of a truncation in pieces", ()
   const large = (zxid: number) => payloadOf(zxid, Buffer.alloc(20_000, zxid));
   const drop = { state: "doubtful", after: zx(46), last: zx(HISTORY_LAST) } as const;
 
-  it.each<CrashKind>(["lost", "reordered"])("unsynced writes %s", async (kind) => {
+  it.each<CrashKind>(["lost", "kept", "reordered"])("unsynced writes %s", async (kind) => {
     const lengths = new Set<number>();
     for (let [cutAt, isDone] = [0, false]; !isDone; cutAt++) {
       const rng = createPrng(cutAt);
@@ -73,13 +73,14 @@ describe("a power failure at every write boundary of a truncation in pieces", ()
         () => false,
       );
       const rebooted = disk.reboot(kind, rng);
-      rebooted.capacityBytes = Number.POSITIVE_INFINITY;
+      rebooted.capacityBytes = disk.capacityBytes;
       const { lastZxid, directory: again } = await recoverZxids(rebooted);
       lengths.add(lastZxid);
       if (lastZxid < HISTORY_LAST) await expectSetAside(rebooted);
       await truncateLog({ disk: rebooted, directory: again, zxid: zx(46), drop });
       const last = rebooted.reboot("lost", rng);
       await expectSetAside(last);
+      expect(setsOn(last).filter(({ state }) => state !== undefined)).toHaveLength(1);
       expect((await recoverZxids(last)).lastZxid).toBe(46);
     }
     expect(lengths.size).toBeGreaterThan(3);

@@ -1,9 +1,18 @@
 import { Buffer } from "node:buffer";
 import { ZXID_NONE, type Zxid, zxidText } from "../../protocol/zxid.ts";
-import { logName, logNames, pathIn, type SnapshotName, snapshotNames } from "../directory/file-names.ts";
+import { settleNames } from "../directory/data-directory.ts";
+import {
+  logName,
+  logNames,
+  pathIn,
+  type SnapshotName,
+  snapshotNames,
+  TEMPORARY_SUFFIX,
+} from "../directory/file-names.ts";
 import {
   copyBytes,
   type Drop,
+  digestOf,
   isDiskFull,
   listSets,
   type ServerFiles,
@@ -26,7 +35,7 @@ export interface TruncateOptions extends ServerFiles {
   readonly recordBytesMax?: number;
   /** What is known about the removed txns. */
   readonly drop?: Drop;
-  /** The set that keeps them. */
+  /** The set that keeps them, unless that of an interrupted truncation does. */
   readonly set?: SetAside;
   /** Called if the disk has no space to keep txns that no quorum can have had. The truncation continues. */
   readonly onDiskFull?: () => void;
@@ -42,12 +51,12 @@ interface Cut {
   readonly name: string;
   readonly records: readonly { readonly zxid: Zxid; readonly offset: number }[];
   readonly end: number | undefined;
-  /** An earlier set may have a hard link to this file, and would lose the same records if it were cut in place. */
-  readonly isShared: boolean;
+  /** Another set may have a hard link to this file, and would lose the same records if it were cut in place. */
+  readonly isShared?: boolean;
 }
 
 /** `empty` lists the files to delete, newest first. */
-type Plan = LogTail & { readonly cut?: Cut };
+type Plan = LogTail & { readonly cut?: Cut | undefined };
 
 /**
  * Durably removes every record above `zxid`, for a leader's TRUNC. Snapshots above it are removed too, because they may
@@ -59,7 +68,7 @@ type Plan = LogTail & { readonly cut?: Cut };
  * the database must be recovered again afterwards.
  *
  * If the disk has no room for a copy of all removed records, they move in pieces from the end, each freeing the space
- * for the next one.
+ * for the next one. After a crash, the next truncation continues in the same set, because a second one might not fit.
  *
  * @throws TruncationError if truncation is impossible. Nothing has been changed in that case.
  * @throws DiskError if an operation fails partway
@@ -74,19 +83,28 @@ export async function truncateLog(options: TruncateOptions): Promise<void> {
     );
   }
   const sets = await listSets(options);
-  const plan = await planCut(options, sets);
-  const { cut } = plan;
+  const plan = await planCut(options);
   const newer = snapshots.filter((snapshot) => snapshot.zxid > zxid);
-  const set = options.set ?? new SetAside(options, setName("dropped", Date.now(), sets));
+  const changed = [...newer.map(({ name }) => name), ...plan.empty, ...(plan.cut ? [plan.cut.name] : [])];
+  const resumed = changed.length > 0 ? await interruptedSet(options, sets.at(-1), drop, changed) : undefined;
+  const isShared = sets.some((each) => each !== resumed && each.files.includes(plan.cut?.name ?? ""));
+  const cut = plan.cut && { ...plan.cut, isShared };
+  const kept = resumed?.files ?? [];
+  const set = resumed
+    ? new SetAside(options, resumed.name)
+    : (options.set ?? new SetAside(options, setName("dropped", Date.now(), sets)));
+  const drafts = kept.filter((name) => name.endsWith(TEMPORARY_SUFFIX));
+  if (drafts.length > 0) await set.remove(drafts);
   const giveUp = (error: unknown): undefined => {
     if (!isDiskFull(error) || drop.state !== "uncommitted") throw error;
     options.onDiskFull?.();
   };
   let rest: Cut | undefined;
-  if (cut !== undefined || newer.length + plan.empty.length > 0) {
-    rest = await keepHistory(options, set, drop, snapshots, plan).catch(async (error: unknown) => {
+  if (changed.length > 0) {
+    rest = await keepHistory(options, set, drop, snapshots, { ...plan, cut }, kept).catch(async (error: unknown) => {
+      // A marked set may already hold the only copy of some records.
       const begun = isDiskFull(error)
-        ? (await listSets(options)).find(({ name }) => name === set.name)
+        ? (await listSets(options)).find(({ name }) => name === set.name && resumed?.state === undefined)
         : undefined;
       if (begun !== undefined) await set.remove(begun.files);
       return giveUp(error);
@@ -100,7 +118,7 @@ export async function truncateLog(options: TruncateOptions): Promise<void> {
   }
   while (rest !== undefined) {
     await clearLogTail(disk, logDir, { ...plan, empty: [], torn: [{ name: rest.name, offset: rest.end! }] });
-    rest = await keepRecords(options, set, rest).catch(giveUp);
+    rest = await keepRecords(options, set, rest, kept).catch(giveUp);
   }
   if (!cut?.isShared) return await clearLogTail(disk, logDir, { ...plan, empty: [] });
   await replaceLog(options, cut.name, (file) =>
@@ -109,9 +127,34 @@ export async function truncateLog(options: TruncateOptions): Promise<void> {
 }
 
 /**
+ * Returns the newest set if a crash has interrupted the same truncation. It then has the exact content of every file
+ * that is about to change, and its marker, if it got that far, covers these txns.
+ */
+async function interruptedSet(
+  files: ServerFiles,
+  newest: SetFiles | undefined,
+  drop: Drop,
+  changed: readonly string[],
+): Promise<SetFiles | undefined> {
+  if (newest?.kind !== "dropped" || !changed.every((name) => newest.files.includes(name))) return undefined;
+  const set = new SetAside(files, newest.name);
+  if (newest.state !== undefined) {
+    const { state, after } = await set.readDrop(newest.state);
+    if (state !== drop.state || after > drop.after) return undefined;
+  }
+  for (const name of changed) {
+    const kept = await digestOf(files.disk, set.pathOf(name));
+    if (kept !== (await digestOf(files.disk, set.originalPathOf(name)))) return undefined;
+  }
+  return newest;
+}
+
+/**
  * Makes `set` a complete copy of the history, which no purge affects. Only the records behind the cut are written. The
  * rest consists of hard links. Without those, the files that the member keeps are copied only for doubtful txns.
  * Returns the records for which there was no room yet.
+ *
+ * @param kept the files that the set has already
  */
 async function keepHistory(
   options: TruncateOptions,
@@ -119,33 +162,45 @@ async function keepHistory(
   drop: Drop,
   snapshots: readonly SnapshotName[],
   { cut, empty }: Plan,
+  kept: readonly string[],
 ): Promise<Cut | undefined> {
   const { disk, directory, zxid } = options;
   const newer = snapshots.filter((snapshot) => snapshot.zxid > zxid);
   const base = snapshots.slice(newer.length, newer.length + BASE_SNAPSHOTS);
   const logs = filesFrom(logNames(await disk.list(directory.logDir)), base.at(-1)!.zxid);
   for (const name of [...newer.map((snapshot) => snapshot.name), ...empty])
-    if (!(await set.link(name))) await set.copy(name);
+    if (!kept.includes(name) && !(await set.link(name))) await set.copy(name);
   const keepBase = async (name: string): Promise<void> => {
-    if (await set.link(name)) return;
+    if (kept.includes(name) || (await set.link(name))) return;
     if (drop.state === "doubtful")
       await set.copy(name, name === cut?.name ? cut.records[0]!.offset : undefined);
   };
   // A concurrent purge may delete the older ones.
   for (const { name } of [...base, ...logs])
     if (!empty.includes(name)) await keepBase(name).catch(unlessMissing);
-  const rest = cut && (await keepRecords(options, set, cut));
-  await set.mark(drop);
+  const rest = cut && (await keepRecords(options, set, cut, kept));
+  if (kept.includes(drop.state)) await settleNames(disk, directory);
+  else await set.mark(drop);
   return rest;
 }
 
 /** Copies as many of the last records as fit into a log of the set, and returns the others. */
 async function keepRecords(
-  { disk, directory }: ServerFiles,
+  { disk }: ServerFiles,
   set: SetAside,
   cut: Cut,
+  kept: readonly string[],
 ): Promise<Cut | undefined> {
   const { name, records, end } = cut;
+  const before = (at: number): Cut | undefined =>
+    at === 0 ? undefined : { ...cut, records: records.slice(0, at), end: records[at]!.offset };
+  // A crash came between the copy of a piece and the cut before it.
+  const copiedAt = kept.length > 0 ? records.findIndex(({ zxid }) => kept.includes(logName(zxid))) : -1;
+  if (copiedAt >= 0) {
+    const { zxid, offset } = records[copiedAt]!;
+    const piece = await digestOf(disk, set.pathOf(logName(zxid)), LOG_HEADER_BYTES);
+    if (piece === (await digestOf(disk, set.originalPathOf(name), offset, end))) return before(copiedAt);
+  }
   const header = Buffer.alloc(LOG_HEADER_BYTES);
   writeLogHeader(header, 0);
   for (let count = records.length; ; count >>= 1) {
@@ -153,16 +208,16 @@ async function keepRecords(
     try {
       await set.write(logName(zxid), async (file) => {
         await file.write(header, 0);
-        await copyBytes(disk, pathIn(directory.logDir, name), file, { start, end, at: header.length });
+        await copyBytes(disk, set.originalPathOf(name), file, { start, end, at: header.length });
       });
-      return count === records.length ? undefined : { ...cut, records: records.slice(0, -count), end: start };
+      return before(records.length - count);
     } catch (error) {
       if (!isDiskFull(error) || cut.isShared || count === 1) throw error;
     }
   }
 }
 
-async function planCut(options: TruncateOptions, sets: readonly SetFiles[]): Promise<Plan> {
+async function planCut(options: TruncateOptions): Promise<Plan> {
   const { disk, directory, zxid, recordBytesMax } = options;
   const empty: string[] = [];
   for (const { name } of logNames(await disk.list(directory.logDir)).reverse()) {
@@ -174,8 +229,7 @@ async function planCut(options: TruncateOptions, sets: readonly SetFiles[]): Pro
         continue;
       }
       if (next !== undefined) {
-        const isShared = sets.some(({ files }) => files.includes(name));
-        const cut = { name, isShared, ...(await restOf(file, next)) };
+        const cut = { name, ...(await restOf(file, next)) };
         return { lastZxid, torn: [{ name, offset: next.offset }], unterminated: [], empty, cut };
       }
       const { kind, offset } = file.end!;

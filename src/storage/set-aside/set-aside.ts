@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { createHash } from "node:crypto";
 import { type Disk, DiskError, type DiskFile } from "../../base/ports.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import { writeAtomically } from "../directory/atomic-file.ts";
@@ -57,6 +58,11 @@ export class SetAside {
     return pathIn(this.#directoryOf(file), `${this.name}.${file}`);
   }
 
+  /** The path of the server's own file of this name. */
+  originalPathOf(file: string): string {
+    return pathIn(this.#directoryOf(file), file);
+  }
+
   async has(file: string): Promise<boolean> {
     return (await this.#disk.size(this.pathOf(file))) !== undefined;
   }
@@ -68,7 +74,7 @@ export class SetAside {
 
   /** Moves files into the set, durably. It needs no space. */
   async move(files: readonly string[]): Promise<void> {
-    for (const file of files) await this.#disk.rename(this.#originalPathOf(file), this.pathOf(file));
+    for (const file of files) await this.#disk.rename(this.originalPathOf(file), this.pathOf(file));
     for (const directory of new Set(files.map((file) => this.#directoryOf(file))))
       await this.#disk.syncDirectory(directory);
   }
@@ -77,7 +83,7 @@ export class SetAside {
   async link(file: string): Promise<boolean> {
     if (this.#disk.link === undefined) return false;
     try {
-      await this.#disk.link(this.#originalPathOf(file), this.pathOf(file));
+      await this.#disk.link(this.originalPathOf(file), this.pathOf(file));
       return true;
     } catch (error) {
       if (error instanceof DiskError && NO_LINKS.has(error.code)) return false;
@@ -87,7 +93,7 @@ export class SetAside {
 
   /** Adds a durable copy of a file, or of its first `bytes`. */
   copy(file: string, bytes?: number): Promise<void> {
-    return this.write(file, (to) => copyBytes(this.#disk, this.#originalPathOf(file), to, { end: bytes }));
+    return this.write(file, (to) => copyBytes(this.#disk, this.originalPathOf(file), to, { end: bytes }));
   }
 
   /** Adds a new file, durably and atomically. */
@@ -134,10 +140,6 @@ export class SetAside {
     return paths;
   }
 
-  #originalPathOf(file: string): string {
-    return pathIn(this.#directoryOf(file), file);
-  }
-
   #directoryOf(file: string): string {
     return isLogFileName(file) ? this.#directory.logDir : this.#directory.snapDir;
   }
@@ -157,11 +159,18 @@ export function parseDrop(state: SetState, text: string): Drop {
   return { state, after: Number(after) as Zxid, last: Number(last) as Zxid };
 }
 
+/** Identifies the bytes from `start` to `end` of a file. Equal names prove nothing, because zxids can be used twice. */
+export async function digestOf(disk: Disk, path: string, start = 0, end?: number): Promise<string> {
+  const hash = createHash("sha256");
+  await copyBytes(disk, path, { write: async (bytes) => void hash.update(bytes) }, { start, end });
+  return hash.digest("hex");
+}
+
 /** Copies the bytes from `start` to `end` of a file to the position `at` of another. */
 export async function copyBytes(
   disk: Disk,
   path: string,
-  to: DiskFile,
+  to: Pick<DiskFile, "write">,
   range: { readonly start?: number; readonly end?: number | undefined; readonly at?: number } = {},
 ): Promise<void> {
   const { start = 0, end = Number.POSITIVE_INFINITY, at = 0 } = range;

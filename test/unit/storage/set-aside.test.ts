@@ -76,6 +76,18 @@ describe("a truncation", () => {
     expect(await zxidsInSet(disk, set!)).toEqual(ALL);
   });
 
+  it("does not continue in a set whose files of the same names have other txns", async () => {
+    const files = await writeHistory([20, 40]);
+    const { disk } = files;
+    const other = (zxid: number) => payloadOf(zxid, Buffer.from("other"));
+    const earlier = setName("dropped", 1);
+    disk.put(`${DIR}/${earlier}.log.2e`, logBytes(range(46, 60), other));
+    disk.put(`${DIR}/${earlier}.log.38`, logBytes(range(56, 60), other));
+    disk.put(`${DIR}/${earlier}.doubtful`, Buffer.from('{"after":55,"last":60}\n'));
+    await truncateLog({ ...files, zxid: zx(55), drop: drop("doubtful") });
+    expect(await zxidsInSet(disk, setsOn(disk)[1]!)).toEqual(ALL);
+  });
+
   it("on a full disk drops uncommitted txns as Apache does, and never others", async () => {
     const files = await writeHistory([20, 40]);
     const { disk } = files;
