@@ -16,7 +16,7 @@ import { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
 import { decodeTxn } from "../../../src/protocol/txn.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import {
-  encodeDonatedRecords,
+  encodeStandalone,
   repairMessageIn,
   withRepairMessage,
 } from "../../../src/server/ensemble/repair/repair-wire.ts";
@@ -92,7 +92,7 @@ export function repairMessages(): Target {
   return {
     seeds: [
       withRepairMessage(votesWith("version=0")[0]!, request),
-      encodeDonatedRecords(2, request, records),
+      encodeStandalone(2, { ...request, kind: "records", bytes: records }),
     ],
     read: (input) => framedRecordsIn(Buffer.from(repairMessageIn(input)?.bytes ?? [])),
   };

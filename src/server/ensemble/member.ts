@@ -169,15 +169,17 @@ function perform(
     moveClientPort(context, network.view.committed, ready.memberships.committed);
     network.setView(ready.memberships);
   }
-  network.perform(exchange.withRequests(ready));
-  exchange.afterTurn();
+  exchange.perform(ready, network);
   transfers.observe(ready.events);
   commits.record(machine.lineage!.committed);
 }
 
 function lifeCycleOf({ machine, storage, network, exchange, commits, transfers }: Member): EnsembleLinks {
   return {
-    begin: () => network.open(),
+    begin() {
+      exchange.start();
+      return network.open();
+    },
     beginStop: () => transfers.beginStop(),
     holdsClients: () => machine.isHolding,
     resign: () => transfers.resign(),

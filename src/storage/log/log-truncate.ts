@@ -101,14 +101,16 @@ export async function truncateLog(options: TruncateOptions): Promise<void> {
   };
   let rest: Cut | undefined;
   if (changed.length > 0) {
-    rest = await keepHistory(options, set, drop, snapshots, { ...plan, cut }, kept).catch(async (error: unknown) => {
-      // A marked set may already hold the only copy of some records.
-      const begun = isDiskFull(error)
-        ? (await listSets(options)).find(({ name }) => name === set.name && resumed?.state === undefined)
-        : undefined;
-      if (begun !== undefined) await set.remove(begun.files);
-      return giveUp(error);
-    });
+    rest = await keepHistory(options, set, drop, snapshots, { ...plan, cut }, kept).catch(
+      async (error: unknown) => {
+        // A marked set may already hold the only copy of some records.
+        const begun = isDiskFull(error)
+          ? (await listSets(options)).find(({ name }) => name === set.name && resumed?.state === undefined)
+          : undefined;
+        if (begun !== undefined) await set.remove(begun.files);
+        return giveUp(error);
+      },
+    );
   }
   for (const { name } of newer) await disk.remove(pathIn(snapDir, name));
   if (newer.length > 0) await disk.syncDirectory(snapDir);

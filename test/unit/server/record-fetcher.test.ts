@@ -5,7 +5,7 @@ import type { DataRepair } from "../../../src/server/ensemble/repair/data-repair
 import { RecordFetcher } from "../../../src/server/ensemble/repair/record-fetcher.ts";
 import type { RepairContext } from "../../../src/server/ensemble/repair/repair-context.ts";
 import {
-  encodeReadable,
+  Claim,
   type RepairMessage,
   repairMessageIn,
 } from "../../../src/server/ensemble/repair/repair-wire.ts";
@@ -34,7 +34,8 @@ function fetching(suspectedLoss?: SuspectedLoss) {
     committed: 0,
     filling,
     remind: vi.fn(),
-    resume: vi.fn(),
+    observe: vi.fn(),
+    isResuming: false,
   };
   const requests: string[] = [];
   const context = {
@@ -105,15 +106,15 @@ test.each([
 ])(
   "if doubtful server %i can read up to txn %i, server 2 with 5 truncates its log first: %s",
   (sid, readable, cuts) => {
-    const { receive, tick, repair } = fetching({ kind: "torn", lastZxid: zx(5) });
+    const { receive, tick, repair } = fetching("torn");
     receive(sid, {
       kind: "doubtful",
       after: zx(readable),
       skip: 0,
-      bytes: encodeReadable(zx(readable), zx(0)),
+      bytes: Claim.encode({ readable, committed: 0 }),
     });
     receive(4 - sid);
     tick(2);
-    expect(repair.resume).toHaveBeenCalledTimes(cuts ? 1 : 0);
+    expect(repair.isResuming).toBe(cuts);
   },
 );

@@ -2,7 +2,8 @@ import { describe, expect, it } from "vitest";
 import { decodeNotification, encodeNotification } from "../../../src/core/election/notification.ts";
 import { makeZxid, ZXID_NONE } from "../../../src/protocol/zxid.ts";
 import {
-  encodeDonatedRecords,
+  claimIn,
+  encodeStandalone,
   repairMessageIn,
   withRepairMessage,
 } from "../../../src/server/ensemble/repair/repair-wire.ts";
@@ -23,9 +24,19 @@ describe("the messages of a repair", () => {
 
   it("carry records after a notification that no server counts", () => {
     const bytes = Buffer.from("records");
-    const payload = encodeDonatedRecords(2, REQUEST, bytes);
+    const payload = encodeStandalone(2, { ...REQUEST, kind: "records", bytes });
     expect(decodeNotification(payload)).toMatchObject({ state: "observing", config: null });
     expect(repairMessageIn(payload)).toEqual({ ...REQUEST, kind: "records", bytes });
+  });
+
+  it("have -1 for the zxids that an earlier release does not send", () => {
+    const claims = ["", "0000000300000007"].map((hex) =>
+      claimIn({ ...REQUEST, bytes: Buffer.from(hex, "hex") }),
+    );
+    expect(claims).toEqual([
+      { readable: -1, committed: -1 },
+      { readable: makeZxid(3, 7), committed: -1 },
+    ]);
   });
 
   it.each([

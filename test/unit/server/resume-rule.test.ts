@@ -9,8 +9,8 @@ import { membershipOf } from "../../support/zab/ensemble-defaults.ts";
 
 const STATES = {
   absent: undefined,
-  empty: { kind: "empty" },
-  abstaining: { kind: "abstaining" },
+  empty: { kind: "empty", lastZxid: zx(0) },
+  abstaining: { kind: "abstaining", lastZxid: zx(-1) },
   lagging: { kind: "intact", lastZxid: zx(3) },
   current: { kind: "intact", lastZxid: zx(9) },
   damaged: { kind: "damaged", lastZxid: zx(9) },
@@ -18,7 +18,7 @@ const STATES = {
   shorter: { kind: "doubtful", lastZxid: zx(3) },
 } satisfies Record<string, VoterState | undefined>;
 
-test.each<[SuspectedLoss["kind"], keyof typeof STATES, keyof typeof STATES, string]>([
+test.each<[SuspectedLoss, keyof typeof STATES, keyof typeof STATES, string]>([
   ["torn", "lagging", "absent", "soon"],
   ["torn", "empty", "absent", "soon"],
   ["torn", "lagging", "damaged", "soon"],
@@ -45,7 +45,7 @@ test.each<[SuspectedLoss["kind"], keyof typeof STATES, keyof typeof STATES, stri
   for (const [index, name] of [second, third].entries())
     if (STATES[name]) voters.set(index + 2, STATES[name]);
   const view = { committed: membershipOf(3), lastSeen: null };
-  expect(
-    mayResume({ sid: 1, suspectedLoss: { kind, lastZxid: zx(5) }, committed: zx(5), view, voters }),
-  ).toBe(expected);
+  expect(mayResume({ sid: 1, suspectedLoss: kind, lastZxid: zx(5), committed: zx(5), view, voters })).toBe(
+    expected,
+  );
 });

@@ -37,7 +37,6 @@ export class EpochChoice {
   readonly #intact = new Set<number>();
   /** The epoch that this leader has marked as unverified. */
   #unverifiedEpoch: number | undefined;
-  readonly #acceptedEpochs = new WeakMap<ServedLearner, number>();
   /** This server's history when it was elected. */
   readonly #own: History;
 
@@ -80,6 +79,7 @@ export class EpochChoice {
     learner.sid = sid;
     learner.isObserver = type === PacketType.OBSERVERINFO;
     learner.protocolVersion = protocolVersion;
+    learner.acceptedEpoch = acceptedEpoch;
     learner.holdsClients = info.holdsClients;
     learner.phase = "introduced";
     learners.closeOthersOf(learner);
@@ -87,7 +87,6 @@ export class EpochChoice {
       learners.close(learner, "the epoch is changing; it can join again afterwards");
       return;
     }
-    this.#acceptedEpochs.set(learner, acceptedEpoch);
     if (leadership.phase !== "discovery") {
       this.#inform(learner);
       return;
@@ -103,23 +102,16 @@ export class EpochChoice {
    */
   #declined(learner: ServedLearner, data: Uint8Array | null): void {
     const { leadership, learners, roll } = this.#deps;
-    if (data !== null) {
-      const why = "its data belongs to another ensemble, or has txns that are missing here";
-      learners.close(
-        learner,
-        `${why}. Its log has the details, and \`menagerie recover\` compares the members`,
-      );
-      return;
-    }
-    const accepted = this.#acceptedEpochs.get(learner)!;
-    const isVoter = !learner.isObserver && isKnown(learner.sid, this.#context.view);
-    const reason = `it has accepted epoch ${accepted}, above ${leadership.epoch}`;
+    const { acceptedEpoch: accepted, name } = learner;
+    const reason =
+      data === null
+        ? `it has accepted epoch ${accepted}, above ${leadership.epoch}`
+        : "its data belongs to another ensemble, or has txns that are missing here. Its log has the details, and " +
+          "`menagerie recover` compares the members";
     learners.close(learner, reason);
-    if (isVoter && accepted > leadership.epoch && roll.raise(accepted))
-      this.#context.notice(
-        "warn",
-        `${learner.name} has accepted epoch ${accepted}: moving to a higher epoch`,
-      );
+    const wouldVote = data === null && !learner.isObserver && isKnown(learner.sid, this.#context.view);
+    if (wouldVote && accepted > leadership.epoch && roll.raise(accepted))
+      this.#context.notice("warn", `${name} has accepted epoch ${accepted}: moving to a higher epoch`);
   }
 
   /** Once a quorum has reported its accepted epochs, fixes a new one above all of them (getEpochToPropose). */

@@ -9,7 +9,7 @@ import { encodeAck, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { DroppedTxns, JobDone } from "../peer-io.ts";
 import type { RoleEnd, SyncMode } from "../role.ts";
-import { checkSync, reasonToEnd } from "./history-check.ts";
+import { checkSync, joinsOrStaysOut } from "./history-check.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import type { ReceivedProposals } from "./received-proposals.ts";
 
@@ -85,10 +85,7 @@ export class CatchUp {
       zxid,
       type === PacketType.DIFF && !this.#requestsSnapshot,
     );
-    if (verdict.kind === "reject") {
-      this.#end.ended(reasonToEnd(verdict));
-      return;
-    }
+    if (!joinsOrStaysOut(verdict, this.#context, this.#end)) return;
     this.#requestsSnapshot ||= verdict.needsSnapshot;
     // After a failed truncation the tree is gone, so only the first verdict describes the log.
     this.#dropped ??= { ...verdict.dropped, committed: lastCommitted(this.#context.history) };

@@ -1,11 +1,11 @@
 import { JuteError } from "../../../protocol/jute-reader.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { counterOf, epochOf, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
-import { type LineageOffer, lostTxn } from "../lineage/lineage.ts";
+import { type LineageOffer, lostTxn, unknownLineage } from "../lineage/lineage.ts";
 import { decodeLeaderInfo, encodeAckEpoch, encodeDecline, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { RoleEnd } from "../role.ts";
-import { checkLeader, reasonToEnd } from "./history-check.ts";
+import { checkLeader, joinsOrStaysOut } from "./history-check.ts";
 import type { LeaderLink } from "./leader-link.ts";
 
 /** Accepts the epochs that a leader proposes to this learner: the one at joining, and any later epoch changes. */
@@ -47,11 +47,8 @@ export class EpochAcceptance {
     }
     const { isOurs, offer } = decodeLeaderInfo(data);
     const verdict = checkLeader(context, link.leaderSid, epoch, offer);
-    if (verdict.kind === "reject") {
-      if (isOurs) link.send(encodeDecline(verdict.reason));
-      this.#end.ended(reasonToEnd(verdict));
-      return;
-    }
+    if (verdict.kind === "reject" && isOurs) link.send(encodeDecline(verdict.reason));
+    if (!joinsOrStaysOut(verdict, context, this.#end)) return;
     if (epoch < context.acceptedEpoch) {
       if (isOurs) link.send(encodeDecline());
       this.#end.ended(
@@ -60,20 +57,12 @@ export class EpochAcceptance {
       );
       return;
     }
-    if (
-      context.history.lastZxid === ZXID_ZERO &&
-      verdict.isUnrelated &&
-      context.lineage?.lineage.epochs.length
-    ) {
-      context.lineage.forget();
-      context.storeLineage();
-    }
-    context.lineage?.follow(epoch, offer);
+    const hasTxns = context.history.lastZxid !== ZXID_ZERO;
+    if (context.lineage?.follow(offer ?? unknownLineage(epoch), hasTxns)) context.storeLineage();
     link.phase = "acknowledged";
     link.restartClock();
     link.isLeaderOurs = isOurs;
-    link.hasLineage = offer !== undefined;
-    link.verdict = verdict;
+    link.verdict = offer && verdict;
     this.#accept(epoch, verdict.needsSnapshot ? ZXID_ZERO : lastZxid, this.#canVerify(offer));
   }
 
@@ -113,7 +102,7 @@ export class EpochAcceptance {
       context.storeAccepted(epoch);
     }
     this.#epoch = epoch;
-    const own = this.#link.hasLineage && !this.#isChanging ? context.history : undefined;
+    const own = this.#link.verdict && !this.#isChanging ? context.history : undefined;
     this.#link.sendDurable(encodeAckEpoch(lastZxid, reply, own && lostTxn(own)));
   }
 

@@ -38,9 +38,7 @@ export class LeaderLink {
   phase: FollowPhase = "dialing";
   /** Whether the leader is a Menagerie server, which accepts cumulative ACKs. Apache needs one ACK per proposal. */
   isLeaderOurs = false;
-  /** Whether the leader has described its history, so that the learner has compared it with its own. */
-  hasLineage = false;
-  /** The result of that comparison, or of the one with the first packet of the sync. */
+  /** The result of comparing the histories, if the leader has described its own. */
   verdict: Join | undefined;
   /** The time at which the leader is considered dead if nothing more is received from it. */
   deadlineMs = Number.POSITIVE_INFINITY;

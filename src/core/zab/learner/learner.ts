@@ -293,7 +293,7 @@ export class Learner implements Role {
         this.#upToDate(data);
         break;
       case PacketType.PING:
-        if (data !== null && this.#link.hasLineage) this.#lineageChanged(data);
+        if (data !== null && this.#link.verdict) this.#lineageChanged(data);
         // Pings are ignored until the learner is serving. An earlier reply could overtake the ACK of NEWLEADER, which
         // an Apache leader expects first (quorum-protocol 3.9).
         if (this.isServing) this.#relay.ping(zxid);

@@ -9,6 +9,7 @@ import {
   lastCommitted,
   SAMPLED_MAX,
   skips,
+  startOf,
 } from "./lineage.ts";
 
 /** As `lastZxid`, it says that a history may continue beyond what is known of it. */
@@ -62,9 +63,8 @@ function predates(a: Lineage, b: Lineage): boolean {
   if (origin === undefined) return false;
   if (a.inherited !== undefined) {
     // Within an epoch, both times are from one clock.
-    const isListed = b.epochs.some(({ epoch }) => epoch === epochOf(a.inherited!.zxid));
-    if (isListed && !reuses(b, { ...a, epochs: [] }, epochOf(a.inherited.zxid))) return false;
-    return a.inherited.wallMs < electedAtMs(origin);
+    const start = startOf(b, epochOf(a.inherited.zxid)) ?? origin;
+    return start.id !== 0 && a.inherited.wallMs < Math.min(electedAtMs(start), electedAtMs(origin));
   }
   const first = a.epochs.find(({ id, base }) => id !== 0 && base > ZXID_ZERO);
   return first !== undefined && electedAtMs(first) < electedAtMs(origin);
@@ -72,14 +72,12 @@ function predates(a: Lineage, b: Lineage): boolean {
 
 /** Whether `other` used the number of an epoch of `own` for another election. Its zxids then name other txns. */
 export function reuses(other: Lineage, own: Lineage, epoch: number): boolean {
-  const [theirs, ours] = [other, own].map(({ epochs }) => epochs.find((start) => start.epoch === epoch));
+  const [theirs, ours] = [startOf(other, epoch), startOf(own, epoch)];
   if (theirs === undefined || theirs.id === 0) return false;
   if (ours !== undefined) return ours.id !== 0 && ours.id !== theirs.id;
   // One leader has taken both times, and it cannot have written a txn before it was elected.
-  const { inherited } = own;
-  return (
-    inherited !== undefined && epochOf(inherited.zxid) === epoch && inherited.wallMs < electedAtMs(theirs)
-  );
+  const { inherited: txn } = own;
+  return txn !== undefined && epochOf(txn.zxid) === epoch && txn.wallMs < electedAtMs(theirs);
 }
 
 /** Whether the lineage reaches back far enough to show if its history has this txn. */
@@ -108,8 +106,7 @@ export function lastShared(own: History, other: History): Zxid {
 
 function limitFor(zxid: Zxid, own: Lineage, other: History): Zxid {
   if (zxid <= ZXID_ZERO || counterOf(zxid) === 0) return zxid;
-  if (reuses(other.lineage, own, epochOf(zxid)))
-    return own.epochs.find(({ epoch }) => epoch === epochOf(zxid))?.base ?? ZXID_ZERO;
+  if (reuses(other.lineage, own, epochOf(zxid))) return startOf(own, epochOf(zxid))?.base ?? ZXID_ZERO;
   const end = other.standaloneAfter ?? other.lastZxid;
   if (zxid > end && (other.lastZxid !== OPEN_END || epochOf(zxid) === epochOf(end))) return end;
   return other.lineage.epochs.find((start) => skips(start, zxid))?.base ?? zxid;

@@ -1,92 +1,72 @@
+// How a lineage and a history are sent between servers and stored (zab.md, Lineage).
 import { JuteError, type JuteReader } from "../../../protocol/jute-reader.ts";
 import type { JuteWriter } from "../../../protocol/jute-writer.ts";
+import { type Codec, int, long, record, vector, zxid } from "../../../protocol/record.ts";
 import { ZXID_NONE } from "../../../protocol/zxid.ts";
-import {
-  EPOCHS_MAX,
-  type History,
-  JOINED_MAX,
-  type Lineage,
-  type Provenance,
-  SAMPLED_MAX,
-} from "./lineage.ts";
+import { EPOCHS_MAX, type History, JOINED_MAX, type Lineage, PROVENANCES, SAMPLED_MAX } from "./lineage.ts";
 
-const PROVENANCES: readonly Provenance[] = ["unknown", "member", "non-member"];
+const flag: Codec<boolean> = {
+  ...int,
+  read: (r) => r.readInt() !== 0,
+  write: (w, v) => w.writeInt(Number(v)),
+};
+const sids = list(long, JOINED_MAX);
+const EpochStart = record("EpochStart", { epoch: int, base: zxid, id: long, isUnverified: flag });
+/** What earlier releases write. They ignore anything that follows. */
+const Outline = record("Outline", { epochs: list(EpochStart, EPOCHS_MAX), joined: sids });
+const Origin = record("Origin", { zxid, wallMs: long, founders: sids });
+const Holdings = record("Holdings", {
+  currentEpoch: int,
+  lastZxid: zxid,
+  committed: zxid,
+  author: int,
+  after: zxid,
+});
+const oldest = list(record("Znode", { czxid: zxid, ctime: long }), SAMPLED_MAX);
+const RootSample = record("RootSample", { zxid, hasDeleted: flag, oldest });
 
-/** Writes a lineage as it is sent between servers and stored (zab.md, Lineage). */
-export function writeLineage(
-  writer: JuteWriter,
-  { epochs, joined, inherited, founders = [] }: Lineage,
-): void {
-  writeList(writer, epochs, ({ epoch, base, id, isUnverified }) => {
-    writer.writeInt(epoch);
-    writer.writeLong(base);
-    writer.writeLong(id);
-    writer.writeInt(isUnverified ? 1 : 0);
+export function writeLineage(writer: JuteWriter, lineage: Lineage): void {
+  Outline.write(writer, lineage);
+  Origin.write(writer, {
+    zxid: ZXID_NONE,
+    wallMs: 0,
+    ...lineage.inherited,
+    founders: lineage.founders ?? [],
   });
-  writeList(writer, joined, (sid) => writer.writeLong(sid));
-  writer.writeLong(inherited?.zxid ?? ZXID_NONE);
-  writer.writeLong(inherited?.wallMs ?? 0);
-  writeList(writer, founders, (sid) => writer.writeLong(sid));
 }
 
 /** @throws JuteError if the bytes are not a lineage */
 export function readLineage(reader: JuteReader): Lineage {
-  const epochs = readList(reader, EPOCHS_MAX, () => ({
-    epoch: reader.readInt(),
-    base: reader.readZxid(),
-    id: reader.readLong(),
-    isUnverified: reader.readInt() !== 0,
-  }));
-  const joined = readList(reader, JOINED_MAX, () => reader.readLong());
-  // The lineage of an earlier release ends here.
-  if (reader.remaining === 0) return { epochs, joined };
-  const inherited = { zxid: reader.readZxid(), wallMs: reader.readLong() };
-  const founders = readList(reader, JOINED_MAX, () => reader.readLong());
-  return { epochs, joined, inherited: inherited.zxid === ZXID_NONE ? undefined : inherited, founders };
+  const outline = Outline.read(reader);
+  if (reader.remaining === 0) return outline;
+  const { founders, ...inherited } = Origin.read(reader);
+  return { ...outline, inherited: inherited.zxid === ZXID_NONE ? undefined : inherited, founders };
 }
 
-/** Writes the history that a server attaches to its votes. Earlier releases read only the lineage. */
 export function writeHistory(writer: JuteWriter, history: History): void {
-  writeLineage(writer, history.lineage);
-  writer.writeInt(history.currentEpoch);
-  writer.writeLong(history.lastZxid);
-  writer.writeLong(history.committed);
-  writer.writeInt(PROVENANCES.indexOf(history.provenance));
-  writer.writeLong(history.standaloneAfter ?? ZXID_NONE);
-  if (history.root === undefined) return;
-  writer.writeLong(history.root.zxid);
-  writer.writeInt(history.root.hasDeleted ? 1 : 0);
-  writeList(writer, history.root.oldest, ({ czxid, ctime }) => {
-    writer.writeLong(czxid);
-    writer.writeLong(ctime);
-  });
+  const { lineage, provenance, standaloneAfter: after = ZXID_NONE, root } = history;
+  writeLineage(writer, lineage);
+  Holdings.write(writer, { ...history, author: PROVENANCES.indexOf(provenance), after });
+  if (root !== undefined) RootSample.write(writer, root);
 }
 
 /** @param guess supplies what an earlier release does not send @throws JuteError if the bytes are incomplete */
 export function readHistory(reader: JuteReader, guess: History): History {
   const lineage = readLineage(reader);
   if (reader.remaining === 0) return { ...guess, lineage };
-  const [currentEpoch, lastZxid, committed] = [reader.readInt(), reader.readZxid(), reader.readZxid()];
-  const provenance = PROVENANCES[reader.readInt()] ?? "unknown";
-  const after = reader.readZxid();
+  const { author, after, ...position } = Holdings.read(reader);
+  const root = reader.remaining > 0 ? RootSample.read(reader) : undefined;
+  const provenance = PROVENANCES[author] ?? "unknown";
   const standaloneAfter = after === ZXID_NONE ? undefined : after;
-  const history = { sid: guess.sid, lineage, currentEpoch, lastZxid, committed, provenance, standaloneAfter };
-  if (reader.remaining === 0) return history;
-  const [zxid, hasDeleted] = [reader.readZxid(), reader.readInt() !== 0];
-  const oldest = readList(reader, SAMPLED_MAX, () => ({
-    czxid: reader.readZxid(),
-    ctime: reader.readLong(),
-  }));
-  return { ...history, root: { zxid, hasDeleted, oldest } };
+  return { sid: guess.sid, lineage, ...position, provenance, standaloneAfter, root };
 }
 
-function writeList<T>(writer: JuteWriter, items: readonly T[], write: (item: T) => void): void {
-  writer.writeInt(items.length);
-  for (const item of items) write(item);
-}
-
-function readList<T>(reader: JuteReader, lengthMax: number, read: () => T): T[] {
-  const length = reader.readInt();
-  if (length < 0 || length > lengthMax) throw new JuteError(`a lineage with ${length} entries`);
-  return Array.from({ length }, read);
+function list<T>(element: Codec<T>, lengthMax: number): Codec<readonly T[]> {
+  const unlimited = vector(element);
+  const read = (reader: JuteReader): readonly T[] => {
+    const items = unlimited.read(reader);
+    if (items === null || items.length > lengthMax) throw new JuteError("a lineage of an invalid length");
+    return items;
+  };
+  return { ...unlimited, read };
 }

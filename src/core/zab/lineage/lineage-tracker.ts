@@ -1,14 +1,12 @@
 import { counterOf, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
+import { areRelated } from "./compare-histories.ts";
 import {
-  type EpochName,
   type EpochStart,
   type History,
-  hasEpoch,
   JOINED_MAX,
   type Lineage,
   NO_LINEAGE,
   skips,
-  unknownLineage,
   withEpoch,
 } from "./lineage.ts";
 import type { SafetyStatus } from "./safety-status.ts";
@@ -22,11 +20,8 @@ type Authorship = Pick<History, "provenance" | "standaloneAfter" | "isNative">;
 
 /** Keeps a member's lineage, its last committed txn and its standing in the ensemble up to date, across its roles. */
 export class LineageTracker {
-  #lineage: Lineage;
-  /** The lineage that becomes this member's when it has the history of the newest epoch in it. */
-  #next: Lineage | undefined;
-  #committed: Zxid;
-  #hasChanged = false;
+  lineage: Lineage;
+  committed: Zxid;
   authorship: Authorship;
   /** Set from the rejection of a history until this member serves again. */
   rejection: HistoryRejection | undefined;
@@ -34,6 +29,9 @@ export class LineageTracker {
   halt: SafetyStatus | undefined;
   /** The lower epoch with which this member votes to let more data win, until its next role ends. */
   yieldedEpoch: number | undefined;
+  /** The lineage that becomes this member's when it has the history of the newest epoch in it. */
+  #next: Lineage | undefined;
+  #stored: Lineage;
 
   /** @param newestTxn dates the data, and is called only if that has no lineage */
   constructor(
@@ -43,22 +41,15 @@ export class LineageTracker {
   ) {
     // After a crash during a sync, the log can be ahead of the stored lineage.
     const epochs = lineage.epochs.filter((start) => !skips(start, lastZxid));
-    this.#lineage = epochs.length > 0 ? { ...lineage, epochs } : { ...NO_LINEAGE, inherited: newestTxn?.() };
-    this.#committed = committed;
+    this.lineage = epochs.length > 0 ? { ...lineage, epochs } : { ...NO_LINEAGE, inherited: newestTxn?.() };
+    this.#stored = this.lineage;
+    this.committed = committed;
     this.authorship = { provenance: "unknown", ...authorship };
-  }
-
-  get lineage(): Lineage {
-    return this.#lineage;
   }
 
   /** The lineage that this member has, or is about to have. */
   get latest(): Lineage {
-    return this.#next ?? this.#lineage;
-  }
-
-  get committed(): Zxid {
-    return this.#committed;
+    return this.#next ?? this.lineage;
   }
 
   /** Why this member does not serve, if that is to protect data. */
@@ -68,55 +59,46 @@ export class LineageTracker {
     return { state: "staying-out", reason, server: sid, detail };
   }
 
-  /** This member stays out. Only a voter may ask the others to halt. */
-  reject(rejection: HistoryRejection, isVoter: boolean): void {
-    this.rejection = { ...rejection, objects: rejection.objects && isVoter };
-  }
-
   /** Called while the member serves. `zxid` is applied and on its disk. */
   served(zxid: Zxid): void {
-    if (counterOf(zxid) !== 0 && zxid > ZXID_ZERO) this.#committed = zxid;
+    if (counterOf(zxid) !== 0 && zxid > ZXID_ZERO) this.committed = zxid;
     this.rejection = this.halt = undefined;
   }
 
   /** This member is about to lead an epoch. @param founders given if the history begins with it */
-  propose(start: EpochStart, founders = this.#lineage.founders): void {
-    this.#next = { ...withEpoch(this.#lineage, start), founders };
+  propose(start: EpochStart, founders = this.lineage.founders): void {
+    this.#next = { ...withEpoch(this.lineage, start), founders };
   }
 
   /** Notes on the leader whether its epoch rests on a member that has lost data. */
   setUnverified(isUnverified: boolean): void {
     const changed = withEpoch(this.latest, { ...this.latest.epochs.at(-1)!, isUnverified });
     if (this.#next !== undefined) this.#next = changed;
-    else [this.#lineage, this.#hasChanged] = [changed, true];
+    else this.lineage = changed;
   }
 
   /** The leader moves to another epoch without an election. Every member derives the same entry. */
   roll(epoch: number, base: Zxid): void {
-    this.propose({ epoch, base, id: this.#lineage.epochs.at(-1)?.id ?? 0, isUnverified: false });
+    this.propose({ epoch, base, id: this.lineage.epochs.at(-1)?.id ?? 0, isUnverified: false });
   }
 
-  /** This member is about to follow a leader. Apache and earlier versions offer no lineage. */
-  follow(epoch: number, offer: Lineage | undefined): void {
-    this.#next = offer ?? unknownLineage(epoch);
-  }
-
-  /** Drops the lineage of a member without txns, so that a crash cannot leave it beside a leader's data. */
-  forget(): void {
-    this.#lineage = NO_LINEAGE;
-  }
-
-  /** Whether this member is joining or establishing that epoch, and has not stored it yet. */
-  isEntering(start: EpochName): boolean {
-    return this.#next !== undefined && hasEpoch(this.#next, start) && !hasEpoch(this.#lineage, start);
+  /**
+   * This member is about to follow a leader. If it has no txns, it drops an unrelated lineage, which a crash could
+   * otherwise leave beside the leader's data. Returns whether there is something to store.
+   */
+  follow(leader: Lineage, hasTxns: boolean): boolean {
+    this.#next = leader;
+    const isDropped = !hasTxns && this.lineage.epochs.length > 0 && !areRelated(this.lineage, leader);
+    if (isDropped) this.lineage = NO_LINEAGE;
+    return isDropped;
   }
 
   /** The member has the history of the epoch that it was entering. Returns the lineage to store. */
   enter(): Lineage {
-    this.#lineage = this.latest;
+    this.#stored = this.lineage = this.latest;
     this.#next = undefined;
     this.authorship = { provenance: "member", isNative: true };
-    return this.#lineage;
+    return this.lineage;
   }
 
   /** The role has ended, perhaps before it entered its epoch. */
@@ -124,24 +106,18 @@ export class LineageTracker {
     this.#next = this.yieldedEpoch = undefined;
   }
 
-  /** Adopts the leader's update within an epoch. Returns whether there is something to store. */
+  /** Adopts a change within the current epoch. Returns whether there is something to store. */
   update(lineage: Lineage): boolean {
     const newest = lineage.epochs.at(-1);
-    if (newest === undefined || newest.epoch !== this.#lineage.epochs.at(-1)?.epoch) return false;
-    const { epochs, joined } = this.#lineage;
-    const isSame =
-      newest.isUnverified === epochs.at(-1)!.isUnverified && lineage.joined.join() === joined.join();
-    this.#lineage = lineage;
-    return !isSame;
+    if (newest === undefined || newest.epoch !== this.lineage.epochs.at(-1)?.epoch) return false;
+    const { epochs, joined } = this.#stored;
+    this.#stored = this.lineage = lineage;
+    return newest.isUnverified !== epochs.at(-1)?.isUnverified || lineage.joined.join() !== joined.join();
   }
 
-  /** Notes on the leader that these servers have its history. Returns whether the lineage has changed since last time. */
+  /** Notes on the leader that these servers have its history. Returns whether there is something to store. */
   addJoined(sids: readonly number[]): boolean {
-    const { joined } = this.#lineage;
-    const added = sids.filter((sid) => !joined.includes(sid));
-    this.#lineage = { ...this.#lineage, joined: [...joined, ...added].slice(-JOINED_MAX) };
-    const hasChanged = this.#hasChanged || added.length > 0;
-    this.#hasChanged = false;
-    return hasChanged;
+    const joined = [...new Set([...this.lineage.joined, ...sids])].slice(-JOINED_MAX);
+    return this.update({ ...this.lineage, joined });
   }
 }

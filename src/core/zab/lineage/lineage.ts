@@ -40,7 +40,7 @@ export interface LineageOffer extends Lineage {
 }
 
 /** Whether the server that last synchronized a data directory is in the configuration of the one that reads it. */
-export type Provenance = "unknown" | "member" | "non-member";
+export const PROVENANCES = ["unknown", "member", "non-member"] as const;
 
 /** What a server holds. */
 export interface History {
@@ -51,13 +51,13 @@ export interface History {
   readonly lastZxid: Zxid;
   /** A txn that is known to be committed. Later ones may be committed too. */
   readonly committed: Zxid;
-  readonly provenance: Provenance;
+  readonly provenance: (typeof PROVENANCES)[number];
   /** The txns after this one were written by a standalone server, under zxids that the ensemble may have used too. */
   readonly standaloneAfter?: Zxid | undefined;
   readonly root?: RootSample | undefined;
   /** The writer of the data and one of its peers are in the present configuration. It is not sent. */
   readonly isNative?: boolean | undefined;
-  /** The server has sent no more than a lineage, so it does not compare histories as this one does. */
+  /** The server has sent no more than a lineage. As a voter, it does not compare histories as this one does. */
   readonly isGuessed?: boolean;
 }
 
@@ -77,6 +77,12 @@ export function unknownLineage(epoch: number, base: Zxid = ZXID_NONE): Lineage {
   return { epochs: [{ epoch, base, id: 0, isUnverified: false }], joined: [] };
 }
 
+/** What is assumed of a server from its epoch alone. Unless `lastZxid` is known, it may have any txn of that epoch. */
+export function guessedHistory(sid: number, epoch: number, lastZxid = makeZxid(epoch + 1, 0)): History {
+  const position = { currentEpoch: epoch, lastZxid, committed: ZXID_ZERO };
+  return { sid, lineage: unknownLineage(epoch), ...position, provenance: "unknown", isGuessed: true };
+}
+
 /** Differs between any two leaders that choose the same epoch, and is never 0. */
 export function epochId(wallMs: number, sid: number): number {
   return Math.floor(Math.abs(wallMs)) * 256 + (sid & 0xff) + 1;
@@ -92,8 +98,12 @@ export function skips({ base, epoch }: EpochStart, zxid: Zxid): boolean {
   return base !== ZXID_NONE && counterOf(zxid) !== 0 && base < zxid && zxid < makeZxid(epoch, 0);
 }
 
-export function hasEpoch({ epochs }: Lineage, wanted: EpochName): boolean {
-  return epochs.some(({ epoch, id }) => epoch === wanted.epoch && id === wanted.id);
+export function startOf({ epochs }: Lineage, epoch: number): EpochStart | undefined {
+  return epochs.find((start) => start.epoch === epoch);
+}
+
+export function hasEpoch(lineage: Lineage, { epoch, id }: EpochName): boolean {
+  return startOf(lineage, epoch)?.id === id;
 }
 
 /** Whether a server may have had this history. Only a lineage that reaches back to the first epoch rules it out. */
@@ -108,11 +118,8 @@ export function predecessorsIn({ epochs }: Lineage): Map<Zxid, Zxid> {
 }
 
 /** The last txn that the member holds and knows to be committed. */
-export function lastCommitted({
-  lineage,
-  committed,
-  lastZxid,
-}: Pick<History, "lineage" | "committed" | "lastZxid">): Zxid {
+export function lastCommitted(history: Pick<History, "lineage" | "committed" | "lastZxid">): Zxid {
+  const { lineage, committed, lastZxid } = history;
   const zxid = Math.min(committed, lastZxid) as Zxid;
   return lineage.epochs.some((start) => skips(start, zxid)) ? ZXID_ZERO : zxid;
 }

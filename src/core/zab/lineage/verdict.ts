@@ -12,7 +12,15 @@ import {
   reuses,
   txnAtOrBelow,
 } from "./compare-histories.ts";
-import { type EpochStart, type History, hasEpoch, lastCommitted, mayHaveJoined, skips } from "./lineage.ts";
+import {
+  type EpochStart,
+  type History,
+  hasEpoch,
+  lastCommitted,
+  mayHaveJoined,
+  skips,
+  startOf,
+} from "./lineage.ts";
 import type { SafetyReason } from "./safety-status.ts";
 
 /** The member follows the leader. */
@@ -21,7 +29,6 @@ export interface Join {
   readonly dropped: DroppedTxns;
   /** The leader cannot tell from the member's last zxid which txns it has. */
   readonly needsSnapshot: boolean;
-  readonly isUnrelated: boolean;
 }
 
 /** The member keeps its files and stays out. */
@@ -29,7 +36,7 @@ export interface HistoryRejection {
   readonly kind: "reject";
   readonly reason: Exclude<SafetyReason, "committed-txns-missing" | "other-identity">;
   readonly detail: string;
-  /** It has proof of a loss, so it asks the servers with the rejected history to halt. They heed only a voter. */
+  /** It has proof of a loss. If it is a voter, it asks the servers with the rejected history to halt. */
   readonly objects: boolean;
   /** The epochs by which the rejected history is recognized, oldest first. */
   readonly epochs: readonly EpochStart[];
@@ -44,7 +51,7 @@ export function judge(own: History, leader: History): HistoryVerdict {
   const isRelated = areRelated(own.lineage, leader.lineage);
   const join = (evidence: DroppedTxns["evidence"], needsSnapshot = false): Join => {
     const after = evidence === "unknown" ? ZXID_ZERO : shared === last ? own.lastZxid : shared;
-    return { kind: "join", dropped: { after, evidence }, needsSnapshot, isUnrelated: !isRelated };
+    return { kind: "join", dropped: { after, evidence }, needsSnapshot };
   };
   if (shared < last && isStandalone(own)) return standaloneData(own, leader);
   if (haveOtherOrigins(own, leader)) return otherEnsemble(own, leader);
@@ -68,7 +75,7 @@ export function judge(own: History, leader: History): HistoryVerdict {
   if (successor === undefined) return join("doubtful", true);
   // A leader without a lineage does not reveal whether its quorum had its data.
   if (successor.id === 0) return join("unknown");
-  const isEpochKnown = epochOf(last) === epochOf(successor.base) || hasNumber(leader, epochOf(last));
+  const isEpochKnown = epochOf(last) === epochOf(successor.base) || startOf(leader.lineage, epochOf(last));
   return join(successor.isUnverified || !isEpochKnown ? "doubtful" : "uncommitted");
 }
 
@@ -76,17 +83,12 @@ export function judge(own: History, leader: History): HistoryVerdict {
  * The leader's epoch that began without `zxid`, if Zab explains that txn. It does not if the leader's history has never
  * been in the txn's epoch, or is still in it.
  */
-function successorOf(zxid: Zxid, own: History, leader: History): EpochStart | undefined {
-  const { lineage } = leader;
+function successorOf(zxid: Zxid, own: History, { lineage }: History): EpochStart | undefined {
   const epoch = epochOf(zxid);
   const wouldBeListed =
     originOf(lineage) !== undefined || lineage.epochs.some((start) => start.epoch < epoch);
-  if (reuses(lineage, own.lineage, epoch) || (wouldBeListed && !hasNumber(leader, epoch))) return undefined;
+  if (reuses(lineage, own.lineage, epoch) || (wouldBeListed && !startOf(lineage, epoch))) return undefined;
   return lineage.epochs.find((start) => skips(start, zxid));
-}
-
-function hasNumber({ lineage }: History, epoch: number): boolean {
-  return lineage.epochs.some((start) => start.epoch === epoch);
 }
 
 /** Ensemble epochs start at 1. */

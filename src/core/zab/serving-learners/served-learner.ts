@@ -40,6 +40,7 @@ export class ServedLearner {
   sid = 0;
   isObserver = false;
   protocolVersion = 0;
+  acceptedEpoch = 0;
   lastZxid: Zxid = ZXID_ZERO;
   /** Whether the learner receives the broadcast: every PROPOSAL and COMMIT, or every INFORM. */
   isForwarding = false;

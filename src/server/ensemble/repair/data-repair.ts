@@ -17,8 +17,6 @@ import { type DataFiles, findGap, findHole, type LogHole } from "../../../storag
 import type { StorageFactory, StoragePorts } from "../../disk/storage-factory.ts";
 import type { Timeline } from "../../observability/timeline.ts";
 import { SafetyFiles } from "../safety/safety-files.ts";
-import { RecordFetcher, type RepairProgress } from "./record-fetcher.ts";
-import type { RepairContext } from "./repair-context.ts";
 import type { SuspectedLoss } from "./resume-rule.ts";
 
 const REPAIRED = "repaired the log with txns from other servers";
@@ -27,19 +25,22 @@ const MANUAL = "See docs/guides/recovery.md";
 const LOST_FLUSH_BYTES_MAX = 32 * 1024;
 
 /** The disk's side of a member's repair (decision 44). After the start, it changes files only within storage jobs. */
-export class DataRepair implements RepairProgress {
+export class DataRepair {
   readonly damagedFiles: DamagedFiles;
+  /** The first hole or gap in the log, or undefined if only a leader's snapshot can help. */
   filling: HoleFilling | GapFilling | undefined;
   extent: LogExtent = { lastZxid: ZXID_NONE, isExact: false };
   suspectedLoss: SuspectedLoss | undefined;
+  /** The last txn that the member can read and knows to be committed. */
   committed: Zxid = ZXID_NONE;
+  /** Set once it is decided that the unreadable end of the log was never acknowledged, or only the digest is wrong. */
+  isResuming = false;
   readonly #storageFactory: StorageFactory;
   readonly #files: DataFiles;
   readonly #epochs: EpochFiles;
   readonly #log: Log;
   #damage: Damage | undefined;
-  #isResuming = false;
-  #fetcher: RecordFetcher | undefined;
+  #onDamage: (() => void) | undefined;
   #timeline: Timeline | undefined;
 
   constructor(storageFactory: StorageFactory, directory: DataDirectory, { disk, clock, log }: StoragePorts) {
@@ -54,8 +55,9 @@ export class DataRepair implements RepairProgress {
     return this.#damage !== undefined;
   }
 
+  /** Whether the next reload of the data has something to write. */
   get isReady(): boolean {
-    return this.filling?.result !== undefined || this.#isResuming;
+    return this.filling?.result !== undefined || this.isResuming;
   }
 
   /** Locks other versions out and reports the damage. Returns the empty data with which the member waits. */
@@ -69,54 +71,40 @@ export class DataRepair implements RepairProgress {
     const hole = await findHole(this.#files, damage);
     const gap = await findGap(this.#files, damage, hole);
     const { disk, directory } = this.#files;
-    const epochs = {
-      current: (await this.#epochs.readCurrent())!,
-      accepted: (await this.#epochs.readAccepted())!,
-    };
-    const { lineage, committed } = await new SafetyFiles(disk, directory.snapDir, this.#log).read(epochs);
+    const [current, accepted] = [(await this.#epochs.readCurrent())!, (await this.#epochs.readAccepted())!];
+    const safetyFiles = new SafetyFiles(disk, directory.snapDir, this.#log);
+    const { lineage, committed } = await safetyFiles.read({ current, accepted });
     // Apache and earlier releases keep no commit record, and leave an existing one out of date.
     const isCurrent = lineage.epochs.length > 0 && committed > ZXID_ZERO;
-    this.#assess(
-      damage,
-      hole,
-      await findExtent(this.#files, epochs.accepted),
-      isCurrent ? committed : undefined,
-    );
+    this.#assess(damage, hole, await findExtent(this.#files, accepted), isCurrent ? committed : undefined);
     this.committed = lastCommitted({ lineage, committed, lastZxid: this.extent.lastZxid });
     this.#damage = damage;
     this.filling = gap ? new GapFilling(gap, predecessorsIn(lineage)) : hole && new HoleFilling(hole);
-    this.#isResuming = false;
-    this.#fetcher?.progressed();
+    this.isResuming = false;
+    this.#onDamage?.();
     return this.#noData();
   }
 
   /** Finds out how far the data reaches, and whether the damage may be harmless. */
-  #assess(
-    { tornTail, suspectAfter }: Damage,
-    hole: LogHole | undefined,
-    { lastZxid, isExact }: LogExtent,
-    committed: Zxid | undefined,
-  ): void {
-    this.extent = { lastZxid, isExact: isExact && (committed ?? ZXID_ZERO) <= lastZxid };
-    this.suspectedLoss = suspectAfter === undefined ? undefined : { kind: "digest", lastZxid };
+  #assess(damage: Damage, hole: LogHole | undefined, extent: LogExtent, committed: Zxid | undefined): void {
+    const { tornTail, suspectAfter } = damage;
+    const { lastZxid, isExact } = extent;
+    this.extent = { lastZxid, isExact: isExact && !tornTail && (committed ?? ZXID_ZERO) <= lastZxid };
+    this.suspectedLoss = suspectAfter === undefined ? undefined : "digest";
     if (tornTail === undefined) return;
     const isSmall = hole !== undefined && hole.usedBytes <= LOST_FLUSH_BYTES_MAX;
-    const kind = kindOfZeros(isSmall, committed === undefined ? undefined : committed > tornTail.lastZxid);
-    const isTorn = kind === "torn" || kind === "lost-flush";
-    this.suspectedLoss = { kind, lastZxid: isTorn ? tornTail.lastZxid : lastZxid };
-    this.extent = { lastZxid: this.suspectedLoss.lastZxid, isExact: false };
+    const isCommitted = committed !== undefined && committed > tornTail.lastZxid;
+    if (isSmall || (committed !== undefined && !isCommitted)) {
+      this.suspectedLoss = isCommitted ? "lost-flush" : "torn";
+      this.extent = { lastZxid: tornTail.lastZxid, isExact: false };
+    } else this.suspectedLoss = isCommitted ? "zeroed" : "unknown";
   }
 
-  /** Creates the network's side of the repair, once the member is put together. */
-  createFetcher(context: RepairContext): RecordFetcher {
-    this.#timeline = context.timeline;
-    this.#timeline.add("start", "warn", `The data is damaged: ${this.#damage?.finding}`);
-    this.#fetcher = new RecordFetcher(context, this);
-    return this.#fetcher;
-  }
-
-  resume(): void {
-    this.#isResuming = true;
+  /** Called once the member is put together. @param onDamage called when a repair has uncovered further damage */
+  observe(timeline: Timeline, onDamage: () => void): void {
+    this.#timeline = timeline;
+    this.#onDamage = onDamage;
+    timeline.add("start", "warn", `The data is damaged: ${this.#damage?.finding}`);
   }
 
   /** Writes the repair if one is ready, and recovers. `repairedEpoch` is the currentEpoch once no damage is left. */
@@ -139,6 +127,7 @@ export class DataRepair implements RepairProgress {
     return this.#finish(`it has taken the leader's data as of ${zxidText(zxid)}`);
   }
 
+  /** Logs that the member is still waiting. @param silent the voters from which it has not heard */
   remind(silent: readonly number[]): void {
     const advice = silent.length === 0 ? "" : ` Start or reconnect server ${silent.join(" and ")}.`;
     this.#log.error(
@@ -202,11 +191,4 @@ export class DataRepair implements RepairProgress {
       notices: [],
     };
   }
-}
-
-/** @param isCommitted whether a txn after the zeros is known to be committed; undefined without a commit record */
-function kindOfZeros(isSmall: boolean, isCommitted: boolean | undefined): SuspectedLoss["kind"] {
-  if (isSmall) return isCommitted ? "lost-flush" : "torn";
-  if (isCommitted === undefined) return "unknown";
-  return isCommitted ? "zeroed" : "torn";
 }

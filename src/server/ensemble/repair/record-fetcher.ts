@@ -4,40 +4,18 @@ import { votersOf } from "../../../core/quorum/quorum-view.ts";
 import type { PeerReady } from "../../../core/zab/peer-io.ts";
 import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
 import { framedRecordsIn } from "../../../storage/repair/framed-records.ts";
-import type { GapFilling } from "../../../storage/repair/gap-filling.ts";
-import type { HoleFilling } from "../../../storage/repair/hole-filling.ts";
-import type { LogExtent } from "../../../storage/repair/log-extent.ts";
-import type { RepairContext } from "./repair-context.ts";
-import { encodeReadable, type RepairMessage, readableIn, withRepairMessage } from "./repair-wire.ts";
-import { mayResume, type SuspectedLoss, type VoterState } from "./resume-rule.ts";
+import type { DataRepair } from "./data-repair.ts";
+import { REMINDER_MS, type RepairContext } from "./repair-context.ts";
+import { Claim, claimIn, type RepairMessage, withRepairMessage } from "./repair-wire.ts";
+import { mayResume, type VoterState } from "./resume-rule.ts";
 
 /** After this many ticks without progress, the member stops waiting for single records. */
 const FETCH_TICKS = 2;
-/** The interval between reminders in the log that the member is still waiting. */
-const REMINDER_MS = 60_000;
-
-/** How far the repair of the disk has come. */
-export interface RepairProgress {
-  readonly isDamaged: boolean;
-  /** Whether the next reload of the data has something to write. */
-  readonly isReady: boolean;
-  /** The first hole or gap in the log, or undefined if only a leader's snapshot can help. */
-  readonly filling: HoleFilling | GapFilling | undefined;
-  /** Set if a power failure or a wrong digest could explain the damage too. */
-  readonly suspectedLoss: SuspectedLoss | undefined;
-  readonly extent: LogExtent;
-  /** The last txn that the member can read and knows to be committed. */
-  readonly committed: Zxid;
-  /** Decides that the unreadable end of the log was never acknowledged, or that only the digest is wrong. */
-  resume(): void;
-  /** Logs that the member is still waiting. @param silent the voters from which it has not heard */
-  remind(silent: readonly number[]): void;
-}
 
 /** Requests the records that this member has lost from the others, and notifies the machine when a repair is ready. */
 export class RecordFetcher {
+  readonly repair: DataRepair;
   readonly #context: RepairContext;
-  readonly #repair: RepairProgress;
   /** The members that are running. `after` is the position of a damaged one's last request for records. */
   readonly #running = new Map<number, { readonly state: VoterState; readonly after: Zxid | undefined }>();
   /** For each member, the start of a record that is too large for one reply. */
@@ -48,18 +26,19 @@ export class RecordFetcher {
   /** For how many ticks the member has been allowed to continue with the data that it has. */
   #resumeTicks = 0;
 
-  constructor(context: RepairContext, repair: RepairProgress) {
+  constructor(context: RepairContext, repair: DataRepair) {
     this.#context = context;
-    this.#repair = repair;
-  }
-
-  get isActive(): boolean {
-    return this.#repair.isDamaged;
+    this.repair = repair;
+    repair.observe(context.timeline, () => {
+      // Other records are wanted from now on.
+      this.#idleTicks = this.#resumeTicks = 0;
+      this.#parts.clear();
+    });
   }
 
   /** With the others' votes, the machine would find the leader and fetch a whole snapshot at once. */
   get holdsVotes(): boolean {
-    return this.#repair.filling !== undefined && this.#idleTicks < FETCH_TICKS;
+    return this.repair.filling !== undefined && this.#idleTicks < FETCH_TICKS;
   }
 
   /** Returns the notifications of a turn, each with a request for records. */
@@ -96,30 +75,25 @@ export class RecordFetcher {
       this.#parts.set(from, received);
       this.#requestRecords(from);
     } else this.#parts.delete(from);
-    if (this.#repair.filling?.offer(records, from)) this.#idleTicks = this.#resumeTicks = 0;
-    if (this.#repair.isReady) this.#context.step({ kind: "repairReady" });
+    if (this.repair.filling?.offer(records, from)) this.#idleTicks = this.#resumeTicks = 0;
+    if (this.repair.isReady) this.#context.step({ kind: "repairReady" });
     else if (this.#wantedFrom(from) !== after) this.#requestRecords(from);
-  }
-
-  /** Other records are wanted from now on. */
-  progressed(): void {
-    this.#idleTicks = this.#resumeTicks = 0;
-    this.#parts.clear();
   }
 
   tick(): void {
     const { config, machine, step } = this.#context;
     const { initLimitTicks, syncLimitTicks } = config.ensemble;
-    const { suspectedLoss, committed } = this.#repair;
+    const { suspectedLoss, extent, committed } = this.repair;
     const { sid, view } = machine;
     const others = [...votersOf(view)].filter((each) => each !== sid);
     const running = others.filter((each) => this.#running.has(each));
     const voters = new Map(running.map((each) => [each, this.#running.get(each)!.state]));
-    const when = suspectedLoss ? mayResume({ sid, suspectedLoss, committed, view, voters }) : "no";
+    const facts = { sid, lastZxid: extent.lastZxid, committed, view, voters };
+    const when = suspectedLoss ? mayResume({ ...facts, suspectedLoss }) : "no";
     this.#idleTicks++;
     this.#resumeTicks = when === "no" ? 0 : this.#resumeTicks + 1;
-    if (this.#resumeTicks >= (when === "soon" ? FETCH_TICKS : initLimitTicks)) this.#repair.resume();
-    if (this.#repair.isReady) {
+    if (this.#resumeTicks >= (when === "soon" ? FETCH_TICKS : initLimitTicks)) this.repair.isResuming = true;
+    if (this.repair.isReady) {
       step({ kind: "repairReady" });
       return;
     }
@@ -131,25 +105,26 @@ export class RecordFetcher {
     }
     const isReminderDue = this.#idleTicks % Math.ceil(REMINDER_MS / config.sessions.tickTimeMs) === 0;
     if (isReminderDue || this.#idleTicks === initLimitTicks)
-      this.#repair.remind(others.filter((each) => !voters.has(each)));
+      this.repair.remind(others.filter((each) => !voters.has(each)));
   }
 
   /** A donor that was damaged may now have records that it skipped before. */
   #rewind(sid: number): void {
-    this.#repair.filling?.donors.rewind(sid);
+    this.repair.filling?.donors.rewind(sid);
     this.#parts.delete(sid);
   }
 
   #wantedFrom(sid: number): Zxid {
-    const { filling, isReady } = this.#repair;
+    const { filling, isReady } = this.repair;
     return (isReady ? undefined : filling?.wantedFrom(sid)) ?? ZXID_NONE;
   }
 
   #request(to: number, vote: Uint8Array, after: Zxid = this.#wantedFrom(to)): Uint8Array {
-    const { suspectedLoss, extent, committed } = this.#repair;
+    const { suspectedLoss, extent, committed } = this.repair;
     const kind = suspectedLoss === undefined ? "damaged" : "doubtful";
     const skip = this.#parts.get(to)?.length ?? 0;
-    return withRepairMessage(vote, { kind, after, skip, bytes: encodeReadable(extent.lastZxid, committed) });
+    const bytes = Claim.encode({ readable: extent.lastZxid, committed });
+    return withRepairMessage(vote, { kind, after, skip, bytes });
   }
 
   #requestRecords(sid: number, after?: Zxid): void {
@@ -159,7 +134,7 @@ export class RecordFetcher {
 }
 
 function stateOf({ zxid }: ElectionVote, request: RepairMessage | undefined): VoterState {
-  if (request !== undefined)
-    return { kind: request.kind === "doubtful" ? "doubtful" : "damaged", lastZxid: readableIn(request) };
-  return zxid > 0 ? { kind: "intact", lastZxid: zxid } : { kind: zxid === 0 ? "empty" : "abstaining" };
+  if (request === undefined)
+    return { kind: zxid > 0 ? "intact" : zxid === 0 ? "empty" : "abstaining", lastZxid: zxid };
+  return { kind: request.kind === "doubtful" ? "doubtful" : "damaged", lastZxid: claimIn(request).readable };
 }

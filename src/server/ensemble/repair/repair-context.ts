@@ -5,6 +5,9 @@ import type { DataDirectory } from "../../../storage/directory/data-directory.ts
 import type { StorageFactory, StoragePorts } from "../../disk/storage-factory.ts";
 import type { Timeline } from "../../observability/timeline.ts";
 
+/** The interval between reminders in the log that a member is still waiting or halted. */
+export const REMINDER_MS = 60_000;
+
 /** What the repair of data, the vote screen and the safety halt need from the running member. */
 export interface RepairContext {
   readonly config: Config;

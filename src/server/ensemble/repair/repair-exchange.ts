@@ -8,39 +8,46 @@ import { readFramedRecords } from "../../../storage/repair/framed-records.ts";
 import { SafetyHalt } from "../safety/safety-halt.ts";
 import { VoteScreen } from "../safety/vote-screen.ts";
 import type { DataRepair } from "./data-repair.ts";
-import type { RecordFetcher } from "./record-fetcher.ts";
+import { RecordFetcher } from "./record-fetcher.ts";
 import type { RepairContext } from "./repair-context.ts";
-import {
-  encodeDonatedRecords,
-  type RepairMessage,
-  repairMessageIn,
-  SERVED_BYTES_MAX,
-} from "./repair-wire.ts";
+import { encodeStandalone, type RepairMessage, repairMessageIn } from "./repair-wire.ts";
+
+/** The most bytes of records in one reply. A notification may have twice as many. */
+const SERVED_BYTES_MAX = 256 * 1024;
 
 /**
  * Sits between the election links and the state machine. It supplies log records to damaged members, and passes the
- * other messages and the ticks on to the fetcher, the vote screen and the halt. A healthy ensemble needs no ticks.
+ * other messages and the ticks on to the fetcher, the vote screen and the halt.
  */
 export class RepairExchange {
   readonly #context: RepairContext;
-  readonly #repairFetcher: RecordFetcher | undefined;
   readonly #halt: SafetyHalt;
   readonly #screen: VoteScreen;
   /** The newest request of each member that is being served. The log is read once at a time for each of them. */
   readonly #requests = new Map<number, RepairMessage>();
+  readonly #repairFetcher: RecordFetcher | undefined;
   #cancelTick: (() => void) | undefined;
   #isClosed = false;
 
   constructor(context: RepairContext, repair: DataRepair | undefined) {
     this.#context = context;
-    this.#repairFetcher = repair?.createFetcher(context);
+    this.#repairFetcher = repair && new RecordFetcher(context, repair);
     this.#halt = new SafetyHalt(context);
     this.#screen = new VoteScreen(context, () => this.#fetcher?.holdsVotes);
   }
 
   /** Undefined unless this member is damaged. */
   get #fetcher(): RecordFetcher | undefined {
-    return this.#repairFetcher?.isActive ? this.#repairFetcher : undefined;
+    return this.#repairFetcher?.repair.isDamaged ? this.#repairFetcher : undefined;
+  }
+
+  start(): void {
+    if (this.#isClosed) return;
+    const { config, ports } = this.#context;
+    this.#cancelTick = ports.timer.after(config.sessions.tickTimeMs, () => {
+      this.start();
+      for (const part of [this.#fetcher, this.#screen, this.#halt]) part?.tick();
+    });
   }
 
   /** Handles a notification from another server. */
@@ -62,7 +69,6 @@ export class RepairExchange {
       }
       this.#screen.release();
     }
-    this.#schedule();
   }
 
   /** A notification could not be sent to that server. */
@@ -71,38 +77,21 @@ export class RepairExchange {
     this.#screen.unreachable(sid);
   }
 
-  /** Called when the decisions of a turn have been carried out. */
-  afterTurn(): void {
-    this.#halt.afterTurn();
-    this.#schedule();
-  }
-
-  /** Returns the decisions of a turn, with this member's history, or its request for records, in its notifications. */
-  withRequests(ready: PeerReady): PeerReady {
+  /** Carries out a turn, with this member's history, or its request for records, in the notifications. */
+  perform(ready: PeerReady, network: { perform(ready: PeerReady): void }): void {
     const requests = this.#fetcher?.requestsIn(ready);
-    if (ready.notify.length === 0) return ready;
     const notify = ready.notify.map(({ to, payload }, at) => ({
       to,
       payload: this.#screen.outgoing(to, payload, requests?.[at]),
     }));
-    return { ...ready, notify };
+    network.perform(notify.length === 0 ? ready : { ...ready, notify });
+    this.#halt.afterTurn();
   }
 
   close(): void {
     this.#isClosed = true;
     this.#cancelTick?.();
     this.#screen.stop();
-  }
-
-  #schedule(): void {
-    if (this.#cancelTick !== undefined || this.#isClosed) return;
-    if (this.#fetcher === undefined && !this.#halt.isActive && !this.#screen.isActive) return;
-    const { config, ports } = this.#context;
-    this.#cancelTick = ports.timer.after(config.sessions.tickTimeMs, () => {
-      this.#cancelTick = undefined;
-      for (const part of [this.#fetcher, this.#screen, this.#halt]) part?.tick();
-      this.#schedule();
-    });
   }
 
   async #serve(to: number, first: RepairMessage): Promise<void> {
@@ -114,8 +103,8 @@ export class RepairExchange {
     if (isBusy) return;
     const end = first.skip + SERVED_BYTES_MAX;
     const files = { disk: ports.disk, directory: storage.directory, recordBytesMax };
-    const records = await readFramedRecords(files, first.after, end);
-    notify(to, encodeDonatedRecords(machine.sid, first, records.subarray(first.skip, end)));
+    const bytes = (await readFramedRecords(files, first.after, end)).subarray(first.skip, end);
+    notify(to, encodeStandalone(machine.sid, { ...first, kind: "records", bytes }));
     const newest = this.#requests.get(to)!;
     this.#requests.delete(to);
     if (newest.after !== first.after || newest.skip !== first.skip) void this.#serve(to, newest);

@@ -1,29 +1,27 @@
 import { containsAllQuorums, type QuorumView, votersOf } from "../../../core/quorum/quorum-view.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 
-/** Damage that may be harmless, so that the member can continue with the data that it can read. */
-export interface SuspectedLoss {
-  /**
-   * - `torn`: the log ends in a write of which some sectors are zero, and none of its txns is known to be committed.
-   * - `lost-flush`: some are known to be committed, but there are as few as a volatile write cache loses.
-   * - `zeroed`: more committed txns follow the zeros, as after a bad sector or in a copy of a running server.
-   * - `unknown`: as many txns follow the zeros, but there is no commit record to tell whether they were committed.
-   * - `digest`: only the tree digest suggests that txns are missing between two epochs.
-   */
-  readonly kind: "torn" | "lost-flush" | "zeroed" | "unknown" | "digest";
-  /** The last txn that the member would have. */
-  readonly lastZxid: Zxid;
-}
+/**
+ * Damage that may be harmless, so that the member can continue with the data that it can read.
+ * - `torn`: the log ends in a write of which some sectors are zero, and none of its txns is known to be committed.
+ * - `lost-flush`: some are known to be committed, but there are as few as a volatile write cache loses.
+ * - `zeroed`: more committed txns follow the zeros, as after a bad sector or in a copy of a running server.
+ * - `unknown`: as many txns follow the zeros, but there is no commit record to tell whether they were committed.
+ * - `digest`: only the tree digest suggests that txns are missing between two epochs.
+ */
+export type SuspectedLoss = "torn" | "lost-flush" | "zeroed" | "unknown" | "digest";
 
 /** Another voter, as its last notification shows it. */
-export type VoterState =
-  | { readonly kind: "empty" | "abstaining" }
-  | { readonly kind: "intact" | "doubtful" | "damaged"; readonly lastZxid: Zxid };
+export interface VoterState {
+  readonly kind: "empty" | "abstaining" | "intact" | "doubtful" | "damaged";
+  readonly lastZxid: Zxid;
+}
 
 export interface ResumeFacts {
   readonly sid: number;
   readonly suspectedLoss: SuspectedLoss;
-  /** The last txn that the member can read and knows to be committed. */
+  /** The last txn that the member would have, and the last of those that it knows to be committed. */
+  readonly lastZxid: Zxid;
   readonly committed: Zxid;
   readonly view: QuorumView;
   /** The other voters that are running. */
@@ -35,34 +33,24 @@ export interface ResumeFacts {
  * decision must hold for the returned time: `soon` allows for replies that are in flight, and `late` for voters that
  * are still starting.
  */
-export function mayResume({
-  sid,
-  suspectedLoss,
-  committed,
-  view,
-  voters,
-}: ResumeFacts): "soon" | "late" | "no" {
+export function mayResume(facts: ResumeFacts): "soon" | "late" | "no" {
+  const { sid, suspectedLoss, lastZxid, committed, view, voters } = facts;
   const having = (...kinds: VoterState["kind"][]): number[] =>
     [...voters].filter(([, { kind }]) => kinds.includes(kind)).map(([each]) => each);
+  const lead = (other: number, zxid: Zxid): number => voters.get(other)!.lastZxid - zxid;
   // The member is not needed if the intact voters can elect a leader, and is of no use without a quorum.
-  const hasCandidate = [...voters.values()].some(
-    (state) => state.kind === "intact" && state.lastZxid >= committed,
-  );
+  const hasCandidate = having("intact").some((other) => lead(other, committed) >= 0);
   if (hasCandidate && containsAllQuorums(view, new Set(having("intact")))) return "no";
-  if (!containsAllQuorums(view, new Set([sid, ...having("intact", "empty", "doubtful", "damaged")])))
-    return "no";
+  const counting = new Set([sid, ...having("intact", "empty", "doubtful", "damaged")]);
+  if (!containsAllQuorums(view, counting)) return "no";
   // The longest log goes first. A shorter one could complete a quorum that lacks txns which another voter has.
-  for (const [other, state] of voters) {
-    if (state.kind !== "doubtful") continue;
-    if (state.lastZxid > suspectedLoss.lastZxid || (state.lastZxid === suspectedLoss.lastZxid && other > sid))
-      return "no";
-  }
-  if (suspectedLoss.kind === "torn") return "soon";
+  if (having("doubtful").some((other) => (lead(other, lastZxid) || other - sid) > 0)) return "no";
+  if (suspectedLoss === "torn") return "soon";
   if (having("damaged").length > 0) return "no";
   const areAllRunning = [...votersOf(view)].every((each) => each === sid || voters.has(each));
-  if (suspectedLoss.kind === "lost-flush") return areAllRunning ? "soon" : "late";
+  if (suspectedLoss === "lost-flush") return areAllRunning ? "soon" : "late";
   if (!areAllRunning) return "no";
-  if (suspectedLoss.kind === "digest") return having("intact").length === 0 ? "late" : "no";
+  if (suspectedLoss === "digest") return having("intact").length === 0 ? "late" : "no";
   if (having("empty", "abstaining").length === voters.size) return "soon";
-  return suspectedLoss.kind === "unknown" ? "late" : "no";
+  return suspectedLoss === "unknown" ? "late" : "no";
 }

@@ -30,7 +30,6 @@ export class CommitRecorder {
   }
 
   record(committed: Zxid): void {
-    if (committed === this.#wanted) return;
     this.#wanted = committed;
     this.#schedule();
   }
@@ -46,11 +45,12 @@ export class CommitRecorder {
   }
 
   #schedule(): void {
-    if (this.#cancel !== undefined || this.#isStopped) return;
+    const isDue = this.#wanted !== this.#written || this.#unsynced > 0;
+    if (!isDue || this.#cancel !== undefined || this.#isStopped) return;
     this.#cancel = this.#ports.timer.after(WRITE_INTERVAL_MS, () => {
       this.#writing = this.#write().then(() => {
         this.#cancel = undefined;
-        if (this.#wanted !== this.#written || this.#unsynced > 0) this.#schedule();
+        this.#schedule();
       });
     });
   }
@@ -71,12 +71,12 @@ export class CommitRecorder {
       this.#unsynced = 0;
       await this.#file?.sync();
     } catch (error) {
-      this.#unsynced = 0;
       this.#failed(error);
     }
   }
 
   #failed(error: unknown): void {
+    this.#unsynced = 0;
     this.#ports.log.warn({}, `the last committed txn cannot be recorded: ${(error as Error).message}`);
   }
 }

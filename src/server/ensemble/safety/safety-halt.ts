@@ -1,12 +1,11 @@
-import { Buffer } from "node:buffer";
 import { NEXT_STEPS } from "../../../admin/safety-report.ts";
 import { memberOf } from "../../../core/quorum/membership.ts";
 import { type EpochName, hasEpoch } from "../../../core/zab/lineage/lineage.ts";
-import { ZXID_NONE } from "../../../protocol/zxid.ts";
-import { type RepairContext, validityTicks } from "../repair/repair-context.ts";
+import { int, long, record } from "../../../protocol/record.ts";
+import { REMINDER_MS, type RepairContext, validityTicks } from "../repair/repair-context.ts";
 import { encodeStandalone, type RepairMessage } from "../repair/repair-wire.ts";
 
-const REMINDER_MS = 60_000;
+const Epoch = record("Epoch", { epoch: int, id: long });
 
 /**
  * Halts the servers whose history lacks txns that a voter knows to be committed (decision 44). That voter repeats its
@@ -24,16 +23,10 @@ export class SafetyHalt {
     this.#context = context;
   }
 
-  /** Whether it needs ticks. */
-  get isActive(): boolean {
-    const ticksLeft = this.#objectionTicks + this.#confirmationTicks;
-    return ticksLeft > 0 || this.#logged.state !== "" || this.#context.machine.safety !== undefined;
-  }
-
   /** The epoch to which this member objects. */
   get #objection(): EpochName | undefined {
-    const { rejection } = this.#context.machine.lineage!;
-    return rejection?.objects ? rejection.epochs.at(-1) : undefined;
+    const { lineage, sid } = this.#context.machine;
+    return lineage!.rejection?.objects && this.#isVoter(sid) ? lineage!.rejection.epochs.at(-1) : undefined;
   }
 
   /** Called after each turn of the state machine. Announces a new objection at once. */
@@ -48,26 +41,22 @@ export class SafetyHalt {
 
   /** Handles an objection, or the confirmation of this member's own. */
   received(from: number, { kind, bytes }: RepairMessage): void {
-    if (bytes.length !== 12) return;
+    if (bytes.length !== Epoch.bytesMin) return;
     const { machine, step } = this.#context;
     const tracker = machine.lineage!;
-    const fields = Buffer.from(bytes);
-    const start = { epoch: fields.readInt32BE(0), id: Number(fields.readBigInt64BE(4)) };
+    const start = Epoch.decode(bytes);
     const isHalted = this.#objectionTicks > 0;
     if (kind === "halted") {
       if (!isSame(start, this.#objection)) return;
       this.#confirmationTicks = validityTicks(this.#context);
       if (!isHalted) this.#show(machine.sid, tracker.rejection!.detail);
-      return;
-    }
-    if (memberOf(machine.view.committed, from)?.peerType !== "participant") return;
-    if (hasEpoch(tracker.lineage, start)) {
+    } else if (this.#isVoter(from) && hasEpoch(tracker.lineage, start)) {
       const missing = `committed txns that are missing from this history (epoch ${start.epoch})`;
       this.#send(from, "halted", start);
       this.#show(from, `server ${from} holds ${missing}`);
       if (!isHalted) step({ kind: "halt", reason: "the members have different histories" });
       this.#objectionTicks = validityTicks(this.#context);
-    } else if (tracker.isEntering(start) && !isHalted) {
+    } else if (this.#isVoter(from) && hasEpoch(tracker.latest, start) && !isHalted) {
       // The epoch is not established yet, so a new election with the objector loses nothing.
       step({ kind: "halt", reason: `server ${from} holds txns that the elected leader lacks` });
       step({ kind: "resume" });
@@ -86,13 +75,14 @@ export class SafetyHalt {
     this.#log();
   }
 
+  /** Only a voter may ask the others to halt. */
+  #isVoter(sid: number): boolean {
+    return memberOf(this.#context.machine.view.committed, sid)?.peerType === "participant";
+  }
+
   #show(server: number, detail: string): void {
-    this.#context.machine.lineage!.halt = {
-      state: "halted",
-      reason: "committed-txns-missing",
-      server,
-      detail,
-    };
+    const { lineage } = this.#context.machine;
+    lineage!.halt = { state: "halted", reason: "committed-txns-missing", server, detail };
     this.#log();
   }
 
@@ -117,12 +107,8 @@ export class SafetyHalt {
   }
 
   #send(to: number, kind: "objection" | "halted", start: EpochName | undefined): void {
-    if (start === undefined) return;
     const { machine, notify } = this.#context;
-    const bytes = Buffer.alloc(12);
-    bytes.writeInt32BE(start.epoch, 0);
-    bytes.writeBigInt64BE(BigInt(start.id), 4);
-    notify(to, encodeStandalone(machine.sid, { kind, after: ZXID_NONE, skip: 0, bytes }));
+    if (start !== undefined) notify(to, encodeStandalone(machine.sid, { kind, bytes: Epoch.encode(start) }));
   }
 }
 

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { decodeNotification, encodeNotification } from "../../../core/election/notification.ts";
 import type { ElectionVote } from "../../../core/election/vote.ts";
 import { containsAllQuorums, isKnown, votersOf } from "../../../core/quorum/quorum-view.ts";
-import { type History, lastCommitted, unknownLineage } from "../../../core/zab/lineage/lineage.ts";
+import { guessedHistory, type History, lastCommitted } from "../../../core/zab/lineage/lineage.ts";
 import { readHistory, writeHistory } from "../../../core/zab/lineage/lineage-codec.ts";
 import { aheadOfEnsemble, isRejected, otherEnsemble, relationOf } from "../../../core/zab/lineage/verdict.ts";
 import type { NotificationReceived } from "../../../core/zab/peer-io.ts";
@@ -10,13 +10,7 @@ import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { ZXID_NONE, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { type RepairContext, validityTicks } from "../repair/repair-context.ts";
-import {
-  asVersion1,
-  committedIn,
-  type RepairMessage,
-  readableIn,
-  withRepairMessage,
-} from "../repair/repair-wire.ts";
+import { asVersion1, claimIn, type RepairMessage, withRepairMessage } from "../repair/repair-wire.ts";
 
 /** How long an empty member gives absent voters. It is less than the time that Apache needs to start. */
 const ABSENT_VOTERS_MS = 1000;
@@ -51,17 +45,6 @@ export class VoteScreen {
     this.#holdsForRepair = holdsForRepair;
   }
 
-  /** Whether it needs ticks. */
-  get isActive(): boolean {
-    return this.#required !== ZXID_NONE;
-  }
-
-  get #required(): Zxid {
-    let required = ZXID_NONE;
-    for (const { claim } of this.#senders.values()) if (claim && claim.zxid > required) required = claim.zxid;
-    return required;
-  }
-
   /** Returns a notification of this server as it is sent to `to`. @param request the same, if this server is damaged */
   outgoing(to: number, payload: Uint8Array, request: Uint8Array | undefined): Uint8Array {
     const { history, role, sid, lineage } = this.#context.machine;
@@ -73,7 +56,7 @@ export class VoteScreen {
     if (history === undefined) return vote;
     const writer = new JuteWriter(128);
     writeHistory(writer, history);
-    return withRepairMessage(vote, { kind: "lineage", after: ZXID_NONE, skip: 0, bytes: writer.bytes() });
+    return withRepairMessage(vote, { kind: "lineage", bytes: writer.bytes() });
   }
 
   /** Returns whether a vote counts. If not, a serving member still answers it, so that the sender knows. */
@@ -94,7 +77,7 @@ export class VoteScreen {
     else step(input);
     if (message !== undefined && message.kind !== "lineage" && votersOf(machine.view).has(from)) {
       // A member without data may have acknowledged any txn.
-      const zxid = machine.currentEpoch === 0 ? readableIn(message) : committedIn(message);
+      const zxid = claimIn(message)[machine.currentEpoch === 0 ? "readable" : "committed"];
       sender.claim = { zxid, ticksLeft: validityTicks(this.#context) };
       if (before?.claim === undefined && !machine.isDamaged) step({ kind: "candidateRequired", zxid });
     }
@@ -130,12 +113,12 @@ export class VoteScreen {
   #expectsBetter({ state, zxid, peerEpoch }: ElectionVote): boolean {
     const { machine, config, ports } = this.#context;
     const { lastZxid, currentEpoch, view, sid } = machine;
-    const required = this.#required;
+    const required = Math.max(...[...this.#senders.values()].map(({ claim }) => claim?.zxid ?? ZXID_NONE));
     if (state !== "looking" || zxid === ZXID_NONE) return false;
     // A member that is a better candidate itself never adopts this vote, but it must learn the voter's round.
     if (zxid < required && (lastZxid < required || currentEpoch < peerEpoch)) {
       const text =
-        `this server votes for no leader that lacks the txns of a damaged member (up to ${zxidText(required)}). ` +
+        `this server votes for no leader that lacks the txns of a damaged member (up to ${zxidText(required as Zxid)}). ` +
         "If no leader appears, run `menagerie recover`";
       if (!this.#hasWarned) ports.log.warn({}, text);
       this.#hasWarned = true;
@@ -195,7 +178,7 @@ export class VoteScreen {
 
   /** Responds to a voter's history before a leader is elected. Returns whether this member must search again. */
   #respond({ history, vote }: Sender): boolean {
-    const { history: own, lineage, view, sid, server } = this.#context.machine;
+    const { history: own, lineage, view, server } = this.#context.machine;
     if (own === undefined) return false;
     const relation = relationOf(own, history);
     if (relation === "behind") {
@@ -211,16 +194,14 @@ export class VoteScreen {
       : aheadOfEnsemble(own, history, lastCommitted(own), true);
     // The other server has not left an epoch of this history, so it is the one to object.
     if (rejection.epochs.length === 0) return false;
-    lineage!.reject(rejection, votersOf(view).has(sid));
+    lineage!.rejection = rejection;
     // It may have begun to serve read-only.
     return server !== null;
   }
 
   /** Without a history, a server is known by the candidate that it supports. */
   #historyIn(sid: number, { peerEpoch, zxid }: ElectionVote, message: RepairMessage | undefined): History {
-    const position = { currentEpoch: peerEpoch, lastZxid: zxid, committed: ZXID_ZERO };
-    const lineage = unknownLineage(peerEpoch);
-    const guess: History = { sid, lineage, ...position, provenance: "unknown", isGuessed: true };
+    const guess = guessedHistory(sid, peerEpoch, zxid);
     try {
       return message?.kind === "lineage" ? readHistory(new JuteReader(message.bytes), guess) : guess;
     } catch (error) {
