@@ -101,6 +101,7 @@ export class Context {
       this.accessControl,
       this.rules,
       byId,
+      outbox,
       this.replies,
       stats,
       provided.watches,

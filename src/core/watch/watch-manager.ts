@@ -1,8 +1,9 @@
 import type { ConnectionId } from "../connection-id.ts";
 import type { SubtreeCounter } from "../tree/subtree-counter.ts";
 import type { ChangeSink, WatchedPaths } from "../tree/tree-types.ts";
+import { DeferredChanges } from "./deferred-changes.ts";
 import { CHILD_MODES, DATA_MODES, WatchMode, WatchTable } from "./watch-table.ts";
-import { type DeliverWatchEvent, WatchEventCode, WatcherType } from "./watch-types.ts";
+import { type DeferWatchEvent, type DeliverWatchEvent, WatchEventCode, WatcherType } from "./watch-types.ts";
 
 const PERSISTENT = WatchMode.dataPersistent | WatchMode.childPersistent;
 
@@ -20,11 +21,14 @@ const MODES_OF_TYPE: Readonly<Record<WatcherType, number>> = {
  * connections and are never replicated.
  *
  * As a ChangeSink of the tree, it calls `deliver` once per connection, path and change, however many modes match. A
- * one-shot watch is consumed even if its event is then not sent.
+ * one-shot watch is consumed even if its event is then not sent. A change with a crowd of watchers goes to `defer`.
  */
 export class WatchManager implements ChangeSink, WatchedPaths {
   #deliver: DeliverWatchEvent;
+  #defer: DeferWatchEvent | undefined;
   readonly #table = new WatchTable();
+  /** Whoever sends something to a connection must let it catch up first. Counts and listings may lag behind. */
+  readonly deferred: DeferredChanges = new DeferredChanges(this.#table);
   /**
    * The connections that `wchs` and `wchc` report. Apache keeps listing a connection after all its data watches have
    * fired, until it closes or explicitly removes its last watch.
@@ -39,8 +43,10 @@ export class WatchManager implements ChangeSink, WatchedPaths {
   }
 
   /** Sends all further events to `deliver`, when the watches pass to a member's next role. */
-  redirect(deliver: DeliverWatchEvent): void {
+  redirect(deliver: DeliverWatchEvent, defer?: DeferWatchEvent): void {
+    this.deferred.fireAll();
     this.#deliver = deliver;
+    this.#defer = defer;
   }
 
   /** Adds the one-shot watch of getData or exists. */
@@ -64,20 +70,24 @@ export class WatchManager implements ChangeSink, WatchedPaths {
   }
 
   created(path: string, aclId: number): void {
+    if (this.#defers(WatchEventCode.NodeCreated, path, aclId, DATA_MODES)) return;
     this.#triggerData(WatchEventCode.NodeCreated, path, aclId);
   }
 
   dataChanged(path: string, aclId: number): void {
+    if (this.#defers(WatchEventCode.NodeDataChanged, path, aclId, DATA_MODES)) return;
     this.#triggerData(WatchEventCode.NodeDataChanged, path, aclId);
   }
 
   /** Fires both data and child watches with NodeDeleted. A connection that has both gets only one event. */
   deleted(path: string, aclId: number): void {
+    if (this.#defers(WatchEventCode.NodeDeleted, path, aclId, DATA_MODES | CHILD_MODES)) return;
     this.#triggerData(WatchEventCode.NodeDeleted, path, aclId);
     this.#triggerChild(WatchEventCode.NodeDeleted, path, aclId, this.#dataServed);
   }
 
   childrenChanged(parentPath: string, parentAclId: number): void {
+    if (this.#defers(WatchEventCode.NodeChildrenChanged, parentPath, parentAclId, CHILD_MODES)) return;
     this.#triggerChild(WatchEventCode.NodeChildrenChanged, parentPath, parentAclId, undefined);
   }
 
@@ -98,12 +108,12 @@ export class WatchManager implements ChangeSink, WatchedPaths {
 
   /** Whether the connection has a watch of this type on exactly this path. */
   contains(connection: ConnectionId, path: string, type: WatcherType): boolean {
-    return (this.#table.modes(connection, path) & MODES_OF_TYPE[type]) !== 0;
+    return (this.#modes(connection, path) & MODES_OF_TYPE[type]) !== 0;
   }
 
   /** Removes the connection's watches of this type on exactly this path, silently. Returns whether there were any. */
   remove(connection: ConnectionId, path: string, type: WatcherType): boolean {
-    const modes = this.#table.modes(connection, path);
+    const modes = this.#modes(connection, path);
     const left = modes & ~MODES_OF_TYPE[type];
     this.#table.setModes(connection, path, left);
     if (left !== modes && !this.#table.has(connection)) this.#listed.delete(connection);
@@ -112,17 +122,20 @@ export class WatchManager implements ChangeSink, WatchedPaths {
 
   /** Removes all watches of a closed connection, in time proportional to their number. */
   removeConnection(connection: ConnectionId): void {
+    this.deferred.catchUp(connection);
     this.#table.removeConnection(connection);
+    this.deferred.forget(connection);
     this.#listed.delete(connection);
   }
 
   /** Whether the connection watches exactly this path in any way. */
   isWatching(connection: ConnectionId, path: string): boolean {
-    return this.#table.modes(connection, path) !== 0;
+    return this.#modes(connection, path) !== 0;
   }
 
   /** The number of paths that the connection watches. */
   pathCountOf(connection: ConnectionId): number {
+    this.deferred.catchUp(connection);
     return this.#table.pathCountOf(connection);
   }
 
@@ -165,7 +178,32 @@ export class WatchManager implements ChangeSink, WatchedPaths {
 
   #add(connection: ConnectionId, path: string, modes: number): void {
     if ((modes & DATA_MODES) !== 0) this.#listed.add(connection);
-    this.#table.setModes(connection, path, this.#table.modes(connection, path) | modes);
+    this.#table.setModes(connection, path, this.#modes(connection, path) | modes);
+  }
+
+  #modes(connection: ConnectionId, path: string): number {
+    this.deferred.catchUp(connection);
+    return this.#table.modes(connection, path);
+  }
+
+  /** Defers the change if a crowd watches it. Otherwise its watchers catch up, so that their watches can fire now. */
+  #defers(type: WatchEventCode, path: string, aclId: number, mask: number): boolean {
+    const table = this.#table;
+    if (!table.hasCrowds && !this.deferred.isPending) return false;
+    const ancestors = (mask & WatchMode.recursive) === 0 ? [] : this.#recursiveAncestorsOf(path);
+    let crowd = table.crowdOf(path, mask);
+    for (const ancestor of ancestors) crowd += table.crowdOf(ancestor, WatchMode.recursive);
+    const event = crowd === 0 ? undefined : this.#defer?.(type, path, aclId, crowd);
+    if (event !== undefined) {
+      this.deferred.add({ path, mask, ancestors, crowd, event });
+      return true;
+    }
+    if (!this.deferred.isPending) return false;
+    const watchers = new Set<ConnectionId>();
+    table.collect(path, mask, watchers);
+    for (const ancestor of ancestors) table.collect(ancestor, WatchMode.recursive, watchers);
+    for (const connection of watchers) this.deferred.catchUp(connection);
+    return false;
   }
 
   /** Fires the data watches on the path, then the recursive watches on its ancestors. */
@@ -179,16 +217,19 @@ export class WatchManager implements ChangeSink, WatchedPaths {
   }
 
   #collectFromAncestors(path: string, served: Set<ConnectionId>): void {
-    if (path.length <= 1) return;
-    let end = path.lastIndexOf("/");
-    while (end > 0) {
-      // Filter by length first, because hashing every ancestor takes time quadratic in the path's length.
-      if (this.#table.hasRecursiveOfLength(end)) {
-        this.#table.collect(path.slice(0, end), WatchMode.recursive, served);
-      }
-      end = path.lastIndexOf("/", end - 1);
-    }
-    this.#table.collect("/", WatchMode.recursive, served);
+    for (const ancestor of this.#recursiveAncestorsOf(path))
+      this.#table.collect(ancestor, WatchMode.recursive, served);
+  }
+
+  /** The ancestors that may have a recursive watch, nearest first. */
+  #recursiveAncestorsOf(path: string): string[] {
+    const ancestors: string[] = [];
+    if (path.length <= 1 || !this.#table.hasRecursive) return ancestors;
+    // Filter by length first, because hashing every ancestor takes time quadratic in the path's length.
+    for (let end = path.lastIndexOf("/"); end > 0; end = path.lastIndexOf("/", end - 1))
+      if (this.#table.hasRecursiveOfLength(end)) ancestors.push(path.slice(0, end));
+    if (this.#table.hasRecursiveOfLength(1)) ancestors.push("/");
+    return ancestors;
   }
 
   /**

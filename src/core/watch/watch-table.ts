@@ -15,6 +15,11 @@ export const WatchMode = {
 } as const;
 export const DATA_MODES: number = WatchMode.dataOnce | WatchMode.dataPersistent | WatchMode.recursive;
 export const CHILD_MODES: number = WatchMode.childOnce | WatchMode.childPersistent;
+const ONE_SHOT_MODES = WatchMode.dataOnce | WatchMode.childOnce;
+const MODE_COUNT = 5;
+
+/** A path with this many watchers is crowded. Notifying fewer takes at most a few milliseconds. */
+export const CROWD_MIN = 1024;
 
 /** A single watcher is packed into a number as `connection * MODES_BASE + modes`. */
 const MODES_BASE = 32;
@@ -37,6 +42,11 @@ export class WatchTable {
   readonly #pathsOf = new Map<ConnectionId, Paths>();
   /** The original paths of the keys that `textKeyOf` has hashed. */
   readonly #longPaths = new Map<TextKey, string>();
+  /**
+   * For each path that has been crowded, at least the number of its watches in each mode that can still fire. The
+   * one-shot watches of a deferred change cannot, although they stay in the table until {@link consume} removes them.
+   */
+  readonly #armed = new Map<TextKey, Int32Array>();
   #dataCount = 0;
   #childCount = 0;
   #bytes = 0;
@@ -62,6 +72,10 @@ export class WatchTable {
     return this.#recursiveByLength.size > 0;
   }
 
+  get hasCrowds(): boolean {
+    return this.#armed.size > 0;
+  }
+
   /** Whether any recursive watch has a path of this length. If not, paths of this length need no lookup. */
   hasRecursiveOfLength(length: number): boolean {
     return this.#recursiveByLength.has(length);
@@ -69,7 +83,7 @@ export class WatchTable {
 
   /** The total number of map entries, as a measure of the table's memory use. */
   get entryCount(): number {
-    return this.#watchersOf.size + this.#pathsOf.size + this.#longPaths.size;
+    return this.#watchersOf.size + this.#pathsOf.size + this.#longPaths.size + this.#armed.size;
   }
 
   /** Whether the connection watches anything. */
@@ -115,6 +129,20 @@ export class WatchTable {
     const key = textKeyOf(path);
     const before = this.#modes(connection, key);
     if (before === modes) return;
+    this.#countArmed(key, before, modes);
+    this.#store(connection, key, path, before, modes);
+  }
+
+  /** Whether the connection watches the path in a mode of `mask`. It removes those that are one-shot and disarmed. */
+  consume(connection: ConnectionId, path: string, mask: number): boolean {
+    const key = textKeyOf(path);
+    const before = this.#modes(connection, key);
+    const left = before & ~(mask & ONE_SHOT_MODES);
+    if (left !== before) this.#store(connection, key, path, before, left);
+    return (before & mask) !== 0;
+  }
+
+  #store(connection: ConnectionId, key: TextKey, path: string, before: number, modes: number): void {
     this.#count(path, before, modes);
     if (before === 0 && key !== path) this.#longPaths.set(key, path);
     if (modes === 0) this.#removeWatcher(connection, key);
@@ -123,9 +151,49 @@ export class WatchTable {
     else if (modes === 0) this.#removePath(connection, key);
   }
 
-  /** Adds to `into` every connection that watches the path in one of the modes of `mask`. */
+  /** About how many watches in the modes of `mask` can fire on a crowded path. It is 0 for any other path. */
+  crowdOf(path: string, mask: number): number {
+    const key = textKeyOf(path);
+    const watchers = this.#watchersOf.get(key);
+    if (typeof watchers !== "object" || watchers.size < CROWD_MIN) return 0;
+    return Math.min(watchers.size, this.#armedCount(key, mask)!);
+  }
+
+  /** Records that the path's present one-shot watches in the modes of `mask` have fired. */
+  disarm(path: string, mask: number): void {
+    const armed = this.#armed.size === 0 ? undefined : this.#armed.get(textKeyOf(path));
+    if (armed === undefined) return;
+    for (let bit = 0; bit < MODE_COUNT; bit++) if (mask & ONE_SHOT_MODES & (1 << bit)) armed[bit] = 0;
+  }
+
+  #armedCount(key: TextKey, mask: number): number | undefined {
+    return this.#armed.get(key)?.reduce((sum, count, bit) => sum + ((mask >> bit) & 1) * count, 0);
+  }
+
+  #countArmed(key: TextKey, before: number, after: number): void {
+    const armed = this.#armed.size === 0 ? undefined : this.#armed.get(key);
+    if (armed === undefined) return;
+    for (let bit = 0; bit < MODE_COUNT; bit++) armed[bit]! += ((after >> bit) & 1) - ((before >> bit) & 1);
+  }
+
+  /** The connections that watch the path in a mode of `mask`. Watches may change meanwhile; new ones may be left out. */
+  *watchersOf(path: string, mask: number): Iterable<ConnectionId> {
+    const watchers = this.#watchersOf.get(textKeyOf(path));
+    if (typeof watchers === "number" && (watchers % MODES_BASE) & mask) yield connectionOf(watchers);
+    if (typeof watchers !== "object") return;
+    // New watchers are appended, so without a bound, clients that watch again could keep this going forever.
+    let left = watchers.size;
+    for (const entry of watchers) {
+      if (left-- === 0) return;
+      if (entry[1] & mask) yield entry[0];
+    }
+  }
+
+  /** Adds to `into` every connection that watches the path in one of the modes of `mask`, unless none can fire. */
   collect(path: string, mask: number, into: Set<ConnectionId>): void {
-    if (this.#watchersOf.size > 0) this.#collect(textKeyOf(path), mask, into);
+    if (this.#watchersOf.size === 0) return;
+    const key = textKeyOf(path);
+    if (this.#armed.size === 0 || this.#armedCount(key, mask) !== 0) this.#collect(key, mask, into);
   }
 
   #collect(key: TextKey, mask: number, into: Set<ConnectionId>): void {
@@ -150,6 +218,7 @@ export class WatchTable {
       if (watchers & mode) this.setModes(connectionOf(watchers), path, (watchers % MODES_BASE) & ~mode);
       return;
     }
+    this.disarm(path, mode);
     // Usually all watchers go, and dropping their map is much cheaper than thousands of deletions.
     let gone = 0;
     watchers.forEach((modes, connection) => {
@@ -173,7 +242,9 @@ export class WatchTable {
     if (paths === undefined) return;
     this.#pathsOf.delete(connection);
     for (const key of typeof paths === "string" ? [paths] : paths) {
-      this.#count(this.#pathOf(key), this.#modes(connection, key), 0);
+      const modes = this.#modes(connection, key);
+      this.#countArmed(key, modes, 0);
+      this.#count(this.#pathOf(key), modes, 0);
       this.#removeWatcher(connection, key);
     }
   }
@@ -201,6 +272,9 @@ export class WatchTable {
     const watchers = this.#watchersOf.get(key);
     if (watchers !== undefined && typeof watchers !== "number") {
       watchers.set(connection, modes);
+      if (watchers.size !== CROWD_MIN || this.#armed.has(key)) return;
+      this.#armed.set(key, new Int32Array(MODE_COUNT));
+      for (const each of watchers.values()) this.#countArmed(key, 0, each);
     } else if (watchers === undefined || connectionOf(watchers) === connection) {
       this.#watchersOf.set(key, connection * MODES_BASE + modes);
     } else {
@@ -241,6 +315,7 @@ export class WatchTable {
   #forget(key: TextKey): void {
     this.#watchersOf.delete(key);
     this.#longPaths.delete(key);
+    if (this.#armed.size > 0) this.#armed.delete(key);
   }
 
   #pathOf(key: TextKey): string {

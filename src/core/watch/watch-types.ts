@@ -34,3 +34,21 @@ export type DeliverWatchEvent = (
   path: string,
   aclId: number,
 ) => void;
+
+/** The event of a change whose watches fire later. It keeps what it needs to know about the time of the change. */
+export interface DeferredEvent {
+  deliver(connection: ConnectionId): void;
+  /** Is called after the last delivery. */
+  completed(): void;
+}
+
+/**
+ * Like {@link DeliverWatchEvent}, for a change with about `watchers` watchers that are notified later. It returns
+ * undefined if they must be notified now.
+ */
+export type DeferWatchEvent = (
+  type: WatchEventCode,
+  path: string,
+  aclId: number,
+  watchers: number,
+) => DeferredEvent | undefined;

@@ -24,8 +24,6 @@ export class ServerStats {
   loggedRules: RuleSet | undefined;
   readonly ruleHits = new RuleHits();
   readonly observedWriters = new ObservedWriters();
-  /** Watch events since the start. It is never reset. */
-  watchEventsSent = 0;
   /** Packets since the start or the last reset; the host adds what it answers itself (four-letter words). */
   packetsReceived = 0;
   packetsSent = 0;

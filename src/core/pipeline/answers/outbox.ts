@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import type { MachineEvent } from "../../machine-event.ts";
 import type { ConnectionId, ConnectionOutput, LogEntry, Ready } from "../../ready.ts";
+import type { DeferredChanges } from "../../watch/deferred-changes.ts";
 import type { Connection } from "../connections/connection.ts";
 
 /** The initial capacity of an output buffer. */
@@ -33,6 +34,8 @@ const READING_UNCHANGED = Object.freeze({ pauseReading: NONE, resumeReading: NON
 export class Outbox {
   /** The number of the current turn. A turn ends with {@link take}. */
   turn = 0;
+  /** The watch events that have not been written yet. They precede any other output of their connections. */
+  deferred: DeferredChanges | undefined = undefined;
   #append: LogEntry[] = [];
   #connections: Connection[] = [];
   /** Connections whose reading was paused or resumed in this turn, perhaps both. */
@@ -58,8 +61,13 @@ export class Outbox {
     return this.#largeBytes;
   }
 
+  get isWithholding(): boolean {
+    return this.#withheldEvents !== undefined;
+  }
+
   /** Returns the writer to which the connection's outgoing frames are appended. */
   writer(connection: Connection): JuteWriter {
+    this.deferred?.catchUp(connection.id);
     if (connection.output !== null) return connection.output;
     const kept = this.#writers.pop();
     this.#keptBytes -= kept?.capacity ?? 0;
@@ -77,6 +85,7 @@ export class Outbox {
    * @param frame must be the same object for the same event, and a new one for the next
    */
   notify(connection: Connection, frame: Uint8Array): void {
+    this.deferred?.catchUp(connection.id);
     const before = connection.sharedOutput ?? EMPTY;
     const isShared =
       connection.output === null &&
@@ -97,6 +106,7 @@ export class Outbox {
   /** Asks the host to close the connection after sending the output written so far. */
   close(connection: Connection): void {
     if (connection.isClosing) return;
+    this.deferred?.catchUp(connection.id);
     connection.isClosing = true;
     if (this.#withheldEvents === undefined) {
       if (connection.output === null && connection.sharedOutput === null) this.#connections.push(connection);
@@ -115,6 +125,7 @@ export class Outbox {
 
   /** Keeps all further output from the clients, until {@link release} or {@link discard}. */
   withhold(): void {
+    this.deferred?.fireAll();
     this.#rejected = this.#outputs(this.#connections);
     this.#connections = [];
     for (const output of this.#rejected) this.#completed.set(output.connection, output);

@@ -91,7 +91,6 @@ export class Replies {
   notify(connection: Connection, frame: Uint8Array): void {
     this.#outbox.notify(connection, frame);
     this.#countPacket(connection);
-    this.#stats.watchEventsSent++;
     this.#stats.counters.watch_bytes += frame.length - LENGTH_BYTES;
     this.#stats.countResponse(frame.length - LENGTH_BYTES);
   }

@@ -1,7 +1,8 @@
-import type { Summary } from "../../../base/summary.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
+import type { TxnBody } from "../../../protocol/txn.ts";
 import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
 import type { RulePolicy } from "../../access/rules/rule-policy.ts";
+import { concernsRules } from "../../access/rules/stored-rules.ts";
 import type { AccessControl } from "../../auth/acl.ts";
 import { NO_IDS } from "../../auth/auth-scheme.ts";
 import { Perms } from "../../auth/perms.ts";
@@ -10,9 +11,10 @@ import { OPEN_ACL_ID } from "../../tree/acl-cache.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import type { ChangeSink, WatchedPaths } from "../../tree/tree-types.ts";
 import { WatchManager } from "../../watch/watch-manager.ts";
-import type { DeliverWatchEvent, WatchEventCode } from "../../watch/watch-types.ts";
+import { type DeferredEvent, type DeliverWatchEvent, WatchEventCode } from "../../watch/watch-types.ts";
 import type { ServerStats } from "../accounting/server-stats.ts";
 import type { Connection } from "../connections/connection.ts";
+import type { Outbox } from "./outbox.ts";
 import { type Replies, writeNotification } from "./replies.ts";
 
 /** The events that are always kept for a connection while a rule hides their znodes from it. */
@@ -22,16 +24,27 @@ const OVERFLOW_BYTES_MAX = 16 * 1024 * 1024;
 const WITHHELD_EVENT_BYTES = 160;
 const WITHHELD_PATH_CHARS_MAX = 1024;
 
+/** The metric for the number of watches that each kind of change fires. */
+const FIRED_METRICS = {
+  [WatchEventCode.NodeCreated]: "node_created_watch_count",
+  [WatchEventCode.NodeDeleted]: "node_deleted_watch_count",
+  [WatchEventCode.NodeDataChanged]: "node_changed_watch_count",
+  [WatchEventCode.NodeChildrenChanged]: "node_children_watch_count",
+} as const;
+
 /**
  * Turns tree changes into watch notifications. The watch manager finds the watchers, and the znode's ACL and the rules
  * decide which of them may be notified. Each frame is encoded once, however many connections receive it.
  */
 export class WatchEvents implements ChangeSink {
   readonly watches: WatchManager;
+  /** The number of events that the latest txn has caused, including an estimate of those that are sent later. */
+  txnEvents = 0;
   readonly #tree: DataTree;
   readonly #ca: AccessControl;
   readonly #rules: RulePolicy;
   readonly #connections: ReadonlyMap<ConnectionId, Connection>;
+  readonly #outbox: Outbox;
   readonly #replies: Replies;
   readonly #stats: ServerStats;
   readonly #frame = new JuteWriter(256);
@@ -51,6 +64,7 @@ export class WatchEvents implements ChangeSink {
     ca: AccessControl,
     rules: RulePolicy,
     connections: ReadonlyMap<ConnectionId, Connection>,
+    outbox: Outbox,
     replies: Replies,
     stats: ServerStats,
     watches?: WatchManager,
@@ -59,13 +73,14 @@ export class WatchEvents implements ChangeSink {
     this.#ca = ca;
     this.#rules = rules;
     this.#connections = connections;
+    this.#outbox = outbox;
     this.#replies = replies;
     this.#stats = stats;
     const deliver: DeliverWatchEvent = (connection, type, path, aclId) => {
       this.#deliver(connection, type, path, aclId);
     };
     this.watches = watches ?? new WatchManager(deliver);
-    this.watches.redirect(deliver);
+    this.watches.redirect(deliver, (type, path, aclId, watchers) => this.#defer(type, path, aclId, watchers));
   }
 
   get watched(): WatchedPaths {
@@ -73,7 +88,10 @@ export class WatchEvents implements ChangeSink {
   }
 
   /** Sets the zxid for the changes that follow. Their notifications carry it, as in Apache since 3.9. */
-  startTxn(zxid: Zxid): void {
+  startTxn(zxid: Zxid, body: TxnBody): void {
+    // A new rule must not withhold an earlier event, because setWatches would not report that one as missed.
+    if (this.watches.deferred.isPending && concernsRules(body)) this.watches.deferred.fireAll();
+    this.txnEvents = 0;
     this.#zxid = zxid;
     this.#readableAclId = OPEN_ACL_ID;
     this.#encodedType = 0;
@@ -81,22 +99,22 @@ export class WatchEvents implements ChangeSink {
 
   created(path: string, aclId: number): void {
     this.watches.created(path, aclId);
-    if (this.#fired > 0) this.#countFired(this.#stats.summaries.node_created_watch_count);
+    if (this.#fired > 0) this.#countFired(WatchEventCode.NodeCreated);
   }
 
   deleted(path: string, aclId: number): void {
     this.watches.deleted(path, aclId);
-    if (this.#fired > 0) this.#countFired(this.#stats.summaries.node_deleted_watch_count);
+    if (this.#fired > 0) this.#countFired(WatchEventCode.NodeDeleted);
   }
 
   dataChanged(path: string, aclId: number): void {
     this.watches.dataChanged(path, aclId);
-    if (this.#fired > 0) this.#countFired(this.#stats.summaries.node_changed_watch_count);
+    if (this.#fired > 0) this.#countFired(WatchEventCode.NodeDataChanged);
   }
 
   childrenChanged(parentPath: string, parentAclId: number): void {
     this.watches.childrenChanged(parentPath, parentAclId);
-    if (this.#fired > 0) this.#countFired(this.#stats.summaries.node_children_watch_count);
+    if (this.#fired > 0) this.#countFired(WatchEventCode.NodeChildrenChanged);
   }
 
   /** Sends an event that a connection missed while disconnected. It has no zxid, and setWatches has checked READ. */
@@ -151,6 +169,7 @@ export class WatchEvents implements ChangeSink {
     for (const connection of connections) {
       const withheld = connection.withheldEvents;
       if (withheld === undefined) continue;
+      this.watches.deferred.catchUp(connection.id);
       const access = this.#rules.accessOf(connection, connection.ids, connection.sessionId);
       for (const [key, { type, path }] of withheld) {
         if (!access.may("read", path)) continue;
@@ -161,8 +180,8 @@ export class WatchEvents implements ChangeSink {
     }
   }
 
-  #countFired(summary: Summary): void {
-    summary.add(this.#fired);
+  #countFired(type: WatchEventCode): void {
+    this.#stats.summaries[FIRED_METRICS[type]].add(this.#fired);
     this.#fired = 0;
   }
 
@@ -177,7 +196,38 @@ export class WatchEvents implements ChangeSink {
       this.#encodedType = type;
       this.#encodedPath = path;
     }
+    this.txnEvents++;
     this.#replies.notify(connection, this.#encoded);
+  }
+
+  #defer(type: WatchEventCode, path: string, aclId: number, watchers: number): DeferredEvent | undefined {
+    const [outbox, { deferred }] = [this.#outbox, this.watches];
+    // A member without a leader has no further turns for this, and must know whose output it has withheld.
+    if (outbox.isWithholding) return undefined;
+    this.txnEvents += watchers;
+    outbox.deferred = deferred;
+    const acl = this.#tree.aclById(aclId);
+    const isPublic = this.#ca.allows(acl, Perms.READ, NO_IDS);
+    const writer = new JuteWriter(256);
+    writeNotification(writer, type, path, this.#zxid);
+    const frame = writer.bytes();
+    let fired = 0;
+    return {
+      deliver: (id) => {
+        fired++;
+        const connection = this.#connections.get(id);
+        if (connection === undefined || !(isPublic || this.#ca.allows(acl, Perms.READ, connection.ids)))
+          return;
+        if (!this.passesRules(connection, type, path)) return;
+        // Since the change, a rule may have expired or the client may have logged in. Earlier events go first.
+        if (connection.withheldEvents !== undefined) this.releaseWithheld([connection]);
+        this.#replies.notify(connection, frame);
+      },
+      completed: () => {
+        if (fired > 0) this.#stats.summaries[FIRED_METRICS[type]].add(fired);
+        if (!deferred.isPending) outbox.deferred = undefined;
+      },
+    };
   }
 
   #mayRead({ ids }: Connection, aclId: number): boolean {

@@ -19,6 +19,7 @@ export interface KeptClients {
 /** Takes the clients out of a context, which must not be used afterwards. */
 export function exportClients(context: Context, inputs: readonly Input[]): KeptClients {
   const { connections, sessions, watchEvents, offersBulkWrites } = context;
+  watchEvents.watches.deferred.fireAll();
   return {
     connections: [...connections.byId.values()],
     sessions: [...sessions.sessions()].filter(({ isLocal, connection }) => isLocal || connection !== 0),

@@ -13,7 +13,10 @@ const NEVER = Number.POSITIVE_INFINITY;
 /** The time from one step of compaction to the next, in which requests are served. */
 const COMPACTION_PAUSE_MS = 1;
 
-/** Runs the timed tasks: it expires sessions, closes idle connections, deletes empty containers and compacts. */
+/**
+ * Runs the timed tasks: it fires deferred watches, expires sessions, closes idle connections, deletes empty containers
+ * and compacts.
+ */
 export class Housekeeping {
   readonly #context: Context;
   readonly #next: Stage;
@@ -40,7 +43,8 @@ export class Housekeeping {
 
   /** When {@link tick} has something to do next, on the monotonic clock; Infinity = never. */
   get nextDeadline(): number {
-    const { sessions, connections, database, leases } = this.#context;
+    const { sessions, connections, database, leases, turn, watchEvents } = this.#context;
+    if (watchEvents.watches.deferred.isPending) return turn.elapsedMs;
     return Math.min(
       database.tree.compaction.isDue ? this.#compactAtMs : NEVER,
       sessions.nextDeadline,
@@ -51,7 +55,8 @@ export class Housekeeping {
   }
 
   tick(): void {
-    const { sessions, connections, leases, turn } = this.#context;
+    const { sessions, connections, leases, turn, watchEvents } = this.#context;
+    watchEvents.watches.deferred.fireSlice();
     for (const session of sessions.takeExpired(turn.elapsedMs)) this.#expire(session);
     connections.closeSilent();
     this.#compact();

@@ -96,7 +96,7 @@ export class Apply implements Stage {
     countExpired(stats, database.tree, body);
     const isAudited = request.owner === OWNER_THIS_SERVER && !isMoveRecord(request);
     if (isAudited) this.#audit.applying(request, body, database.tree);
-    watchEvents.startTxn(zxid);
+    watchEvents.startTxn(zxid, body);
     const result = database.applyTxn(txn, watchEvents);
     request.result = result;
     if (this.#keepsCommitted) database.committed.appendOwned(zxid, request.entry!.bytes, previous);

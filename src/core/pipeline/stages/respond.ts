@@ -14,18 +14,14 @@ import { LIMIT_EXCEEDED } from "./limit.ts";
 export class Respond implements Stage {
   readonly #context: Context;
   readonly #reads: Reads;
-  /** `ServerStats.watchEventsSent` after the previous txn. */
-  #eventsSent: number;
 
   constructor(context: Context) {
     this.#context = context;
     this.#reads = new Reads(context);
-    this.#eventsSent = context.stats.watchEventsSent;
   }
 
   take(request: Request): void {
     const { connection, operation, rejection, txn } = request;
-    const events = txn === null ? 0 : this.#takeEvents();
     // There is no one to reply to: the request is internal or came from another server's client.
     if (connection === null) return;
     const { database, replies, stats } = this.#context;
@@ -46,18 +42,11 @@ export class Respond implements Stage {
     const cost =
       txn === null
         ? readCost(request, replyBytes, database.tree.visits - visits)
-        : writeCost(request, txn.body, events);
+        : writeCost(request, txn.body, this.#context.watchEvents.txnEvents);
     this.#charge(request, connection, replyBytes, cost);
     const error = replies.lastError || (request.result?.err ?? ErrorCode.OK);
     if (error !== ErrorCode.OK) stats.usage?.failed(request, connection, error, this.#context.turn.elapsedMs);
     stats.observer?.reached("reply", request);
-  }
-
-  /** Returns the number of watch events that the latest txn has fired. */
-  #takeEvents(): number {
-    const before = this.#eventsSent;
-    this.#eventsSent = this.#context.stats.watchEventsSent;
-    return this.#eventsSent - before;
   }
 
   #charge(request: Request, connection: Connection, replyBytes: number, cost: number): void {
