@@ -235,7 +235,8 @@ export interface AdminView {
 
   nodeCount(): number;
   digestLog(): Iterable<DigestEntry>;
-  ephemerals(): EphemeralListing;
+  /** With a `caller`, this listing and those of the watches leave out the paths that the rules hide from it. */
+  ephemerals(caller?: readonly AdminCredential[]): EphemeralListing;
   sessions(): SessionListing;
 
   connections(): Iterable<ConnectionInfo>;
@@ -244,8 +245,8 @@ export interface AdminView {
   /** This method and the next two cover data watches only. */
   watchSummary(): WatchSummary;
   /** One entry per connection that has watches; the session id names it. */
-  watchesBySession(): Iterable<SessionPaths>;
-  watchesByPath(): Iterable<PathSessions>;
+  watchesBySession(caller?: readonly AdminCredential[]): Iterable<SessionPaths>;
+  watchesByPath(caller?: readonly AdminCredential[]): Iterable<PathSessions>;
 
   /** Signed 64-bit trace mask; 306 at start. */
   traceMask(): Int64;

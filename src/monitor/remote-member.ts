@@ -10,7 +10,7 @@ export interface MemberEndpoints extends ServerAddress {
   readonly adminUrl: string | undefined;
 }
 
-/** A server that runs in another process. Digest credentials are sent only for the top lists, which depend on them. */
+/** A server that runs in another process. Digest credentials are sent only with the commands that list paths. */
 export function memberAt(
   server: MemberEndpoints,
   { tls, auth }: ConnectOptions,
@@ -32,7 +32,7 @@ export function memberAt(
       // The body of an error status has the reason, as JSON.
       const options = {
         timeoutMs,
-        identity: { ...identity, ...(command.startsWith("top_traffic") && credentials) },
+        identity: { ...identity, ...(/^(top_traffic|dump|wchc)\b/.test(command) && credentials) },
       };
       return (await fetchCommand(new URL(`${server.adminUrl}/${command}`), options)).text;
     },

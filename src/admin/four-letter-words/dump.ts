@@ -1,16 +1,22 @@
-import type { AdminView, ExpiryListing, SessionListing } from "../admin-view.ts";
+import type {
+  AdminCredential,
+  AdminView,
+  EphemeralListing,
+  ExpiryListing,
+  SessionListing,
+} from "../admin-view.ts";
 import { javaDate } from "../java-date.ts";
 import { slashedAddress } from "../socket-address.ts";
 import type { WordReply } from "./word.ts";
 
 /** `dump`: sessions by expiry, ephemeral znodes by session, connections by expiry. */
-export function* dump(view: AdminView): WordReply {
+export function* dump(view: AdminView, _: Uint8Array, caller: readonly AdminCredential[]): WordReply {
   const { elapsedMs, wallMs } = view.now();
   const dateOf = (expiresAtElapsedMs: number) => javaDate(expiresAtElapsedMs - elapsedMs + wallMs);
   yield "SessionTracker dump:\n";
   yield* sessions(view.sessions(), dateOf);
   yield "ephemeral nodes dump:\n";
-  yield* ephemerals(view);
+  yield* ephemerals(view.ephemerals(caller));
   yield "Connections dump:\n";
   yield "Connections ";
   yield* expirySets(view.connectionExpiry(), dateOf, ({ remoteHost, remotePort, sessionId }) => {
@@ -32,8 +38,7 @@ function* sessions({ local, global }: SessionListing, dateOf: (elapsedMs: number
   }
 }
 
-function* ephemerals(view: AdminView): WordReply {
-  const listing = view.ephemerals();
+function* ephemerals(listing: EphemeralListing): WordReply {
   yield `Sessions with Ephemerals (${listing.sessionCount}):\n`;
   for (const { sessionId, paths } of listing.sessions) {
     yield `${sessionId}:\n`;

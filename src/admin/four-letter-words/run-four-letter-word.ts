@@ -1,4 +1,4 @@
-import type { AdminView } from "../admin-view.ts";
+import type { AdminCredential, AdminView } from "../admin-view.ts";
 import { NOT_SERVING } from "../not-serving.ts";
 import { rejectionOf } from "./whitelist.ts";
 import type { FourLetterWord, WordReply } from "./word.ts";
@@ -15,6 +15,8 @@ export interface FourLetterWordOptions {
   readonly whitelist: ReadonlySet<string>;
   /** Resolves one event-loop turn later, so that a long response does not keep requests waiting. */
   readonly nextTurn: () => Promise<void>;
+  /** By default, the caller has no identity. */
+  readonly caller?: readonly AdminCredential[];
 }
 
 /** Sends the next part of the response as UTF-8. If it returns a promise, the next part must wait for it. */
@@ -42,7 +44,9 @@ export async function runFourLetterWord(
   if (!options.whitelist.has(word)) return write(rejectionOf(word));
   const entry = wordNamed(word);
   if (entry === undefined || argument.length < (entry.argumentBytes ?? 0)) return;
-  const answer = mustReject(entry, view) ? [notServing(entry)] : await entry.answer(view, argument);
+  const answer = mustReject(entry, view)
+    ? [notServing(entry)]
+    : await entry.answer(view, argument, options.caller ?? []);
   await writeInChunks(concatenated(answer, entry.appendix?.(view) ?? []), options.nextTurn, write);
 }
 

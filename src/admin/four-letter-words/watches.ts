@@ -1,4 +1,4 @@
-import type { AdminView } from "../admin-view.ts";
+import type { AdminCredential, AdminView } from "../admin-view.ts";
 import type { WordReply } from "./word.ts";
 
 /** `wchs`: the counts. */
@@ -11,8 +11,8 @@ export function wchs(view: AdminView): WordReply {
 }
 
 /** `wchc`: the watched paths of every session, then an empty line. */
-export function* wchc(view: AdminView): WordReply {
-  for (const { sessionId, paths } of view.watchesBySession()) {
+export function* wchc(view: AdminView, _: Uint8Array, caller: readonly AdminCredential[]): WordReply {
+  for (const { sessionId, paths } of view.watchesBySession(caller)) {
     yield `${sessionId}\n`;
     for (const path of paths) yield `\t${path}\n`;
   }
@@ -20,8 +20,8 @@ export function* wchc(view: AdminView): WordReply {
 }
 
 /** `wchp`: the sessions that watch every path, then an empty line. */
-export function* wchp(view: AdminView): WordReply {
-  for (const { path, sessionIds } of view.watchesByPath()) {
+export function* wchp(view: AdminView, _: Uint8Array, caller: readonly AdminCredential[]): WordReply {
+  for (const { path, sessionIds } of view.watchesByPath(caller)) {
     yield `${path}\n`;
     for (const sessionId of sessionIds) yield `\t${sessionId}\n`;
   }

@@ -1,4 +1,4 @@
-import type { AdminView } from "../admin-view.ts";
+import type { AdminCredential, AdminView } from "../admin-view.ts";
 
 /** Pieces of a response, in order; newlines are part of them. Long responses come from a generator, piece by piece. */
 export type WordReply = Iterable<string>;
@@ -15,5 +15,9 @@ export interface FourLetterWord {
   /** Lines that follow the response, whether the server is serving or not. */
   appendix?(view: AdminView): WordReply;
   /** Builds the response. `argument` has exactly {@link argumentBytes} bytes. */
-  answer(view: AdminView, argument: Uint8Array): WordReply | Promise<WordReply>;
+  answer(
+    view: AdminView,
+    argument: Uint8Array,
+    caller: readonly AdminCredential[],
+  ): WordReply | Promise<WordReply>;
 }

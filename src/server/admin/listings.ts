@@ -72,11 +72,14 @@ export function connectionExpiryOf(silent: ExpiryBuckets<Connection>): ExpiryLis
   }));
 }
 
-export function ephemeralsOf(tree: DataTree): EphemeralListing {
+/** Whether the caller of a listing may see a path. */
+export type PathFilter = (path: string) => boolean;
+
+export function ephemeralsOf(tree: DataTree, shows: PathFilter): EphemeralListing {
   const owners = [...tree.ephemeralOwners()];
   function* sessions(): Iterable<SessionPaths> {
     for (const sessionId of owners) {
-      const paths = tree.ephemeralsOf(sessionId);
+      const paths = tree.ephemeralsOf(sessionId).filter(shows);
       if (paths.length > 0) yield { sessionId, paths };
     }
   }
@@ -88,19 +91,22 @@ type ConnectionTable = ReadonlyMap<ConnectionId, Connection>;
 export function* watchesBySessionOf(
   watches: WatchManager,
   connections: ConnectionTable,
+  shows: PathFilter,
 ): Iterable<SessionPaths> {
   for (const [id, paths] of watches.byConnection()) {
     const connection = connections.get(id);
-    if (connection !== undefined) yield { sessionId: connection.sessionId, paths };
+    if (connection !== undefined) yield { sessionId: connection.sessionId, paths: paths.filter(shows) };
   }
 }
 
 export function* watchesByPathOf(
   watches: WatchManager,
   connections: ConnectionTable,
+  shows: PathFilter,
 ): Iterable<PathSessions> {
   for (const [path, ids] of watches.byPath()) {
     const watchers = ids.map((id) => connections.get(id)).filter((connection) => connection !== undefined);
-    if (watchers.length > 0) yield { path, sessionIds: watchers.map((connection) => connection.sessionId) };
+    if (watchers.length > 0 && shows(path))
+      yield { path, sessionIds: watchers.map((connection) => connection.sessionId) };
   }
 }

@@ -25,6 +25,7 @@ import type { Clock, Instant, Log } from "../../base/ports.ts";
 import { VERSION_TEXT } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
 import { hideSecrets } from "../../config/hide-secrets.ts";
+import { ReadPolicy } from "../../core/access/read-policy.ts";
 import type { Rule } from "../../core/access/rules/rule.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
@@ -42,6 +43,7 @@ import { connectionInfo } from "./connection-info.ts";
 import {
   connectionExpiryOf,
   ephemeralsOf,
+  type PathFilter,
   sessionsOf,
   watchesByPathOf,
   watchesBySessionOf,
@@ -201,8 +203,8 @@ export class ServerView implements AdminView {
       .map(({ zxid, version, treeDigest }) => ({ zxid, digestVersion: version, digest: treeDigest }));
   }
 
-  ephemerals(): EphemeralListing {
-    return ephemeralsOf(this.#machine.database.tree);
+  ephemerals(caller?: readonly AdminCredential[]): EphemeralListing {
+    return ephemeralsOf(this.#machine.database.tree, this.#filterOf(caller));
   }
 
   sessions(): SessionListing {
@@ -228,14 +230,25 @@ export class ServerView implements AdminView {
     return { connectionCount: connections, pathCount: paths, watchCount: watches };
   }
 
-  watchesBySession(): Iterable<SessionPaths> {
+  watchesBySession(caller?: readonly AdminCredential[]): Iterable<SessionPaths> {
     const machine = this.#machine;
-    return watchesBySessionOf(machine.watches, machine.connections);
+    return watchesBySessionOf(machine.watches, machine.connections, this.#filterOf(caller));
   }
 
-  watchesByPath(): Iterable<PathSessions> {
+  watchesByPath(caller?: readonly AdminCredential[]): Iterable<PathSessions> {
     const machine = this.#machine;
-    return watchesByPathOf(machine.watches, machine.connections);
+    return watchesByPathOf(machine.watches, machine.connections, this.#filterOf(caller));
+  }
+
+  /** As in Apache, ACLs hide nothing from the listings. Rules do. */
+  #filterOf(caller: readonly AdminCredential[] | undefined): PathFilter {
+    if (caller === undefined) return () => true;
+    const machine = this.#machine;
+    const policy = new ReadPolicy(
+      () => machine,
+      caller.flatMap((each) => identitiesOf(each, machine)),
+    );
+    return (path) => policy.rulesAllow(path);
   }
 
   traceMask(): Int64 {

@@ -1,3 +1,4 @@
+import { credentialsOf } from "../../admin/caller-credentials.ts";
 import type { CommandViewer } from "../../admin/insights-source.ts";
 import { NO_ACCESS, TOP_ENTRIES_MAX, type TopTraffic, visibleTraffic } from "../../admin/top-traffic.ts";
 import { hasRequiredLogin, whyNotAdmitted } from "../../core/access/admission-policy.ts";
@@ -15,12 +16,7 @@ export function topTrafficFor(
 ): TopTraffic {
   if (viewer === "member") return traffic.top(limit);
   const { caller, credential } = viewer;
-  const peer = { credential: null, remoteHost: caller.address, certificate: caller.encryption?.certificate };
-  const ids = [
-    { ...peer, scheme: "ip" },
-    { ...peer, scheme: "x509" },
-    ...(credential ? [credential] : []),
-  ].flatMap((each) => identitiesOf(each, machine()));
+  const ids = credentialsOf(caller, credential).flatMap((each) => identitiesOf(each, machine()));
   const isAdministrator = hasPermissions(ids, Perms.ALL, "/", machine(), ({ id }) => id.scheme !== "world");
   const isAdmitted =
     whyNotAdmitted(caller, portRules(config, endpoints())) === undefined &&

@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
 import type { AdminView } from "../../admin/admin-view.ts";
+import { credentialsOf } from "../../admin/caller-credentials.ts";
 import { argumentBytesOf, runFourLetterWord } from "../../admin/four-letter-words/run-four-letter-word.ts";
 import { whitelistOf } from "../../admin/four-letter-words/whitelist.ts";
 import { fourLetterWordOf } from "../../admin/four-letter-words/word-table.ts";
@@ -43,11 +44,12 @@ export function commandAnswers(options: CommandAnswersOptions): {
         count(connection.id, "packetsSent");
         return connection.sendPart(Buffer.from(chunk, "utf8"));
       };
+      const caller = credentialsOf({ address: connection.peerAddress, encryption: connection.encryption });
       try {
         // The command line depends on this word as zkServer.sh does on `srvr`, so the whitelist does not apply.
         if (word === ADMIN_WORD)
           await write(`${JSON.stringify({ ...adminEndpoint.location, ...listingOf(view) })}\n`);
-        else await runFourLetterWord(word, argument, view, { whitelist, nextTurn }, write);
+        else await runFourLetterWord(word, argument, view, { whitelist, nextTurn, caller }, write);
       } catch (error) {
         log.error(
           { word, connection: connection.id },

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { connect } from "../../../src/client/index.ts";
+import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { startWithDashboard } from "../../support/dashboard/in-process.ts";
@@ -152,4 +153,32 @@ test("a limited client is named in the top lists, and replaced limits in the set
   await command("set_client_limits", { rules: [] });
   await watching.catch(() => undefined);
   expect(await command("rule_reports")).toMatchObject({ error: expect.stringContaining("Only members") });
+});
+
+test("the listings of ephemerals and watches show a restricted subtree only to its readers", async () => {
+  await using server = await startWithDashboard({ "4lw.commands.whitelist": "*" });
+  const { address } = server;
+  await initAdmin(address);
+  const owner = await clientOf(address, "root");
+  for (const path of ["/hidden", "/open", "/local"]) {
+    await owner.create(path, { ephemeral: true });
+    await owner.watch(path, { mode: "persistent" });
+  }
+  for (const rule of ["subtree /hidden read=nobody", "subtree /local read=ip:127.0.0.1"])
+    await runMenagerie(["rule", "add", rule, "--server", address], { variables: AUTH });
+  const pathsIn = (text: string) => text.match(/\/(hidden|open|local)\b/g)?.sort();
+  for (const name of ["dump", "wchc", "wchp"]) {
+    const get = async (headers = {}) =>
+      pathsIn(await (await fetch(`http://127.0.0.1:${server.port}/commands/${name}`, { headers })).text());
+    const word = await sendFourLetterWord("127.0.0.1", Number(address.split(":")[1]), name, 20_000);
+    expect([pathsIn(word), await get()], name).toEqual([
+      ["/local", "/open"],
+      ["/local", "/open"],
+    ]);
+    expect(await get({ authorization: `Basic ${btoa("root:s3cr3t")}` })).toEqual([
+      "/hidden",
+      "/local",
+      "/open",
+    ]);
+  }
 });

@@ -1,14 +1,17 @@
+import { credentialsOfViewer } from "../../caller-credentials.ts";
 import { getCommand, reply } from "../command.ts";
 import { JsonList, JsonMap } from "../json.ts";
 import { decimalIds, pathsBySession } from "./sessions.ts";
 
-export const watches = getCommand(["wchc"], ({ view }) => {
-  return reply({ session_id_to_watched_paths: pathsBySession(view.watchesBySession()) });
+export const watches = getCommand(["wchc"], async ({ view, viewer }) => {
+  const caller = credentialsOfViewer(await viewer());
+  return reply({ session_id_to_watched_paths: pathsBySession(view.watchesBySession(caller)) });
 });
 
-export const watchesByPath = getCommand(["wchp"], ({ view }) => {
+export const watchesByPath = getCommand(["wchp"], async ({ view, viewer }) => {
+  const caller = credentialsOfViewer(await viewer());
   const entries = function* () {
-    for (const { path, sessionIds } of view.watchesByPath()) {
+    for (const { path, sessionIds } of view.watchesByPath(caller)) {
       yield [path, new JsonList(decimalIds(sessionIds))] as const;
     }
   };
