@@ -50,6 +50,8 @@ export type SessionEvent =
       readonly obstacle: string | undefined;
     }
   | { readonly kind: "sessionUpgraded"; readonly session: SessionId }
+  /** The ACL of `/` is being restricted to this subject, unless that is no valid `x509` identity on this server. */
+  | { readonly kind: "initialAdministrator"; readonly subject: string; readonly isValid: boolean }
   /** At startup, ephemeral znodes whose session no longer exists were removed without a txn (storage-formats 3.6). */
   | {
       readonly kind: "orphanedEphemeralsRemoved";

@@ -25,6 +25,7 @@ export function serverOptionsOf(config: Config): ServerOptions {
     hasLocalSessions: false,
     upgradesLocalSessions: false,
     auditEnabled: config.audit.isEnabled || config.audit.recordsClients,
+    initialAdministrator: config.admin.initialAdministrator ?? undefined,
     auth: authOptionsOf(config),
     limits: requests,
     connectionThrottle: clients.throttle,

@@ -96,6 +96,7 @@ export class ServerMachine {
     }
     if (role === "standalone") this.#removeDeadEphemerals();
     else if (makesTxns) this.#housekeeping.closeDeadSessions(database.deadSessions());
+    if (makesTxns) this.#housekeeping.claimRoot();
   }
 
   /** Removes the ephemerals whose session does not exist. */

@@ -40,6 +40,8 @@ export interface ServerOptions {
   readonly upgradesLocalSessions: boolean;
   /** `audit.enable`: the machine emits audit events. */
   readonly auditEnabled: boolean;
+  /** `admin.initialAdministrator`: the certificate subject that the first txn adds to the ACL of `/`. */
+  readonly initialAdministrator?: string | undefined;
   readonly auth: AuthOptions;
   readonly limits: LimitOptions;
   readonly connectionThrottle: ConnectionThrottleOptions;

@@ -10,7 +10,7 @@ import { localSessions } from "./local-sessions.ts";
 export function apiAccess(context: AdminContext, memberHosts: () => readonly string[]): ApiAccess {
   const { config, machine, hub, isRunning } = context;
   const { httpApiMode, httpApiOrigins, dashboardMode, dashboardHosts } = config.admin;
-  const { idsOf, openOwn: _, ...sessions } = localSessions(context);
+  const { idsOf, ...sessions } = localSessions(context);
   return {
     ...sessions,
     // Somebody who has restricted the dashboard does not expect an upgrade to open the same port again.

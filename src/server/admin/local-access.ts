@@ -13,7 +13,7 @@ import { localSessions } from "./local-sessions.ts";
 /** Gives the dashboard the access to the data that its caller would have as a client. */
 export function localAccess(context: AdminContext, feed: RecentChanges): LocalAccess {
   const { config, machine, view } = context;
-  const { idsOf, openOwn: _, ...sessions } = localSessions(context);
+  const { idsOf, ...sessions } = localSessions(context);
   // Any password satisfies the default ACL of `/`, so `world:anyone` counts only for a browser on this machine.
   const isAdministrator = (ids: readonly AuthId[] | undefined, isLocal: boolean): boolean =>
     ids !== undefined &&

@@ -31,8 +31,6 @@ export function localSessions({
     // The client accepts no lower limit than 1024 bytes.
     requestBytesMax: Math.max(1024, config.requests.juteMaxBufferBytes),
     rejection,
-    /** For the server's own requests, to which the rules of the client ports do not apply. */
-    openOwn: (): Duplex => connections.open("127.0.0.1", 0, undefined),
     connect(caller: HttpCaller): Duplex {
       const reason = isRunning() ? rejection(caller) : "The server is stopping";
       if (reason !== undefined) throw new Error(reason);

@@ -28,6 +28,7 @@ import { hideSecrets } from "../../config/hide-secrets.ts";
 import { ReadPolicy } from "../../core/access/read-policy.ts";
 import type { Rule } from "../../core/access/rules/rule.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
+import { isRootUnclaimed } from "../../core/operations/set-initial-acl.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { TransferResult } from "../../core/zab/transfer/transfer-result.ts";
 import type { MetricsRegistry } from "../../metrics/metrics-registry.ts";
@@ -274,7 +275,11 @@ export class ServerView implements AdminView {
   }
 
   authorize(caller: AdminCredential, permissions: number, path: string): AuthorizationResult {
-    return authorizeCaller(caller, permissions, path, this.#machine);
+    const machine = this.#machine;
+    // The txn that names the initial administrator may not be committed yet.
+    const isReserved =
+      this.#deps.config.admin.initialAdministrator !== null && isRootUnclaimed(machine.database.tree);
+    return authorizeCaller(caller, permissions, path, machine, () => !isReserved);
   }
 
   clientLimits(): readonly Rule[] {

@@ -25,13 +25,7 @@ export async function startAdmin(
   const memberCalls = new MemberCalls(insights.members, tls);
   const builtIn = async () => (await import("../../dashboard/embedded.ts")).dashboardPlugin;
   const load = dashboardMode === "off" ? undefined : (ports.dashboard ?? builtIn);
-  const { initialAdministrator: subject } = config.admin;
-  const stopInitial =
-    subject === null
-      ? undefined
-      : (await import("./initial-administrator.ts")).startInitialAdministrator(context, subject);
   const stop = (): void => {
-    stopInitial?.();
     tls?.close();
     insights.stop();
   };

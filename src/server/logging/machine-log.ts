@@ -35,6 +35,16 @@ export function reportEvent(event: MachineEvent, log: Log, audit: AuditLog): voi
     case "sessionUpgraded":
       log.info({ session: String(event.session) }, "local session upgraded to a global one");
       return;
+    case "initialAdministrator": {
+      const fields = { subject: event.subject };
+      if (event.isValid) log.info(fields, "adding the initial administrator to the ACL of /");
+      else
+        log.warn(
+          fields,
+          "the ACL of / stays open: admin.initialAdministrator needs a secure client port and a subject such as CN=admin",
+        );
+      return;
+    }
     case "orphanedEphemeralsRemoved":
       log.warn(
         { count: event.paths.length, first: event.paths[0] },

@@ -39,12 +39,7 @@ async function started(hosts: readonly string[]) {
     );
   await Promise.all(hosts.map(start));
   await succeeds("status", "--cluster");
-  await until(
-    "/ is protected",
-    async () => (await succeeds("acl", "get", "/")).includes("CN=admin"),
-    DEADLINE_MS,
-    250,
-  );
+  expect(await succeeds("acl", "get", "/")).toContain("CN=admin");
   return { ...written, directory, start, succeeds };
 }
 

@@ -1,8 +1,13 @@
 // Input: the clock. The host calls `tick` whenever the next deadline is reached.
 // Output: internal write requests to the stages, which close expired sessions and delete empty containers.
+
+import { ROOT_PATH } from "../../../protocol/path.ts";
+import { SetACLRequest } from "../../../protocol/records/proto.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
+import { NO_IDS } from "../../auth/auth-scheme.ts";
 import { closeSession } from "../../operations/close-session.ts";
 import { deleteContainer } from "../../operations/delete-container.ts";
+import { initialAclOf, isRootUnclaimed, setInitialAcl } from "../../operations/set-initial-acl.ts";
 import type { TrackedSession } from "../../session/session-tracker.ts";
 import { ContainerReaper } from "../../tree/container-ttl.ts";
 import type { Context } from "../context.ts";
@@ -105,6 +110,19 @@ export class Housekeeping {
     if (connection?.isOutputFull) connections.close(connection);
     if (session.isLocal) this.#context.endSession(session);
     else this.#next.take(ownRequest(turn, closeSession, session));
+  }
+
+  /** Makes `admin.initialAdministrator` the administrator. Call it before any client's request, which it must precede. */
+  claimRoot(): void {
+    const { accessControl, database, options, outbox, turn } = this.#context;
+    const subject = options.initialAdministrator;
+    if (subject === undefined || !isRootUnclaimed(database.tree)) return;
+    const acl = initialAclOf(subject);
+    const isValid = "acl" in accessControl.fixUp(acl, NO_IDS);
+    outbox.event({ kind: "initialAdministrator", subject, isValid });
+    if (!isValid) return;
+    const record = { path: ROOT_PATH, acl, version: 0 };
+    this.#next.take(ownRequest(turn, setInitialAcl, null, (body) => SetACLRequest.write(body, record)));
   }
 
   /**
