@@ -161,7 +161,7 @@ test("the listings of ephemerals and watches show a restricted subtree only to i
   await initAdmin(address);
   const owner = await clientOf(address, "root");
   for (const path of ["/hidden", "/open", "/local"]) {
-    await owner.create(path, { ephemeral: true });
+    await owner.create(path, { mode: "ephemeral" });
     await owner.watch(path, { mode: "persistent" });
   }
   for (const rule of ["subtree /hidden read=nobody", "subtree /local read=ip:127.0.0.1"])

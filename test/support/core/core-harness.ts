@@ -217,8 +217,8 @@ export class CoreHarness {
       if (seen.has(output.connection)) throw new Error(`two outputs for connection ${output.connection}`);
       seen.add(output.connection);
       this.#clients.get(output.connection)!.receive(Buffer.from(output.bytes), output.isClosing);
-      // Overwrite the bytes, as a host may once its socket has taken them, to expose any later use.
-      output.bytes.fill(0xee);
+      // Overwrite a pooled buffer, as its next user will, to expose any later use. Other outputs may share their bytes.
+      if ("writer" in output && output.writer !== null) output.bytes.fill(0xee);
       this.machine.reuse(output);
     }
     for (const id of ready.reportTaken) {
