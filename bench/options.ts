@@ -1,5 +1,14 @@
 /** The first command-line argument. */
-export type SuiteName = "standalone" | "ensemble" | "growth" | "scale" | "client" | "bulk" | "tls" | "proxy";
+export type SuiteName =
+  | "standalone"
+  | "ensemble"
+  | "growth"
+  | "scale"
+  | "client"
+  | "bulk"
+  | "tls"
+  | "proxy"
+  | "rules";
 
 /** The servers that can be measured. `baseline` is another build of Menagerie. */
 export type SubjectName = "apache" | "baseline" | "menagerie";

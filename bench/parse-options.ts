@@ -122,8 +122,9 @@ export function parseOptions(args: readonly string[]): BenchOptions {
   const command = commandOf(suite).parse(suite === "client" ? withClientFlags(rest) : rest, { from: "user" });
   const provided = command.opts();
   const subjects = subjectsOf(command);
-  // The very large tree is compared with a smaller one, so it needs no competitor.
-  const isStorable = subjects.includes("menagerie") && (subjects.includes("apache") || suite === "scale");
+  // The very large tree is compared with a smaller one, and rules with none, so they need no competitor.
+  const isStorable =
+    subjects.includes("menagerie") && (subjects.includes("apache") || ["scale", "rules"].includes(suite));
   if ((provided.store || provided.check) && (!isStorable || provided.apache !== "3.9")) {
     command.error(
       "stored results are ratios to Apache 3.9; leave out --subject and --apache, or use --subject all",

@@ -9,6 +9,7 @@ import { FAIRNESS_WORKLOADS } from "./fairness.ts";
 import { GROWTH_WORKLOADS } from "./growth.ts";
 import { steadyLoads } from "./loads.ts";
 import { MEMORY_WORKLOADS } from "./memory.ts";
+import { RULE_WORKLOADS } from "./rules.ts";
 import { SCALE_WORKLOADS } from "./scale.ts";
 import { steadyWorkload } from "./steady.ts";
 import { tailWorkloads } from "./tails.ts";
@@ -28,6 +29,7 @@ export const SUITES = {
   bulk: BULK_WORKLOADS,
   tls: TLS_WORKLOADS,
   proxy: PROXY_WORKLOADS,
+  rules: RULE_WORKLOADS,
 } satisfies Record<SuiteName, readonly Workload[]>;
 
 export const SUITE_NAMES = Object.keys(SUITES) as SuiteName[];
