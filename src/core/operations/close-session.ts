@@ -25,7 +25,7 @@ export const closeSession = writeOperation("closeSession", {
 /** A large session is measured first, because building a list that does not fit would take longer than the deletion. */
 function listIfRoom({ budget, changes, session, tree }: PrepareContext): string[] | null {
   const count = tree.ephemeralCountOf(session);
-  if (count >= BULK_DELETION_MIN && tree.hasEphemeralPathsOver(session, budget.listCharsMax(count)))
+  if (count >= BULK_DELETION_MIN && tree.ephemeralPathCharsOf(session) > budget.listCharsMax(count))
     return null;
   return budget.listIfRoom(changes.ephemeralsOf(session));
 }
@@ -40,7 +40,7 @@ function recordDeletes(context: PrepareContext): void {
     const record = parent?.record ?? changes.find(parentPath);
     if (record !== undefined) parents.set(key, { record, lost: lost + (parent?.lost ?? 0) });
   };
-  for (const [row, { lost }] of changes.removeUnrecordedEphemerals(session)) lose(tree.pathOf(row), lost);
+  for (const [row, lost] of changes.removeUnrecordedEphemerals(session)) lose(tree.pathOf(row), lost);
   for (const node of changes.recordedEphemeralsOf(session)) {
     lose(parentOf(node.path)!, 1);
     recordGone(context, node);

@@ -12,6 +12,7 @@ import { DIGEST_VERSION } from "./digest.ts";
 import { DigestTracker } from "./digest-tracker.ts";
 import { ExactSnapshotSource } from "./exact-snapshot-source.ts";
 import { INDEX_ENTRY_BYTES, SET_ENTRIES_MAX } from "./memory-costs.ts";
+import type { SiblingRun } from "./node-rows.ts";
 import { OwnerRules } from "./owner.ts";
 import { OwnerIndex } from "./owner-index.ts";
 import { CONFIG_PATH } from "./path.ts";
@@ -143,9 +144,19 @@ export class DataTree extends ZnodeReader {
     return this.store.paths(this.#owners.ephemeralsOf(session));
   }
 
-  /** Whether the paths of the session's ephemerals have more characters than this, or names of as many bytes. */
-  hasEphemeralPathsOver(session: SessionId, chars: number): boolean {
-    return this.store.pathCharsOf(this.#owners.ephemeralsOf(session), chars) > chars;
+  /** The total length of the paths of the session's ephemerals. */
+  ephemeralPathCharsOf(session: SessionId): number {
+    return this.#owners.pathCharsOf(session);
+  }
+
+  /** The session's ephemerals other than `skipped`, as runs of consecutive ones that have the same parent. */
+  *ephemeralRunsOf(session: SessionId, skipped: ReadonlySet<NodeRef>): Iterable<SiblingRun> {
+    const rows = [...this.#owners.ephemeralsOf(session)];
+    for (let at = 0; at < rows.length; ) {
+      const run = this.store.rows.siblingRun(rows, at, skipped);
+      if (run.count > 0) yield run;
+      at += Math.max(1, run.count);
+    }
   }
 
   ephemeralRowsOf(session: SessionId): Iterable<NodeRef> {

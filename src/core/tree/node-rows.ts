@@ -1,6 +1,6 @@
 import { invariant } from "../../base/invariant.ts";
 import type { BlockPool } from "./block-pool.ts";
-import { CHUNK_BITS, RowTable } from "./row-table.ts";
+import { CHUNK_BITS, CHUNK_MASK, RowTable } from "./row-table.ts";
 import { NO_NODE, type NodeRef } from "./tree-types.ts";
 
 /** Fields that need more than 32 bits. Those from `mzxid` on are in the extension. */
@@ -73,11 +73,17 @@ export class RowStat {
   ownerLo = 0;
 }
 
+/** Rows that have the same parent, and the sum of their digests. */
+export interface SiblingRun {
+  readonly parent: NodeRef;
+  readonly count: number;
+  readonly digest: number;
+}
+
 /** The sums over the rows that {@link NodeRows.retireSiblings} has retired. */
 export interface RetiredSiblings {
   readonly count: number;
   readonly digest: number;
-  readonly nameBytes: number;
   readonly dataBytes: number;
   /** They all had this ACL. */
   readonly aclSlot: number;
@@ -151,6 +157,29 @@ export class NodeRows {
     this.#count--;
   }
 
+  /** Sums up `rows` from `start` on, as long as they have the parent of the first one and are not in `skipped`. */
+  siblingRun(rows: readonly NodeRef[], start: number, skipped: ReadonlySet<NodeRef>): SiblingRun {
+    const parent = this.fixed(rows[start]!, IntField.parent);
+    const end = Math.min(rows.length, start + RETIRED_SIBLINGS_MAX);
+    const table = this.#rows;
+    const { ints: chunks, isPacked } = table;
+    const { parent: parentField, digest: digestField } = IntField;
+    const hasSkipped = skipped.size > 0;
+    let next = start;
+    let digestHigh = 0;
+    let digestLow = 0;
+    for (; next < end; next++) {
+      const row = rows[next]!;
+      const ints = chunks[row >> CHUNK_BITS]!;
+      const at = (isPacked ? table.at(row) : row & CHUNK_MASK) * ROW_INTS;
+      if (ints[at + parentField] !== parent || (hasSkipped && skipped.has(row))) break;
+      const digest = ints[at + digestField]!;
+      digestHigh += digest >>> 16;
+      digestLow += digest & 0xffff;
+    }
+    return { parent, count: next - start, digest: digestHigh * 0x1_0000 + digestLow };
+  }
+
   /**
    * Unlinks and retires `rows` from `start` on, as long as they are leaves with the parent and the ACL of the first one,
    * are not in `kept`, and `willRetire` agrees. The rows must have an extension, as all ephemerals do.
@@ -167,16 +196,20 @@ export class NodeRows {
     const parent = this.fixed(rows[start]!, IntField.parent);
     const aclSlot = this.int(rows[start]!, IntField.aclSlot);
     const end = Math.min(rows.length, start + RETIRED_SIBLINGS_MAX);
-    const [rowTable, extensions, rowInts, extensionInts] = [
-      this.#rows,
-      this.#extensions,
-      this.#ints,
-      this.#extensions.ints,
-    ];
+    const rowTable = this.#rows;
+    const extensions = this.#extensions;
+    const { ints: rowInts, isPacked } = rowTable;
+    const { ints: extensionInts, isPacked: isExtensionPacked } = extensions;
+    const { parent: parentField, digest: digestField, nextSibling: nextField } = IntField;
+    const { aclSlot: aclField, firstChild: childField, dataLength: lengthField } = IntField;
     const hasKept = kept.size > 0;
-    let [next, linkedFrom, following] = [start, start, rows[start]!];
+    let next = start;
+    let linkedFrom = start;
+    let following = rows[start]!;
     // The digests are summed in halves, because unoptimised code allocates every number beyond 31 bits.
-    let [digestHigh, digestLow, nameBytes, dataBytes] = [0, 0, 0, 0];
+    let digestHigh = 0;
+    let digestLow = 0;
+    let dataBytes = 0;
     for (; next < end; next++) {
       const row = rows[next]!;
       if (row !== following) {
@@ -184,27 +217,27 @@ export class NodeRows {
         linkedFrom = next;
       }
       const ints = rowInts[row >> CHUNK_BITS]!;
-      const at = rowTable.at(row) * ROW_INTS;
+      const at = (isPacked ? rowTable.at(row) : row & CHUNK_MASK) * ROW_INTS;
       const extension = ~ints[at + REST]!;
       const more = extensionInts[extension >> CHUNK_BITS]!;
-      const moreAt = extensions.at(extension) * EXTENSION_INTS - ROW_INTS;
-      if (ints[at + IntField.parent] !== parent || more[moreAt + IntField.aclSlot] !== aclSlot) break;
-      if (more[moreAt + IntField.firstChild] !== NO_NODE || (hasKept && kept.has(row))) break;
+      const position = isExtensionPacked ? extensions.at(extension) : extension & CHUNK_MASK;
+      const moreAt = position * EXTENSION_INTS - ROW_INTS;
+      if (ints[at + parentField] !== parent || more[moreAt + aclField] !== aclSlot) break;
+      if (more[moreAt + childField] !== NO_NODE || (hasKept && kept.has(row))) break;
       if (willRetire?.(row) === false) break;
-      following = ints[at + IntField.nextSibling]!;
-      ints[at + IntField.parent] = FREE;
-      const digest = ints[at + IntField.digest]!;
-      const dataLength = more[moreAt + IntField.dataLength]!;
+      following = ints[at + nextField]!;
+      ints[at + parentField] = FREE;
+      const digest = ints[at + digestField]!;
+      const dataLength = more[moreAt + lengthField]!;
       digestHigh += digest >>> 16;
       digestLow += digest & 0xffff;
-      nameBytes += more[moreAt + IntField.nameLength]!;
       if (dataLength > 0) dataBytes += dataLength;
     }
     if (linkedFrom < next) this.unlink(parent, rows[linkedFrom]!, rows[next - 1]!);
     const count = next - start;
     this.#count -= count;
     this.setInt(parent, IntField.numChildren, this.int(parent, IntField.numChildren) - count);
-    return { count, digest: digestHigh * 0x1_0000 + digestLow, nameBytes, dataBytes, aclSlot };
+    return { count, digest: digestHigh * 0x1_0000 + digestLow, dataBytes, aclSlot };
   }
 
   /** Takes the adjacent children `from … to` out of the list of their siblings. */

@@ -7,6 +7,8 @@ import type { NodeRef } from "./tree-types.ts";
 interface SessionRows {
   readonly id: SessionId;
   readonly rows: Set<NodeRef>;
+  /** The total length of their paths. */
+  pathChars: number;
 }
 
 /**
@@ -45,7 +47,7 @@ export class OwnerIndex {
     return this.#ttls;
   }
 
-  add(row: NodeRef, ownerHi: number, ownerLo: number): void {
+  add(row: NodeRef, ownerHi: number, ownerLo: number, pathChars: number): void {
     switch (this.#rules.kindOf(ownerHi, ownerLo)) {
       case "container":
         this.#containers.add(row);
@@ -56,10 +58,11 @@ export class OwnerIndex {
       case "session": {
         let session = this.#sessionOf(ownerHi, ownerLo);
         if (session === undefined) {
-          session = { id: new Int64(ownerHi, ownerLo), rows: new Set() };
+          session = { id: new Int64(ownerHi, ownerLo), rows: new Set(), pathChars: 0 };
           this.#sessions.set(session.id.key, session);
         }
         session.rows.add(row);
+        session.pathChars += pathChars;
         this.#ephemeralCount++;
         return;
       }
@@ -67,7 +70,7 @@ export class OwnerIndex {
     }
   }
 
-  remove(row: NodeRef, ownerHi: number, ownerLo: number): void {
+  remove(row: NodeRef, ownerHi: number, ownerLo: number, pathChars: number): void {
     if (ownerHi === 0 && ownerLo === 0) return;
     const kind = this.#rules.kindOf(ownerHi, ownerLo);
     if (kind !== "session") {
@@ -77,6 +80,7 @@ export class OwnerIndex {
     const session = this.#sessionOf(ownerHi, ownerLo);
     if (session === undefined || !session.rows.delete(row)) return;
     this.#ephemeralCount--;
+    session.pathChars -= pathChars;
     if (session.rows.size > 0) return;
     this.#sessions.delete(session.id.key);
     this.#recent = undefined;
@@ -102,6 +106,11 @@ export class OwnerIndex {
 
   ephemeralCountOf(session: SessionId): number {
     return this.#sessions.get(session.key)?.rows.size ?? 0;
+  }
+
+  /** The total length of the paths of the session's ephemerals. */
+  pathCharsOf(session: SessionId): number {
+    return this.#sessions.get(session.key)?.pathChars ?? 0;
   }
 
   /** Sessions that own at least one znode. */

@@ -73,6 +73,11 @@ export class RowTable {
     return this.#rowsStored - this.#rowsUsed > this.#rowsUsed * FREE_SHARE_MAX + 2 * CHUNK_ROWS;
   }
 
+  /** Whether any chunk is packed. If not, {@link at} is `row & CHUNK_MASK`. */
+  get isPacked(): boolean {
+    return this.#packedCount > 0;
+  }
+
   /** The position of a stored row in the arrays of its chunk, in rows. */
   at(row: number): number {
     return this.#packedCount === 0 ? row & CHUNK_MASK : this.#packedAt(row);

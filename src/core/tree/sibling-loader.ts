@@ -125,7 +125,7 @@ export class SiblingLoader {
     store.rows.setInt(row, IntField.aclSlot, acls.acquireById(aclId));
     store.setStat(row, stat);
     store.loadData(row, view, pathEnd + 4, view.getInt32(pathEnd));
-    owners.add(row, stat.ownerHi, stat.ownerLo);
+    owners.add(row, stat.ownerHi, stat.ownerLo, pathBytes);
     this.#changes.addPathChars(pathBytes);
     return row;
   }

@@ -114,7 +114,7 @@ export class TreeChanges {
     this.#store.setData(row, data);
     this.#updateDigest(row, path, path.length, contentCrc);
     const { ephemeralCount } = this.#owners;
-    this.#owners.add(row, ownerHi, ownerLo);
+    this.#owners.add(row, ownerHi, ownerLo, path.length);
     this.ephemerals.changed(path, this.#owners.ephemeralCount - ephemeralCount);
     this.#pathChars += path.length;
     this.#quota.created(path, data === null ? 0 : data.length);
@@ -174,6 +174,7 @@ export class TreeChanges {
       if (observed !== undefined && parent.reported++ === 0)
         parent.isObserved = parent.path.startsWith("/zookeeper") || sink.watched!.seesChildrenOf(parent.path);
     }
+    this.#pathChars -= this.#owners.pathCharsOf(session);
     this.#owners.removeSession(session);
     for (const { row, path, lost, lostBytes } of parents.values()) {
       if (lost === 0) continue;
@@ -201,11 +202,10 @@ export class TreeChanges {
     start: number,
     observed: ReadonlySet<NodeRef>,
   ): number {
-    const { count, digest, nameBytes, dataBytes, aclSlot } = this.#store.retireLeaves(rows, start, observed);
+    const { count, digest, dataBytes, aclSlot } = this.#store.retireLeaves(rows, start, observed);
     if (count === 0) return 0;
     if (this.#digests.isEnabled) this.#digests.sum.subtract(digest);
     this.#acls.release(aclSlot, count);
-    this.#pathChars -= count * parent.prefix.length + nameBytes;
     parent.lost += count;
     parent.lostBytes += dataBytes;
     return count;
@@ -329,7 +329,7 @@ export class TreeChanges {
     const bytes = this.#store.dataLength(row);
     if (this.#digests.isEnabled) this.#digests.sum.subtract(rows.int(row, IntField.digest) >>> 0);
     const { ephemeralCount } = this.#owners;
-    this.#owners.remove(row, rows.int(row, IntField.ownerHi), rows.int(row, IntField.ownerLo));
+    this.#owners.remove(row, rows.int(row, IntField.ownerHi), rows.int(row, IntField.ownerLo), path.length);
     this.ephemerals.changed(path, this.#owners.ephemeralCount - ephemeralCount);
     this.#store.removeLeaf(row, path, nameAt, path.length);
     this.#pathChars -= path.length;

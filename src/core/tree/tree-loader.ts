@@ -97,7 +97,7 @@ export class TreeLoader {
       rows.setFixed(row, IntField.digest, digest);
       this.#digests.sum.add(digest);
     }
-    this.#owners.add(row, hi, lo);
+    this.#owners.add(row, hi, lo, path.length);
     this.#changes.addPathChars(path.length);
     this.#note(row, path, hi, lo);
   }
@@ -159,7 +159,7 @@ export class TreeLoader {
     const { rows } = this.#store;
     this.#digests.sum.subtract(rows.fixed(row, IntField.digest) >>> 0);
     rows.setFixed(row, IntField.digest, 0);
-    this.#owners.remove(row, rows.int(row, IntField.ownerHi), rows.int(row, IntField.ownerLo));
+    this.#owners.remove(row, rows.int(row, IntField.ownerHi), rows.int(row, IntField.ownerLo), path.length);
     this.#acls.release(rows.int(row, IntField.aclSlot));
     rows.setInt(row, IntField.aclSlot, -1);
     this.#changes.addPathChars(-path.length);

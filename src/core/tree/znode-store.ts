@@ -324,22 +324,6 @@ export class ZnodeStore {
     }
   }
 
-  /** Adds up the lengths of paths until they exceed `charsMax`. It counts a name's bytes as characters. */
-  pathCharsOf(rows: Iterable<NodeRef>, charsMax: number): number {
-    const prefixChars = new Map<NodeRef, number>([[this.root, 1]]);
-    let [chars, parent, prefix] = [0, NO_NODE, 0];
-    for (const row of rows) {
-      if (this.parent(row) !== parent) {
-        parent = this.parent(row);
-        prefix = prefixChars.get(parent) ?? this.path(parent).length + 1;
-        prefixChars.set(parent, prefix);
-      }
-      chars += prefix + this.nameLength(row);
-      if (chars > charsMax) break;
-    }
-    return chars;
-  }
-
   firstChild(row: NodeRef): NodeRef {
     return this.rows.int(row, IntField.firstChild);
   }

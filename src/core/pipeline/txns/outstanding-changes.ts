@@ -258,22 +258,15 @@ export class OutstandingChanges {
    *
    * @returns how many children each parent loses, by its row
    */
-  removeUnrecordedEphemerals(session: SessionId): ReadonlyMap<NodeRef, { readonly lost: number }> {
+  removeUnrecordedEphemerals(session: SessionId): ReadonlyMap<NodeRef, number> {
     const tree = this.#tree;
-    const losses = new Map<NodeRef, { parent: NodeRef; lost: number }>();
+    const losses = new Map<NodeRef, number>();
     if (tree.ephemeralCountOf(session) === 0 || this.#ending.has(session.key)) return losses;
     const recorded = this.#recordedRows(session);
     if (this.#hasDigest && this.#changes.length === 0) this.#digest.set(tree.treeDigest());
-    let loss = { parent: NO_NODE, lost: 0 };
-    for (const row of tree.ephemeralRowsOf(session)) {
-      if (recorded.size > 0 && recorded.has(row)) continue;
-      if (this.#hasDigest) this.#digest.subtract(tree.nodeDigest(row));
-      const parent = tree.parent(row);
-      if (parent !== loss.parent) {
-        loss = losses.get(parent) ?? { parent, lost: 0 };
-        losses.set(parent, loss);
-      }
-      loss.lost++;
+    for (const { parent, count, digest } of tree.ephemeralRunsOf(session, recorded)) {
+      if (this.#hasDigest) this.#digest.subtract(digest);
+      losses.set(parent, count + (losses.get(parent) ?? 0));
     }
     this.#ending.add(session.key);
     this.#changes.push(new SessionEnd(session));
