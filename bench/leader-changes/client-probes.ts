@@ -39,7 +39,9 @@ class ProbeProcess {
     this.library = library;
     this.#child = spawn(program, args, { env: { ...process.env, PYTHONPATH: join(PEERS, "python") } });
     // A client probe that waits for a server does not notice the end of its input.
-    process.once("exit", () => this.kill());
+    const kill = (): void => this.kill();
+    process.once("exit", kill);
+    this.#child.once("exit", () => process.off("exit", kill));
     this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
     this.#child.stderr.on("data", (text) => (this.#errors += text));
     // If the process has exited, `send` reports why.
