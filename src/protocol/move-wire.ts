@@ -8,7 +8,8 @@ import { QUOTA_PATH } from "./path.ts";
 import { boolean, int, record, type ValueOf, zxid } from "./record.ts";
 import type { ConnectRequest } from "./records/proto.ts";
 import { RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "./rules.ts";
-import type { Zxid } from "./zxid.ts";
+import { NO_SESSION } from "./session-id.ts";
+import { type Zxid, zxidFromHalves } from "./zxid.ts";
 
 /** "move" in ASCII. It is the opcode of the client's frames, and the tag of its field in a handshake's trailer. */
 export const MOVE_OPCODE = 0x6d6f_7665;
@@ -21,6 +22,9 @@ export type MoveIntent = (typeof MoveIntent)[keyof typeof MoveIntent];
 
 /** Servers ignore the password of a new session, whereas ClickHouse Keeper would reject a trailer. */
 const NEW_SESSION_MARK = Buffer.from("menagerie-move-1");
+const PROBE_MARK = Buffer.from("menagerie-move-?");
+/** No server has reached this zxid, so those without the extension reject a probe and create no session. */
+const PROBE_ZXID = Number.MAX_SAFE_INTEGER;
 /** The sizes of both handshake records, with a password of 16 bytes and the readOnly byte. */
 const REQUEST_BYTES = 45;
 const RESPONSE_BYTES = 37;
@@ -51,6 +55,33 @@ export function moveIntentOf({ sessionId, passwd }: ConnectRequest, payload: Uin
     return passwd !== null && NEW_SESSION_MARK.equals(passwd) ? MoveIntent.negotiate : MoveIntent.none;
   const intent = trailerOf(payload, REQUEST_BYTES);
   return intent === MoveIntent.negotiate || intent === MoveIntent.move ? intent : MoveIntent.none;
+}
+
+/** Encodes the whole frame that asks a server whether it would take a moving session. */
+export function encodeMoveProbe(): Uint8Array {
+  const writer = new JuteWriter(4 + REQUEST_BYTES);
+  writer.writeBuffer(
+    encodeConnectRequest({
+      protocolVersion: 0,
+      lastZxidSeen: PROBE_ZXID as Zxid,
+      // A member without a leader lets a handshake wait for a part of this, within its own bounds.
+      timeOut: 0x7fff_ffff,
+      sessionId: NO_SESSION,
+      passwd: PROBE_MARK,
+      readOnly: false,
+    }),
+  );
+  return writer.bytes();
+}
+
+export function isMoveProbe({ sessionId, passwd }: ConnectRequest): boolean {
+  return sessionId.isZero() && passwd !== null && PROBE_MARK.equals(passwd);
+}
+
+/** Returns the lowest position that a server can replay from, if this whole frame accepts a probe. */
+export function journalStartOf(answer: Uint8Array): Zxid | undefined {
+  const isReady = intAt(answer, 4) === MOVE_XID && intAt(answer, 16) === MoveNotice.ready;
+  return isReady ? zxidFromHalves(intAt(answer, 8), intAt(answer, 12)) : undefined;
 }
 
 /** Whether a client's first frame, which may be malformed, uses the extension. */
@@ -127,6 +158,10 @@ export const MoveNotice = {
   leave: 4,
   /** The application must see the next connection loss. */
   stay: 5,
+  /** Answers a probe: the server takes sessions whose position is at least the zxid. */
+  ready: 6,
+  /** The leader has rejected a write, because a handshake has given the session to another server. */
+  displaced: 7,
 } as const;
 export type MoveNotice = (typeof MoveNotice)[keyof typeof MoveNotice];
 
@@ -147,9 +182,12 @@ export function declinedBecause(reason: number): string {
   return DECLINED[reason] ?? DECLINED[0]!;
 }
 
+/** The size of a notice with its length. */
+export const MOVE_NOTICE_BYTES = 24;
+
 /** Appends a whole frame. */
 export function writeMoveNotice(writer: JuteWriter, notice: MoveNotice, position: Zxid, value: number): void {
-  writer.writeInt(20);
+  writer.writeInt(MOVE_NOTICE_BYTES - 4);
   writer.writeInt(MOVE_XID);
   writer.writeZxid(position);
   writer.writeInt(notice);

@@ -87,19 +87,25 @@ export class ProxiedSession {
   }
 
   #openLink(server: DialTarget, sasl: ExternalLogin | undefined): MovingLink {
-    const { clock, timer, pool, frameBytesMax } = this.#context;
+    const { clock, timer, pool, dialer, frameBytesMax } = this.#context;
     return new MovingLink(
       {
         server,
         servers: () => pool.ranked().map(({ target }) => target),
         triesOthersFirst: true,
         marksResume: true,
+        isProxied: true,
         requestBytesMax: frameBytesMax,
         replyBytesMax: frameBytesMax,
         watchBytesMax: WATCH_BYTES_MAX,
         login: sasl && { start: () => sasl, onFirst: true },
       },
-      { clock, timer, dial: (target, handler) => this.#dial(target, handler) },
+      {
+        clock,
+        timer,
+        dial: (target, handler) => this.#dial(target, handler),
+        dialProbe: (target, handler) => dialer.dial(target, handler),
+      },
       {
         opened() {},
         received: (bytes) => this.#fromServer(bytes),
@@ -113,6 +119,10 @@ export class ProxiedSession {
     return this.#link.isMovable;
   }
 
+  get mayBeRebalanced(): boolean {
+    return this.#link.mayChooseToMove;
+  }
+
   /** Whether the server owes the session an answer. */
   get isWaiting(): boolean {
     return (
@@ -120,10 +130,10 @@ export class ProxiedSession {
     );
   }
 
-  /** Treats the connection to the server as broken, unless the client would notice that. */
-  abandonServer(): void {
-    if (!this.#hasHeard || this.isMovable)
-      this.#socket?.abort({ kind: "timeout", message: "does not answer" });
+  /** Leaves a server that has failed its health check, unless the client could notice that. */
+  leaveSilentServer(): void {
+    if (this.#hasHeard) this.#link.suspectServer();
+    else this.#socket?.abort({ kind: "timeout", message: "does not answer" });
   }
 
   /** Moves the session at its next quiet point. Returns false if it cannot move. */
@@ -270,16 +280,16 @@ export class ProxiedSession {
     this.#destination = undefined;
     const server = (this.#server = pool.servers.find((each) => each.target === target));
     server?.sessions.add(this);
-    this.#socket = dialer.dial(target, {
+    const socket = dialer.dial(target, {
       opened: () => handler.opened(),
       received: (bytes) => {
-        this.#hasHeard = true;
+        if (socket === this.#socket) this.#hasHeard = true;
         if (server !== undefined) server.hasSent = true;
         handler.received(bytes);
       },
       closed: (failure) => handler.closed(failure),
     });
-    return this.#socket;
+    return (this.#socket = socket);
   }
 
   #leaveServer(hasFailed: boolean): void {

@@ -11,15 +11,14 @@ import { followMembership } from "./membership.ts";
 import { ownLoginOf } from "./own-login.ts";
 import { ProxiedSession, type SessionContext } from "./proxied-session.ts";
 import { ProxyCounters, type ProxyStatus } from "./proxy-status.ts";
+import { Rebalancer } from "./rebalancer.ts";
 import { ServerDialer } from "./server-dialer.ts";
-import { type Rebalancing, ServerPool } from "./server-pool.ts";
+import { ServerPool } from "./server-pool.ts";
 
 /** The interval of health checks and rebalancing. */
 const TICK_MS = 100;
 /** A server that leaves requests unanswered for this many ticks is checked. */
 const QUIET_TICKS = 5;
-/** At most this many sessions move between two servers in each tick, so that rebalancing causes no burst of connections. */
-const MOVES_PER_TICK_MAX = 20;
 /** A connection that has sent neither a handshake nor a four-letter word by then is closed. */
 const GREETING_MS = 10_000;
 
@@ -50,6 +49,7 @@ export class SessionProxy {
   readonly #options: ProxyOptions;
   readonly #rng: Rng;
   readonly #context: SessionContext;
+  readonly #rebalancer: Rebalancer;
   readonly #sessions = new Map<ClientConnection, ProxiedSession>();
   /** The connections without a session, each with the function that cancels its deadline. */
   readonly #others = new Map<ClientConnection, () => void>();
@@ -76,6 +76,7 @@ export class SessionProxy {
       replies: new FrameBatch(),
       login: { authPackets: [] },
     };
+    this.#rebalancer = new Rebalancer(this.#context);
   }
 
   /** The port on which clients are accepted. */
@@ -151,6 +152,7 @@ export class SessionProxy {
   async stop(timeoutMs: number): Promise<void> {
     const { timer } = this.#context;
     this.#isStopping = true;
+    this.#rebalancer.stop();
     await this.#listener?.stop();
     const allClosed = new Promise<void>((resolve) => {
       this.#allClosed = resolve;
@@ -210,12 +212,11 @@ export class SessionProxy {
   }
 
   #tick(): void {
-    const { pool, clock, timer } = this.#context;
+    const { pool, timer } = this.#context;
     this.#cancelTick = timer.after(TICK_MS, () => this.#tick());
     if (++this.#ticks % QUIET_TICKS === 0) pool.checkQuiet((session) => session.isWaiting);
     this.#checkServers();
-    if (this.#isStopping) return;
-    rebalance(pool.rebalancing(clock.now().elapsedMs));
+    if (!this.#isStopping) this.#rebalancer.tick();
   }
 
   #checkServers(): Promise<void>[] {
@@ -225,20 +226,8 @@ export class SessionProxy {
       pool.checked(server, health, problem, clock.now().elapsedMs);
       // Each session would find out by itself, but only after half of its timeout.
       if (health === "silent" && !server.hasSent && pool.has("serving"))
-        for (const session of [...server.sessions]) session.abandonServer();
+        for (const session of [...server.sessions]) session.leaveSilentServer();
     });
-  }
-}
-
-/** A session that still waits for a quiet point is chosen again in the next tick, so no more move than should. */
-function rebalance(plan: readonly Rebalancing<ProxiedSession>[]): void {
-  const asked = new Set<ProxiedSession>();
-  for (const { from, to, count } of plan) {
-    const limit = asked.size + Math.min(count, MOVES_PER_TICK_MAX);
-    for (const session of from.sessions) {
-      if (asked.size === limit) break;
-      if (!asked.has(session) && session.moveTo(to)) asked.add(session);
-    }
   }
 }
 

@@ -30,12 +30,16 @@ export class MoveAttempts {
     return this.#round.shift();
   }
 
-  /** Begins another round and returns the pause before it, or undefined if the move has failed. */
-  nextRound(): number | undefined {
+  /**
+   * Begins another round and returns the pause before it, or undefined if the move has failed.
+   * @param isPatient whether to go on for as long as any server is left
+   */
+  nextRound(isPatient: boolean): number | undefined {
     this.#round = this.#candidates().filter((server) => !this.#excluded.has(targetKeyOf(server)));
     const hasOthers = this.#round.some((server) => targetKeyOf(server) !== targetKeyOf(this.#left));
     const isFutile = !hasOthers && this.#excluded.size > 0 && this.#rounds >= LAST_SERVER_ROUNDS;
-    return this.#round.length === 0 || isFutile ? undefined : PAUSES_MS[this.#rounds++];
+    if (this.#round.length === 0 || (isFutile && !isPatient)) return undefined;
+    return PAUSES_MS[this.#rounds++] ?? (isPatient ? PAUSES_MS.at(-1) : undefined);
   }
 
   /** Does not try this server again. */

@@ -11,6 +11,8 @@ export interface MoverOptions {
   readonly triesOthersFirst: boolean;
   /** Whether to negotiate when the application resumes a session. That needs a trailer, which Keeper rejects. */
   readonly marksResume: boolean;
+  /** Whether the application is another process, which may have given the connection up without the host's noticing. */
+  readonly isProxied?: boolean | undefined;
   readonly requestBytesMax: number;
   readonly replyBytesMax: number;
   /** A session whose watches take more than this does not move. */
@@ -26,9 +28,11 @@ export interface MoverOptions {
 
 /** What the host is to do now, in this order. */
 export interface MoverReady {
-  /** Close the connection to the server, and ignore its later events. */
+  /** Close the connection to the server, and ignore its later events. See `SessionMover.keepsPrevious` first. */
   readonly hangsUp: boolean;
   readonly dial: DialTarget | undefined;
+  /** Probe these servers, each on a connection of its own. */
+  readonly probes: readonly DialTarget[] | undefined;
   readonly toServer: readonly Uint8Array[];
   readonly toApplication: readonly Uint8Array[];
   /** Perform this step of the login, and report its result unless the connection has been closed by then. */

@@ -3,6 +3,7 @@ import type { ClientLink, ClientLinkHandler, ClientPorts, ExternalLogin } from "
 import type { LoginResult, LoginStep } from "../machine/ready.ts";
 import type { DialTarget } from "../machine/server-list.ts";
 import type { MoverOptions } from "./mover-io.ts";
+import { ServerProbes } from "./server-probes.ts";
 import { SessionMover } from "./session-mover.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
@@ -19,7 +20,10 @@ export interface MovingLinkHandler extends ClientLinkHandler {
   moved?(server: DialTarget, pauseMs: number): void;
 }
 
-export type MovingLinkPorts = Pick<ClientPorts, "clock" | "timer" | "dial">;
+export interface MovingLinkPorts extends Pick<ClientPorts, "clock" | "timer" | "dial"> {
+  /** Opens a connection that carries no session. The default is `dial`. */
+  readonly dialProbe?: ClientPorts["dial"];
+}
 
 /**
  * A connection that outlasts its server. It drives a {@link SessionMover}, and looks like an ordinary link to the
@@ -31,12 +35,17 @@ export class MovingLink implements ClientLink {
   readonly #handler: MovingLinkHandler;
   readonly #mover: SessionMover;
   #link: ClientLink | undefined;
+  /** The connection that the session has left, while it is kept open. */
+  #previous: ClientLink | undefined;
+  #probes: ServerProbes | undefined;
   #login: ExternalLogin | undefined;
   #hasOpened = false;
   #isClosed = false;
   #isMoving = false;
   #isPerforming = false;
   #isDue = false;
+  /** Whether bytes bypass the mover, because the server offers no moves. */
+  #isTransparent = false;
   #tickAtMs = NEVER;
   #cancelTick: (() => void) | undefined;
 
@@ -66,6 +75,11 @@ export class MovingLink implements ClientLink {
     return !this.#isClosed && this.#mover.isMovable;
   }
 
+  /** Whether the session can move, and is small enough to leave a server that still has it. */
+  get mayChooseToMove(): boolean {
+    return !this.#isClosed && this.#mover.mayChooseToMove;
+  }
+
   /** The size of the requests that the link keeps. */
   get bufferedBytes(): number {
     return this.#mover.bufferedBytes;
@@ -74,6 +88,10 @@ export class MovingLink implements ClientLink {
   /** Takes bytes of the application, which must not be modified afterwards. */
   write(bytes: Uint8Array): void {
     if (this.#isClosed) return;
+    if (this.#isTransparent) {
+      this.#link!.write(bytes);
+      return;
+    }
     this.#mover.fromApplication(bytes, this.#nowMs);
     this.#perform();
   }
@@ -85,10 +103,19 @@ export class MovingLink implements ClientLink {
     return true;
   }
 
+  /** Leaves the server as soon as another would take the session, unless it sends something first. */
+  suspectServer(): void {
+    if (this.#isClosed) return;
+    this.#mover.suspectServer(this.#nowMs);
+    this.#perform();
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#cancelTick?.();
     this.#hangUp();
+    this.#closePrevious();
+    this.#closeProbes();
   }
 
   get #nowMs(): number {
@@ -98,6 +125,16 @@ export class MovingLink implements ClientLink {
   #hangUp(): void {
     this.#link?.close();
     this.#link = undefined;
+  }
+
+  #closePrevious(): void {
+    this.#previous?.close();
+    this.#previous = undefined;
+  }
+
+  #closeProbes(): void {
+    this.#probes?.close();
+    this.#probes = undefined;
   }
 
   /** The handler may write or close from its callbacks, so such effects wait for those that came first. */
@@ -113,14 +150,20 @@ export class MovingLink implements ClientLink {
     } finally {
       this.#isPerforming = false;
     }
-    if (!this.#isClosed) this.#armTick();
+    if (this.#isClosed) return;
+    this.#isTransparent = this.#mover.isPiping;
+    this.#armTick();
   }
 
   #performReady(): void {
-    const { hangsUp, dial, toServer, toApplication, login, moved, ended } = this.#mover.takeReady();
+    const { hangsUp, dial, probes, toServer, toApplication, login, moved, ended } = this.#mover.takeReady();
     const handler = this.#handler;
+    if (!this.#mover.keepsPrevious) this.#closePrevious();
+    else if (this.#previous === undefined) [this.#previous, this.#link] = [this.#link, undefined];
     if (hangsUp) this.#hangUp();
+    if (this.#probes !== undefined && !this.#mover.isProbing) this.#closeProbes();
     if (dial !== undefined) this.#dial(dial);
+    if (probes !== undefined) this.#probe(probes);
     for (const bytes of toServer) this.#link?.write(bytes);
     if (this.#mover.isMoving && !this.#isMoving) handler.moving?.((this.#isMoving = true));
     for (const bytes of toApplication) if (!this.#isClosed) handler.received(bytes);
@@ -137,7 +180,7 @@ export class MovingLink implements ClientLink {
 
   #dial(server: DialTarget): void {
     const isFirst = server === this.#options.server && !this.#hasOpened;
-    this.#link = this.#ports.dial(server, {
+    const link = this.#ports.dial(server, {
       resolved: (servers) => {
         if (isFirst) this.#handler.resolved?.(servers);
       },
@@ -149,14 +192,31 @@ export class MovingLink implements ClientLink {
         this.#handler.opened();
       },
       received: (bytes) => {
+        if (link !== this.#link) return;
+        if (this.#isTransparent) return this.#handler.received(bytes);
         this.#mover.fromServer(bytes, this.#nowMs);
         this.#perform();
       },
       closed: (failure) => {
-        this.#mover.lost(failure, this.#nowMs);
+        if (link === this.#previous) this.#mover.previousLost(this.#nowMs);
+        else this.#mover.lost(failure, this.#nowMs);
         this.#perform();
       },
     });
+    this.#link = link;
+  }
+
+  #probe(servers: readonly DialTarget[]): void {
+    const ports = this.#ports;
+    this.#probes ??= new ServerProbes(
+      (server, handler) => ports.dialProbe?.(server, handler) ?? ports.dial(server, handler),
+      (server, journalStart) => {
+        if (journalStart === undefined) return;
+        this.#mover.probeAnswered(server, journalStart, this.#nowMs);
+        this.#perform();
+      },
+    );
+    for (const server of servers) this.#probes.send(server);
   }
 
   #logIn(step: LoginStep): void {

@@ -24,6 +24,8 @@ export class Negotiation {
   isOffered = false;
   /** The current server's limit for a request. */
   frameBytesMax = 0;
+  /** Handshakes without an answer. Each may still reach its server, and take the session there. */
+  unanswered = 0;
   readonly #marksResume: boolean;
   #hasReadOnlyByte = true;
   #session: ConnectResponse | undefined;
@@ -63,6 +65,7 @@ export class Negotiation {
   /** Takes a server's first frame. @throws JuteError if it is not a ConnectResponse */
   answered(frame: Uint8Array, isMove: boolean): "offered" | "plain" | "refused" {
     const { record, hasReadOnly } = decodeConnectResponse(frame);
+    this.unanswered--;
     const isRefused = record.timeOut <= 0 || record.sessionId.isZero();
     const offer = isRefused ? undefined : moveOfferOf(frame);
     this.frameBytesMax = offer ?? this.frameBytesMax;

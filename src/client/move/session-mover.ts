@@ -3,9 +3,9 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import { FrameLengthError } from "../../protocol/frame.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
-import { declinedBecause, intAt, MOVE_LEASE, MOVE_XID, MoveNotice } from "../../protocol/move-wire.ts";
+import { declinedBecause, intAt, MOVE_XID, MoveNotice } from "../../protocol/move-wire.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
-import { zxidFromHalves } from "../../protocol/zxid.ts";
+import { type Zxid, zxidFromHalves } from "../../protocol/zxid.ts";
 import { formatAddress } from "../connect-string.ts";
 import { loginStepOf } from "../machine/authentication.ts";
 import { garbageFailure, undecodableFailure } from "../machine/link-failures.ts";
@@ -14,20 +14,13 @@ import type { DialTarget } from "../machine/server-list.ts";
 import { ConnectionTracker } from "./connection-tracker.ts";
 import { FrameRelay } from "./frame-relay.ts";
 import { MoveAttempts, targetKeyOf } from "./move-attempts.ts";
+import { MoveDeadlines } from "./move-deadlines.ts";
 import type { MoverOptions, MoverReady } from "./mover-io.ts";
 import { Negotiation, saslFrame } from "./negotiation.ts";
 import { type RequestKind, requestKindOf } from "./request-kind.ts";
 import { REPLY_HEADER_BYTES } from "./watch-effects.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
-const MOVE_MS_MAX = 5_000;
-// These are fractions of the session's timeout.
-/** The longest move, as for a hold. */
-const MOVE = 1 / 3;
-/** A server that has sent nothing for this long is left, shortly before the application would give up. */
-const SILENCE = 1 / 2;
-/** The least time that such a server has had to answer, and the least lease that a move by choice needs. */
-const PATIENCE = 1 / 8;
 /** A request that has been through this many moves may be what makes the servers close the connection. */
 const FRUITLESS_MOVES_MAX = 3;
 /** Servers with little memory may all decline more watches, and a move by choice must not cost the connection. */
@@ -51,7 +44,8 @@ interface Move {
   readonly attempts: MoveAttempts;
   readonly cause: LinkFailure;
   readonly startedMs: number;
-  readonly endsMs: number;
+  endsMs: number;
+  isPreviousOpen: boolean;
   /** Why the latest attempt has failed. */
   obstacle: string;
   silentServer?: DialTarget;
@@ -66,6 +60,7 @@ export class SessionMover {
   readonly #options: MoverOptions;
   readonly #negotiation: Negotiation;
   readonly #tracker: ConnectionTracker;
+  readonly #deadlines = new MoveDeadlines();
   readonly #requests: FrameRelay;
   readonly #replies: FrameRelay;
   /** Requests that have not been sent yet. */
@@ -79,17 +74,15 @@ export class SessionMover {
   #move: Move | undefined;
   /** A move that begins when every request has its reply. */
   #planned: { readonly server: DialTarget | undefined; readonly sinceMs: number } | undefined;
-  /** The session is certain to exist until then. A server starts the lease when the session can move. */
-  #leaseEndsMs = 0;
   #nowMs = 0;
   #handshakeMs = 0;
-  #receivedMs = 0;
   #attemptEndsMs = NEVER;
   /** The replies that are due to repeated auth packets. */
   #ownReplies = 0;
   #fruitless = { replies: 0, moves: 0 };
   #hangsUp = false;
   #dial: DialTarget | undefined;
+  #probes: readonly DialTarget[] | undefined;
   #login: LoginStep | undefined;
   #moved: MoverReady["moved"];
   #ended: LinkFailure | undefined;
@@ -116,13 +109,28 @@ export class SessionMover {
     return this.sessionId === undefined ? undefined : this.#negotiation.isOffered;
   }
 
+  /** Whether it passes all bytes on unchanged from now on. */
+  get isPiping(): boolean {
+    return this.#phase === "piping";
+  }
+
   get isMovable(): boolean {
-    return this.#phase === "relaying" && this.#leaseEndsMs > 0 && this.#canMove;
+    return this.#phase === "relaying" && this.#deadlines.leaseEndsMs > 0 && this.#canMove;
   }
 
   /** Whether new requests are held back until a move is complete. */
   get isMoving(): boolean {
     return this.#move !== undefined || this.#planned !== undefined;
+  }
+
+  /** Whether the host must keep the connection that the session has left open, and report nothing but its close. */
+  get keepsPrevious(): boolean {
+    return this.#move?.isPreviousOpen === true;
+  }
+
+  /** Whether the answers to probes are still of use. */
+  get isProbing(): boolean {
+    return this.#phase === "relaying" && this.#deadlines.isProbing;
   }
 
   /** The size of the requests that are unanswered, not sent yet, or incomplete. */
@@ -133,13 +141,7 @@ export class SessionMover {
   /** The monotonic time in milliseconds at which the next tick is due, or Infinity. */
   get nextDeadline(): number {
     if (this.#move !== undefined) return Math.min(this.#attemptEndsMs, this.#move.endsMs);
-    if (this.#phase !== "relaying") return NEVER;
-    const { timeoutMs } = this.#negotiation;
-    const patienceMs = timeoutMs * PATIENCE;
-    // The lease of an idle client counts from the ping before its last, so it can end before the silence does.
-    const dueMs = Math.min(this.#receivedMs + timeoutMs * SILENCE, this.#leaseEndsMs - patienceMs);
-    const silentMs = Math.max(dueMs, Math.max(this.#tracker.awaitedSinceMs, this.#receivedMs) + patienceMs);
-    return silentMs < this.#leaseEndsMs ? silentMs : NEVER;
+    return this.#phase === "relaying" ? this.#deadlines.probeAtMs(this.#tracker.awaitedSinceMs) : NEVER;
   }
 
   get #canMove(): boolean {
@@ -150,6 +152,7 @@ export class SessionMover {
     const ready = {
       hangsUp: this.#hangsUp,
       dial: this.#dial,
+      probes: this.#probes,
       toServer: this.#requests.take(),
       toApplication: this.#replies.take(),
       login: this.#login,
@@ -157,17 +160,27 @@ export class SessionMover {
       ended: this.#ended,
     };
     this.#hangsUp = false;
-    this.#dial = this.#login = this.#moved = this.#ended = undefined;
+    this.#dial = this.#probes = this.#login = this.#moved = this.#ended = undefined;
     return ready;
+  }
+
+  /** Takes the time of an input. Returns false if the connection has ended. */
+  #advance(nowMs: number): boolean {
+    this.#nowMs = nowMs;
+    // The application may have reconnected to a server that records no move, and must keep its session there.
+    if (this.#options.isProxied === true && nowMs >= this.#deadlines.readTimeoutAtMs) {
+      if (this.#move !== undefined) this.#giveUp(this.#move.obstacle);
+      else if (!this.#tracker.isPinned) this.#tracker.pin();
+    }
+    return this.#phase !== "ended";
   }
 
   // The application
 
   /** Takes bytes of the application, beginning with its ConnectRequest. They must not be modified afterwards. */
   fromApplication(bytes: Uint8Array, nowMs: number): void {
-    this.#nowMs = nowMs;
     if (this.#phase === "piping") this.#requests.addBytes(bytes);
-    else if (this.#phase !== "ended")
+    else if (this.#advance(nowMs))
       try {
         this.#requests.filter(bytes, this.#request);
       } catch (error) {
@@ -207,9 +220,11 @@ export class SessionMover {
   #resume(): void {
     if (this.#phase !== "relaying") return;
     const planned = this.#planned;
-    if (planned !== undefined && !this.#mayChooseToMove) this.#planned = undefined;
+    if (planned !== undefined && !this.#mayPlanMove) this.#planned = undefined;
     else if (planned !== undefined && this.#tracker.isQuiet) {
-      this.#begin({ kind: "lost", message: "was left for another server" }, planned.server);
+      // A server that has asked the session to leave is waiting for the close.
+      const { server } = planned;
+      this.#begin({ kind: "lost", message: "was left for another server" }, server, server !== undefined);
       return;
     }
     for (let frame = this.#held.peek(); frame !== undefined; frame = this.#held.peek()) {
@@ -224,22 +239,56 @@ export class SessionMover {
 
   /** Moves to `server` as soon as no request is in flight. Returns false, and stays, if the session cannot move. */
   moveTo(server: DialTarget, nowMs: number): boolean {
-    this.#nowMs = nowMs;
-    if (!this.#mayChooseToMove || this.#tracker.watchBytes > CHOSEN_WATCH_BYTES_MAX) return false;
+    if (!this.#advance(nowMs) || !this.mayChooseToMove || !this.#mayPlanMove) return false;
     this.#planned = { server, sinceMs: this.#planned?.sinceMs ?? nowMs };
     this.#resume();
     return true;
   }
 
-  get #mayChooseToMove(): boolean {
-    return this.isMovable && this.#leaseEndsMs - this.#nowMs >= this.#negotiation.timeoutMs * PATIENCE;
+  get mayChooseToMove(): boolean {
+    return this.isMovable && this.#tracker.watchBytes <= CHOSEN_WATCH_BYTES_MAX;
+  }
+
+  get #mayPlanMove(): boolean {
+    return this.isMovable && this.#deadlines.allowsPlannedMove(this.#nowMs);
+  }
+
+  // A silent server
+
+  /** The host has its own evidence that the server is silent, so others are probed at once. */
+  suspectServer(nowMs: number): void {
+    if (this.#phase !== "relaying") return;
+    this.#deadlines.suspect();
+    this.tick(nowMs);
+  }
+
+  /** A server has answered a probe. It can replay from `journalStart`. */
+  probeAnswered(server: DialTarget, journalStart: Zxid, nowMs: number): void {
+    if (!this.#advance(nowMs) || !this.isProbing || !this.#mayLeaveFor(server)) return;
+    const message = `sent nothing for ${Math.round(nowMs - this.#deadlines.receivedMs)} ms`;
+    if (journalStart <= this.#tracker.position) this.#begin({ kind: "lost", message }, server, true);
+  }
+
+  /** A server closes a connection when its session's handshake arrives, or when the leader rejects its write. */
+  #mayLeaveFor(server: DialTarget): boolean {
+    const mayClose = !this.#tracker.isQuiet || targetKeyOf(server) === targetKeyOf(this.#server);
+    return this.mayChooseToMove && this.#deadlines.allowsLeavingSilent(this.#nowMs, mayClose);
+  }
+
+  /** The connection of {@link keepsPrevious} has closed. */
+  previousLost(nowMs: number): void {
+    const move = this.#move;
+    if (!this.#advance(nowMs) || move === undefined) return;
+    move.isPreviousOpen = false;
+    move.endsMs = Math.min(move.endsMs, this.#deadlines.moveEndsMs(nowMs, false));
+    this.tick(nowMs);
   }
 
   // The server
 
   /** The connection that was dialled last is open. */
   opened(nowMs: number): void {
-    this.#nowMs = nowMs;
+    if (!this.#advance(nowMs)) return;
     this.#isOpen = true;
     if (this.#negotiation.hasRequest) this.#shakeHands();
   }
@@ -248,16 +297,18 @@ export class SessionMover {
     this.#phase = "handshaking";
     this.#handshakeMs = this.#nowMs;
     const negotiation = this.#negotiation;
+    negotiation.unanswered++;
     this.#requests.addFrame(this.#move === undefined ? negotiation.firstRequest : negotiation.moveRequest);
   }
 
   /** Takes bytes of the server. They must stay valid until the next `Ready` has been performed. */
   fromServer(bytes: Uint8Array, nowMs: number): void {
-    this.#nowMs = this.#receivedMs = nowMs;
     if (this.#phase === "piping") {
       this.#replies.addBytes(bytes);
       return;
     }
+    if (!this.#advance(nowMs)) return;
+    this.#deadlines.received(nowMs);
     try {
       this.#replies.filter(bytes, this.#reply);
     } catch (error) {
@@ -284,8 +335,10 @@ export class SessionMover {
     const xid = intAt(frame, 0);
     if (xid === MOVE_XID) this.#notice(frame);
     else if (this.#phase === "loggingIn") this.#login = loginStepOf(frame);
-    else if (this.#ownReplies === 0) return this.#tracker.received(frame, xid);
-    else if (intAt(frame, 12) === ErrorCode.OK) this.#ownReplies--;
+    else if (this.#ownReplies === 0) {
+      this.#deadlines.answeredMs = this.#nowMs;
+      return this.#tracker.received(frame, xid);
+    } else if (intAt(frame, 12) === ErrorCode.OK) this.#ownReplies--;
     else this.#attemptFailed({ kind: "rejected", message: "refused the session's credentials" }, true);
     return false;
   };
@@ -309,8 +362,7 @@ export class SessionMover {
 
   /** Takes the result of the login step that the host has performed. */
   loginStepped(result: LoginResult, nowMs: number): void {
-    this.#nowMs = nowMs;
-    if (this.#phase !== "loggingIn") return;
+    if (!this.#advance(nowMs) || this.#phase !== "loggingIn") return;
     if (result.kind === "send") this.#requests.addFrame(saslFrame(result.token));
     else if (result.kind === "done") this.#loggedIn();
     else this.#attemptFailed({ kind: "rejected", message: `was left because ${result.message}` }, true);
@@ -330,7 +382,10 @@ export class SessionMover {
     }
     this.#replies.addFrame(negotiation.response);
     this.#phase = negotiation.isOffered ? "relaying" : "piping";
-    if (negotiation.isOffered) return;
+    if (negotiation.isOffered) {
+      this.#deadlines.start(negotiation.timeoutMs, this.#nowMs);
+      return;
+    }
     this.#replies.addBytes(this.#replies.restart());
     for (const frame of this.#held.drain()) this.#requests.addFrame(frame);
     this.#heldBytes = 0;
@@ -345,6 +400,9 @@ export class SessionMover {
     else if (notice === MoveNotice.stay) {
       if (this.#move === undefined) this.#tracker.pin();
       else this.#giveUp(`${formatAddress(this.#server)} has closed the connection on purpose`);
+    } else if (notice === MoveNotice.displaced) {
+      // Unless a stray handshake of our own explains it, another connection has resumed the session.
+      if (this.#move === undefined && this.#negotiation.unanswered === 0) this.#tracker.pin();
     } else if (notice === MoveNotice.leave) {
       // With one address, the session gets what its server still answers, and tries that address after the close.
       const hasChoice = this.#options
@@ -354,10 +412,7 @@ export class SessionMover {
         this.#planned ??= { server: undefined, sinceMs: this.#nowMs };
     } else if (notice === MoveNotice.position || notice === MoveNotice.resumed) {
       this.#tracker.advance(zxidFromHalves(intAt(frame, 4), intAt(frame, 8)));
-      // A lease counts from the sending of a request, because a paused process can find old notices in its socket.
-      const byHandshakeMs = this.#handshakeMs + this.#negotiation.timeoutMs * MOVE_LEASE;
-      const byRequestMs = value > 0 ? Math.min(this.#tracker.awaitedSinceMs, this.#nowMs) + value : 0;
-      this.#leaseEndsMs = Math.max(this.#leaseEndsMs, byHandshakeMs, byRequestMs);
+      this.#deadlines.leased(this.#handshakeMs, Math.min(this.#tracker.awaitedSinceMs, this.#nowMs), value);
       if (notice === MoveNotice.resumed && this.#phase === "resuming") this.#resumed();
     }
   }
@@ -373,21 +428,19 @@ export class SessionMover {
 
   /** The connection that was dialled last has failed or closed. */
   lost(failure: LinkFailure, nowMs: number): void {
-    this.#nowMs = nowMs;
-    if (this.#phase === "ended" || this.#phase === "pausing") return;
+    if (!this.#advance(nowMs) || this.#phase === "pausing") return;
     if (this.server === undefined) this.#attemptFailed(failure, false);
-    else if (this.isMovable && nowMs < this.#leaseEndsMs) this.#begin(failure, this.#planned?.server);
+    else if (this.isMovable && nowMs < this.#deadlines.leaseEndsMs)
+      this.#begin(failure, this.#planned?.server, false);
     else this.#end(failure);
   }
 
   tick(nowMs: number): void {
-    this.#nowMs = nowMs;
-    if (nowMs < this.nextDeadline) return;
+    if (!this.#advance(nowMs) || nowMs < this.nextDeadline) return;
     const move = this.#move;
     if (move === undefined) {
-      const message = `sent nothing for ${Math.round(nowMs - this.#receivedMs)} ms`;
-      if (this.isMovable && nowMs < this.#leaseEndsMs) this.#begin({ kind: "lost", message });
-      else this.#receivedMs = nowMs;
+      this.#deadlines.probed(nowMs);
+      this.#probes = this.#options.servers().filter((server) => this.#mayLeaveFor(server));
       return;
     }
     if (this.#phase === "dialing" || this.#phase === "handshaking") move.silentServer = this.#server;
@@ -398,7 +451,7 @@ export class SessionMover {
 
   // The move
 
-  #begin(cause: LinkFailure, preferred?: DialTarget): void {
+  #begin(cause: LinkFailure, preferred: DialTarget | undefined, isPreviousOpen: boolean): void {
     const { replies, isQuiet } = this.#tracker;
     const moves = isQuiet ? 0 : replies === this.#fruitless.replies ? this.#fruitless.moves + 1 : 1;
     this.#fruitless = { replies, moves };
@@ -406,12 +459,12 @@ export class SessionMover {
       this.#end(cause);
       return;
     }
-    const limitMs = Math.min(this.#negotiation.timeoutMs * MOVE, MOVE_MS_MAX);
     this.#move = {
       attempts: new MoveAttempts(this.#options.servers, this.#server, preferred),
       cause,
       startedMs: this.#planned?.sinceMs ?? this.#nowMs,
-      endsMs: Math.min(this.#nowMs + limitMs, this.#leaseEndsMs),
+      endsMs: this.#deadlines.moveEndsMs(this.#nowMs, isPreviousOpen),
+      isPreviousOpen,
       obstacle: "no server has answered in time",
     };
     this.#planned = undefined;
@@ -439,10 +492,12 @@ export class SessionMover {
     // A replay that was cut short may have left the session in a state that cannot move.
     const canMove = this.#tracker.canMove && this.#nowMs < move.endsMs;
     const server = canMove ? move.attempts.next() : undefined;
-    const pauseMs = canMove && server === undefined ? move.attempts.nextRound() : undefined;
+    const pauseMs =
+      canMove && server === undefined ? move.attempts.nextRound(move.isPreviousOpen) : undefined;
     if (server !== undefined) {
       this.#connect(server);
-      this.#attemptEndsMs = this.#nowMs + (move.endsMs - move.startedMs) / 2;
+      this.#attemptEndsMs =
+        this.#nowMs + Math.min((move.endsMs - move.startedMs) / 2, this.#deadlines.attemptMsMax);
     } else if (pauseMs !== undefined) {
       this.#hangUp("pausing");
       this.#attemptEndsMs = this.#nowMs + pauseMs;
@@ -459,7 +514,7 @@ export class SessionMover {
     this.#hangsUp = true;
     this.#isOpen = false;
     this.#ownReplies = 0;
-    this.#dial = this.#login = undefined;
+    this.#dial = this.#probes = this.#login = undefined;
     this.#requests.take();
     this.#replies.restart();
   }

@@ -64,8 +64,15 @@ export class RelayedApplication {
     const limits = { requestBytesMax: 2 ** 24, replyBytesMax: 2 ** 24, watchBytesMax: 2 ** 24 };
     const servers = sids.map(targetOf);
     this.link = new MovingLink(
-      { server: servers[0]!, servers: () => servers, triesOthersFirst: false, marksResume: true, ...limits },
-      { clock: process, timer: process, dial },
+      {
+        server: servers[0]!,
+        servers: () => servers,
+        triesOthersFirst: false,
+        marksResume: true,
+        isProxied: true,
+        ...limits,
+      },
+      { clock: process, timer: process, dial, dialProbe: dialNetwork },
       {
         opened() {},
         received: (bytes) => this.#received.push(Buffer.from(bytes)),

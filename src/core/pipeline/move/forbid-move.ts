@@ -11,3 +11,9 @@ export function forbidMove(outbox: Outbox, connection: Connection): void {
   move.isMovable = false;
   writeMoveNotice(outbox.writer(connection), MoveNotice.stay, ZXID_ZERO, 0);
 }
+
+/** Tells the connection's client that another server owns its session. Only it knows whether that is its own doing. */
+export function reportDisplaced(outbox: Outbox, connection: Connection): void {
+  if (connection.move === null || connection.phase !== "open") return;
+  writeMoveNotice(outbox.writer(connection), MoveNotice.displaced, ZXID_ZERO, 0);
+}

@@ -80,6 +80,14 @@ export class SessionMoves {
     return undefined;
   }
 
+  /** Tells a client whose own server is silent whether its session could move here. */
+  answerProbe(connection: Connection): void {
+    const { connections, outbox } = this.#context;
+    if (this.#isOffering && !this.#isStopping)
+      writeMoveNotice(outbox.writer(connection), MoveNotice.ready, this.#journal!.after, 0);
+    connections.close(connection);
+  }
+
   /** Takes the request with which a handshake enters the history. */
   awaitFence(connection: Connection, fence: Request): void {
     if (connection.move === null) return;

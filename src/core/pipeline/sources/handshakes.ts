@@ -4,7 +4,7 @@
 import { Buffer } from "node:buffer";
 import { decodeConnectRequest } from "../../../protocol/handshake.ts";
 import { JuteError } from "../../../protocol/jute-reader.ts";
-import { MoveIntent, moveIntentOf } from "../../../protocol/move-wire.ts";
+import { isMoveProbe, MoveIntent, moveIntentOf } from "../../../protocol/move-wire.ts";
 import type { ConnectRequest } from "../../../protocol/records/proto.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
 import { makeZxid } from "../../../protocol/zxid.ts";
@@ -71,6 +71,10 @@ export class Handshakes {
         connection,
         `its first frame is not a ConnectRequest: ${error.message}`,
       );
+      return;
+    }
+    if (isMoveProbe(request)) {
+      this.#moves.answerProbe(connection);
       return;
     }
     const intent = connection.hasReadOnlyByte ? moveIntentOf(request, bytes) : MoveIntent.none;

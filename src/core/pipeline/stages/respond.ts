@@ -7,6 +7,7 @@ import { Reads } from "../answers/reads.ts";
 import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import { readCost, writeCost } from "../fairness/request-cost.ts";
+import { reportDisplaced } from "../move/forbid-move.ts";
 import type { Stage } from "../stage.ts";
 import { LIMIT_EXCEEDED } from "./limit.ts";
 
@@ -72,6 +73,7 @@ export class Respond implements Stage {
     } else if (result.err === ErrorCode.SESSIONMOVED) {
       // The session has moved to another server, so a reply on this connection could only mislead the client
       // (client-protocol 2.5).
+      reportDisplaced(this.#context.outbox, connection);
       connections.close(connection);
       return;
     } else {

@@ -1,0 +1,104 @@
+import { MOVE_LEASE } from "../../protocol/move-wire.ts";
+
+const NEVER = Number.POSITIVE_INFINITY;
+const MOVE_MS_MAX = 5_000;
+// These are fractions of the session's timeout.
+/** The longest move after a connection has closed, as for a hold. */
+const MOVE = 1 / 3;
+/** Every client gives a connection up when it has received nothing for this long (client-protocol 7.1). */
+const READ_TIMEOUT = 2 / 3;
+/** Other servers are probed once the application has received nothing for this long. */
+const SILENCE = 1 / 2;
+/** The least time that a silent server has had to answer, and the least lease that a planned move needs. */
+const PATIENCE = 1 / 8;
+const PROBE_INTERVAL = 1 / 32;
+/** With less time for the move than this, a silent server is the better chance. */
+const MOVE_MIN = 1 / 24;
+
+/** Decides when a session may leave its server, and by when it must have arrived. Times are monotonic milliseconds. */
+export class MoveDeadlines {
+  /** The session is certain to exist until then. A server starts the lease when the session can move. */
+  leaseEndsMs = 0;
+  /** When the server last sent anything. */
+  receivedMs = 0;
+  /** When the application last got a frame. */
+  answeredMs = NEVER;
+  #timeoutMs = 0;
+  /** When the other servers were last probed during the current silence. */
+  #probedMs = -NEVER;
+  #isSuspect = false;
+
+  /** The application gets its session. */
+  start(timeoutMs: number, nowMs: number): void {
+    this.#timeoutMs = timeoutMs;
+    this.answeredMs = nowMs;
+  }
+
+  /** Ends a silence. */
+  received(nowMs: number): void {
+    this.receivedMs = nowMs;
+    this.#probedMs = -NEVER;
+    this.#isSuspect = false;
+  }
+
+  /** A lease counts from the sending of a request, because a paused process can find old notices in its socket. */
+  leased(handshakeMs: number, requestMs: number, leaseMs: number): void {
+    const byRequestMs = leaseMs > 0 ? requestMs + leaseMs : 0;
+    this.leaseEndsMs = Math.max(this.leaseEndsMs, handshakeMs + this.#timeoutMs * MOVE_LEASE, byRequestMs);
+  }
+
+  /** When the application gives up a connection that stays silent. */
+  get readTimeoutAtMs(): number {
+    return this.answeredMs + this.#timeoutMs * READ_TIMEOUT;
+  }
+
+  get attemptMsMax(): number {
+    return this.#moveMsMax / 2;
+  }
+
+  get #moveMsMax(): number {
+    return Math.min(this.#timeoutMs * MOVE, MOVE_MS_MAX);
+  }
+
+  /**
+   * When a move must be complete. A server warns of an expiry by closing the connection, which must not be hidden
+   * beyond the lease. While the previous connection stays open, there is nothing to hide.
+   */
+  moveEndsMs(nowMs: number, isPreviousOpen: boolean): number {
+    const endsMs = Math.min(nowMs + this.#moveMsMax, this.leaseEndsMs);
+    return isPreviousOpen ? Math.max(endsMs, this.readTimeoutAtMs) : endsMs;
+  }
+
+  allowsPlannedMove(nowMs: number): boolean {
+    return this.leaseEndsMs - nowMs >= this.#timeoutMs * PATIENCE;
+  }
+
+  /** @param mayClosePrevious whether the move itself can make the silent server close the connection */
+  allowsLeavingSilent(nowMs: number, mayClosePrevious: boolean): boolean {
+    const endsMs = Math.min(this.readTimeoutAtMs, mayClosePrevious ? this.leaseEndsMs : NEVER);
+    return nowMs < endsMs - this.#timeoutMs * MOVE_MIN;
+  }
+
+  get isProbing(): boolean {
+    return this.#probedMs !== -NEVER;
+  }
+
+  /** When the other servers are to be probed next, or Infinity. */
+  probeAtMs(awaitedSinceMs: number): number {
+    const patienceMs = this.#timeoutMs * PATIENCE;
+    // The lease of an idle client counts from the ping before its last, so it can end before the silence does.
+    const dueMs = Math.min(this.answeredMs + this.#timeoutMs * SILENCE, this.leaseEndsMs - patienceMs);
+    const silentMs = Math.max(dueMs, Math.max(awaitedSinceMs, this.receivedMs) + patienceMs);
+    const atMs = Math.max(this.#isSuspect ? 0 : silentMs, this.#probedMs + this.#timeoutMs * PROBE_INTERVAL);
+    return this.allowsLeavingSilent(atMs, false) ? atMs : NEVER;
+  }
+
+  probed(nowMs: number): void {
+    this.#probedMs = nowMs;
+  }
+
+  /** Makes probes due until the server sends something. */
+  suspect(): void {
+    this.#isSuspect = true;
+  }
+}
