@@ -7,6 +7,7 @@ import { minifySync } from "rolldown/utils";
 import { NODE_BUNDLE, SMALL } from "../bundle-options.mjs";
 import { inlineKerberosHelper } from "./kerberos-helper.mjs";
 import { PAGES_MODULE } from "./pages.mjs";
+import { plainClasses } from "./plain-classes.mjs";
 import { topLevelAwait } from "./top-level-await.mjs";
 import { buildVendored, VENDORED } from "./vendor.mjs";
 
@@ -73,7 +74,7 @@ async function bundle(root, define) {
     external: Object.keys(peerDependencies),
     transform: { target: NODE_BUNDLE.target, define: { ...define, "import.meta.url": OWN_URL } },
     optimization: { inlineConst: { mode: "all" } },
-    plugins: [vendored, inlineKerberosHelper, topLevelAwait(Object.values(PROGRAMS))],
+    plugins: [vendored, plainClasses, inlineKerberosHelper, topLevelAwait(Object.values(PROGRAMS))],
     checks: { bundlerTimings: false },
     onLog: (level, log, print) => print(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log),
   });

@@ -1,0 +1,70 @@
+import { transformSync } from "esbuild";
+import { parseSync, Visitor } from "rolldown/utils";
+
+/** The code that requests pass through. Code that holds credentials is left out, so that no inspection shows them. */
+const REQUEST_PATH = {
+  include: [
+    /[\\/]src[\\/](core|storage[\\/]log|server[\\/](clients|disk|ensemble|observability))[\\/].*\.ts$/,
+    /[\\/]src[\\/](base[\\/](fifo|summary)|server[\\/](replica|output-pacer))\.ts$/,
+    /[\\/]src[\\/]protocol[\\/](int64|jute-reader|jute-writer|quorum-stream|frame[\w-]*)\.ts$/,
+    /[\\/]src[\\/]transport[\\/](client-connection|node-link)\.ts$/,
+  ],
+  exclude: /[\\/](auth|sasl|security)[\\/]/,
+};
+
+/** Applies {@link withPlainClasses} to the server's request path. */
+export const plainClasses = {
+  name: "plain-classes",
+  transform: { filter: { id: REQUEST_PATH, code: /\bclass\b/ }, handler: withPlainClasses },
+};
+
+/**
+ * Compiles the classes of a TypeScript module to the form that V8 runs fastest (docs/internals/decisions/0031): the
+ * constructor assigns every field, and a private `#name` becomes the ordinary `$name`. A derived class keeps its private
+ * names, which could collide with those of its base.
+ */
+export function withPlainClasses(source) {
+  const edits = [];
+  const classes = [];
+  const enter = (node) =>
+    classes.push({ isDerived: node.superClass !== null, assigned: assignedFields(node) });
+  const exit = () => classes.pop();
+  new Visitor({
+    ClassDeclaration: enter,
+    ClassExpression: enter,
+    "ClassDeclaration:exit": exit,
+    "ClassExpression:exit": exit,
+    PrivateIdentifier({ start }) {
+      if (!classes[0].isDerived) edits.push({ start, end: start + 1, text: "$" });
+    },
+    BinaryExpression({ left }) {
+      if (left.type === "PrivateIdentifier" && !classes[0].isDerived)
+        throw new Error(`"#${left.name} in" needs a private name: exclude this file from plain-classes.mjs`);
+    },
+    // A field without a value would be dropped, and its later assignment would change the object's shape.
+    PropertyDefinition({ key, value, end, declare }) {
+      if (value === null && !declare && !classes.at(-1).assigned.has(nameOf(key)))
+        edits.push({ start: key.end, end, text: " = undefined;" });
+    },
+  }).visit(parseSync("module.ts", source).program);
+  let code = source;
+  for (const { start, end, text } of edits.sort((a, b) => b.start - a.start))
+    code = code.slice(0, start) + text + code.slice(end);
+  const compilerOptions = { useDefineForClassFields: false, verbatimModuleSyntax: true };
+  return transformSync(code, { loader: "ts", tsconfigRaw: { compilerOptions } }).code;
+}
+
+/** The fields that a class's constructor always assigns. */
+function assignedFields({ body }) {
+  const statements = body.body.find(({ kind }) => kind === "constructor")?.value.body.body ?? [];
+  const targets = statements.map(({ expression }) => expression?.operator === "=" && expression.left);
+  return new Set(
+    targets
+      .filter((target) => target?.object?.type === "ThisExpression")
+      .map(({ property }) => nameOf(property)),
+  );
+}
+
+function nameOf({ type, name }) {
+  return type === "PrivateIdentifier" ? `#${name}` : name;
+}
