@@ -13,6 +13,8 @@ export interface ElectionSelf {
   readonly lastZxid: Zxid;
   /** The last txn that a damaged server has logged, if that is known. It backs only candidates that have this txn. */
   readonly damagedLastZxid?: Zxid | undefined;
+  /** While this server abstains, it backs no candidate that this one would beat with the same history. */
+  readonly preferredSid?: number | undefined;
   readonly currentEpoch: number;
   readonly isReconfigEnabled: boolean;
 }
@@ -110,6 +112,7 @@ export class ElectionRound {
   #countLooking(from: number, vote: ElectionVote): RoundResult {
     if (vote.zxid === ZXID_NONE) return "nothing";
     if (this.#initial.zxid === ZXID_NONE && !this.#coversDamagedLog(vote)) return "nothing";
+    if (vote.leader < (this.self.preferredSid ?? vote.leader)) return "nothing";
     // The others ignore an abstention and a vote for nobody, so they have not moved to this server's round.
     if (this.#proposal.zxid === ZXID_NONE || this.#proposal.leader === NO_VOTE)
       this.#round = vote.electionEpoch;

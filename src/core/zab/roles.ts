@@ -106,6 +106,7 @@ export class Roles {
 
   /** Reports that the election address of server `sid` cannot be reached. */
   unreachable(sid: number): void {
+    this.#transfer.unreachable(sid);
     this.#election.unreachable(sid, this.#context.nowMs);
   }
 
@@ -262,6 +263,7 @@ export class Roles {
         lastZxid: context.mayVote && !this.#transfer.abstains ? context.lastZxid : ZXID_NONE,
         damagedLastZxid:
           this.#transfer.requiredZxid ?? (context.extent?.isExact ? context.extent.lastZxid : undefined),
+        preferredSid: this.#transfer.preferredSid,
         currentEpoch: context.votingEpoch,
         isReconfigEnabled: context.options.server.allowsReconfig,
       },

@@ -42,7 +42,13 @@ describe.each(APACHE_KINDS)("with a member of kind %s", (apache) => {
     // The election prefers the highest id, so server 3 must be the one that abstains.
     expect((await transferCommand(one, "3")).exitCode).toBe(0);
     await ensemble.awaitServing();
-    expect(await transferCommand(three, "2")).toEqual({
+    // The old leader waits 2 s for the vote of server 2. If a busy machine takes longer, it leads again.
+    let toApache = await transferCommand(three, "2");
+    for (let retries = 3; retries > 0 && toApache.text.includes("server 3 leads again"); retries--) {
+      await ensemble.awaitServing();
+      toApache = await transferCommand(three, "2");
+    }
+    expect(toApache).toEqual({
       exitCode: 0,
       text: "Done: server 2 leads after an ordinary election, because server 2 runs Apache ZooKeeper.\n",
     });

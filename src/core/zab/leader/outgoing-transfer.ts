@@ -193,10 +193,12 @@ export class OutgoingTransfer {
   }
 
   #drain(attempt: Attempt): void {
-    const { successor, listener, blocker } = attempt;
+    const { successor, requested, listener, blocker } = attempt;
+    // A requested server that lacks the last txn would lose the election.
+    const next = successor ?? this.#followers.find(({ sid }) => sid === requested);
     if (successor !== undefined && !(this.#isConnected(successor) && this.#mayLead(successor.sid))) {
       this.#abort(attempt, `server ${successor.sid} has disconnected or lost its vote`);
-    } else if (this.#deps.isDrained() && successor?.hasUnacked !== true) {
+    } else if (this.#deps.isDrained() && next?.hasUnacked !== true) {
       this.#attempt = undefined;
       if (successor === undefined) listener.needsElection(blocker!);
       else this.#direct(successor, listener);

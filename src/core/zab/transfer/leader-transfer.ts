@@ -41,6 +41,7 @@ export class LeaderTransfer {
   readonly #roles: RoleChanges;
   #current: Transfer | undefined;
   #abstainsUntilMs = NEVER;
+  #preferredSid: number | undefined;
 
   constructor(context: PeerContext, roles: RoleChanges) {
     this.#context = context;
@@ -57,13 +58,26 @@ export class LeaderTransfer {
     return this.abstains ? this.#context.lastZxid : undefined;
   }
 
+  /** The requested successor, whose vote this member waits for while it abstains. */
+  get preferredSid(): number | undefined {
+    return this.abstains ? this.#preferredSid : undefined;
+  }
+
   get nextDeadline(): number {
     return Math.min(this.#current?.deadlineMs ?? NEVER, this.#abstainsUntilMs);
   }
 
   /** Keeps this member from being a candidate for a moment. Call it before its role as the leader ends. */
-  abstain(): void {
+  abstain(preferredSid?: number): void {
+    this.#preferredSid = preferredSid;
     this.#abstainsUntilMs = this.#context.nowMs + Math.min(ABSTAIN_MAX_MS, this.#context.syncLimitMs);
+  }
+
+  /** Stops waiting for the vote of a requested successor that has failed. */
+  unreachable(sid: number): void {
+    if (sid !== this.preferredSid) return;
+    this.#preferredSid = undefined;
+    this.#roles.revote();
   }
 
   /** Starts a transfer for this server's operator. During another one it is ignored, and that one's result counts. */
@@ -119,7 +133,7 @@ export class LeaderTransfer {
       directed: (successor) => this.directed(successor),
       needsElection: (reason) => {
         answer({ outcome: "elected", reason });
-        this.abstain();
+        this.abstain(requested);
         this.#roles.stepDown(`stepping down for an ordinary election, because ${reason}`);
       },
     });

@@ -194,15 +194,44 @@ describe("with Apache followers", () => {
     expect(results(cluster, 3)).toEqual([{ outcome: "elected", leader: 2, message }]);
   });
 
-  test("the old leader backs the remaining follower if the other one fails during the election", () => {
+  test("the requested successor wins the election although its vote is late", () => {
     const cluster = servingCluster(3);
-    treatAsApache(cluster, 1, 2);
-    transfer(cluster, 3);
-    cluster.kill(2);
-    cluster.until(() => cluster.leader() === 1, 1000);
-    untilServing(cluster, 1, 3);
-    expect(results(cluster, 3)).toMatchObject([{ outcome: "elected", leader: 1 }]);
+    treatAsApache(cluster, 2);
+    // It answers the ping, and stalls before it notices that the leader has stepped down.
+    cluster.hold(2, 3);
+    transfer(cluster, 3, 2);
+    cluster.stall(2, 1500, () => cluster.release(), 100);
+    untilServing(cluster, 1, 2, 3);
+    expect(results(cluster, 3)).toMatchObject([{ outcome: "elected", leader: 2 }]);
   });
+
+  test("the election begins only when the requested successor has the last txn", () => {
+    const cluster = servingCluster(3);
+    treatAsApache(cluster, 2);
+    const [client, before] = [cluster.connect(3), searches(cluster)];
+    cluster.slowDisks.add(2);
+    expect(zk.create(client, "/last")).toBe(0);
+    transfer(cluster, 3, 2);
+    cluster.advance(DRAIN_MAX_MS - 1);
+    expect(searches(cluster)).toBe(before);
+    cluster.slowDisks.delete(2);
+    cluster.persist(2);
+    untilServing(cluster, 1, 2, 3);
+    expect(results(cluster, 3)).toMatchObject([{ outcome: "elected", leader: 2 }]);
+  });
+
+  test.each([undefined, 2])(
+    "the old leader backs the remaining follower if the other one fails during the election (requested: %s)",
+    (requested) => {
+      const cluster = servingCluster(3);
+      treatAsApache(cluster, 1, 2);
+      transfer(cluster, 3, requested);
+      cluster.kill(2);
+      cluster.until(() => cluster.leader() === 1, 1000);
+      untilServing(cluster, 1, 3);
+      expect(results(cluster, 3)).toMatchObject([{ outcome: "elected", leader: 1 }]);
+    },
+  );
 
   test("the old leader is a candidate again after 2 s if no running follower has its last txn", () => {
     const cluster = servingCluster(3);
