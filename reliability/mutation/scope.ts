@@ -39,7 +39,7 @@ export const AREAS = {
   // What runs inside a command of `menagerie`. A mutant cannot be switched on in a child process, such as a server.
   cli: feature(
     /^src\/cli\/(frame|znodes|views|history|member|backup)\//,
-    /^test\/unit\/cli\/(admin-requests|frame|history-text|path-check|other-members)|^test\/unit\/actions\/undo-checks/,
+    /^test\/unit\/cli\/(admin-requests|backup-commands|command-line|connection-flags|ensemble-members|frame|histor|path-check|other-members|views)|^test\/unit\/actions\/undo-checks/,
     ...FRONT_END_TESTS,
     /^test\/(scenario\/backup\/commands|unit\/backup\/(damaged-source|s3-store))/,
     /^test\/scenario\/cli\/flags/,

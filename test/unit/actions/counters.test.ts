@@ -1,0 +1,161 @@
+// How an undo and an import raise sequence counters, with and without the permission for a marker.
+import { describe, expect, test, vi } from "vitest";
+import { clientTarget } from "../../../src/actions/import/client-target.ts";
+import { advanceCounter, raiseCounter } from "../../../src/actions/sequence-counter.ts";
+import { scheduleUndo } from "../../../src/actions/undo/undo-schedule.ts";
+import { batchesOf, StalePlanError, UndoWriter } from "../../../src/actions/undo/undo-writer.ts";
+import { aclToEntries } from "../../../src/actions/znode-values.ts";
+import type { Client } from "../../../src/client/index.ts";
+import { COUNTER_MAX, counterOf } from "../../../src/protocol/counter-marker.ts";
+import type { StepLine } from "../../../src/protocol/history.ts";
+import { actionWorld, intercept, LOST, lose, NEVER_ABORTED } from "../../support/clients/action-world.ts";
+
+const world = actionWorld();
+const OLD = { data: "old", mode: "persistent", acl: ["world:anyone:cdrwa"], stat: { dataLength: 3 } };
+const creating = (path: string, fields = {}) =>
+  ({ type: "step", op: "create", path, before: null, after: { ...OLD, ...fields } }) as unknown as StepLine;
+const counterAt = async (path: string) => counterOf((await world.ann.exists(path))!);
+
+/** A server without markers, on which a multi holds `fitting` operations. It records the length of each. */
+function countingServer(fitting: number) {
+  const multis: number[] = [];
+  let created = 0;
+  const client = {
+    exists: async () => ({ cversion: 2 * created, numChildren: 0 }),
+    batches: (operations: unknown[], { operationsMax }: { operationsMax: number }) => [
+      operations.slice(0, Math.min(fitting, operationsMax)),
+    ],
+    async multi({ length }: unknown[]) {
+      multis.push(length);
+      created += length / 2;
+    },
+    create: async () => {},
+  };
+  return { client: client as unknown as Client, multis };
+}
+
+test.each([
+  [9999, 501, [1000, 2]],
+  [5, 3, [4, 2]],
+  [1, 2, [2, 2]],
+])("with room for %i operations, %i single creates take multis of %j", async (fitting, counter, lengths) => {
+  const { client, multis } = countingServer(fitting);
+  await advanceCounter(client, { path: "/a", counter: counter + 1 }, counter);
+  await advanceCounter(client, { path: "/a", counter }, counter);
+  expect(multis).toEqual(lengths);
+});
+
+test.each([
+  [10_011, []],
+  [10_012, ["/a"]],
+])("an import of one znode may spend 10,010 single creates (counter %i)", async (counter, tooLow) => {
+  const target = clientTarget(countingServer(9999).client);
+  expect(
+    await target.write([
+      { path: "/a", data: null },
+      { path: "/a", counter },
+    ]),
+  ).toEqual(tooLow);
+});
+
+test("a marker costs no allowance, and a znode that is gone or closed keeps its counter", async () => {
+  const [path, allowance] = [await world.plant(), { creates: 0 }];
+  expect([await raiseCounter(world.zk, { path, counter: 50 }, allowance), await counterAt(path)]).toEqual([
+    true,
+    50,
+  ]);
+  expect(allowance.creates).toBe(0);
+  await world.protect(path, "r");
+  expect(await raiseCounter(world.zk, { path, counter: 60 }, { creates: 99 })).toBe(false);
+  expect(await advanceCounter(world.zk, { path: `${path}/gone`, counter: 5 }, 9)).toBeNull();
+});
+
+test.each([
+  [COUNTER_MAX - 2, COUNTER_MAX - 2],
+  [COUNTER_MAX - 1, COUNTER_MAX - 2],
+])("the counter %i is restored as %i, which leaves room for a restored child", (old, counter) => {
+  const { early } = scheduleUndo([creating("/p/a")], new Map([["/p", old]]));
+  expect(early[0]!.raise).toEqual({ path: "/p", counter, isEssential: false });
+});
+
+describe("an undo", () => {
+  async function undo(client: Client, steps: StepLine[], counters: Record<string, number> = {}) {
+    const schedule = scheduleUndo(steps, new Map(Object.entries(counters)));
+    const writer = new UndoWriter(client, NEVER_ABORTED, () => {});
+    await writer.verify(steps);
+    await writer.run(batchesOf(schedule.early, client), batchesOf(schedule.late, client), schedule);
+    return { applied: writer.applied, failed: writer.failedRaises.map(({ counter }) => counter) };
+  }
+
+  async function changingAcl(path: string, acl: string[]): Promise<StepLine> {
+    const before = await world.ann.getAcl(path);
+    const step = {
+      op: "setACL",
+      path,
+      before: { ...before, acl: aclToEntries(before.acl) },
+      after: { ...OLD, acl },
+    };
+    return step as unknown as StepLine;
+  }
+
+  test.each([
+    ["cdrwa", 20_000, [], 20_001],
+    ["cdr", 9, [], 9],
+    ["cdr", 20_000, [20_000], 2],
+    ["cr", 9, [9], 1],
+  ])(
+    "with the permissions %s and the counter %i fails to raise %j",
+    async (perms, counter, failed, reached) => {
+      const root = await world.plant();
+      await world.protect(root, perms);
+      expect(await undo(world.zk, [creating(`${root}/a`)], { [root]: counter })).toEqual({
+        applied: 1,
+        failed,
+      });
+      expect(await counterAt(root)).toBe(reached);
+    },
+  );
+
+  test("stops if the znode of a counter disappears, or a multi fails", async () => {
+    const root = await world.plant();
+    await expect(undo(intercept(world.zk, "multi", lose), [], { [root]: 9 })).rejects.toBe(LOST);
+    await expect(
+      undo(
+        intercept(world.zk, "exists", () => world.zk.delete(root)),
+        [],
+        { [root]: 9 },
+      ),
+    ).rejects.toThrow(StalePlanError);
+  });
+
+  test.each([0, 9])(
+    "tells its own children from others' before it opens their parent (counter %i)",
+    async (counter) => {
+      const attempt = async (isDisturbed: boolean) => {
+        const root = await world.plant();
+        await world.protect(root, "c");
+        const steps = [await changingAcl(root, OLD.acl), creating(`${root}/a`)];
+        const syncs = vi.fn(
+          () => isDisturbed && syncs.mock.calls.length === 3 && world.zk.create(`${root}/secret`),
+        );
+        return undo(intercept(world.ann, "sync", syncs), steps, counter > 0 ? { [root]: counter } : {});
+      };
+      expect(await attempt(false)).toEqual({ applied: 2, failed: [] });
+      await expect(attempt(true)).rejects.toThrow(StalePlanError);
+    },
+  );
+
+  test("restores names behind a temporary ACL, and then the old one", async () => {
+    const root = await world.plant();
+    const steps = [
+      await changingAcl(root, ["ip:127.0.0.1:ra"]),
+      creating(`${root}/a`, { mode: "ttl", ttlMs: 60_000_000 }),
+    ];
+    const [multis, setAcls] = [vi.fn(), vi.fn()];
+    const client = intercept(intercept(world.zk, "multi", multis), "setAcl", setAcls);
+    expect(await undo(client, steps)).toEqual({ applied: 2, failed: [] });
+    expect(multis.mock.calls).toMatchObject([[[{ mode: "persistent-ttl", ttlMs: 60_000_000 }]]]);
+    expect(setAcls.mock.calls.map(([, , options]) => options)).toEqual([{ aversion: 0 }, { aversion: 1 }]);
+    expect(aclToEntries((await world.zk.getAcl(root)).acl)).toEqual(["ip:127.0.0.1:ra"]);
+  });
+});

@@ -1,0 +1,162 @@
+import { describe, expect, test, vi } from "vitest";
+import {
+  addRule,
+  currentRules,
+  enforceRule,
+  mergeReports,
+  readWriters,
+  removeRules,
+  suggestRules,
+} from "../../../src/actions/rules.ts";
+import { CREATOR_ACL, KeeperError, parseAcl, READ_ACL } from "../../../src/client/index.ts";
+import { ErrorCode } from "../../../src/protocol/error-code.ts";
+import { RULES_PATH, STORED_RULE_BYTES_MAX, STORED_RULES_MAX } from "../../../src/protocol/rules.ts";
+import { LOST, lose } from "../../support/clients/action-world.ts";
+
+const rejecting = (code: keyof typeof ErrorCode) => () =>
+  Promise.reject(
+    new KeeperError({ code, codeNumber: ErrorCode[code], path: "/", op: "get", zxid: 0 } as never),
+  );
+const stored = (id: number, fields = {}) => ({
+  id: String(id),
+  znode: `${RULES_PATH}/rule-${id}`,
+  rule: "block",
+  ...fields,
+});
+const ANN = parseAcl("digest:ann:hash:cdrwa");
+
+/** A server whose report has these rules, and whose `/` names ann as its administrator. */
+function serverWith(rules: object[], calls: object = {}) {
+  const report = { rules, expired: ["/expired"] };
+  return {
+    sync: vi.fn(async () => {}),
+    get: async () => ({ data: Buffer.from(JSON.stringify(report)) }),
+    whoAmI: async () => [
+      { scheme: "ip", user: "192.0.2.1" },
+      { scheme: "digest", user: "ann" },
+    ],
+    getAcl: async () => ({ acl: [...ANN, ...parseAcl("world:anyone:cdrwa,ip:192.0.2.2:r")] }),
+    children: async () => ({ children: [] }),
+    create: vi.fn(async () => {}),
+    setAcl: vi.fn(async () => {}),
+    delete: vi.fn(async () => {}),
+    multi: vi.fn(async (_operations: { data: Uint8Array }[]) => [{ path: `${RULES_PATH}/rule-0000000012` }]),
+    ...calls,
+  };
+}
+const add = (server: object, rule = "block") => addRule(server as never, { rule });
+const failure = (code: string, text: string) => ({ code, message: expect.stringContaining(text) });
+
+test.each<[object, object]>([
+  [{ get: rejecting("NONODE") }, failure("UNIMPLEMENTED", "does not know rules")],
+  [{ sync: rejecting("NOAUTH"), get: rejecting("NOAUTH") }, failure("NOAUTH", "Only an administrator")],
+  [{ sync: lose }, LOST],
+  [{ get: lose }, LOST],
+])("a report that cannot be read is explained (%#)", async (calls, error) => {
+  await expect(currentRules(serverWith([], calls) as never)).rejects.toMatchObject(error);
+});
+
+test("the writers have a report of their own", async () => {
+  const get = async (path: string) => ({ data: Buffer.from(JSON.stringify([path])) });
+  expect(await readWriters({ get } as never)).toEqual([`${RULES_PATH}/writers`]);
+});
+
+describe("a new rule", () => {
+  test("names its author, belongs to the administrators, and removes expired rules", async () => {
+    const server = serverWith([]);
+    expect(await add(server)).toBe("12");
+    const data = new TextEncoder().encode('{"rule":"block","by":"digest:ann"}');
+    expect(server.multi.mock.calls).toMatchObject([[[{ data, acl: ANN, mode: "persistent-sequential" }]]]);
+    expect(server.create.mock.calls).toEqual([[RULES_PATH, { acl: [...ANN, ...READ_ACL] }]]);
+    expect(server.delete.mock.calls).toEqual([["/expired"]]);
+  });
+
+  test("renews the ACL of the list, which is its author's if / names no administrator", async () => {
+    const server = serverWith([], {
+      children: async () => ({ children: ["rules"] }),
+      getAcl: async () => ({ acl: [] }),
+    });
+    await add(server);
+    expect(server.setAcl.mock.calls).toEqual([[RULES_PATH, [...CREATOR_ACL, ...READ_ACL]]]);
+  });
+
+  test("tolerates another administrator's work, but no other failure", async () => {
+    expect(await add(serverWith([], { create: rejecting("NODEEXISTS"), delete: rejecting("NONODE") }))).toBe(
+      "12",
+    );
+    await expect(add(serverWith([], { delete: lose }))).rejects.toBe(LOST);
+    await expect(add(serverWith([], { multi: rejecting("NOAUTH") }))).rejects.toMatchObject(
+      failure("NOAUTH", "The leader is an Apache"),
+    );
+  });
+
+  test("may reach the limits, but not exceed them", async () => {
+    const longest = "x".repeat(STORED_RULE_BYTES_MAX - '{"rule":"","by":"digest:ann"}'.length);
+    const full = Array.from({ length: STORED_RULES_MAX }, (_, id) => stored(id, { reportOnly: true }));
+    expect(await add(serverWith([...full.slice(1), { znode: null }]), longest)).toBe("12");
+    await expect(add(serverWith([]), `${longest}x`)).rejects.toMatchObject(
+      failure("BADARGUMENTS", "4096 bytes"),
+    );
+    await expect(add(serverWith(full))).rejects.toMatchObject(failure("BADARGUMENTS", "200 rules"));
+    expect(await enforceRule(serverWith(full) as never, "3")).toBe("12");
+  });
+});
+
+test("an enforced rule replaces the report-only one in one txn, with its hashes, expiry and comment", async () => {
+  const server = serverWith([
+    stored(1, { reportOnly: true, source: "block hash", expires: 5, comment: "c" }),
+    stored(2),
+  ]);
+  await enforceRule(server as never, "1");
+  const [remove, create] = server.multi.mock.calls[0]![0];
+  expect([remove, JSON.parse(Buffer.from(create!.data).toString())]).toEqual([
+    expect.objectContaining({ type: "delete", path: stored(1).znode }),
+    { rule: "block hash", expires: 5, comment: "c", by: "digest:ann" },
+  ]);
+  await expect(enforceRule(server as never, "2")).rejects.toMatchObject(
+    failure("BADARGUMENTS", "not in report-only"),
+  );
+});
+
+test("rules are removed together, or not at all", async () => {
+  const server = serverWith([stored(1), stored(2), stored(3, { znode: null })]);
+  const remove = (...ids: string[]) => removeRules(server as never, ids);
+  await expect(remove("1", "4")).rejects.toMatchObject(failure("NONODE", "no rule 4"));
+  await expect(remove("1", "3")).rejects.toMatchObject(failure("BADARGUMENTS", "clientLimits"));
+  expect(await remove("1", "2", "1")).toEqual([stored(1), stored(2)]);
+  expect(server.multi.mock.calls).toMatchObject([[[{ path: stored(1).znode }, { path: stored(2).znode }]]]);
+});
+
+test("the members' counts are added up, with each client's latest request", () => {
+  const client = (address: string, count: number, time: number) => ({ address, identity: "", count, time });
+  const local = stored(9, { znode: null });
+  const reports = [
+    { serverId: 1, rules: [stored(1, { count: 3, clients: [client("a", 1, 1), client("b", 2, 9)] })] },
+    { serverId: 2, rules: [stored(1, { count: 4, clients: [client("b", 4, 5)] }), stored(2), local] },
+  ];
+  expect(mergeReports(reports as never)).toEqual([
+    stored(1, { count: 7, clients: [client("b", 6, 9), client("a", 1, 1)] }),
+    { ...local, serverId: 2 },
+  ]);
+});
+
+test("a rule is suggested for each subtree that has none, unless it has too many writers", () => {
+  const observed = Object.entries({
+    "/c": null,
+    "/b": ["sasl:b"],
+    "/a": ["sasl:z"],
+    "/kept": [],
+    "/zookeeper": [],
+  })
+    .map(([subtree, writers]) => ({ subtree, writers }))
+    .concat({ subtree: "/a", writers: ["ip:192.0.2.1"] });
+  expect(suggestRules(observed, [{ effect: "restrict", rule: "subtree /kept write=x" }] as never)).toEqual([
+    {
+      subtree: "/a",
+      rule: "subtree /a write=ip:192.0.2.1 write=sasl:z",
+      note: expect.stringContaining("by their address"),
+    },
+    { subtree: "/b", rule: "subtree /b write=sasl:b", note: null },
+    { subtree: "/c", rule: null, note: "too many clients write in it" },
+  ]);
+});
