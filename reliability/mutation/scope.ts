@@ -18,7 +18,7 @@ function feature(sources: RegExp, ...tests: RegExp[]): Area {
 }
 
 const FRONT_END_TESTS = [
-  /^test\/(scenario\/cli\/(messages|data-commands|clock-jumps|migrate)|unit\/history\/commands)/,
+  /^test\/(scenario\/cli\/(messages|data-commands|guarantees-of-time|migrate)|unit\/history\/commands)/,
   /^test\/(scenario\/(cli\/guarantees|data\/export-import|security\/rules)|unit\/history\/(operations|undo))/,
 ];
 

@@ -28,44 +28,52 @@ export async function trackWrites(
   client: Client,
   { path, verb, finish, isBegun = false, onProgress }: TrackedWrites,
   write: (report: (done: number, total: number) => void) => Promise<void>,
-): Promise<ActionProgress> {
-  // Without it, the zxid could be older than other clients' writes, which an undo from there would revert too.
-  await client.sync("/");
-  const since = zxidText(client.lastZxid);
+): Promise<ActionProgress & { readonly since: string }> {
+  const since = await currentZxid(client);
   let progress: ActionProgress = { done: 0, total: 0 };
   try {
     await write((done, total) => {
       progress = { done, total };
       onProgress?.(done, total);
     });
-    return progress;
+    return { ...progress, since };
   } catch (error) {
     if (!isBegun && progress.done === 0 && (error as { outcome?: string }).outcome !== "unknown") throw error;
     throw new IncompleteError(error, { ...progress, path, since, verb, finish });
   }
 }
 
+/** The zxid from which an undo reverts the writes that follow. */
+export async function currentZxid(client: Client): Promise<string> {
+  // Without it, the zxid could be older than other clients' writes, which an undo from there would revert too.
+  await client.sync("/");
+  return zxidText(client.lastZxid);
+}
+
 /** Marks the txns that `write` makes at or below `path` as one operation, so that an undo reverts them together. */
 export async function asOneOperation<T>(client: Client, path: string, write: () => Promise<T>): Promise<T> {
-  const mark = (at: string, kind: OperationMarker): Promise<unknown> =>
-    client.multi(Array.from({ length: MARKER_CHECKS[kind] }, () => op.check(at)));
   const anchor = await readableAncestor(client, path);
   if (anchor === undefined) return write();
-  await mark(anchor, "begin");
+  await mark(client, anchor, "begin");
   // A lost marker must not fail the writes. An operation without its end is over 15 seconds after its last marker.
-  const timer = setInterval(() => mark(anchor, "progress").catch(() => {}), MARKER_INTERVAL_MS);
+  const timer = setInterval(() => mark(client, anchor, "progress").catch(() => {}), MARKER_INTERVAL_MS);
   try {
     return await write();
   } finally {
     clearInterval(timer);
-    const end = mark(anchor, "end").catch(() => {});
+    const end = mark(client, anchor, "end").catch(() => {});
     // Without a connection the marker waits in the queue, ahead of the session's next write.
     if (client.state === "connected") await end;
   }
 }
 
+/** Logs a marker. `anchor` is the result of {@link readableAncestor}. */
+export function mark(client: Client, anchor: string, kind: OperationMarker): Promise<unknown> {
+  return client.multi(Array.from({ length: MARKER_CHECKS[kind] }, () => op.check(anchor)));
+}
+
 /** A check needs READ. The highest ancestor is the least likely to be changed by the operation. */
-async function readableAncestor(client: Client, path: string): Promise<string | undefined> {
+export async function readableAncestor(client: Client, path: string): Promise<string | undefined> {
   const paths: string[] = [];
   for (let at: string | undefined = path; at !== undefined; at = parentOf(at)) paths.push(at);
   for (const at of paths.reverse()) {

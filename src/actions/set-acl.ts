@@ -87,7 +87,7 @@ export async function writeAcls(
   targets: readonly AclTarget[],
   acl: readonly ACL[],
   { signal, onProgress }: ActionOptions,
-): Promise<{ readonly changed: number; readonly rejected: readonly RejectedAcl[] }> {
+): Promise<{ readonly changed: number; readonly rejected: readonly RejectedAcl[]; readonly since: string }> {
   const root = targets[0]!.path;
   const codes = new Map<string, string>();
   let changed = 0;
@@ -105,7 +105,7 @@ export async function writeAcls(
       };
       await inParallel(targets, write, WRITES_AT_ONCE);
     });
-  await (targets.length > 1 ? asOneOperation(client, root, writeAll) : writeAll());
+  const { since } = await (targets.length > 1 ? asOneOperation(client, root, writeAll) : writeAll());
   const rejected = targets.flatMap(({ path }) => (codes.has(path) ? { path, code: codes.get(path)! } : []));
-  return { changed, rejected };
+  return { changed, rejected, since };
 }

@@ -41,7 +41,7 @@ const HINTS: Partial<Record<string, string>> = {
   NOTREADONLY: "the server is in read-only mode: wait for the state `connected`",
   UNIMPLEMENTED: "the server does not know or has not enabled this (TTL znodes need extendedTypesEnabled)",
   QUOTAEXCEEDED: "the quota of this subtree is used up",
-  APIERROR: "the tree has reached the memory limit of the servers: delete znodes",
+  APIERROR: "the tree has reached the memory limit of the servers (treeMemoryLimit): delete znodes",
   RECONFIGDISABLED: "set reconfigEnabled=true on the servers",
   NOWATCHER: "there is no such watch on this path",
   THROTTLEDOP: "the server is overloaded: try again later",

@@ -116,6 +116,7 @@ export const ARGUMENTS = {
     countHardLimit: countLimit,
     byteHardLimit: byteLimit,
   }),
+  importMark: strictOptions({ path, marker: oneOf("progress", "end").required() }),
   importWrites: strictOptions({
     znodes: shortListOf(
       strictOptions({

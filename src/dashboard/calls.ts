@@ -1,4 +1,5 @@
 import { clientTarget } from "../actions/import/client-target.ts";
+import { mark } from "../actions/operation.ts";
 import { enforceRule, removeRules } from "../actions/rules.ts";
 import { wallMs } from "../base/real-time.ts";
 import { MENAGERIE_VERSION } from "../base/version.ts";
@@ -18,7 +19,7 @@ import { readQuota, writeQuota } from "./tree/quotas.ts";
 import { readChildren, readMany, readStats, readZnode, statOf } from "./tree/reads.ts";
 import { previewRestore, restore } from "./tree/restore.ts";
 import { search } from "./tree/search.ts";
-import { exportSubtree, importBatch } from "./tree/transfer.ts";
+import { beginImport, exportSubtree, importBatch } from "./tree/transfer.ts";
 import { aclOf, bytesOf, checkUnchanged, deleteZnodes, setAclOfSubtree } from "./tree/writes.ts";
 
 /** One call of a page. */
@@ -183,6 +184,12 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
     clientTarget(await client()).inspect(validate(ARGUMENTS.importWrites).znodes),
   importTrial: async ({ client, validate }) =>
     clientTarget(await client()).trial(validate(ARGUMENTS.importWrites).znodes),
+  importBegin: async ({ client, validate }) => beginImport(await client(), validate(ARGUMENTS.path).path),
+  async importMark({ client, validate }) {
+    const { path, marker } = validate(ARGUMENTS.importMark);
+    await mark(await client(), path, marker);
+    return null;
+  },
   importWrite: async ({ client, validate }) =>
     clientTarget(await client()).write(validate(ARGUMENTS.importWrites).znodes),
 };

@@ -2,6 +2,7 @@ import { ActionError, IncompleteError } from "../actions/action-error.ts";
 import { AuthFailedError, KeeperError, MisuseError, ZooKeeperError } from "../client/index.ts";
 import { HistoryError } from "../protocol/history.ts";
 import type { Failure } from "./shared/api.ts";
+import { incompleteText } from "./shared/page-import.ts";
 
 export { absence } from "../actions/walk/paced-walk.ts";
 
@@ -27,7 +28,8 @@ const EXPLANATIONS: Readonly<Record<string, (path: string) => string>> = {
   BADVERSION: (path) => `Another client has changed ${path} in the meantime. Your change was not made.`,
   NOTEMPTY: (path) => `${path} has new children. Look at them, then delete it again.`,
   INVALIDACL: (path) => `The server does not accept this ACL for ${path}. Check each scheme and id.`,
-  APIERROR: (path) => `${path} does not fit into the memory of the servers. Delete something first.`,
+  APIERROR: (path) =>
+    `${path} does not fit into the memory of the servers (treeMemoryLimit). Delete something first.`,
   QUOTAEXCEEDED: (path) => `${path} would exceed a hard quota. Delete something or raise the quota.`,
 };
 
@@ -37,12 +39,7 @@ export function failureOf(error: unknown): Failure | undefined {
     return { code: error.code, message: error.message };
   if (error instanceof IncompleteError) {
     const failure = failureOf(error.cause);
-    const revert = `restore ${error.path} to ${error.since} in its history`;
-    const next =
-      error.finish === undefined
-        ? `Repeat the change to finish it, or ${revert}.`
-        : `${error.finish} To revert these writes, ${revert}.`;
-    return failure && { ...failure, message: `${failure.message} ${error.message} ${next}` };
+    return failure && { ...failure, message: `${failure.message} ${incompleteText(error)}` };
   }
   if (error instanceof ActionError && error.code === "NOAUTH")
     return { code: error.code, message: `${error.message} Sign in as a user who has the permission.` };

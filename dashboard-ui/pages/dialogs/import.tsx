@@ -1,8 +1,8 @@
 import { useSignal } from "@preact/signals";
 import { readExport } from "../../../src/actions/export/export-file.ts";
 import { ImportError } from "../../../src/actions/export/export-format.ts";
-import { applyImport, type ImportCounts, planImport } from "../../../src/actions/import/import-plan.ts";
-import type { ImportTarget } from "../../../src/actions/import/import-target.ts";
+import { type ImportCounts, planImport } from "../../../src/actions/import/import-plan.ts";
+import { pageTarget, writeFromPage } from "../../../src/dashboard/shared/page-import.ts";
 import { Check, Field } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Facts } from "../../components/layout.tsx";
@@ -12,12 +12,6 @@ import { count } from "../../values/format.ts";
 import type { ZnodeDialogProps } from "./znode-dialog.ts";
 
 const FILE_BYTES_MAX = 256 * 1024 * 1024;
-
-const SERVER: ImportTarget = {
-  inspect: (znodes) => call("importInspect", { znodes }),
-  trial: (znodes) => call("importTrial", { znodes }),
-  write: (znodes) => call("importWrite", { znodes }),
-};
 
 function explain(error: unknown): never {
   throw error instanceof ImportError ? new Error(`Nothing was imported: ${error.message}.`) : error;
@@ -44,14 +38,18 @@ export function ImportDialog({ path, onClose }: ZnodeDialogProps) {
     const isPreview = step.value === "choose";
     const existing = overwrites.value ? "overwrite" : "keep";
     counts.value = undefined;
-    const plan = await planImport(SERVER, parsed, { root: target.value, existing, signal: closed }).catch(
-      explain,
-    );
+    const plan = await planImport(pageTarget(call), parsed, {
+      root: target.value,
+      existing,
+      signal: closed,
+    }).catch(explain);
     warnings.value = plan.warnings;
     if (!isPreview) {
       [step.value, progress.value] = ["writing", ""];
-      for await (const done of applyImport(SERVER, plan, closed))
+      const onProgress = (done: number): void => {
         progress.value = `${count(done)} of ${count(plan.writes.length)} written`;
+      };
+      await writeFromPage(call, target.value, plan, { signal: closed, onProgress });
     }
     counts.value = plan.counts;
     step.value = isPreview ? "previewed" : "done";

@@ -109,6 +109,7 @@ function rejected({ write, shown: path }: Tried, code: string): ImportError {
     NONODE: `${path} needs ${parent}, which is neither in the file nor on the server`,
     NOCHILDRENFOREPHEMERALS: `${path} cannot be created, because ${parent} is ephemeral`,
     QUOTAEXCEEDED: `${path} would exceed a hard quota`,
+    APIERROR: `${path} does not fit into the memory of the servers (treeMemoryLimit). Delete something first`,
     NODEEXISTS: `another client has just created ${path}. Import again`,
     BADVERSION: `another client has just changed ${path}. Import again`,
   };

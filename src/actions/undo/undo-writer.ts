@@ -28,6 +28,15 @@ interface Expected {
   counter?: number;
 }
 
+/** The multis of a schedule's two phases, and the number of all its txns. */
+export function txnsOf(
+  schedule: Schedule,
+  client: UndoClient,
+): { early: Write[][]; late: Write[][]; txns: number } {
+  const [early, late] = [batchesOf(schedule.early, client), batchesOf(schedule.late, client)];
+  return { early, late, txns: early.length + late.length + schedule.acls.length + schedule.finalAcls.length };
+}
+
 /** Splits writes into multis. They stay together if they fit into one, so that a small undo is atomic. */
 export function batchesOf(writes: readonly Write[], client: UndoClient): Write[][] {
   const countFitting = (some: readonly Write[]): number => {

@@ -1,7 +1,8 @@
+import { asOneOperation } from "../../actions/operation.ts";
 import { checkParents } from "../../actions/undo/check-parents.ts";
 import { addToPlan, dropReachedCounters, emptyPlan, type UndoPlan } from "../../actions/undo/undo-plan.ts";
 import { type Raise, scheduleUndo } from "../../actions/undo/undo-schedule.ts";
-import { batchesOf, StalePlanError, UndoWriter } from "../../actions/undo/undo-writer.ts";
+import { StalePlanError, txnsOf, UndoWriter } from "../../actions/undo/undo-writer.ts";
 import { KeeperError } from "../../client/errors.ts";
 import { trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, HistoryQuery } from "../../protocol/history.ts";
@@ -51,8 +52,7 @@ export async function undo(
     if (options.yes) throw new CliError(text);
     return finish(0, text);
   }
-  const [early, late] = [batchesOf(schedule.early, client), batchesOf(schedule.late, client)];
-  const txns = early.length + late.length + schedule.acls.length + schedule.finalAcls.length;
+  const { early, late, txns } = txnsOf(schedule, client);
   const resume = resumeAdvice(query, plan);
   if (txns > 1)
     printLine({ type: "note", text: `This takes ${txns} txns. If it is interrupted, ${resume}` }, context);
@@ -62,7 +62,8 @@ export async function undo(
   const writer = new UndoWriter(client, context.signal, progress.update);
   try {
     await writer.verify(steps);
-    await writer.run(early, late, schedule);
+    const write = () => writer.run(early, late, schedule);
+    await (txns > 1 ? asOneOperation(client, query.path, write) : write());
   } catch (error) {
     throw failureOf(error, writer, steps.length, resume);
   } finally {

@@ -85,11 +85,7 @@ export function cliErrorOf(error: unknown, wording: Wording, path?: string): Cli
     return new CliError(error.message, CliExit.failed, error.code);
   if (error instanceof IncompleteError) {
     const cause = cliErrorOf(error.cause, wording);
-    const undo = `${wording.program}undo --from ${error.since} ${quoted(error.path)}`;
-    const next =
-      error.finish === undefined
-        ? `Run the command again to finish, or revert it with: ${undo}`
-        : `${error.finish} To revert these writes, run: ${undo}`;
+    const next = nextSteps(error, wording);
     return cause && new CliError(`${cause.message}\n${error.message} ${next}`, cause.exitCode, cause.code);
   }
   const failure = callFailure(error);
@@ -99,6 +95,21 @@ export function cliErrorOf(error: unknown, wording: Wording, path?: string): Cli
   const lines = new Set(failure.reasons.map((reason) => reasonText(reason, wording)));
   const headline = wording.headline(failure.code, path ?? failure.path, hint);
   return new CliError([headline, ...lines].join("\n"), CliExit.failed, failure.code);
+}
+
+/** How to finish or revert an action that has made only some of its writes. */
+export function nextSteps(
+  {
+    path,
+    since,
+    finish,
+  }: { readonly path: string; readonly since: string; readonly finish?: string | undefined },
+  { program }: Wording,
+): string {
+  const undo = `${program}undo --from ${since} ${quoted(path)}`;
+  return finish === undefined
+    ? `Run the command again to finish, or revert it with: ${undo}`
+    : `${finish} To revert these writes, run: ${undo}`;
 }
 
 function reasonOf({ messageWithoutCall: message, settingProblem: problem }: ZooKeeperError): Reason {

@@ -12,8 +12,9 @@ import type { Invocation, ProgramContext } from "../frame/definition.ts";
 import { checkPath } from "../frame/path-check.ts";
 import { withProgressBar } from "../print/progress-bar.ts";
 import { statJson } from "../print/stat-text.ts";
-import { CallFailure } from "../session/failure.ts";
+import { CallFailure, nextSteps } from "../session/failure.ts";
 import { type SessionFlags, withSession } from "./session.ts";
+import { MENAGERIE_WORDING } from "./wording.ts";
 
 export interface SetFlags extends SessionFlags {
   readonly file?: string;
@@ -135,7 +136,7 @@ export function setAcl(invocation: Invocation<AclFlags>): Promise<number> {
       await client.setAcl(path, acl, { aversion: flags.ifVersion });
       return { ...result, changed: 1 };
     }
-    const { changed, rejected } = await withProgressBar("acl", isJson, async (onProgress) => {
+    const { changed, rejected, since } = await withProgressBar("acl", isJson, async (onProgress) => {
       const targets = await planAclChange(client, path, { signal, partial: flags.partial });
       return writeAcls(client, targets, acl, { signal, onProgress });
     });
@@ -143,7 +144,8 @@ export function setAcl(invocation: Invocation<AclFlags>): Promise<number> {
     if (first === undefined) return { ...result, changed };
     if (changed === 0) throw new CallFailure(first.code, first.path);
     const text = `The ACL was not changed on ${rejected.length} of ${znodes(changed + rejected.length)}, such as ${first.path} (${first.code}).`;
-    if (!flags.partial || rejected.some(({ code }) => code !== "NOAUTH")) throw new CliError(text);
+    if (!flags.partial || rejected.some(({ code }) => code !== "NOAUTH"))
+      throw new CliError(`${text} ${nextSteps({ path, since }, MENAGERIE_WORDING)}`);
     err(text);
     return { ...result, changed, skipped: rejected.length };
   });

@@ -164,6 +164,9 @@ export interface Answers extends TreeAnswers {
   import: ImportCounts;
   importInspect: readonly Existing[];
   importTrial: RejectedWrite | null;
+  /** `since` is the last zxid before the import. `anchor` is the path for its markers, if there can be any. */
+  importBegin: { readonly since: string; readonly anchor: string | null };
+  importMark: null;
   importWrite: readonly string[];
 }
 

@@ -1,48 +1,39 @@
 // What every action guarantees, checked through every front end that offers it.
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { IncompleteError } from "../../../src/actions/action-error.ts";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { deleteSubtree } from "../../../src/actions/delete.ts";
-import { exportLines } from "../../../src/actions/export/export-file.ts";
-import type { SubtreeExport } from "../../../src/actions/export/export-format.ts";
-import { applyImport, planImport } from "../../../src/actions/import/import-plan.ts";
-import type { ImportTarget } from "../../../src/actions/import/import-target.ts";
 import { type MoveProgress, moveSubtree } from "../../../src/actions/move.ts";
 import { cliErrorOf } from "../../../src/cli/session/failure.ts";
 import { MENAGERIE_WORDING } from "../../../src/cli/znodes/wording.ts";
-import { type Client, formatAcl, op, parseAcl } from "../../../src/client/index.ts";
+import { Client } from "../../../src/client/client.ts";
+import { ConnectionError, formatAcl, OPEN_ACL, op, parseAcl } from "../../../src/client/index.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
-import { runMenagerie } from "../../support/cli/run-menagerie.ts";
-import { runShell } from "../../support/cli/run-shell.ts";
-import { collect, NEVER_ABORTED } from "../../support/clients/action-world.ts";
-import { apiClient } from "../../support/clients/api-client.ts";
-import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
-import { startWithDashboard } from "../../support/dashboard/in-process.ts";
+import {
+  ACL_CHANGES,
+  DELETES,
+  type FrontEnds,
+  IMPORTS,
+  MOVES,
+  READS,
+  startFrontEnds,
+  UNDOS,
+  WRITES,
+} from "../../support/cli/front-ends.ts";
 
-let server: Awaited<ReturnType<typeof startWithDashboard>>;
-/** Has an identity that the front ends lack. */
+let at: FrontEnds;
 let zk: Client;
 let anyone: Client;
-let dashboard: DashboardCaller;
 let roots = 0;
-const directory = mkdtempSync(join(tmpdir(), "guarantees-"));
 
 beforeAll(async () => {
-  server = await startWithDashboard();
-  zk = await server.client({ auth: [{ scheme: "digest", auth: "ann:s3cr3t" }] });
-  anyone = await server.client();
-  dashboard = new DashboardCaller(server.port);
-  await dashboard.signIn({ scheme: "none" });
+  at = await startFrontEnds();
+  ({ zk, anyone } = at);
 });
-afterAll(async () => {
-  rmSync(directory, { recursive: true });
-  await server[Symbol.asyncDispose]();
-});
+afterAll(() => at.close());
 
-const menagerie = (...args: string[]) => runMenagerie([...args, "--server", server.address]);
-const shell = (...args: string[]) => runShell(server.address, args);
+const menagerie = (...args: string[]) => at.menagerie(...args);
 const size = async (path: string) => ((await zk.exists(path)) ? 1 + (await zk.countDescendants(path)) : 0);
 const aclOf = async (path: string) => formatAcl((await zk.getAcl(path)).acl);
 const protect = (path: string, others: string) =>
@@ -57,11 +48,6 @@ async function newTree(branches: number): Promise<string> {
   return root;
 }
 
-async function seen(path: string, field: "version" | "aversion" = "version") {
-  const stat = (await zk.exists(path))!;
-  return { path, czxid: zxidText(stat.czxid), version: stat[field] };
-}
-
 async function zxidsOf(path: string): Promise<string[]> {
   const { out } = await menagerie("history", path, "-R", "--json");
   return [
@@ -74,113 +60,22 @@ async function zxidsOf(path: string): Promise<string[]> {
   ];
 }
 
-/** Each of these resolves with whether the front end has reported success. */
-const succeeds = (call: Promise<unknown>) =>
-  call.then(
-    () => true,
-    () => false,
+/** The rows of a table, as functions that resolve with whether the front end has reported success. */
+function rowsOf<Args extends unknown[]>(
+  table: Record<string, (at: FrontEnds, ...args: Args) => Promise<unknown>>,
+) {
+  return Object.entries(table).map(
+    ([name, run]) => [name, async (...args: Args) => (await run(at, ...args)) === undefined] as const,
   );
-const byExit = async (run: Promise<{ code: number; out: string; err: string }>) => {
-  const { code, out, err } = await run;
-  // Apache's shell has the exit code 0 after these messages.
-  return code === 0 && !/Failed to delete|KeeperErrorCode/.test(out + err);
-};
-
-const DELETES: Record<string, (path: string) => Promise<boolean>> = {
-  library: (path) => succeeds(anyone.deleteAll(path)),
-  menagerie: (path) => byExit(menagerie("delete", "-R", path)),
-  shell: (path) => byExit(shell("deleteall", path)),
-  dashboard: async (path) =>
-    succeeds(dashboard.pieces("delete", { ...(await seen(path)), scope: "subtree" })),
-  "HTTP API": async (path) =>
-    (await apiClient(server.port)(`DELETE /v1/znodes${path}?recursive`)).status === 204,
-};
-
-const UNDOS: Record<string, (path: string, zxid?: string) => Promise<boolean>> = {
-  menagerie: (path, zxid) => byExit(menagerie("undo", zxid ?? path, "--yes")),
-  shell: (path, zxid) => byExit(shell("undo", zxid ?? path, "--yes")),
-  async dashboard(path, zxid) {
-    const target = { path, scope: "subtree", ...(zxid && { zxid }) };
-    const { from, to, fingerprint } = (await dashboard.pieces("restorePlan", target))[0]!;
-    return succeeds(dashboard.pieces("restore", { ...target, from, to, fingerprint }));
-  },
-};
-
-const ACL_CHANGES: Record<string, (path: string, acl: string) => Promise<boolean>> = {
-  menagerie: (path, acl) => byExit(menagerie("acl", "set", "-R", path, acl)),
-  dashboard: async (path, acl) =>
-    succeeds(dashboard.pieces("setAclOfSubtree", { ...(await seen(path, "aversion")), acl: [acl] })),
-};
-
-const MOVES: Record<string, (path: string, destination: string) => Promise<boolean>> = {
-  menagerie: (path, destination) => byExit(menagerie("move", path, destination)),
-  dashboard: async (path, destination) =>
-    succeeds(dashboard.pieces("copy", { ...(await seen(path)), destination, mode: "move", run: "write" })),
-};
-
-/** One znode through a front end. A write resolves with its error message, or with undefined. */
-interface ValueAccess {
-  read(path: string): Promise<Buffer>;
-  write(path: string, text: string, version: number): Promise<string | undefined>;
 }
 
-const errorOf = async (run: ReturnType<typeof shell>) => ((await byExit(run)) ? undefined : (await run).err);
+const undoAll = async (path: string, zxid?: string) =>
+  (await UNDOS.menagerie!(at, path, { zxid })) === undefined;
 
-const VALUES: Record<string, ValueAccess> = {
-  menagerie: {
-    async read(path) {
-      const chunks: Uint8Array[] = [];
-      const output = { out: (bytes: string | Uint8Array) => chunks.push(Buffer.from(bytes)), err() {} };
-      await runMenagerie(["get", path, "--server", server.address], { output });
-      return Buffer.concat(chunks);
-    },
-    write: (path, text, version) => errorOf(menagerie("set", path, text, "--if-version", `${version}`)),
-  },
-  shell: {
-    read: async (path) =>
-      Buffer.from((await shell("get", "-b", path)).out.trimEnd().split("\n").at(-1)!, "base64"),
-    write: (path, text, version) => errorOf(shell("set", "-v", `${version}`, path, text)),
-  },
-  dashboard: {
-    read: async (path) => Buffer.from((await dashboard.call("znode", { path })).data!, "base64"),
-    write: async (path, text, version) =>
-      dashboard.call("set", { ...(await seen(path)), version, data: btoa(text) }).then(
-        () => undefined,
-        (error: Error) => error.message,
-      ),
-  },
-  "HTTP API": {
-    read: async (path) =>
-      Buffer.from(await (await fetch(`http://127.0.0.1:${server.port}/v1/znodes${path}?raw`)).arrayBuffer()),
-    write: async (path, data, version) =>
-      (await apiClient(server.port)(`PUT /v1/znodes${path}`, { data, version })).message,
-  },
-};
+describe.each(Object.keys(READS))("a value through the %s", (name) => {
+  const read = (path: string) => READS[name]!(at, path);
+  const write = (path: string, text: string, version: number) => WRITES[name]!(at, path, text, version);
 
-const IMPORTS: Record<string, (exported: SubtreeExport) => Promise<boolean>> = {
-  menagerie: (exported) => byExit(menagerie("import", fileOf(exported))),
-  shell: (exported) => byExit(shell("import", fileOf(exported), exported.root)),
-  async dashboard(exported) {
-    const target: ImportTarget = {
-      inspect: (znodes) => dashboard.call("importInspect", { znodes }),
-      trial: (znodes) => dashboard.call("importTrial", { znodes }),
-      write: (znodes) => dashboard.call("importWrite", { znodes }),
-    };
-    const plan = planImport(target, exported, {
-      root: exported.root,
-      existing: "keep",
-      signal: NEVER_ABORTED,
-    });
-    return succeeds(plan.then((each) => collect(applyImport(target, each, NEVER_ABORTED))));
-  },
-};
-
-function fileOf(exported: SubtreeExport): string {
-  writeFileSync(join(directory, "import.json"), exportLines(exported).join(""));
-  return join(directory, "import.json");
-}
-
-describe.each(Object.entries(VALUES))("a value through the %s", (_name, { read, write }) => {
   test("keeps every byte", async () => {
     const [path, data] = [await newTree(0), Buffer.from(Array.from({ length: 256 }, (_, byte) => byte))];
     await zk.set(path, data);
@@ -203,7 +98,7 @@ describe.each(Object.entries(VALUES))("a value through the %s", (_name, { read, 
   });
 });
 
-describe.each(Object.entries(IMPORTS))("an import through the %s", (_name, importAll) => {
+describe.each(rowsOf(IMPORTS))("an import through the %s", (_name, importAll) => {
   test.each([
     ["writes nothing if its last znode may not be created", "r", false, 12],
     ["writes all of it otherwise", "cr", true, 14],
@@ -213,9 +108,22 @@ describe.each(Object.entries(IMPORTS))("an import through the %s", (_name, impor
     const exported = { root, znodes: ["/a", "/b0/n9/z"].map((path) => ({ path, data: "new" })) };
     expect([await importAll(exported), await size(root)]).toEqual([isDone, znodes]);
   });
+
+  test("is undone as a whole by any of its zxids, without the next import", async () => {
+    const root = await newTree(0);
+    for (const paths of [
+      ["/a", "/a/b", "/c"],
+      ["/d", "/e"],
+    ])
+      expect(await importAll({ root, znodes: paths.map((path) => ({ path, data: "new" })) })).toBe(true);
+    expect(await undoAll(root, (await zxidsOf(`${root}/c`))[0])).toBe(true);
+    expect((await zk.children(root)).children.sort()).toEqual(["d", "e"]);
+  });
 });
 
-describe.each(Object.entries(DELETES))("a recursive delete through the %s", (name, remove) => {
+const library = (_: FrontEnds, path: string) => anyone.deleteAll(path).catch(String);
+
+describe.each(rowsOf({ library, ...DELETES }))("a recursive delete through the %s", (name, remove) => {
   test.each([
     ["a branch that may not be read", "/b0", "cdw"],
     ["a branch whose children may not be deleted", "/b0", "crw"],
@@ -260,11 +168,11 @@ describe.each(Object.entries(DELETES))("a recursive delete through the %s", (nam
     expect([await remove(root), await size(root)]).toEqual([true, 0]);
     const [, first, ...later] = await zxidsOf(root);
     expect(later.length).toBeGreaterThan(0);
-    expect([await UNDOS.menagerie!(root, first), await size(root)]).toEqual([true, 1211]);
+    expect([await undoAll(root, first), await size(root)]).toEqual([true, 1211]);
   });
 });
 
-describe.each(Object.entries(UNDOS))("an undo through the %s", (_name, undo) => {
+describe.each(rowsOf(UNDOS))("an undo through the %s", (_name, undo) => {
   test.each(["path", "zxid"])(
     "restores a subtree that was deleted znode by znode, given its %s",
     async (kind) => {
@@ -275,38 +183,51 @@ describe.each(Object.entries(UNDOS))("an undo through the %s", (_name, undo) => 
         onProgress: () => void zk.set(other, "written meanwhile"),
       });
       const zxid = kind === "zxid" ? (await zxidsOf(root)).at(-1) : undefined;
-      expect([await undo(root, zxid), await size(root), await size(other)]).toEqual([true, 34, 11]);
+      expect([await undo(root, { zxid }), await size(root), await size(other)]).toEqual([true, 34, 11]);
       expect((await zk.getText(other)).value).toBe("written meanwhile");
     },
   );
 
   test("reverts a whole import, and nothing else that its session or others wrote", async () => {
-    const [source, file] = [await newTree(3), join(directory, "export.json")];
+    const [source, file] = [await newTree(3), join(at.directory, "export.json")];
     await menagerie("export", source, file);
-    expect((await shell("import", file, `${source}/copy`)).code).toBe(0);
+    expect((await at.shell("import", file, `${source}/copy`)).code).toBe(0);
     await zk.set(source, "later");
     const zxids = await zxidsOf(`${source}/copy`);
     expect(zxids.length).toBe(34);
-    expect([await undo(source, zxids[20]), await size(source)]).toEqual([true, 34]);
+    expect([await undo(source, { zxid: zxids[20] }), await size(source)]).toEqual([true, 34]);
     expect((await zk.getText(source)).value).toBe("later");
+  });
+
+  test("of several txns is itself undone as a whole", async () => {
+    const root = await newTree(1);
+    const before = zxidText(zk.lastZxid);
+    for (const name of ["n0", "n1"]) await zk.setAcl(`${root}/b0/${name}`, parseAcl("world:anyone:cdra"));
+    expect(await undo(root, { from: before })).toBe(true);
+    expect(await undo(root, { zxid: (await zxidsOf(root)).at(-1) })).toBe(true);
+    for (const name of ["n0", "n1"]) expect(await aclOf(`${root}/b0/${name}`)).toBe("world:anyone:cdra");
   });
 
   test("reverts only one of the creates of an ordinary client", async () => {
     const root = `/tree${roots++}`;
     for (const path of [root, `${root}/a`, `${root}/b`]) await anyone.create(path);
-    expect([await undo(root, (await zxidsOf(root))[1]), await size(root)]).toEqual([true, 2]);
+    expect([await undo(root, { zxid: (await zxidsOf(root))[1] }), await size(root)]).toEqual([true, 2]);
   });
 });
 
-describe.each(Object.entries(ACL_CHANGES))("a recursive ACL change through the %s", (_name, setAcl) => {
-  test.each(["cdrw", "cdw"])("changes nothing if a znode only grants %s", async (perms) => {
-    const root = await newTree(2);
-    await protect(`${root}/b1/n3`, perms);
-    expect([await setAcl(root, "world:anyone:cdra"), await aclOf(root)]).toEqual([
-      false,
-      "world:anyone:cdrwa",
-    ]);
-  });
+describe.each(rowsOf(ACL_CHANGES))("a recursive ACL change through the %s", (name, setAcl) => {
+  // Apache's shell continues after each znode that it may not change, and so does ours.
+  test.each(name === "shell" ? ["cdw"] : ["cdrw", "cdw"])(
+    "changes nothing if a znode only grants %s",
+    async (perms) => {
+      const root = await newTree(2);
+      await protect(`${root}/b1/n3`, perms);
+      expect([await setAcl(root, "world:anyone:cdra"), await aclOf(root)]).toEqual([
+        false,
+        "world:anyone:cdrwa",
+      ]);
+    },
+  );
 
   test("reaches every znode, and is undone as a whole", async () => {
     const root = await newTree(2);
@@ -314,7 +235,7 @@ describe.each(Object.entries(ACL_CHANGES))("a recursive ACL change through the %
       true,
       "world:anyone:cdra",
     ]);
-    expect(await UNDOS.menagerie!(root, (await zxidsOf(root)).at(-1))).toBe(true);
+    expect(await undoAll(root, (await zxidsOf(root)).at(-1))).toBe(true);
     expect([await aclOf(root), await aclOf(`${root}/b0`)]).toEqual([
       "world:anyone:cdrwa",
       "world:anyone:cdrwa",
@@ -322,7 +243,7 @@ describe.each(Object.entries(ACL_CHANGES))("a recursive ACL change through the %
   });
 });
 
-describe.each(Object.entries(MOVES))("a move through the %s", (_name, move) => {
+describe.each(rowsOf(MOVES))("a move through the %s", (_name, move) => {
   test("copies nothing if an original may not be deleted", async () => {
     const root = await newTree(2);
     await protect(`${root}/b1`, "crwa");
@@ -340,24 +261,127 @@ describe.each(Object.entries(MOVES))("a move through the %s", (_name, move) => {
       0,
       23,
     ]);
-    expect(await UNDOS.menagerie!(root, (await zxidsOf(root)).at(-1))).toBe(true);
+    expect(await undoAll(root, (await zxidsOf(root)).at(-1))).toBe(true);
     expect([await size(root), await size(`${root}-new`)]).toEqual([23, 0]);
   });
 });
 
-test("a delete that stops midway says how far it came, and from which zxid to undo it", async () => {
-  const root = await newTree(3);
-  const onProgress = (done: number) => void (done === 10 && protect(root, "crw"));
-  const options = { signal: new AbortController().signal, batchSize: 10, onProgress };
-  const error = await deleteSubtree(anyone, root, options).catch((error) => error);
-  expect(error).toBeInstanceOf(IncompleteError);
-  expect([error.message, error.cause.code, await size(root)]).toEqual([
-    `30 of 34 znodes of ${root} were deleted.`,
-    "NOAUTH",
-    4,
-  ]);
-  await menagerie("undo", "--from", error.since, root, "--yes", "--auth", "ann:s3cr3t");
-  expect(await size(root)).toBe(34);
+/** Lets `event` happen just before the first call of a client's method that `isDue` picks, in whichever front end. */
+function interfere(
+  method: "multi" | "create" | "setAcl",
+  isDue: (first: never) => boolean,
+  event: () => Promise<unknown>,
+): void {
+  const original = Client.prototype[method] as (...args: unknown[]) => Promise<never>;
+  const spy = vi.spyOn(Client.prototype, method).mockImplementation(async function (
+    this: Client,
+    ...args: unknown[]
+  ) {
+    if (isDue(args[0] as never)) {
+      spy.mockRestore();
+      await event();
+    }
+    return original.apply(this, args);
+  });
+  onTestFinished(() => spy.mockRestore());
+}
+
+const NO_ANSWER = new ConnectionError("closed", "the connection broke", { outcome: "unknown" });
+const aclsOf = async (root: string) => new Set([await aclOf(root), await aclOf(`${root}/b1/n9`)]);
+
+/** Follows the message's advice to revert, with the identity that may write everywhere. */
+async function revertAsAdvised(message: string | undefined, root: string): Promise<void> {
+  const since = /(?:--from|to|after) (0x[\da-f]+)/.exec(message!)![1]!;
+  expect(await menagerie("undo", "--from", since, root, "--yes", "--auth", "ann:s3cr3t")).toMatchObject({
+    code: 0,
+  });
+}
+
+describe("an action that stops midway says what it did, and how to finish or revert it", () => {
+  test.each(Object.entries(DELETES))("a delete through the %s", async (_name, remove) => {
+    const root = await newTree(110);
+    const isLast = (writes: { path: string }[]) => writes.length > 100 && writes.at(-1)!.path === root;
+    interfere("multi", isLast, () => protect(root, "crw"));
+    const message = await remove(at, root);
+    expect(message).toMatch(/(?<!least )1000 of 1211 znodes of .* were deleted\..* to finish/);
+    expect(await size(root)).toBe(211);
+    await revertAsAdvised(message, root);
+    expect(await size(root)).toBe(1211);
+  });
+
+  test.each(Object.entries(IMPORTS))("an import through the %s", async (_name, importAll) => {
+    const root = await newTree(1);
+    interfere(
+      "create",
+      (path) => path === `${root}/b0/z`,
+      () => protect(`${root}/b0`, "r"),
+    );
+    const message = await importAll(at, {
+      root,
+      znodes: ["/a", "/b0/z"].map((path) => ({ path, data: "new" })),
+    });
+    expect([message, await size(root)]).toEqual([
+      expect.stringMatching(/1 of 2 znodes of .* were written\..* to finish/),
+      13,
+    ]);
+    await revertAsAdvised(message, root);
+    expect(await size(root)).toBe(12);
+  });
+
+  test.each(Object.entries(ACL_CHANGES))("an ACL change through the %s", async (_name, setAcl) => {
+    const root = await newTree(2);
+    interfere(
+      "setAcl",
+      (path) => path === `${root}/b1/n9`,
+      () => Promise.reject(NO_ANSWER),
+    );
+    const message = await setAcl(at, root, "world:anyone:cdra");
+    expect(message).toMatch(/At least \d+ of 23 znodes of .* were given the new ACL\..* to finish/);
+    expect((await aclsOf(root)).size).toBe(2);
+    await revertAsAdvised(message, root);
+    expect(await aclsOf(root)).toEqual(new Set(["world:anyone:cdrwa"]));
+  });
+
+  test("an ACL change of which the server rejects a part", async () => {
+    const root = await newTree(2);
+    interfere(
+      "setAcl",
+      (path) => path === `${root}/b1/n9`,
+      () => zk.setAcl(`${root}/b1/n9`, OPEN_ACL),
+    );
+    const message = await ACL_CHANGES.menagerie!(at, root, "world:anyone:cdra");
+    expect(message).toMatch(/not changed on 1 of 23 znodes.* to finish/);
+    await revertAsAdvised(message, root);
+    expect(await aclsOf(root)).toEqual(new Set(["world:anyone:cdrwa"]));
+  });
+
+  test.each(Object.entries(MOVES))("a move through the %s", async (_name, move) => {
+    const root = await newTree(1);
+    interfere(
+      "create",
+      (path) => path === `${root}-new/b0`,
+      () => protect(`${root}-new`, "r"),
+    );
+    const message = await move(at, root, `${root}-new`);
+    expect(message).toMatch(/1 of 12 znodes of .*-new were written\. Revert it, and then repeat it/);
+    await revertAsAdvised(message, `${root}-new`);
+    expect([await size(root), await size(`${root}-new`)]).toEqual([12, 0]);
+  });
+
+  test.each(Object.entries(UNDOS))("an undo through the %s", async (_name, undo) => {
+    const root = await newTree(1);
+    const from = zxidText(zk.lastZxid);
+    for (const name of ["n0", "n1"]) await zk.setAcl(`${root}/b0/${name}`, parseAcl("world:anyone:cdra"));
+    let calls = 0;
+    interfere(
+      "setAcl",
+      () => ++calls === 2,
+      () => Promise.reject(NO_ANSWER),
+    );
+    expect(await undo(at, root, { from })).toMatch(/1 of 2 changes.*(again.* to continue|to finish)/);
+    expect(await undo(at, root, { from })).toBeUndefined();
+    for (const name of ["n0", "n1"]) expect(await aclOf(`${root}/b0/${name}`)).toBe("world:anyone:cdrwa");
+  });
 });
 
 test.each([
@@ -400,14 +424,14 @@ test("the dashboard lists the deleted children that are still gone", async () =>
   const root = await newTree(3);
   for (const name of ["b0", "b1", "b2"]) await anyone.deleteAll(`${root}/${name}`);
   await zk.create(`${root}/b1`);
-  expect((await dashboard.call("deleted", { path: root })).map(({ path }) => path)).toEqual([
+  expect((await at.dashboard.call("deleted", { path: root })).map(({ path }) => path)).toEqual([
     `${root}/b2`,
     `${root}/b0`,
   ]);
 });
 
 test("an import spends no more on a sequence counter than its size allows, and warns instead", async () => {
-  const [root, file] = [`/tree${roots++}`, join(directory, "counter.json")];
+  const [root, file] = [`/tree${roots++}`, join(at.directory, "counter.json")];
   const znodes = ["", "/order-0000900000"].map((path) => ({ path, data: null, acl: ["world:anyone:cdrw"] }));
   writeFileSync(file, JSON.stringify({ format: "menagerie-znodes/1", root, znodes }));
   expect(await menagerie("import", file)).toMatchObject({

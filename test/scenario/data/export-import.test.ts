@@ -9,12 +9,12 @@ import { exportLines } from "../../../src/actions/export/export-file.ts";
 import { EXPORT_FORMAT, type ExportedZnode, parseExport } from "../../../src/actions/export/export-format.ts";
 import { clientTarget } from "../../../src/actions/import/client-target.ts";
 import { applyImport, planImport } from "../../../src/actions/import/import-plan.ts";
-import type { ImportTarget } from "../../../src/actions/import/import-target.ts";
 import { aclFromEntries, exportedZnode } from "../../../src/actions/znode-values.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { runZkCli } from "../../../src/cli/shell/run-zk-cli.ts";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
+import { pageTarget, writeFromPage } from "../../../src/dashboard/shared/page-import.ts";
 import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 
@@ -88,13 +88,9 @@ const TOOLS: Record<"shell" | "dashboard", Tool> = {
       return exportLines({ root, unreadable: steps.at(-1)!.denied, znodes }).join("");
     },
     async import({ api }, text, root, existing = "keep") {
-      const target: ImportTarget = {
-        inspect: (znodes) => api.call("importInspect", { znodes }),
-        trial: (znodes) => api.call("importTrial", { znodes }),
-        write: (znodes) => api.call("importWrite", { znodes }),
-      };
-      const plan = await planImport(target, parseExport(text, "f"), { root, existing, signal });
-      for await (const _ of applyImport(target, plan, signal));
+      const call = api.call.bind(api);
+      const plan = await planImport(pageTarget(call), parseExport(text, "f"), { root, existing, signal });
+      await writeFromPage(call, root, plan, { signal });
       return plan.warnings.join();
     },
   },
