@@ -26,6 +26,9 @@ export type TimelineEvent = {
   readonly level: "info" | "warn";
   /** A sentence for an operator. For an election it includes the reason. */
   readonly text: string;
+  /** For the kind `serving`: the epoch, and a state such as `leading`. */
+  readonly epoch?: number;
+  readonly state?: string;
 };
 
 /** The space on the file system that holds a data directory. */

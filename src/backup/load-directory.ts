@@ -8,7 +8,6 @@ import { type LogName, logNames, pathIn } from "../storage/directory/file-names.
 import { COMMITTED, recordedCommit } from "../storage/directory/safety-record.ts";
 import { filesFrom, LogFileReader } from "../storage/log/log-reader.ts";
 import { type ReplayOptions, replayLog } from "../storage/recovery/log-replay.ts";
-import { findingOf } from "../storage/recovery/recovery-rejections.ts";
 import { loadNewestSnapshot, type SkippedSnapshot } from "../storage/recovery/snapshot-load.ts";
 import { StartRejectedError } from "../storage/start-rejected-error.ts";
 import { damaged } from "./backup-rejected-error.ts";
@@ -106,7 +105,7 @@ async function replayDamage(
     if (!(error instanceof StartRejectedError && LOG_DAMAGE.includes(error.reason))) throw error;
     const isLive =
       error.reason === "log-corrupt" && (await wasBeingWritten(options, error.file, error.offset));
-    return isLive ? undefined : findingOf(error);
+    return isLive ? undefined : error.finding;
   }
 }
 

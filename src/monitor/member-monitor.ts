@@ -151,6 +151,9 @@ export class MemberMonitor {
       queryCommand<{ events: TimelineEvent[]; disks: DiskSpace[] }>(this.member, "timeline"),
       queryCommand<{ samples: Sample[] }>(this.member, `history?after=${after}`),
     ]);
+    const served = events.findLast(({ kind }) => kind === "serving");
+    // Earlier releases do not report the state in which they serve, so only the readings show their roles.
+    const hasRoles = served === undefined || served.state !== undefined;
     // Ids start again at each start of the server, so an id alone does not identify an event.
     const keyOf = ({ id, time }: TimelineEvent): string => `${id} ${time}`;
     for (const event of events.filter((each) => !this.#seenEvents.has(keyOf(each)))) {
@@ -161,11 +164,10 @@ export class MemberMonitor {
         level,
         text,
         member: this.member.name,
-        role: roleAfter(event, isStandalone),
+        role: hasRoles ? roleAfter(event, isStandalone) : undefined,
       });
     }
-    const epoch = /epoch (\d+)/.exec(events.findLast(({ kind }) => kind === "serving")?.text ?? "")?.[1];
-    this.#servedEpoch = epoch === undefined ? undefined : Number(epoch);
+    this.#servedEpoch = served?.epoch;
     this.#seenEvents = new Set(events.map(keyOf));
     const firstTime = samples[0]?.time ?? Number.POSITIVE_INFINITY;
     this.#samples = [...this.#samples.filter(({ time }) => time < firstTime), ...samples];

@@ -16,12 +16,12 @@ const SERVING_STATES: Readonly<Record<string, MemberRole>> = {
 
 /** The role that begins with an event of a Menagerie server's own timeline, if any. */
 export function roleAfter(
-  { kind, level, text }: TimelineEvent,
+  { kind, level, state }: TimelineEvent,
   isStandalone: boolean,
 ): MemberRole | undefined {
   if (kind === "start" && level === "info") return isStandalone ? "standalone" : "looking";
   if (kind === "election") return "looking";
-  return kind === "serving" ? SERVING_STATES[/\(([\w-]+)\)$/.exec(text)?.[1] ?? ""] : undefined;
+  return kind === "serving" ? SERVING_STATES[state ?? ""] : undefined;
 }
 
 /** Joins a member's changes of role into periods. The last one lasts until `now`. */

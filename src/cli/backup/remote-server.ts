@@ -80,17 +80,15 @@ export class RemoteServer implements Source {
     if (error?.startsWith("Unknown command")) {
       throw this.#rejected("runs Apache ZooKeeper or an older Menagerie: use --data-dir on its machine");
     }
-    const advice = statusCode === 401 || statusCode === 403 ? `. ${this.#nextStep(error)}` : "";
+    const advice = statusCode === 401 || statusCode === 403 ? `. ${this.#nextStep()}` : "";
     throw this.#rejected(`answered with status ${statusCode}: ${error}${advice}`);
   }
 
-  #nextStep(error: string | null | undefined): string {
+  #nextStep(): string {
     const step = this.#identity.authorization?.startsWith("Basic ")
       ? "The user that you gave is not an administrator, or the password is wrong"
       : "Pass the administrator's USER:PASSWORD with --auth-file FILE, MENAGERIE_AUTH or --auth";
-    return error?.includes("init-admin")
-      ? step
-      : `${step}. \`menagerie acl get /\` shows who is one, and \`menagerie init-admin USER\` creates the first`;
+    return `${step}. \`menagerie acl get /\` shows who is one`;
   }
 
   async #call(command: string, body?: Chunks): Promise<StreamedResponse> {

@@ -20,9 +20,14 @@ export class Timeline {
     return [...this.#byKind.values()].flat().sort((a, b) => a.id - b.id);
   }
 
-  add(kind: TimelineKind, level: TimelineEvent["level"], text: string): void {
+  add(
+    kind: TimelineKind,
+    level: TimelineEvent["level"],
+    text: string,
+    fields?: Pick<TimelineEvent, "epoch" | "state">,
+  ): void {
     const events = this.#byKind.get(kind) ?? [];
-    events.push({ id: ++this.#lastId, time: this.#clock.now().wallMs, kind, level, text });
+    events.push({ id: ++this.#lastId, time: this.#clock.now().wallMs, kind, level, text, ...fields });
     if (events.length > EVENTS_PER_KIND_MAX) events.shift();
     this.#byKind.set(kind, events);
   }
@@ -30,8 +35,9 @@ export class Timeline {
   /** Records an event of the state machine if it is about this server's role. */
   observe(event: MachineEvent): void {
     if (event.kind === "serving") {
-      const level = event.state === "read-only" ? "warn" : "info";
-      this.add("serving", level, `Serving clients in epoch ${event.epoch} (${event.state})`);
+      const { epoch, state } = event;
+      const level = state === "read-only" ? "warn" : "info";
+      this.add("serving", level, `Serving clients in epoch ${epoch} (${state})`, { epoch, state });
     }
     if (event.kind !== "roleChanged") return;
     const { state, leader, reason } = event;

@@ -24,11 +24,6 @@ function formatFixes(...fixes: readonly string[]): string {
   return `${NOTHING_CHANGED} What can be done: ${fixes.map((way, at) => `(${at + 1}) ${way}`).join(" ")}`;
 }
 
-/** Returns the part of a rejection's message that says what is wrong, without the fixes. */
-export function findingOf({ message }: StartRejectedError): string {
-  return message.split(NOTHING_CHANGED)[0]!.trimEnd();
-}
-
 /** The position in the log beyond which recovery cannot continue. */
 interface Place {
   readonly file: string;
@@ -68,13 +63,16 @@ export function rejectDamage(
   return new StartRejectedError(
     "log-corrupt",
     `the transaction log ${file} is damaged at offset ${offset}${at}: ${detail}. Txns up to ${zxidText(lastZxid)} are readable; later ` +
-      `ones may have been acknowledged.${showSkipped(context)} ` +
-      formatFixes(
+      `ones may have been acknowledged.${showSkipped(context)}`,
+    {
+      file,
+      offset,
+      fixes: formatFixes(
         FROM_THE_LEADER,
         "A single server: put this file back from a backup that has it intact.",
         continueWithout(context, place),
       ),
-    { file, offset },
+    },
   );
 }
 
@@ -104,15 +102,19 @@ export function rejectGap(
   return new StartRejectedError(
     "log-gap",
     `txns are missing: ${zxidText(lastZxid)} is followed by ${zxidText(record.zxid)}, at offset ${offset} of ${file}.` +
-      `${cause}${showSkipped(context)} ` +
-      formatFixes(
+      `${cause}${showSkipped(context)}`,
+    {
+      file,
+      offset,
+      lastZxid,
+      fixes: formatFixes(
         FROM_THE_LEADER,
         "A single server: the log must continue where the snapshot ends, even if they come from a backup. Look there, and wherever files " +
           `were moved to, for the log files with the txns from ${zxidText(nextZxid(lastZxid))} on, or for a newer snapshot, put them ` +
           "beside the others, and start again.",
         continueWithout(context, { file, offset, lastZxid }),
       ),
-    { file, offset, lastZxid },
+    },
   );
 }
 
@@ -128,21 +130,24 @@ export function rejectOrder(
     "log-order",
     `the transaction log goes back: ${zxidText(lastZxid)} is followed by a different ${zxidText(record.zxid)}, at offset ` +
       `${offset} of ${file}. Files of two histories seem to be mixed, such as those of a backup and those written since.` +
-      `${showSkipped(context)} ` +
-      formatFixes(
+      showSkipped(context),
+    {
+      file,
+      offset,
+      fixes: formatFixes(
         FROM_THE_LEADER,
         "A single server: decide which history is to stay, move the logs and snapshots of the other one out of version-2, and start again.",
         continueWithout(context, { file, offset, lastZxid }),
       ),
-    { file, offset },
+    },
   );
 }
 
 export function rejectNewer(file: string, end: LogEnd): StartRejectedError {
   return new StartRejectedError(
     "newer-format",
-    `${file} was written by a newer version: ${end.detail}. Start the version that wrote it. ${NOTHING_CHANGED}`,
-    { file, offset: end.offset },
+    `${file} was written by a newer version: ${end.detail}. Start the version that wrote it.`,
+    { file, offset: end.offset, fixes: NOTHING_CHANGED },
   );
 }
 
@@ -182,13 +187,15 @@ export function rejectSnapshots(
   const aside = isLogEnough ? ` Move the damaged snapshots out of ${directory} before that.` : "";
   return new StartRejectedError(
     "snapshots-unreadable",
-    `none of the snapshots in ${directory} can be read.${listSkipped(skipped)} ` +
-      formatFixes(
+    `none of the snapshots in ${directory} can be read.${listSkipped(skipped)}`,
+    {
+      file: skipped[0]!.file,
+      fixes: formatFixes(
         FROM_THE_LEADER,
         "A single server: put a snapshot from a backup there, and beside it all logs that were written since.",
         fromLogAlone(beginning) + aside,
       ),
-    { file: skipped[0]!.file },
+    },
   );
 }
 
@@ -204,13 +211,15 @@ export function rejectMissingSnapshot(
     "snapshot-missing",
     `No snapshot found, but there are log entries: ${logDir} has txns and ${snapDir} has no usable snapshot.` +
       `${listSkipped(skipped)}${isLate ? " The log does not begin with the first txn, so it is not enough by itself." : ""} ` +
-      "Is dataDir right, is its disk mounted? " +
-      formatFixes(
+      "Is dataDir right, is its disk mounted?",
+    {
+      file: snapDir,
+      fixes: formatFixes(
         FROM_THE_LEADER,
         `A single server: put a snapshot from a backup into ${snapDir}; the log must reach back to it.`,
         fromLogAlone(beginning),
       ),
-    { file: snapDir },
+    },
   );
 }
 

@@ -2,7 +2,7 @@ import { DiskError } from "../../base/ports.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogTail } from "../log/log-tail-repair.ts";
 import type { Recovered } from "../recovery/recovery.ts";
-import { findingOf, rejectInaccessible } from "../recovery/recovery-rejections.ts";
+import { rejectInaccessible } from "../recovery/recovery-rejections.ts";
 import { StartRejectedError } from "../start-rejected-error.ts";
 
 /** A loss that the other members of an ensemble can repair. */
@@ -45,7 +45,7 @@ export async function diagnose<T>(recovery: Promise<Recovered<T>>): Promise<Diag
 function damageBehind(rejection: StartRejectedError): Damage | undefined {
   const { reason, file, cause } = rejection;
   if (cause instanceof DiskError) return undefined;
-  const finding = findingOf(rejection);
+  const finding = rejection.finding;
   if (reason === "snapshots-unreadable" || reason === "snapshot-missing") return { finding };
   if (reason !== "log-corrupt" && reason !== "log-gap") return undefined;
   return { finding, log: { path: file!, isGapBefore: reason === "log-gap", after: rejection.lastZxid } };

@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import { constants, crc32, createGunzip, deflateRaw } from "node:zlib";
 import { JuteError } from "../../protocol/jute-reader.ts";
+import { TruncatedSnapshotError } from "./snapshot-format.ts";
 
 /** Header of a gzip member: magic, deflate, no flags, no time, no extra flags, unknown system. */
 const HEADER = Buffer.from("1f8b08000000000000ff", "hex");
@@ -54,7 +55,9 @@ export async function* gunzip(chunks: AsyncIterable<Uint8Array>): AsyncGenerator
   try {
     for await (const chunk of stream) yield chunk as Buffer;
   } catch (error) {
-    throw failure ?? new JuteError(`a broken gzip stream: ${(error as Error).message}`);
+    const { code, message } = error as NodeJS.ErrnoException;
+    const Damage = code === "Z_BUF_ERROR" ? TruncatedSnapshotError : JuteError;
+    throw failure ?? new Damage(`a broken gzip stream: ${message}`);
   } finally {
     stream.destroy();
     await feeding;

@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import { compress, uncompress } from "snappyjs";
 import { JuteError } from "../../protocol/jute-reader.ts";
+import { TruncatedSnapshotError } from "./snapshot-format.ts";
 
 /**
  * The stream of snappy-java, as snapshots use it (storage-formats 3.2):
@@ -76,8 +77,8 @@ export class SnappyDecoder {
 
   /** Marks the end of the input. Throws if the stream is truncated. */
   finish(): void {
-    if (!this.#isStarted) throw new JuteError("the snappy stream ends inside its header");
-    if (this.#rest.length > 0) throw new JuteError("the snappy stream ends inside a block");
+    if (!this.#isStarted) throw new TruncatedSnapshotError("the snappy stream ends inside its header");
+    if (this.#rest.length > 0) throw new TruncatedSnapshotError("the snappy stream ends inside a block");
   }
 }
 

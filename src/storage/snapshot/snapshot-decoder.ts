@@ -13,6 +13,7 @@ import {
   SNAPSHOT_HEADER_BYTES,
   SNAPSHOT_MAGIC,
   SNAPSHOT_VERSION,
+  TruncatedSnapshotError,
 } from "./snapshot-format.ts";
 import type { SnapshotSink } from "./snapshot-port.ts";
 
@@ -162,7 +163,7 @@ export class SnapshotDecoder {
 
   /** Marks the end of the input. Verifies that the snapshot is complete and checks its remaining seals. */
   finish(): void {
-    if (this.#part !== "end") throw new JuteError(`the snapshot ends inside its ${this.#part}`);
+    if (this.#part !== "end") throw new TruncatedSnapshotError(`the snapshot ends inside its ${this.#part}`);
     this.#readEnd();
   }
 

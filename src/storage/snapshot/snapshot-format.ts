@@ -1,3 +1,4 @@
+import { JuteError } from "../../protocol/jute-reader.ts";
 import type { JuteWriter } from "../../protocol/jute-writer.ts";
 import { adlerOf } from "../checksum.ts";
 import type { SnapshotSource } from "./snapshot-port.ts";
@@ -88,3 +89,6 @@ function writeHeader(out: JuteWriter): void {
   out.writeInt(SNAPSHOT_VERSION);
   out.writeLong(-1);
 }
+
+/** A snapshot ends too early, as one does that is still being written. */
+export class TruncatedSnapshotError extends JuteError {}

@@ -73,7 +73,8 @@ export async function verifySnapshot(
   }
 }
 
-const NOWHERE: SnapshotSink = {
+/** A sink for a read that only verifies. */
+export const NOWHERE: SnapshotSink = {
   session: () => undefined,
   acl: () => undefined,
   node: () => undefined,

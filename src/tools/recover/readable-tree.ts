@@ -7,7 +7,6 @@ import type { DataDirectory } from "../../storage/directory/data-directory.ts";
 import { logNames, snapshotNames } from "../../storage/directory/file-names.ts";
 import { LOG_HEADER_BYTES } from "../../storage/log/log-format.ts";
 import { type Recovered, recover } from "../../storage/recovery/recovery.ts";
-import { findingOf } from "../../storage/recovery/recovery-rejections.ts";
 import { StartRejectedError } from "../../storage/start-rejected-error.ts";
 import { frozenDisk } from "../doctor/data/frozen-disk.ts";
 import { RECORD_BYTES_MAX } from "../doctor/data/scan-log.ts";
@@ -47,7 +46,7 @@ export async function readTree(
   for (let files = all; ; ) {
     const outcome = await attempt(files);
     if (!(outcome instanceof StartRejectedError)) return found(outcome);
-    damage.add(findingOf(outcome));
+    damage.add(outcome.finding);
     if (SNAPSHOT_FAULTS.includes(outcome.reason)) {
       if (isEmptySnapshotTrusted) return found(undefined);
       isEmptySnapshotTrusted = true;

@@ -1,7 +1,6 @@
 import { RESYNC } from "../../../monitor/conditions.ts";
 import { counterOf, EPOCH_MAX, epochOf, zxidText } from "../../../protocol/zxid.ts";
 import { LOG_HEADER_BYTES } from "../../../storage/log/log-format.ts";
-import { findingOf } from "../../../storage/recovery/recovery-rejections.ts";
 import type { Check } from "../check.ts";
 import type { DataFacts } from "./data-facts.ts";
 
@@ -275,5 +274,5 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
 
 /** Finds the rejections of one kind, without the list of fixes that the server would log after them. */
 function rejections(wanted: string): (facts: DataFacts) => string[] {
-  return (facts) => facts.rejections.filter(({ reason }) => reason === wanted).map(findingOf);
+  return (facts) => facts.rejections.filter(({ reason }) => reason === wanted).map(({ finding }) => finding);
 }

@@ -1,8 +1,10 @@
 import { type Disk, DiskError } from "../../../base/ports.ts";
+import { JuteError } from "../../../protocol/jute-reader.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 import { logNames, pathIn, snapshotNames } from "../../../storage/directory/file-names.ts";
 import { NewerSnapshotError } from "../../../storage/snapshot/snapshot-decoder.ts";
-import { verifySnapshot } from "../../../storage/snapshot/snapshot-reader.ts";
+import { TruncatedSnapshotError } from "../../../storage/snapshot/snapshot-format.ts";
+import { NOWHERE, readSnapshot } from "../../../storage/snapshot/snapshot-reader.ts";
 import type { HostMachine } from "../machine.ts";
 import { MINUTE_MS } from "../units.ts";
 import { type LogScan, RECORD_BYTES_MAX, scanLog, Traffic } from "./scan-log.ts";
@@ -68,15 +70,15 @@ export async function scanFiles(
   for (const [at, snapshot] of snapshotNames(await namesIn(disk, snapDir)).entries()) {
     await visit(snapDir, snapshot.name, async (path) => {
       const options = { disk, directory: snapDir, fieldBytesMax: RECORD_BYTES_MAX };
-      const damage = await verifySnapshot(snapshot, options).catch(leaveNewerToRecovery);
+      const damage = await readSnapshot(snapshot, NOWHERE, options).then(() => undefined, asDamage);
       const { size = 0, mtimeMs = 0 } = machine.stat(path) ?? {};
       // Apache writes a snapshot under its final name.
       const mayGrow =
         at === 0 &&
         Math.abs(machine.nowMs() - mtimeMs) < MINUTE_MS &&
-        /ends inside|unexpected end/.test(damage ?? "");
+        damage instanceof TruncatedSnapshotError;
       if (mayGrow) files.gaps.push(`${path}, which is incomplete but new. Run the doctor again in a minute.`);
-      else files.snapshots.push({ path, zxid: snapshot.zxid, bytes: size, damage });
+      else files.snapshots.push({ path, zxid: snapshot.zxid, bytes: size, damage: damage?.message });
     });
   }
   for (const { name, zxid } of logNames(await namesIn(disk, logDir))) {
@@ -88,7 +90,9 @@ export async function scanFiles(
   return files;
 }
 
-function leaveNewerToRecovery(error: unknown): undefined {
+/** A snapshot of a newer format is left to the trial recovery. */
+function asDamage(error: unknown): JuteError | undefined {
+  if (error instanceof JuteError) return error;
   if (!(error instanceof NewerSnapshotError)) throw error;
   return undefined;
 }
