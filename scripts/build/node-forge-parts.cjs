@@ -1,4 +1,3 @@
-// The parts of node-forge that we use. The whole package is six times as large.
-require("node-forge/lib/asn1");
+// The part of node-forge that we use. The whole package is many times as large.
 require("node-forge/lib/rc2");
 module.exports = require("node-forge/lib/forge");

@@ -12,7 +12,7 @@ import { parseKeytab } from "../../../src/transport/kerberos/keytab.ts";
 import { errorCodeIn, errorToken, messageIn, TOKEN_ID } from "../../../src/transport/kerberos/tokens.ts";
 import { certificateNames } from "../../../src/transport/tls/client-certificate.ts";
 import { readRevocationLists } from "../../../src/transport/tls/revocation.ts";
-import { MalformedCertificateError } from "../../../src/transport/tls/stores/der.ts";
+import { MalformedCertificateError } from "../../../src/transport/tls/stores/asn1.ts";
 import { readStores, StoreError } from "../../../src/transport/tls/stores/read-store.ts";
 import { encode } from "../../../test/support/core/core-harness.ts";
 import { Refused, type Target } from "../target.ts";

@@ -1,6 +1,6 @@
 import { createHash, type KeyObject, randomBytes, sign, type X509Certificate } from "node:crypto";
 import { parseIpAddress } from "../../core/auth/ip-address.ts";
-import { type Asn1, bytesOf, partsOf, readAsn1 } from "../../transport/tls/stores/asn1.ts";
+import { bytesOf, partsOf, readAsn1 } from "../../transport/tls/stores/asn1.ts";
 import {
   bitString,
   integer,
@@ -13,7 +13,6 @@ import {
   taggedBytes,
   time,
   utf8String,
-  writeAsn1,
 } from "../../transport/tls/stores/asn1-write.ts";
 
 /** The fields of an X.509 certificate that we issue (RFC 5280). */
@@ -50,13 +49,13 @@ export function newCertificate(content: CertificateContent, issuer: Issuer): Buf
     tagged(0, integer(2)),
     integer(serialNumber()),
     ECDSA_SHA256,
-    issuerParts?.[5] ?? subject,
+    issuerParts?.[5]?.bytes ?? subject,
     sequence(time(content.validFromMs), time(content.validToMs)),
     subject,
-    readAsn1(spkiOf(content.publicKey)),
+    spkiOf(content.publicKey),
     tagged(3, sequence(...extensionsOf(content, issuer))),
   );
-  return writeAsn1(sequence(signed, ECDSA_SHA256, bitString(sign("sha256", writeAsn1(signed), issuer.key))));
+  return sequence(signed, ECDSA_SHA256, bitString(sign("sha256", signed, issuer.key)));
 }
 
 /** A random, positive serial number of fixed length. */
@@ -66,7 +65,7 @@ function serialNumber(): Buffer {
   return bytes;
 }
 
-function extensionsOf({ use, hosts, publicKey }: CertificateContent, { certificate }: Issuer): Asn1[] {
+function extensionsOf({ use, hosts, publicKey }: CertificateContent, { certificate }: Issuer): Buffer[] {
   const issuerKey = certificate?.publicKey ?? publicKey;
   const common = [
     extension(14, octetString(keyId(publicKey))),
@@ -88,11 +87,11 @@ function extensionsOf({ use, hosts, publicKey }: CertificateContent, { certifica
 }
 
 /** The extension with the object identifier `2.5.29.number`. */
-export function extension(number: number, value: Asn1, ...critical: Asn1[]): Asn1 {
-  return sequence(oidValue(EXTENSION + number), ...critical, octetString(writeAsn1(value)));
+export function extension(number: number, value: Buffer, ...critical: Buffer[]): Buffer {
+  return sequence(oidValue(EXTENSION + number), ...critical, octetString(value));
 }
 
-function alternativeName(host: string): Asn1 {
+function alternativeName(host: string): Buffer {
   const address = parseIpAddress(host);
   return address === undefined ? taggedBytes(2, Buffer.from(host)) : taggedBytes(7, address);
 }

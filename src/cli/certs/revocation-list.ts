@@ -8,7 +8,6 @@ import {
   tagged,
   taggedBytes,
   time,
-  writeAsn1,
 } from "../../transport/tls/stores/asn1-write.ts";
 import { ECDSA_SHA256, extension, type Issuer, keyId } from "./new-certificate.ts";
 
@@ -41,14 +40,14 @@ export function newRevocationList(
   const signed = sequence(
     integer(1),
     ECDSA_SHA256,
-    partsOf(partsOf(readAsn1(certificate.raw))[0])[SUBJECT_AT]!,
+    partsOf(partsOf(readAsn1(certificate.raw))[0])[SUBJECT_AT]!.bytes,
     time(validFromMs),
     time(validToMs),
-    ...(kept.length + added.length === 0 ? [] : [sequence(...kept, ...added)]),
+    ...(kept.length + added.length === 0 ? [] : [sequence(...kept.map(({ bytes }) => bytes), ...added)]),
     tagged(0, sequence(keyName, extension(LIST_NUMBER, integer(validFromMs)))),
   );
-  const signature = bitString(sign("sha256", writeAsn1(signed), key));
-  return revocationListPem(writeAsn1(sequence(signed, ECDSA_SHA256, signature)));
+  const signature = bitString(sign("sha256", signed, key));
+  return revocationListPem(sequence(signed, ECDSA_SHA256, signature));
 }
 
 /** The serial numbers in a list of ours, written as `X509Certificate` writes them. */

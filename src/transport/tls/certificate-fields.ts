@@ -1,11 +1,11 @@
 import type { X509Certificate } from "node:crypto";
-import { type DerValue, derValues, oidText, present, Tag } from "./stores/der.ts";
+import { type Asn1, derValues, oidText, present, Tag } from "./stores/asn1.ts";
 
 /** An extension of a certificate or of a revocation list. */
 export interface Extension {
   readonly oid: string;
   readonly isCritical: boolean;
-  readonly value: DerValue;
+  readonly value: Asn1;
 }
 
 /** The parts of a certificate that `X509Certificate` does not expose. */
@@ -42,7 +42,7 @@ const HASHES: ReadonlyMap<string, SignatureHash> = new Map(
 );
 
 /** The values inside a sequence or an explicit tag. @throws MalformedCertificateError if it is missing */
-export function childrenOf(value: DerValue | undefined): DerValue[] {
+export function childrenOf(value: Asn1 | undefined): Asn1[] {
   return derValues(present(value).content);
 }
 
@@ -63,7 +63,7 @@ export function certificateFields({ raw }: X509Certificate): CertificateFields {
 }
 
 /** Reads a sequence of extensions. */
-export function extensionsIn(list: DerValue | undefined): Extension[] {
+export function extensionsIn(list: Asn1 | undefined): Extension[] {
   return childrenOf(list).map((extension) => {
     const [type, ...rest] = childrenOf(extension);
     return {
@@ -75,7 +75,7 @@ export function extensionsIn(list: DerValue | undefined): Extension[] {
 }
 
 /** The hash function of an AlgorithmIdentifier. */
-export function signatureHashOf(algorithm: DerValue | undefined): SignatureHash | undefined {
+export function signatureHashOf(algorithm: Asn1 | undefined): SignatureHash | undefined {
   const [name, parameters] = childrenOf(algorithm);
   const oid = oidText(present(name).content);
   if (oid !== RSA_PSS) return HASHES.get(oid);

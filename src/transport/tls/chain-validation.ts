@@ -3,7 +3,7 @@ import { certificateFields, childrenOf } from "./certificate-fields.ts";
 import { keyWeakness, signatureWeakness } from "./certificate-strength.ts";
 import { certificateRejection, oneLine, type Rejection } from "./rejection.ts";
 import { type RevocationList, revocationCode } from "./revocation-status.ts";
-import type { DerValue } from "./stores/der.ts";
+import type { Asn1 } from "./stores/asn1.ts";
 
 /*
  * Validates a chain by Java's rules, which differ from OpenSSL's: a trust anchor is a name and a key without dates, and
@@ -214,6 +214,6 @@ function pathLengthOf(issuer: X509Certificate): number {
   return limit?.content.reduce((sum, byte) => sum * 256 + byte, 0) ?? Number.POSITIVE_INFINITY;
 }
 
-function extensionOf(certificate: X509Certificate, oid: string): DerValue | undefined {
+function extensionOf(certificate: X509Certificate, oid: string): Asn1 | undefined {
   return certificateFields(certificate).extensions.find((each) => each.oid === oid)?.value;
 }

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import type { X509Certificate } from "node:crypto";
 import type { AlternativeName, CertificateNames } from "../../base/certificate-names.ts";
 import { distinguishedName } from "./distinguished-name.ts";
-import { type DerValue, derValues, oidText, present, Tag } from "./stores/der.ts";
+import { type Asn1, derValues, oidText, present, Tag } from "./stores/asn1.ts";
 
 const ALTERNATIVE_NAMES = "2.5.29.17";
 
@@ -13,8 +13,8 @@ const SUBJECT_AT = 5;
 
 /** Reads the subject and the alternative names of a certificate. @throws MalformedCertificateError */
 export function certificateNames(certificate: Pick<X509Certificate, "raw">): CertificateNames {
-  const [whole] = derValues(certificate.raw) as [DerValue];
-  const [signed] = derValues(whole.content) as [DerValue];
+  const [whole] = derValues(certificate.raw) as [Asn1];
+  const [signed] = derValues(whole.content) as [Asn1];
   const fields = derValues(signed.content);
   const shift = fields[0]?.tag === VERSION_TAG ? 0 : -1;
   const subject = fields[SUBJECT_AT + shift]!;
@@ -25,10 +25,10 @@ export function certificateNames(certificate: Pick<X509Certificate, "raw">): Cer
   };
 }
 
-function alternativeNames(extensions: DerValue): AlternativeName[] {
-  const [list] = derValues(extensions.content) as [DerValue];
+function alternativeNames(extensions: Asn1): AlternativeName[] {
+  const [list] = derValues(extensions.content) as [Asn1];
   for (const extension of derValues(list.content)) {
-    const [type, ...rest] = derValues(extension.content) as [DerValue, ...DerValue[]];
+    const [type, ...rest] = derValues(extension.content) as [Asn1, ...Asn1[]];
     if (oidText(type.content) !== ALTERNATIVE_NAMES) continue;
     const wrapped = present(rest.find(({ tag }) => tag === Tag.octetString));
     const names = present(derValues(wrapped.content)[0]);
@@ -38,7 +38,7 @@ function alternativeNames(extensions: DerValue): AlternativeName[] {
 }
 
 /** Names that are not text (otherName, X.400, EDI) are left out. */
-function alternativeName({ tag, content }: DerValue): AlternativeName[] {
+function alternativeName({ tag, content }: Asn1): AlternativeName[] {
   const kind = tag & 0x1f;
   switch (kind) {
     case 1:

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { type DerValue, derValues, oidText, present, Tag } from "./stores/der.ts";
+import { type Asn1, derValues, oidText, present, Tag } from "./stores/asn1.ts";
 
 /** The attributes that RFC 2253 has keywords for; Java writes all others as numbers. */
 const KEYWORDS: Readonly<Record<string, string>> = {
@@ -28,14 +28,14 @@ const STRINGS: ReadonlySet<number> = new Set([
  * Formats an X.500 name exactly as Java's `X500Principal.getName()` does, because ACLs made with Apache ZooKeeper hold
  * that text. The parts are in reverse order.
  */
-export function distinguishedName(name: DerValue): string {
+export function distinguishedName(name: Asn1): string {
   return derValues(name.content)
     .map((part) => derValues(part.content).map(attribute).join("+"))
     .reverse()
     .join(",");
 }
 
-function attribute(pair: DerValue): string {
+function attribute(pair: Asn1): string {
   const parts = derValues(pair.content);
   const [type, value] = [present(parts[0]), present(parts[1])];
   const oid = oidText(type.content);

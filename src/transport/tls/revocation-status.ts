@@ -1,8 +1,7 @@
 import { verify, type X509Certificate } from "node:crypto";
 import { certificateFields, childrenOf, extensionsIn, signatureHashOf } from "./certificate-fields.ts";
-import { type DerValue, derValues, present, Tag } from "./stores/der.ts";
+import { type Asn1, derValues, present, Tag } from "./stores/asn1.ts";
 
-const INTEGER_TAG = 0x02;
 const UTC_TIME_TAG = 0x17;
 const GENERALIZED_TIME_TAG = 0x18;
 const EXTENSIONS_TAG = 0xa0;
@@ -15,7 +14,7 @@ export class RevocationList {
   readonly toMs: number;
   /** Whether a certificate that is not listed is known to be good. */
   readonly isComplete: boolean;
-  readonly #parts: readonly DerValue[];
+  readonly #parts: readonly Asn1[];
   readonly #issuer: Buffer;
   readonly #serialNumbers: ReadonlySet<string>;
 
@@ -23,7 +22,7 @@ export class RevocationList {
   constructor(pem: string) {
     this.#parts = childrenOf(derValues(Buffer.from(pem.replace(/-----[^-]+-----/g, ""), "base64"))[0]);
     const fields = childrenOf(this.#parts[0]);
-    const [, issuer, from, ...optional] = fields.slice(fields[0]?.tag === INTEGER_TAG ? 1 : 0);
+    const [, issuer, from, ...optional] = fields.slice(fields[0]?.tag === Tag.integer ? 1 : 0);
     const to = optional.find(({ tag }) => tag === UTC_TIME_TAG || tag === GENERALIZED_TIME_TAG);
     const revoked = optional.find(({ tag }) => tag === Tag.sequence);
     const wrapped = optional.find(({ tag }) => tag === EXTENSIONS_TAG);
@@ -76,7 +75,7 @@ export function revocationCode(
   return complete.some(({ toMs }) => toMs < nowMs) ? "CRL_HAS_EXPIRED" : "CRL_NOT_YET_VALID";
 }
 
-function timeOf({ tag, content }: DerValue): number {
+function timeOf({ tag, content }: Asn1): number {
   const text = Buffer.from(content).toString("latin1");
   const century = tag === UTC_TIME_TAG ? (text < "50" ? "20" : "19") : "";
   return Date.parse((century + text).replace(/^(.{4})(..)(..)(..)(..)(..)Z$/, "$1-$2-$3T$4:$5:$6Z"));

@@ -96,7 +96,7 @@ const NODE_MODULE_HOMES: readonly { readonly modules: RegExp; readonly homes: Re
   },
   { modules: /^node:https?2?$/, homes: /^src\/(admin|http-api|dashboard)\// },
   { modules: /^fastify$|^@fastify\//, homes: /^src\/(admin|http-api|dashboard)\// },
-  { modules: /^node-forge$/, homes: /^src\/transport\/tls\/stores\/(asn1(-write)?|password-encryption)\.ts/ },
+  { modules: /^node-forge$/, homes: /^src\/transport\/tls\/stores\/password-encryption\.ts/ },
   {
     modules: /^node:fs(\/promises)?$/,
     homes:

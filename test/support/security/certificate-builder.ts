@@ -1,6 +1,5 @@
 import { generateKeyPairSync, type KeyObject, randomBytes, sign, X509Certificate } from "node:crypto";
 import { extension } from "../../../src/cli/certs/new-certificate.ts";
-import { type Asn1, readAsn1 } from "../../../src/transport/tls/stores/asn1.ts";
 import * as der from "../../../src/transport/tls/stores/asn1-write.ts";
 import { validDays } from "./test-ca.ts";
 
@@ -12,7 +11,7 @@ export interface Built {
   readonly pem: string;
   /** A key store: the key, the certificate and its intermediate CAs. */
   readonly store: string;
-  readonly name: Asn1;
+  readonly name: Buffer;
   readonly intermediates: string;
 }
 
@@ -20,7 +19,7 @@ export interface CertificateSpec {
   /** Default: self-signed. */
   readonly issuer?: Built;
   readonly days?: readonly [from: number, to: number];
-  readonly extensions?: readonly Asn1[];
+  readonly extensions?: readonly Buffer[];
   readonly hash?: "sha1" | "sha256" | "md5";
   /** Default: an EC key. */
   readonly rsaBits?: number;
@@ -74,11 +73,11 @@ export function build(commonName: string, spec: CertificateSpec = {}): Built {
     issuer?.name ?? name,
     der.sequence(der.time(validFromMs), der.time(validToMs)),
     name,
-    readAsn1(publicKey.export({ type: "spki", format: "der" })),
+    publicKey.export({ type: "spki", format: "der" }),
     der.tagged(3, der.sequence(hosts, ...extensions)),
   );
-  const signature = der.bitString(sign(hash, der.writeAsn1(signed), signer));
-  const certificate = new X509Certificate(der.writeAsn1(der.sequence(signed, algorithm, signature)));
+  const signature = der.bitString(sign(hash, signed, signer));
+  const certificate = new X509Certificate(der.sequence(signed, algorithm, signature));
   const pem = certificate.toString();
   const chain = pem + (issuer?.intermediates ?? "");
   const store = key.export({ type: "pkcs8", format: "pem" }) + chain;

@@ -1,71 +1,78 @@
-import forge, { type Asn1 } from "node-forge";
+// Encodes ASN.1 values in DER.
+import { Buffer } from "node:buffer";
 
-const UNIVERSAL = 0;
-const CONTEXT = 0x80;
-const { create } = forge.asn1;
-
-export function writeAsn1(value: Asn1): Buffer {
-  return Buffer.from(forge.asn1.toDer(value).getBytes(), "latin1");
+/** Any value, from its tag and its contents. */
+export function encoded(tag: number, ...contents: Uint8Array[]): Buffer {
+  const content = Buffer.concat(contents);
+  const digits = bigEndian(content.length);
+  const length = content.length < 0x80 ? digits : [0x80 | digits.length, ...digits];
+  return Buffer.concat([Buffer.of(tag, ...length), content]);
 }
 
-export const NULL: Asn1 = create(UNIVERSAL, 5, false, "");
+function bigEndian(value: number): Buffer {
+  const hex = value.toString(16);
+  return Buffer.from(hex.padStart(hex.length + (hex.length % 2), "0"), "hex");
+}
 
-export const TRUE: Asn1 = create(UNIVERSAL, 1, false, "\xff");
+export const NULL = encoded(0x05);
 
-export function sequence(...parts: Asn1[]): Asn1 {
-  return create(UNIVERSAL, 16, true, parts);
+export const TRUE = encoded(0x01, Buffer.of(0xff));
+
+export function sequence(...parts: Uint8Array[]): Buffer {
+  return encoded(0x30, ...parts);
 }
 
 /** A SET OF, sorted by encoding as DER requires. */
-export function setOf(...parts: Asn1[]): Asn1 {
-  const sorted = parts.toSorted((a, b) => Buffer.compare(writeAsn1(a), writeAsn1(b)));
-  return create(UNIVERSAL, 17, true, sorted);
+export function setOf(...parts: Uint8Array[]): Buffer {
+  return encoded(0x31, ...parts.toSorted(Buffer.compare));
 }
 
-export function oidValue(oid: string): Asn1 {
-  return create(UNIVERSAL, 6, false, forge.asn1.oidToDer(oid).getBytes());
+export function oidValue(oid: string): Buffer {
+  const [first = 0, second = 0, ...rest] = oid.split(".").map(Number);
+  const base128 = (value: number, more = 0): number[] => [
+    ...(value < 0x80 ? [] : base128(value >>> 7, 0x80)),
+    (value & 0x7f) | more,
+  ];
+  return encoded(0x06, Buffer.from([40 * first + second, ...rest].flatMap((part) => base128(part))));
 }
 
 /** A non-negative INTEGER, from a number or from big-endian bytes. */
-export function integer(value: number | Buffer): Asn1 {
-  const hex = typeof value === "number" ? value.toString(16) : value.toString("hex");
-  const bytes = Buffer.from(hex.padStart(hex.length + (hex.length % 2), "0"), "hex");
+export function integer(value: number | Buffer): Buffer {
+  const bytes = typeof value === "number" ? bigEndian(value) : value;
   // A leading 1 bit would make the number negative.
-  return create(UNIVERSAL, 2, false, `${bytes[0]! & 0x80 ? "\0" : ""}${bytes.toString("latin1")}`);
+  return encoded(0x02, Buffer.alloc(bytes[0]! >> 7), bytes);
 }
 
-export function octetString(bytes: Uint8Array): Asn1 {
-  return create(UNIVERSAL, 4, false, Buffer.from(bytes).toString("latin1"));
+export function octetString(bytes: Uint8Array): Buffer {
+  return encoded(0x04, bytes);
 }
 
 /** @param unusedBits of the last byte */
-export function bitString(bytes: Uint8Array, unusedBits = 0): Asn1 {
-  return create(UNIVERSAL, 3, false, String.fromCharCode(unusedBits) + Buffer.from(bytes).toString("latin1"));
+export function bitString(bytes: Uint8Array, unusedBits = 0): Buffer {
+  return encoded(0x03, Buffer.of(unusedBits), bytes);
 }
 
-export function utf8String(text: string): Asn1 {
-  return create(UNIVERSAL, 12, false, Buffer.from(text).toString("latin1"));
+export function utf8String(text: string): Buffer {
+  return encoded(0x0c, Buffer.from(text));
 }
 
-/** A BMPString, which PKCS#12 uses for aliases. node-forge encodes it as UTF-16. */
-export function bmpString(text: string): Asn1 {
-  return create(UNIVERSAL, 30, false, text);
+/** A BMPString, which PKCS#12 uses for aliases. */
+export function bmpString(text: string): Buffer {
+  return encoded(0x1e, Buffer.from(text, "utf16le").swap16());
 }
 
 /** A time to the second, in the form that certificates want: up to 2049 with two digits for the year. */
-export function time(ms: number): Asn1 {
-  const digits = `${new Date(ms).toISOString().replace(/\.\d+|[-:T]/g, "")}`;
-  return ms < Date.UTC(2050)
-    ? create(UNIVERSAL, 23, false, digits.slice(2))
-    : create(UNIVERSAL, 24, false, digits);
+export function time(ms: number, isShort = ms < Date.UTC(2050)): Buffer {
+  const digits = Buffer.from(new Date(ms).toISOString().replace(/\.\d+|[-:T]/g, ""));
+  return isShort ? encoded(0x17, digits.subarray(2)) : encoded(0x18, digits);
 }
 
 /** An explicit tag `[number]`. */
-export function tagged(number: number, ...parts: Asn1[]): Asn1 {
-  return create(CONTEXT, number, true, parts);
+export function tagged(number: number, ...parts: Uint8Array[]): Buffer {
+  return encoded(0xa0 | number, ...parts);
 }
 
 /** An implicit tag `[number]`. */
-export function taggedBytes(number: number, bytes: Uint8Array): Asn1 {
-  return create(CONTEXT, number, false, Buffer.from(bytes).toString("latin1"));
+export function taggedBytes(number: number, bytes: Uint8Array): Buffer {
+  return encoded(0x80 | number, bytes);
 }

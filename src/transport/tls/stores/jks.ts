@@ -1,6 +1,6 @@
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import { bytesOf, oidOf, partsOf, readAsn1 } from "./asn1.ts";
-import { NULL, octetString, oidValue, sequence, writeAsn1 } from "./asn1-write.ts";
+import { NULL, octetString, oidValue, sequence } from "./asn1-write.ts";
 import { type NewEntry, type StoreEntries, WRONG_PASSWORD } from "./store-entries.ts";
 
 /*
@@ -111,7 +111,7 @@ function closedKey(key: Buffer, password: string): Buffer {
   const salt = randomBytes(HASH_BYTES);
   const check = createHash("sha1").update(secret(password)).update(key).digest();
   const sealed = Buffer.concat([salt, underStream(key, salt, password), check]);
-  return writeAsn1(sequence(sequence(oidValue(KEY_CIPHER), NULL), octetString(sealed)));
+  return sequence(sequence(oidValue(KEY_CIPHER), NULL), octetString(sealed));
 }
 
 /** Encrypts or decrypts by XOR with a chain of hashes, each over the password and the previous hash. */

@@ -1,6 +1,6 @@
 import { createDecipheriv, hash as digestOf, pbkdf2Sync } from "node:crypto";
 import forge from "node-forge";
-import { type Asn1, bytesOf, isAsn1, isInteger, numberOf, oidOf, partsOf } from "./asn1.ts";
+import { type Asn1, bytesOf, isAsn1, numberOf, oidOf, partsOf, Tag } from "./asn1.ts";
 import { WRONG_PASSWORD } from "./store-entries.ts";
 
 /** Java has this limit too. A damaged iteration count could keep the process busy for hours. */
@@ -84,7 +84,7 @@ function decryptPbes2([derivation, encryption]: readonly Asn1[], data: Buffer, p
     throw new Error(`it is encrypted with an unsupported algorithm (${names})`);
   }
   const [salt, iterations, ...optional] = partsOf(parameters);
-  const prf = optional.find((value) => !isInteger(value));
+  const prf = optional.find(({ tag }) => tag !== Tag.integer);
   const hash =
     prf === undefined ? "sha1" : PBKDF2_HASHES[oidOf(partsOf(prf)[0]).replace("1.2.840.113549.2.", "")];
   if (hash === undefined) throw new Error("it uses an unsupported key derivation function");

@@ -1,5 +1,4 @@
 import { createCipheriv, createHash, createHmac, pbkdf2Sync, randomBytes } from "node:crypto";
-import type { Asn1 } from "./asn1.ts";
 import {
   bmpString,
   integer,
@@ -10,7 +9,6 @@ import {
   setOf,
   tagged,
   taggedBytes,
-  writeAsn1,
 } from "./asn1-write.ts";
 import { pkcs12Key } from "./password-encryption.ts";
 import { BAGS, DATA, ENCRYPTED_DATA, JAVA_TRUSTED, X509_CERTIFICATE } from "./pkcs12.ts";
@@ -24,8 +22,8 @@ const ANY_USE = "2.5.29.37.0";
 
 /** A store with the ciphers of today (AES-256, SHA-256), which Java reads since 8u301, and openssl since 1.0. */
 export function writePkcs12(entries: readonly NewEntry[], password: string): Buffer {
-  const keys: Asn1[] = [];
-  const certificates: Asn1[] = [];
+  const keys: Buffer[] = [];
+  const certificates: Buffer[] = [];
   for (const entry of entries) {
     const name = attribute("1.2.840.113549.1.9.20", bmpString(entry.alias));
     if ("certificate" in entry) {
@@ -42,31 +40,31 @@ export function writePkcs12(entries: readonly NewEntry[], password: string): Buf
     const [own, ...issuers] = entry.chain;
     certificates.push(certificateBag(own!, name, id), ...issuers.map((issuer) => certificateBag(issuer)));
   }
-  const safe = encrypted(writeAsn1(sequence(...certificates)), password, (bytes) => taggedBytes(0, bytes));
+  const safe = encrypted(sequence(...certificates), password, (bytes) => taggedBytes(0, bytes));
   const parts = [
     sequence(oidValue(ENCRYPTED_DATA), tagged(0, sequence(integer(0), sequence(oidValue(DATA), ...safe)))),
   ];
-  if (keys.length > 0) parts.unshift(dataOf(writeAsn1(sequence(...keys))));
-  const contents = writeAsn1(sequence(...parts));
-  return writeAsn1(sequence(integer(3), dataOf(contents), sealOf(contents, password)));
+  if (keys.length > 0) parts.unshift(dataOf(sequence(...keys)));
+  const contents = sequence(...parts);
+  return sequence(integer(3), dataOf(contents), sealOf(contents, password));
 }
 
-function dataOf(bytes: Buffer): Asn1 {
+function dataOf(bytes: Buffer): Buffer {
   return sequence(oidValue(DATA), tagged(0, octetString(bytes)));
 }
 
-function attribute(oid: string, value: Asn1): Asn1 {
+function attribute(oid: string, value: Buffer): Buffer {
   return sequence(oidValue(oid), setOf(value));
 }
 
-function certificateBag(certificate: Buffer, ...attributes: Asn1[]): Asn1 {
+function certificateBag(certificate: Buffer, ...attributes: Buffer[]): Buffer {
   const content = sequence(oidValue(X509_CERTIFICATE), tagged(0, octetString(certificate)));
   const bag = [oidValue(`${BAGS}3`), tagged(0, content)];
   return sequence(...bag, ...(attributes.length === 0 ? [] : [setOf(...attributes)]));
 }
 
 /** Returns the algorithm identifier and the encrypted data. */
-function encrypted(data: Buffer, password: string, wrap: (bytes: Buffer) => Asn1): [Asn1, Asn1] {
+function encrypted(data: Buffer, password: string, wrap: (bytes: Buffer) => Buffer): [Buffer, Buffer] {
   const [salt, iv] = [randomBytes(SALT_BYTES), randomBytes(16)];
   const cipher = createCipheriv("aes-256-cbc", pbkdf2Sync(password, salt, ITERATIONS, 32, "sha256"), iv);
   const hash = sequence(oidValue("1.2.840.113549.2.9"), NULL);
@@ -81,7 +79,7 @@ function encrypted(data: Buffer, password: string, wrap: (bytes: Buffer) => Asn1
   return [algorithm, wrap(Buffer.concat([cipher.update(data), cipher.final()]))];
 }
 
-function sealOf(contents: Buffer, password: string): Asn1 {
+function sealOf(contents: Buffer, password: string): Buffer {
   const salt = randomBytes(SALT_BYTES);
   const key = pkcs12Key({ hash: "sha256", password, salt, iterations: ITERATIONS, purpose: 3, bytes: 32 });
   const seal = createHmac("sha256", key).update(contents).digest();

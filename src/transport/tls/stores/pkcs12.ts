@@ -1,6 +1,5 @@
 import { createHmac, timingSafeEqual } from "node:crypto";
 import { type Asn1, bytesOf, isOctetString, isSequence, numberOf, oidOf, partsOf, readAsn1 } from "./asn1.ts";
-import { writeAsn1 } from "./asn1-write.ts";
 import { decryptWithPassword, pkcs12Key } from "./password-encryption.ts";
 import { type StoreEntries, WRONG_PASSWORD } from "./store-entries.ts";
 
@@ -47,7 +46,7 @@ export function readPkcs12(bytes: Uint8Array, password: string): StoreEntries {
     for (const [kind, value, attributes] of partsOf(safe).map(partsOf)) {
       const [content] = partsOf(value);
       const bag = oidOf(kind);
-      if (bag === `${BAGS}1`) keys.push(() => writeAsn1(content!));
+      if (bag === `${BAGS}1`) keys.push(() => Buffer.from(content!.bytes));
       else if (bag === `${BAGS}2`) keys.push(() => opened(partsOf(content), password));
       else if (bag === `${BAGS}6`) readBags(content!);
       else if (bag === `${BAGS}3`) {

@@ -3,7 +3,7 @@ import { TLSSocket } from "node:tls";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { connect } from "../../../../src/client/index.ts";
 import { partsOf, readAsn1 } from "../../../../src/transport/tls/stores/asn1.ts";
-import { sequence, writeAsn1 } from "../../../../src/transport/tls/stores/asn1-write.ts";
+import { sequence } from "../../../../src/transport/tls/stores/asn1-write.ts";
 import { expiryWarnings, readStores } from "../../../../src/transport/tls/stores/read-store.ts";
 import { readTlsFiles } from "../../../../src/transport/tls/tls-material.ts";
 import { DEFAULT_TLS_SETTINGS } from "../../../../src/transport/tls/tls-settings.ts";
@@ -29,8 +29,11 @@ it("accepts and rejects peers without the call that leaks their certificate chai
 it("names an expired certificate without a subject by its alternative names", () => {
   const SUBJECT_AT = 5;
   const certificate = readAsn1(new X509Certificate(testCa.issue("old", validDays(-3, -1))).raw);
-  partsOf(partsOf(certificate)[0])[SUBJECT_AT] = sequence();
-  const cert = new X509Certificate(writeAsn1(certificate)).toString();
+  const [signed, ...signature] = partsOf(certificate);
+  const fields = partsOf(signed).map(({ bytes }, at) => (at === SUBJECT_AT ? sequence() : bytes));
+  const cert = new X509Certificate(
+    sequence(sequence(...fields), ...signature.map(({ bytes }) => bytes)),
+  ).toString();
 
   expect(expiryWarnings({ cert }, Date.now()).join()).toMatch(
     /^the certificate of DNS:localhost.* expired on/,
