@@ -1,6 +1,6 @@
 import { type Client, KeeperError, op } from "../client/index.ts";
 import { MARKER_CHECKS, MARKER_INTERVAL_MS, type OperationMarker } from "../protocol/operation-marker.ts";
-import { parentOf } from "../protocol/path.ts";
+import { pathAndAncestors } from "../protocol/path.ts";
 import { zxidText } from "../protocol/zxid.ts";
 import { type ActionProgress, IncompleteError } from "./action-error.ts";
 
@@ -74,9 +74,7 @@ export function mark(client: Client, anchor: string, kind: OperationMarker): Pro
 
 /** A check needs READ. The highest ancestor is the least likely to be changed by the operation. */
 export async function readableAncestor(client: Client, path: string): Promise<string | undefined> {
-  const paths: string[] = [];
-  for (let at: string | undefined = path; at !== undefined; at = parentOf(at)) paths.push(at);
-  for (const at of paths.reverse()) {
+  for (const at of pathAndAncestors(path).reverse()) {
     try {
       await client.get(at);
       return at;

@@ -1,16 +1,22 @@
 // Converts between the text of an export and the values of the client.
 
 import { isUtf8 } from "node:buffer";
+import { bufferOf } from "../base/decode-text.ts";
 import { type ACL, formatAcl, MisuseError, parsePerms } from "../client/index.ts";
 import { splitAclEntry } from "./acl-entry.ts";
 import { dataIssue, type ExportedZnode } from "./export/export-format.ts";
 
 /** Builds a znode of an export. Null data stays distinct from empty data. */
 export function exportedZnode(path: string, data: Uint8Array | null, acl: readonly ACL[]): ExportedZnode {
-  if (data === null) return { path, data, acl: aclToEntries(acl) };
-  const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
-  const fields = isUtf8(bytes) ? { data: bytes.toString() } : { dataBase64: bytes.toString("base64") };
-  return { path, ...fields, acl: aclToEntries(acl) };
+  return { path, ...dataJson(data), acl: aclToEntries(acl) };
+}
+
+/** A lossless JSON form of znode data: `data` if it is null or valid UTF-8, and `dataBase64` otherwise. */
+export function dataJson(data: Uint8Array | null): Pick<ExportedZnode, "data" | "dataBase64"> {
+  if (data === null) return { data };
+  return isUtf8(data)
+    ? { data: bufferOf(data).toString() }
+    : { dataBase64: bufferOf(data).toString("base64") };
 }
 
 /** @throws {@link MisuseError} if the data cannot be decoded */

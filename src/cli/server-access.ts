@@ -1,6 +1,5 @@
 import type { ConnectOptions } from "../client/index.ts";
-import type { Member } from "../monitor/member.ts";
-import { memberAt } from "../monitor/remote-member.ts";
+import type { MemberEndpoints } from "../monitor/remote-member.ts";
 import { BadInputError } from "../tools/doctor/check.ts";
 import { printable } from "../tools/printable.ts";
 import { remoteServers } from "./commands/dashboard.ts";
@@ -15,22 +14,20 @@ import type { Variables } from "./script-environment.ts";
 /** The options with which `doctor`, `migrate` and `top` reach running servers. */
 export type AccessOptions = AdminFlags;
 
-/**
- * Parses the servers of a connect string. An AdminServer is queried only on request, because the default port may
- * belong to another server on that host.
- * @throws BadInputError
- */
-export function accessServers(
+/** The servers of a connect string, each with its AdminServer if that is named or reported. @throws BadInputError */
+export async function namedServers(
   servers: string,
   options: AccessOptions,
   variables: Variables,
-): { readonly members: Member[]; readonly client: ConnectOptions } {
+  logsIn = false,
+): Promise<{ readonly named: MemberEndpoints[]; readonly client: ConnectOptions }> {
+  const admin = await adminListOf(servers, options, variables);
   try {
-    const client = transportOptionsOf(options, variables);
-    const members = remoteServers(withoutChroot(servers), options.admin ?? "none").map((server) =>
-      memberAt(server, client),
-    );
-    return { members, client };
+    const client = (logsIn ? connectOptionsOf : transportOptionsOf)(options, variables);
+    const scheme = client.tls === undefined ? "http" : "https";
+    const entries = admin?.replace(/(?<=^|,) *([^,/]+:\d+) *(?=,|$)/g, `${scheme}://$1`);
+    // A connect string that is copied from an application may end with a chroot, which does not matter here.
+    return { named: remoteServers(servers.replace(/(?<=\d)\/.*/, ""), entries ?? "none"), client };
   } catch (cause) {
     throw new BadInputError(`Cannot query ${servers}: ${(cause as Error).message}`, { cause });
   }
@@ -43,24 +40,11 @@ export async function accessEnsemble(
   variables: Variables,
   search: Pick<MemberSearch, "opensSession"> & { readonly logsIn?: boolean } = {},
 ): Promise<{ readonly ensemble: EnsembleMembers; readonly client: ConnectOptions }> {
-  const admin = await adminListOf(servers, options, variables);
-  try {
-    const client = (search.logsIn ? connectOptionsOf : transportOptionsOf)(options, variables);
-    const scheme = client.tls === undefined ? "http" : "https";
-    const entries = admin?.replace(/(?<=^|,) *([^,/]+:\d+) *(?=,|$)/g, `${scheme}://$1`);
-    const named = remoteServers(withoutChroot(servers), entries ?? "none");
-    return {
-      ensemble: new EnsembleMembers(named, { ...search, client, variables, admin: options.admin }),
-      client,
-    };
-  } catch (cause) {
-    throw new BadInputError(`Cannot query ${servers}: ${(cause as Error).message}`, { cause });
-  }
-}
-
-/** A connect string that is copied from an application may end with a chroot, which does not matter here. */
-function withoutChroot(servers: string): string {
-  return servers.replace(/(?<=\d)\/.*/, "");
+  const { named, client } = await namedServers(servers, options, variables, search.logsIn);
+  return {
+    ensemble: new EnsembleMembers(named, { ...search, client, variables, admin: options.admin }),
+    client,
+  };
 }
 
 /** Runs one of these tools. Input that it cannot use is reported in one line, with exit code 3. */

@@ -1,4 +1,5 @@
 import { listedMembers } from "../admin/listed-members.ts";
+import { isLoopback } from "../base/hosts.ts";
 import { type ConnectOptions, connect, formatAddress, type ServerAddress } from "../client/index.ts";
 import { ADMIN_WORD, type EnsembleListing, type ListedMember } from "../protocol/admin-location.ts";
 import { ignoreFailure, pairsOf } from "./commands.ts";
@@ -119,9 +120,4 @@ export function addressKey({ host, port }: ServerAddress): string {
 
 function isSameAddress(a: ServerAddress, b: ServerAddress): boolean {
   return addressKey(a) === addressKey(b);
-}
-
-/** Whether a host stands for this machine. */
-export function isLoopback(host: string): boolean {
-  return /^(localhost|::1|0:0:0:0:0:0:0:1|127(\.\d+){3})$/i.test(host);
 }

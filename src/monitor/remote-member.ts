@@ -1,4 +1,4 @@
-import { fetchCommand } from "../admin/http/admin-client.ts";
+import { type AdminIdentity, fetchCommand } from "../admin/http/admin-client.ts";
 import { dialOptions } from "../client/connect.ts";
 import { type ConnectOptions, formatAddress, type ServerAddress } from "../client/index.ts";
 import { queryOverTls, sendFourLetterWord } from "../transport/four-letter-client.ts";
@@ -21,8 +21,7 @@ export function memberAt(
   const credentials =
     login === undefined ? {} : { authorization: `Basic ${Buffer.from(login).toString("base64")}` };
   const address = formatAddress({ host, port });
-  const pem = (value: unknown) => (typeof value === "string" ? value : undefined);
-  const identity = { ca: pem(tls?.ca), cert: pem(tls?.cert), key: pem(tls?.key) };
+  const identity = pemIdentity(tls);
   return {
     name: address,
     address,
@@ -41,4 +40,10 @@ export function memberAt(
         ? sendFourLetterWord(host, port, word, timeoutMs)
         : queryOverTls({ host, port, tls: dialOptions(tls) }, word, timeoutMs),
   };
+}
+
+/** Those TLS options of a client that a call of an AdminServer can use. */
+export function pemIdentity(tls: ConnectOptions["tls"]): Omit<AdminIdentity, "authorization"> {
+  const pem = (value: unknown) => (typeof value === "string" ? value : undefined);
+  return { ca: pem(tls?.ca), cert: pem(tls?.cert), key: pem(tls?.key) };
 }

@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
 import { parseDecimal } from "../base/decimal.ts";
+import { hostAndPort } from "../base/hosts.ts";
 import type { Endpoint } from "../base/ports.ts";
 import { foreignHello } from "./foreign-hello.ts";
 import { FRAME_HEADER_BYTES, FrameLengthError, FrameReader } from "./frame.ts";
@@ -41,7 +42,7 @@ export function encodeInitialMessage(
   version: 1 | 2,
 ): Uint8Array {
   const listed = version === 1 ? addresses.slice(0, 1) : addresses;
-  const text = Buffer.from(listed.map(endpointText).join("|"));
+  const text = Buffer.from(listed.map(({ host, port }) => hostAndPort(host, port)).join("|"));
   const writer = new JuteWriter(HEADER_BYTES + text.length);
   writer.writeLong(version === 1 ? VERSION_1 : VERSION_2);
   writer.writeLong(sid);
@@ -107,10 +108,6 @@ function parseAddress(text: string): Endpoint {
 /** Whether the address can be dialed. A wildcard address does not say where the sender is. */
 function isDialable({ host, port }: Endpoint): boolean {
   return port !== 0 && host !== "0.0.0.0" && !/^[0:]*$/.test(host);
-}
-
-function endpointText({ host, port }: Endpoint): string {
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 /**

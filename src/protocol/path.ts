@@ -36,6 +36,13 @@ export function parentOf(path: string): string | undefined {
   return slash === 0 ? ROOT_PATH : path.slice(0, slash);
 }
 
+/** A path and its ancestors, up to the root. */
+export function pathAndAncestors(path: string): string[] {
+  const paths: string[] = [];
+  for (let at: string | undefined = path; at !== undefined; at = parentOf(at)) paths.push(at);
+  return paths;
+}
+
 /** Returns the last segment: `b` for `/a/b`, and "" for the root. */
 export function nameOf(path: string): string {
   return path.slice(path.lastIndexOf("/") + 1);
@@ -46,7 +53,8 @@ export function childOf(parent: string, name: string): string {
   return parent === ROOT_PATH || parent === "" ? `/${name}` : `${parent}/${name}`;
 }
 
-function isForbidden(unit: number): boolean {
+/** Whether no path may contain this UTF-16 code unit. */
+export function isForbidden(unit: number): boolean {
   if (unit < 0x7f) return unit <= 0x1f;
   if (unit <= 0x9f) return true;
   return (unit >= 0xd800 && unit <= 0xf8ff) || unit >= 0xfff0;

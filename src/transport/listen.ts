@@ -1,6 +1,6 @@
 import type { Server } from "node:net";
+import { hostAndPort } from "../base/hosts.ts";
 import { SERVER_ADDRESSES, usableAddresses } from "./address-cache.ts";
-import { endpointText } from "./endpoint-text.ts";
 
 export interface ListenOptions {
   /** A name or an address; null is every address of this machine. */
@@ -99,7 +99,7 @@ function isEvery(host: string): boolean {
 
 /** The message for a port that cannot be opened. */
 export function cannotListen(host: string, port: number, error: NodeJS.ErrnoException): string {
-  return `cannot listen on ${endpointText(host, port)}: ${bindProblem(error)}`;
+  return `cannot listen on ${hostAndPort(host, port)}: ${bindProblem(error)}`;
 }
 
 function bindProblem({ code, message }: NodeJS.ErrnoException): string {

@@ -7,11 +7,11 @@ import {
   type OnReadOpts,
   type Socket,
 } from "node:net";
+import { hostAndPort } from "../base/hosts.ts";
 import type { NetLink, NetLinkHandler, NetListener, Network, PeerDialOptions } from "../base/ports.ts";
 import { clearTimeout, setTimeout } from "../base/real-time.ts";
 import { SharedReader } from "./accepted-socket.ts";
 import { SERVER_ADDRESSES, usableAddresses } from "./address-cache.ts";
-import { endpointText } from "./endpoint-text.ts";
 import type { LinkEncryption, SocketReady } from "./link-encryption.ts";
 import { cannotListen, listenAt } from "./listen.ts";
 import { NodeLink } from "./node-link.ts";
@@ -72,7 +72,7 @@ class NodeNetwork implements Network {
 
   dial(options: PeerDialOptions, opened: Serve, failed: (reason: string) => void): () => void {
     const { host, port } = options.to;
-    const remote = endpointText(host, port);
+    const remote = hostAndPort(host, port);
     const encryption = this.#encryption;
     if (encryption?.dialsTls !== true) return this.#dialPlain(options, remote, opened, failed);
     const connected = (socket: Socket): void => {
@@ -108,7 +108,7 @@ class NodeNetwork implements Network {
     const { remoteAddress, remotePort = 0 } = socket;
     // The peer may have gone while the connection waited in the backlog.
     if (remoteAddress === undefined) return void socket.destroy();
-    const remote = endpointText(peerAddressText(remoteAddress), remotePort);
+    const remote = hostAndPort(peerAddressText(remoteAddress), remotePort);
     const ready = this.#linkMaker(remote, accepted);
     if (this.#encryption === undefined) ready(socket);
     else this.#encryption.accept(socket, remote, handshakes, ready);
@@ -141,7 +141,7 @@ function connectWithin(
   connected: (socket: Socket) => void,
   failed: (reason: string) => void,
 ): () => void {
-  const where = endpointText(host, port);
+  const where = hostAndPort(host, port);
   const socket = connectTcp({ host, port, lookup, noDelay: true, keepAlive: hasTcpKeepAlive, ...reading });
   let hasEnded = false;
   const abandon = (reason?: string): void => {

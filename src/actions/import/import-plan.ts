@@ -1,7 +1,7 @@
 // Plans and runs an import. The dashboard's pages use this file too, so it must not depend on Node.js.
 
 import { batches } from "../../base/batches.ts";
-import { parentOf, validatePath } from "../../protocol/path.ts";
+import { parentOf, pathAndAncestors, validatePath } from "../../protocol/path.ts";
 import { grantsMore, isMasked } from "../acl-entry.ts";
 import {
   absolutePath,
@@ -172,10 +172,8 @@ async function* inspect(
 
 /** Missing ancestors are created with no data and the open ACL. */
 function ancestorsOf(root: string): ExportedZnode[] {
-  const ancestors: ExportedZnode[] = [];
-  for (let path = parentOf(root); path !== undefined && path !== "/"; path = parentOf(path))
-    ancestors.unshift({ path, data: null });
-  return ancestors;
+  const paths = pathAndAncestors(root).slice(1, -1).reverse();
+  return paths.map((path) => ({ path, data: null }));
 }
 
 /** An `auth` entry stands for whoever imports the file, so it cannot be compared with a stored ACL. */

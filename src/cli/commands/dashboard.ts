@@ -1,4 +1,5 @@
 import { inspect } from "node:util";
+import { isLoopback } from "../../base/hosts.ts";
 import { type ConnectOptions, formatAddress, parseConnectString } from "../../client/index.ts";
 import { type RunningDashboard, startDashboard } from "../../dashboard/standalone.ts";
 import type { MemberEndpoints } from "../../monitor/remote-member.ts";
@@ -66,7 +67,7 @@ export async function dashboard(
   });
   const host = ["0.0.0.0", "::"].includes(options.address) ? "localhost" : options.address;
   output.out(`The dashboard for ${servers} is at http://${formatAddress({ host, port: running.port })}/\n`);
-  if (!/^(localhost|::1|127\..*)$/.test(options.address))
+  if (!isLoopback(options.address))
     output.err(
       "Other machines can reach it. They read what this machine may read, and passwords are not encrypted.\n",
     );

@@ -1,5 +1,6 @@
 import { basename, dirname, resolve } from "node:path";
 import { performance, sleep, wallMs } from "../../base/real-time.ts";
+import { memberAt } from "../../monitor/remote-member.ts";
 import { isApache } from "../../monitor/server-state.ts";
 import { acceptError } from "../../tools/differences/find-differences.ts";
 import { readSetup } from "../../tools/differences/read-setup.ts";
@@ -14,10 +15,9 @@ import { runCommand } from "../../tools/migrate/run-command.ts";
 import { serverPoolOf } from "../../tools/migrate/server-pool.ts";
 import { printable } from "../../tools/printable.ts";
 import { CliError } from "../frame/cli-error.ts";
-import { adminListOf } from "../frame/members.ts";
 import type { Output } from "../output.ts";
 import type { Variables } from "../script-environment.ts";
-import { type AccessOptions, accessServers, reportBadInput } from "../server-access.ts";
+import { type AccessOptions, namedServers, reportBadInput } from "../server-access.ts";
 
 /** The options of `menagerie migrate plan`. */
 export interface PlanOptions extends AccessOptions, Partial<Commands> {
@@ -45,8 +45,8 @@ export function migratePlan(
 ): Promise<number> {
   return reportBadInput(output, async () => {
     // Only an explicit --admin is saved in the plan, because the reported addresses change as servers are replaced.
-    const admin = await adminListOf(servers, options, variables);
-    const { members, client } = accessServers(servers, { ...options, ...(admin && { admin }) }, variables);
+    const { named, client } = await namedServers(servers, options, variables);
+    const members = named.map((server) => memberAt(server, client));
     const { accept: accepted = [] } = options;
     const mistake = acceptError(accepted);
     if (mistake !== undefined) throw new BadInputError(mistake);
@@ -155,8 +155,8 @@ async function migrationOf(
   io: { print(line: string): void; execute(command: string): Promise<string | undefined> },
 ): Promise<Migration> {
   const servers = plan.servers.map(({ address }) => address).join(",");
-  const admin = await adminListOf(servers, plan, variables);
-  const { members, client } = accessServers(servers, { ...plan, ...(admin && { admin }) }, variables);
+  const { named, client } = await namedServers(servers, plan, variables);
+  const members = named.map((server) => memberAt(server, client));
   if (members.length !== plan.servers.length)
     throw new BadInputError("Each server in plan.json needs one address of its own.");
   return new Migration(plan, options, {

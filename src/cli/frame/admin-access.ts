@@ -1,5 +1,6 @@
 import { type AdminIdentity, fetchCommand } from "../../admin/http/admin-client.ts";
 import { formatAddress } from "../../client/connect-string.ts";
+import { pemIdentity } from "../../monitor/remote-member.ts";
 import type { Variables } from "../script-environment.ts";
 import { addressesOf, discoverAdmin } from "./admin-discovery.ts";
 import { CliError } from "./cli-error.ts";
@@ -38,7 +39,7 @@ export async function releasedDefaultAdmin(
   if ((flags.admin ?? flags.server) !== undefined || variables.MENAGERIE_SERVER) return undefined;
   const pem = pemOf(flags, variables);
   const url = `${pem === undefined ? "http" : "https"}://127.0.0.1:${DEFAULT_PORT}/commands`;
-  const identity = { ca: pem?.ca, cert: pem?.cert, key: pem?.key };
+  const identity = pemIdentity(pem);
   const response = await fetchCommand(new URL(`${url}/ruok`), {
     timeoutMs: PROBE_TIMEOUT_MS,
     identity,

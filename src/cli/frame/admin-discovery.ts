@@ -1,10 +1,10 @@
 import { fetchCommand } from "../../admin/http/admin-client.ts";
+import { isLoopback } from "../../base/hosts.ts";
 import { sleep } from "../../base/real-time.ts";
 import { formatAddress, parseConnectString, type ServerAddress } from "../../client/connect-string.ts";
 import { MisuseError } from "../../client/errors.ts";
 import type { ConnectOptions } from "../../client/options.ts";
-import { isLoopback } from "../../monitor/find-members.ts";
-import { memberAt } from "../../monitor/remote-member.ts";
+import { memberAt, pemIdentity } from "../../monitor/remote-member.ts";
 import { ADMIN_INSTANCE_PATH, ADMIN_WORD, type AdminLocation } from "../../protocol/admin-location.ts";
 import { CliError } from "./cli-error.ts";
 
@@ -61,8 +61,7 @@ async function whyNotInstance(
   instance: string,
   { tls }: ConnectOptions,
 ): Promise<string | undefined> {
-  const pem = (value: unknown) => (typeof value === "string" ? value : undefined);
-  const identity = { ca: pem(tls?.ca), cert: pem(tls?.cert), key: pem(tls?.key) };
+  const identity = pemIdentity(tls);
   const probe = new URL(ADMIN_INSTANCE_PATH, url);
   try {
     const { text } = await fetchCommand(probe, { timeoutMs: CONFIRM_TIMEOUT_MS, identity });

@@ -1,3 +1,4 @@
+import { isForbidden } from "../../protocol/path.ts";
 import { UsageError } from "./cli-error.ts";
 
 /**
@@ -43,9 +44,4 @@ function segmentProblem(path: string): string | undefined {
 function isRelativeEnd(path: string, at: number): boolean {
   if (path[at - 1] === "/") return true;
   return path[at - 1] === "." && path[at - 2] === "/";
-}
-
-function isForbidden(unit: number): boolean {
-  if (unit <= 0x1f || (unit >= 0x7f && unit <= 0x9f)) return true;
-  return (unit >= 0xd800 && unit <= 0xf8ff) || unit >= 0xfff0;
 }

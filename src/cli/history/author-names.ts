@@ -2,7 +2,7 @@ import { inParallel } from "../../base/concurrency.ts";
 import { nameFromEphemerals } from "../../monitor/applications/session-names.ts";
 import { ignoreFailure } from "../../monitor/commands.ts";
 import { HistoryError, type HistoryLine } from "../../protocol/history.ts";
-import { childOf, parentOf } from "../../protocol/path.ts";
+import { childOf, pathAndAncestors } from "../../protocol/path.ts";
 import type { HistoricalContext } from "./historical-context.ts";
 
 /** The folders, below an application's root, whose children are the ephemerals of its processes. */
@@ -30,8 +30,7 @@ export class AuthorNames {
   /** Learns the present and former members of the applications that `path` belongs to. Failures only cost names. */
   async load(path: string, { client, sendQuery }: HistoricalContext): Promise<void> {
     if (client === undefined) return;
-    const roots: string[] = [];
-    for (let at: string | undefined = path; at !== undefined; at = parentOf(at)) roots.unshift(at);
+    const roots = pathAndAncestors(path).reverse();
     const readOwner = async (entry: string): Promise<void> => {
       const result = await client.getAcl(entry).catch(ignoreFailure);
       if (result !== undefined) this.#add(String(result.stat.ephemeralOwner), entry);

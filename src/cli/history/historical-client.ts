@@ -1,14 +1,13 @@
-import { aclFromEntries } from "../../actions/znode-values.ts";
+import { aclFromEntries, dataOf } from "../../actions/znode-values.ts";
 import type { Client } from "../../client/client.ts";
 import { KeeperError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { HistoricalStatJson, HistoricalZnodeJson, HistoryQuery } from "../../protocol/history.ts";
 import { Int64 } from "../../protocol/int64.ts";
 import { nameOf, parentOf } from "../../protocol/path.ts";
-import type { ACL, Stat } from "../../protocol/records/data.ts";
+import type { Stat } from "../../protocol/records/data.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
-import { dataFromJson } from "../print/data-text.ts";
 import type { HistoricalContext } from "./historical-context.ts";
 import { printLine } from "./line-text.ts";
 
@@ -43,7 +42,12 @@ export async function historicalClient(
         op: "history",
         zxid: Number(at) as Zxid,
       });
-    return { data: dataFromJson(znode), stat: statOf(znode.stat), acl: aclOf(znode), children };
+    return {
+      data: dataOf({ path, ...znode }),
+      stat: statOf(znode.stat),
+      acl: aclFromEntries(znode.acl),
+      children,
+    };
   };
   return {
     get: read,
@@ -51,11 +55,6 @@ export async function historicalClient(
     getAcl: read,
     exists: async (path) => (znodes.get(path)?.znode ? (await read(path)).stat : null),
   };
-}
-
-/** The ACL of a historical znode. */
-export function aclOf({ acl }: HistoricalZnodeJson): ACL[] {
-  return aclFromEntries(acl);
 }
 
 function statOf(json: HistoricalStatJson): Stat {

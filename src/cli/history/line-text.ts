@@ -1,8 +1,8 @@
 import { structuredPatch } from "diff";
+import { dataOf } from "../../actions/znode-values.ts";
 import { hbaseFields } from "../../monitor/applications/hbase-values.ts";
 import type { BeforeAndAfter, ChangeLine, HistoricalZnodeJson, HistoryLine } from "../../protocol/history.ts";
 import { printableData } from "../../tools/printable.ts";
-import { dataFromJson } from "../print/data-text.ts";
 import { hexDump } from "../print/hex-dump.ts";
 import type { Painter } from "../print/painter.ts";
 import type { HistoricalContext } from "./historical-context.ts";
@@ -180,10 +180,10 @@ function dataLines(
   other: HistoricalZnodeJson | null,
 ): string[] {
   if (znode === null) return [];
-  const fields = "dataBase64" in znode ? hbaseFields(path, dataFromJson(znode)!) : undefined;
+  const fields = "dataBase64" in znode ? hbaseFields(path, dataOf({ path, ...znode })!) : undefined;
   if (fields?.length) return fields.map(([name, value]) => `${name}: ${value}`);
   if ("dataBase64" in znode)
-    return hexDump(dataFromJson(znode)!)
+    return hexDump(dataOf({ path, ...znode })!)
       .split("\n")
       .filter((line) => /^\|[\da-f]{8}/.test(line));
   if (znode.data) return znode.data.split("\n");

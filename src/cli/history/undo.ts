@@ -3,6 +3,7 @@ import { checkParents } from "../../actions/undo/check-parents.ts";
 import { addToPlan, dropReachedCounters, emptyPlan, type UndoPlan } from "../../actions/undo/undo-plan.ts";
 import { type Raise, scheduleUndo } from "../../actions/undo/undo-schedule.ts";
 import { StalePlanError, txnsOf, UndoWriter } from "../../actions/undo/undo-writer.ts";
+import { counted } from "../../base/text.ts";
 import { KeeperError } from "../../client/errors.ts";
 import { trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, HistoryQuery } from "../../protocol/history.ts";
@@ -196,8 +197,4 @@ function reportCounters({ failedRaises, applied }: UndoWriter, context: Historic
     CliExit.failed,
     "CONFLICT",
   );
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }

@@ -1,6 +1,6 @@
 import { join, resolve } from "node:path";
+import { isLoopback } from "../../base/hosts.ts";
 import { parseIpAddress } from "../../core/auth/ip-address.ts";
-import { isLoopback } from "../../monitor/find-members.ts";
 import { CliError } from "../frame/cli-error.ts";
 
 /** The name of the administrator's certificate and folder. */

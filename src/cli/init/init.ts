@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { isLoopback } from "../../monitor/find-members.ts";
+import { isLoopback } from "../../base/hosts.ts";
 import { makeDirectory } from "../../storage/node-directory.ts";
 import { CertificateFolders } from "../certs/certificate-folders.ts";
 import { CertsError } from "../certs/certs-error.ts";

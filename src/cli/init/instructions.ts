@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { isLoopback } from "../../monitor/find-members.ts";
+import { isLoopback } from "../../base/hosts.ts";
 import {
   ADMIN,
   bracketed,

@@ -1,4 +1,4 @@
-import { isLoopback } from "../../monitor/find-members.ts";
+import { isLoopback } from "../../base/hosts.ts";
 import { ADMIN, type EnsemblePlan, type PlannedServer, pathsOf, serverLine } from "./ensemble-plan.ts";
 
 /**

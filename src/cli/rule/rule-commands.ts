@@ -9,6 +9,7 @@ import {
 } from "../../actions/rules.ts";
 import { wallMs } from "../../base/real-time.ts";
 import { formatTable } from "../../base/table.ts";
+import { shellWord } from "../../base/text.ts";
 import { parseRule, type Rule, RuleError } from "../../core/access/rules/rule.ts";
 import { isInSubtree } from "../../core/tree/subtree-counter.ts";
 import type { RuleStatus, RulesReport } from "../../protocol/rules.ts";
@@ -169,7 +170,9 @@ export function suggest(invocation: RuleInvocation): Promise<number> {
     );
     const lines = suggestions.flatMap(({ subtree, rule, note }) => [
       ...(note === null ? [] : [`# ${subtree}: ${note}`]),
-      ...(rule === null ? [] : [`menagerie rule add --report-only ${rule.split(" ").map(quoted).join(" ")}`]),
+      ...(rule === null
+        ? []
+        : [`menagerie rule add --report-only ${rule.split(" ").map(shellWord).join(" ")}`]),
     ]);
     const head =
       lines.length === 0
@@ -177,11 +180,6 @@ export function suggest(invocation: RuleInvocation): Promise<number> {
         : "# These clients have written since the servers started. Remove any that should not have.";
     return { json: { suggestions }, lines: [head, ...lines] };
   });
-}
-
-/** Clients choose their names and paths, and the line gets pasted into a shell. */
-function quoted(word: string): string {
-  return /^[\w/.@%+=:,-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
 /** Each member has applied all earlier changes when it answers. */

@@ -1,5 +1,6 @@
 import { ActionError, IncompleteError } from "../../actions/action-error.ts";
 import { problemText, type Reason, type SettingAdvice } from "../../base/setting-problem.ts";
+import { shellWord } from "../../base/text.ts";
 import {
   AuthFailedError,
   ClosedError,
@@ -106,7 +107,7 @@ export function nextSteps(
   }: { readonly path: string; readonly since: string; readonly finish?: string | undefined },
   { program }: Wording,
 ): string {
-  const undo = `${program}undo --from ${since} ${quoted(path)}`;
+  const undo = `${program}undo --from ${since} ${shellWord(path)}`;
   return finish === undefined
     ? `Run the command again to finish, or revert it with: ${undo}`
     : `${finish} To revert these writes, run: ${undo}`;
@@ -119,9 +120,4 @@ function reasonOf({ messageWithoutCall: message, settingProblem: problem }: ZooK
 function reasonText({ message, problem, server }: ServerReason, { settings }: Wording): string {
   if (problem === undefined) return message;
   return `${server === undefined ? "" : `${server} `}${problemText(problem, settings)}`;
-}
-
-/** Advice gets pasted into a shell, so a path must stay one word there. */
-function quoted(path: string): string {
-  return /^[\w/.@%+=:,-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
 }

@@ -1,3 +1,4 @@
+import { terminalSafeJson } from "../../base/text.ts";
 import { formatPerms } from "../../client/acl.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 import type { FilterOptions } from "../../tools/toolkits/entry-filter.ts";
@@ -23,10 +24,7 @@ export function entryLine(columns: ListingFields, details: ListingFields, { json
 /** Quotes everything but simple words, so that stored data can neither break the line nor control the terminal. */
 function arg(value: unknown): string {
   if (typeof value === "string" && value !== "null" && /^[\w/.:-]+$/.test(value)) return value;
-  return JSON.stringify(value).replace(
-    /[\x7f-\x9f]/g,
-    (control) => `\\u00${control.charCodeAt(0).toString(16)}`,
-  );
+  return terminalSafeJson(JSON.stringify(value));
 }
 
 /** Formats each entry as `scheme:id:permissions`. Unlike the client's `formatAcl`, it accepts whatever a file holds. */

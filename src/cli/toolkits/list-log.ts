@@ -1,3 +1,4 @@
+import { dataJson } from "../../actions/znode-values.ts";
 import { errorName } from "../../protocol/error-code.ts";
 import { OpCode, opName } from "../../protocol/opcode.ts";
 import type { LoggedTxn, TxnBody } from "../../protocol/txn.ts";
@@ -8,7 +9,6 @@ import { EntryFilter } from "../../tools/toolkits/entry-filter.ts";
 import { decodeRecord, RawLog } from "../../tools/toolkits/raw-log.ts";
 import { ToolkitError } from "../../tools/toolkits/toolkit.ts";
 import type { Output } from "../output.ts";
-import { dataJson } from "../print/data-text.ts";
 import { aclTexts, entryLine, isoTime, type ListingFields, type ListingOptions } from "./entry-line.ts";
 
 export interface LogListingOptions extends ListingOptions {

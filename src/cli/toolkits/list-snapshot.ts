@@ -1,3 +1,4 @@
+import { dataJson } from "../../actions/znode-values.ts";
 import { OPEN_ACL_ID } from "../../core/tree/acl-cache.ts";
 import type { StatPersisted } from "../../protocol/records/data.ts";
 import { zxidText } from "../../protocol/zxid.ts";
@@ -6,7 +7,6 @@ import { EntryFilter } from "../../tools/toolkits/entry-filter.ts";
 import { readSnapshotFile } from "../../tools/toolkits/snapshot-file.ts";
 import { ToolkitError } from "../../tools/toolkits/toolkit.ts";
 import type { Output } from "../output.ts";
-import { dataJson } from "../print/data-text.ts";
 import { aclTexts, entryLine, isoTime, type ListingFields, type ListingOptions } from "./entry-line.ts";
 
 /** The options of `menagerie snapshot`. */

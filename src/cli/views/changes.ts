@@ -1,7 +1,8 @@
+import { dataJson } from "../../actions/znode-values.ts";
 import type { GapEvent, WatchEvent } from "../../client/types.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
 import { CliError } from "../frame/cli-error.ts";
-import { dataJson, terminalSafeText } from "../print/data-text.ts";
+import { terminalSafeText } from "../print/data-text.ts";
 import type { ViewContext } from "./view-context.ts";
 
 export interface WatchViewOptions {

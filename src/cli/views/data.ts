@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
+import { dataJson } from "../../actions/znode-values.ts";
 import type { WatchableOptions } from "../../client/call-options.ts";
-import { base64, dataJson, terminalSafeText } from "../print/data-text.ts";
+import { base64, terminalSafeText } from "../print/data-text.ts";
 import { hexDump } from "../print/hex-dump.ts";
 import { statJson, statLines } from "../print/stat-text.ts";
 import { CallFailure } from "../session/failure.ts";

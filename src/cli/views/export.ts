@@ -2,6 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { isMasked } from "../../actions/acl-entry.ts";
 import { readSubtree } from "../../actions/export/export.ts";
 import { EXPORT_FORMAT } from "../../actions/export/export-format.ts";
+import { terminalSafeJson } from "../../base/text.ts";
 import { CliError } from "../frame/cli-error.ts";
 import { withProgressBar } from "../print/progress-bar.ts";
 import type { ViewContext } from "./view-context.ts";
@@ -22,11 +23,7 @@ export async function exportToFile(
     context.err(
       `The server hides the password hashes in ${masked} of the ACLs, so import cannot create those znodes. Log in as a user with the admin permission and export again`,
     );
-  // JSON leaves these control characters as they are, and a terminal would obey them.
-  const text = JSON.stringify(exported, null, 2).replace(
-    /[\u007f-\u009f]/g,
-    (control) => `\\u00${control.charCodeAt(0).toString(16)}`,
-  );
+  const text = terminalSafeJson(JSON.stringify(exported, null, 2));
   if (file === undefined || file === "-") {
     context.out(text);
     return exported;

@@ -1,6 +1,7 @@
 import { isMasked } from "../../actions/acl-entry.ts";
 import { readSubtree } from "../../actions/export/export.ts";
 import { type MoveProgress, moveSubtree } from "../../actions/move.ts";
+import { counted } from "../../base/text.ts";
 import { CliError } from "../frame/cli-error.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { ConnectionFlags } from "../frame/flags.ts";
@@ -9,7 +10,7 @@ import { withProgressBar } from "../print/progress-bar.ts";
 import { decodeExport } from "../views/export-input.ts";
 import { runImport } from "../views/import.ts";
 import { type SessionContext, type SessionFlags, withPlainErrors, withSession } from "./session.ts";
-import { readFileOrInput, znodes } from "./write-commands.ts";
+import { readFileOrInput } from "./write-commands.ts";
 
 const overwriteFlag = "--overwrite";
 
@@ -108,9 +109,9 @@ export function move(invocation: Invocation<ImportFlags>): Promise<number> {
     for (const warning of warnings) err(warning);
     if (kept.length > 0)
       throw new CliError(
-        `Copied ${znodes(total)} to ${path}, but ${kept.length} also remain in ${source}, such as ${kept[0]!.path}: ${kept[0]!.reason}. Compare the two, and then delete the source.`,
+        `Copied ${counted(total, "znode")} to ${path}, but ${kept.length} also remain in ${source}, such as ${kept[0]!.path}: ${kept[0]!.reason}. Compare the two, and then delete the source.`,
       );
-    out(`${dryRun ? "Would move" : "Moved"} ${znodes(total)} to ${path}.`);
+    out(`${dryRun ? "Would move" : "Moved"} ${counted(total, "znode")} to ${path}.`);
     return { source, path, moved: total, dryRun };
   });
 }

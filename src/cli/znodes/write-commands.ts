@@ -4,6 +4,7 @@ import { isServerPath } from "../../actions/export/export.ts";
 import { createOrReplace } from "../../actions/put.ts";
 import { planAclChange, writeAcls } from "../../actions/set-acl.ts";
 import { aclToEntries } from "../../actions/znode-values.ts";
+import { counted } from "../../base/text.ts";
 import { OPEN_ACL, parseAcl } from "../../client/acl.ts";
 import type { CreateMode } from "../../client/call-options.ts";
 import { isCode } from "../../protocol/is-code.ts";
@@ -121,7 +122,7 @@ export function remove(invocation: Invocation<DeleteFlags>): Promise<number> {
     const deleted = await withProgressBar("delete", isJson, (onProgress) =>
       deleteSubtree(client, path, { signal, dryRun, onProgress }),
     );
-    out(`${dryRun ? "Would delete" : "Deleted"} ${znodes(deleted)}.`);
+    out(`${dryRun ? "Would delete" : "Deleted"} ${counted(deleted, "znode")}.`);
     return { path, deleted, ...(dryRun && { dryRun }) };
   });
 }
@@ -143,15 +144,10 @@ export function setAcl(invocation: Invocation<AclFlags>): Promise<number> {
     const [first] = rejected;
     if (first === undefined) return { ...result, changed };
     if (changed === 0) throw new CallFailure(first.code, first.path);
-    const text = `The ACL was not changed on ${rejected.length} of ${znodes(changed + rejected.length)}, such as ${first.path} (${first.code}).`;
+    const text = `The ACL was not changed on ${rejected.length} of ${counted(changed + rejected.length, "znode")}, such as ${first.path} (${first.code}).`;
     if (!flags.partial || rejected.some(({ code }) => code !== "NOAUTH"))
       throw new CliError(`${text} ${nextSteps({ path, since }, MENAGERIE_WORDING)}`);
     err(text);
     return { ...result, changed, skipped: rejected.length };
   });
-}
-
-/** A count of znodes, with its noun. */
-export function znodes(count: number): string {
-  return `${count} ${count === 1 ? "znode" : "znodes"}`;
 }

@@ -1,11 +1,12 @@
 import { isUtf8 } from "node:buffer";
+import { bufferOf } from "../../base/decode-text.ts";
 import { nextTurn } from "../../base/pacing.ts";
 import type { Client } from "../../client/index.ts";
 import { LIMITS } from "../limits.ts";
 import type { Answers, Pieces } from "../shared/api.ts";
 import { decodedName } from "../shared/child-names.ts";
 import { RANGE_SIZE } from "../shared/tree-api.ts";
-import { bufferOf, readStats } from "./reads.ts";
+import { readStats } from "./reads.ts";
 
 /** ZooKeeper can only read whole values, and the table polls, so larger ones get no preview. */
 const PREVIEWED_BYTES_MAX = 32 * 1024;

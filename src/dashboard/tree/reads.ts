@@ -1,4 +1,5 @@
 import { type WidthLimit, withData } from "../../actions/walk/paced-walk.ts";
+import { bufferOf } from "../../base/decode-text.ts";
 import { nextTurn } from "../../base/pacing.ts";
 import { type Client, formatAcl, type GetResult, type Stat } from "../../client/index.ts";
 import { validatePath } from "../../protocol/path.ts";
@@ -13,11 +14,6 @@ const NAMES_PER_PIECE = 5_000;
 export function statOf({ czxid, mzxid, pzxid, ephemeralOwner, ...rest }: Stat): ZnodeStat {
   const owner = ephemeralOwner.isZero() ? null : String(ephemeralOwner);
   return { ...rest, czxid: zxidText(czxid), mzxid: zxidText(mzxid), pzxid: zxidText(pzxid), owner };
-}
-
-/** The same bytes as a Buffer, without a copy. */
-export function bufferOf(data: Uint8Array): Buffer {
-  return Buffer.from(data.buffer, data.byteOffset, data.length);
 }
 
 function znodeOf({ data, stat }: GetResult): Znode {

@@ -1,8 +1,9 @@
 import { pacedWalk, withData } from "../../actions/walk/paced-walk.ts";
 import type { WalkStep } from "../../actions/walk/walk-step.ts";
+import { bufferOf } from "../../base/decode-text.ts";
 import type { Client } from "../../client/index.ts";
 import { nameOf } from "../../protocol/path.ts";
-import { bufferOf, LISTABLE } from "./reads.ts";
+import { LISTABLE } from "./reads.ts";
 
 /**
  * Finds the znodes whose name, and optionally data, contains a text, in upper or lower case. A text with a slash is

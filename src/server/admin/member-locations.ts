@@ -1,7 +1,7 @@
 import type { MemberLocation } from "../../admin/insights.ts";
+import { hostAndPort } from "../../base/hosts.ts";
 import type { Config } from "../../config/config.ts";
 import { parseMembershipText } from "../../core/quorum/membership-text.ts";
-import { endpointText } from "../../transport/endpoint-text.ts";
 
 /**
  * Finds the AdminServers of the members. The servers do not exchange these addresses, so we assume that every host is
@@ -26,7 +26,7 @@ export function memberLocations(
     const isSelf = id === files.serverId;
     const isAlone = servers.every((other) => other.id === id || other.addresses[0]!.host !== host);
     const assumed =
-      isSelf || (isAlone && admin.port !== 0) ? `${scheme}://${endpointText(host, ownPort)}` : null;
+      isSelf || (isAlone && admin.port !== 0) ? `${scheme}://${hostAndPort(host, ownPort)}` : null;
     const url = admin.memberUrls?.[id] ?? assumed;
     const hasPath = url !== null && /\/\/.*\//.test(url);
     return {

@@ -21,6 +21,7 @@ import type {
 import type { AuditOperation } from "../../admin/audit-log.ts";
 import type { HttpCaller } from "../../admin/dashboard-host.ts";
 import { nodeEnvironment } from "../../admin/environment.ts";
+import { isLoopback } from "../../base/hosts.ts";
 import type { Clock, Instant, Log } from "../../base/ports.ts";
 import { VERSION_TEXT } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
@@ -357,8 +358,4 @@ export function countLocality(gateway: Gateway): { readonly local: number; reado
   for (const { peerAddress, encryption } of gateway.connections())
     if (encryption === undefined) counts[isLoopback(peerAddress) ? "local" : "remote"]++;
   return counts;
-}
-
-function isLoopback(address: string): boolean {
-  return address.startsWith("127.") || address === "0:0:0:0:0:0:0:1";
 }

@@ -1,9 +1,9 @@
+import { hostAndPort } from "../../base/hosts.ts";
 import type { Log, Timer } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import type { FourLetterWordParser } from "../../transport/client-connection.ts";
 import type { ClientPortTls, HandshakeCounts } from "../../transport/client-handshakes.ts";
 import type { ClientListener, ClientListenerOptions } from "../../transport/client-listener.ts";
-import { endpointText } from "../../transport/endpoint-text.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
 import type { Gateway } from "./gateway.ts";
 
@@ -65,7 +65,7 @@ export class ClientPort {
     // Test harnesses wait for this line of Apache's, in Java's form of name/address:port, and then connect.
     const address = at.host === null ? "0.0.0.0" : this.#listener.host.split(",")[0]!;
     const name = at.host === address && address !== "0.0.0.0" ? "" : (at.host ?? address);
-    this.#options.log.info({}, `binding to port ${name}/${endpointText(address, this.#listener.port)}`);
+    this.#options.log.info({}, `binding to port ${name}/${hostAndPort(address, this.#listener.port)}`);
     if (this.#options.config.clients.reloadsCertificates) tls?.watchFiles();
   }
 

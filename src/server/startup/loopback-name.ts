@@ -1,3 +1,4 @@
+import { isLoopback } from "../../base/hosts.ts";
 import type { Log } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
@@ -6,11 +7,6 @@ import type { ResolveHost } from "../../transport/address-cache.ts";
 /** What to do about a {@link loopbackProblem}. */
 export const LOOPBACK_ADVICE =
   "Map the name to this machine's network address in /etc/hosts, or set quorumListenOnAllIPs=true";
-
-/** Whether only this machine can reach an address. */
-function isLoopback(address: string): boolean {
-  return /^(localhost|(::ffff:)?127(\.\d+){3}|[0:]+:1)$/i.test(address);
-}
 
 /**
  * Returns a sentence if a member would listen only on loopback although it has peers elsewhere. Debian and Vagrant map

@@ -1,9 +1,9 @@
+import { hostAndPort } from "../../base/hosts.ts";
 import type { Config } from "../../config/config.ts";
 import type { TlsStoresConfig } from "../../config/config-security.ts";
 import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
 import { memberOf } from "../../core/quorum/membership.ts";
 import { SERVER_ADDRESSES } from "../../transport/address-cache.ts";
-import { endpointText } from "../../transport/endpoint-text.ts";
 import { areLoopback } from "./loopback-name.ts";
 
 /** The ports that a server has bound; null for those that it does not have. */
@@ -45,7 +45,7 @@ function describe({ name, host, port, encryption, needsCertificate, login }: End
   const authentication = needs.length === 0 ? "no authentication" : `${needs.join(" and ")} required`;
   const address = host === null || isAnyAddress(host) ? "*" : host;
   const reach = areLoopback(SERVER_ADDRESSES.known(address) ?? [address]) ? "this machine" : "network";
-  return `${name} ${endpointText(address, port!)} (${reach}, ${encryption}, ${authentication})`;
+  return `${name} ${hostAndPort(address, port!)} (${reach}, ${encryption}, ${authentication})`;
 }
 
 function clientEndpoints({ clients, auth, tls }: Config, bound: BoundPorts): Endpoint[] {

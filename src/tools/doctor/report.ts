@@ -1,4 +1,5 @@
 import { shortened } from "../../base/shortened.ts";
+import { counted } from "../../base/text.ts";
 import { printable } from "../printable.ts";
 import { type Examination, type Finding, LEVELS } from "./check.ts";
 
@@ -57,8 +58,4 @@ function linesOf({ id, level, problems, meaning, fix }: Finding): string[] {
     `  What to do: ${fix}`,
     "",
   ];
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }

@@ -4,7 +4,8 @@ import { javaDate, javaDates } from "../../../src/admin/java-date.ts";
 import { javaDouble, roundToFourDigits } from "../../../src/admin/java-number.ts";
 import { JAVA_ZONE_NAMES } from "../../../src/admin/java-zone-names.ts";
 import { lastOperationName } from "../../../src/admin/last-operation.ts";
-import { hostAndPort, slashedAddress } from "../../../src/admin/socket-address.ts";
+import { slashedAddress } from "../../../src/admin/socket-address.ts";
+import { hostAndPort } from "../../../src/base/hosts.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 
 describe("doubles as Java prints them", () => {

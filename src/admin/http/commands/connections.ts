@@ -1,6 +1,6 @@
+import { hostAndPort } from "../../../base/hosts.ts";
 import type { AdminView, ConnectionInfo } from "../../admin-view.ts";
 import { lastOperationName } from "../../last-operation.ts";
-import { hostAndPort } from "../../socket-address.ts";
 import { getCommand } from "../command.ts";
 import { type JsonFields, JsonList } from "../json.ts";
 

@@ -7,6 +7,7 @@ import {
 } from "../../../actions/export/export-format.ts";
 import { byCodeUnit } from "../../../actions/walk/walk.ts";
 import { dataOf, isSameData } from "../../../actions/znode-values.ts";
+import { counted } from "../../../base/text.ts";
 import { printableData } from "../../../tools/printable.ts";
 import { CliError } from "../../frame/cli-error.ts";
 import { checkPath } from "../../frame/path-check.ts";
@@ -38,8 +39,7 @@ export const diff: ShellCommand = {
     const differences = [...compare(here, there)];
     for (const difference of differences) print(difference, path, args.has("d"), context);
     if (context.isJson) context.emit({ path, other, differences });
-    if (differences.length > 0)
-      throw new CliError(`${differences.length} ${differences.length === 1 ? "difference" : "differences"}`);
+    if (differences.length > 0) throw new CliError(counted(differences.length, "difference"));
     context.out("No differences");
     return undefined;
   },

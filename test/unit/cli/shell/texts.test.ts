@@ -1,7 +1,8 @@
 import { describe, expect, it } from "vitest";
+import { dataJson } from "../../../../src/actions/znode-values.ts";
 import { nearest } from "../../../../src/base/edit-distance.ts";
 import { checkPath } from "../../../../src/cli/frame/path-check.ts";
-import { dataFromJson, dataJson, dataText } from "../../../../src/cli/print/data-text.ts";
+import { dataFromJson, dataText } from "../../../../src/cli/print/data-text.ts";
 import { hexDump } from "../../../../src/cli/print/hex-dump.ts";
 import { painter } from "../../../../src/cli/print/painter.ts";
 import { statJson, statLines } from "../../../../src/cli/print/stat-text.ts";
