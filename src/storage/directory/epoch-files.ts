@@ -74,10 +74,13 @@ export class EpochFiles {
     const path = pathIn(this.#directory, name);
     throw new StartRejectedError(
       "epoch-file",
-      `${path} should hold an epoch (a number from 0 to ${EPOCH_MAX}) and holds ${JSON.stringify(text.slice(0, 40))}. ` +
-        "Nothing on disk was changed. Run menagerie recover, which shows what each member holds. It can replace this " +
-        "server's data by the leader's, or keep it with new epoch files (docs/guides/recovery.md).",
-      { file: path },
+      `${path} should hold an epoch (a number from 0 to ${EPOCH_MAX}) and holds ${JSON.stringify(text.slice(0, 40))}.`,
+      {
+        file: path,
+        fixes:
+          "Nothing on disk was changed. Run menagerie recover, which shows what each member holds. It can replace this " +
+          "server's data by the leader's, or keep it with new epoch files (docs/guides/recovery.md).",
+      },
     );
   }
 

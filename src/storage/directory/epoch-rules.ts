@@ -41,10 +41,14 @@ export async function openEpochs(files: EpochFiles, snapDir: string, lastZxid: Z
 function reject(what: string, snapDir: string): StartRejectedError {
   return new StartRejectedError(
     "epoch-order",
-    `${what}: these are data and epoch files of different ensembles or times, or an epoch file was lost. Nothing on disk was changed. ` +
-      `What can be done: (1) Put the acceptedEpoch and currentEpoch that belong to this data back into ${snapDir}. ` +
-      "(2) Run menagerie recover, which shows what each member holds. It can replace this server's data by the " +
-      "leader's, or keep it with new epoch files (docs/guides/recovery.md).",
-    { file: snapDir },
+    `${what}: these are data and epoch files of different ensembles or times, or an epoch file was lost.`,
+    {
+      file: snapDir,
+      fixes:
+        "Nothing on disk was changed. " +
+        `What can be done: (1) Put the acceptedEpoch and currentEpoch that belong to this data back into ${snapDir}. ` +
+        "(2) Run menagerie recover, which shows what each member holds. It can replace this server's data by the " +
+        "leader's, or keep it with new epoch files (docs/guides/recovery.md).",
+    },
   );
 }
