@@ -12,7 +12,7 @@ export interface CommandContext extends ViewContext {
   watcher(kind: "data" | "children", path: string): WatchCallback;
 }
 
-/** A shell command. Each has its own file in `commands/` and a row in `command-table.ts`. */
+/** A shell command. Each is in a file of `commands/`, and has a row in `command-table.ts`. */
 export interface ShellCommand {
   readonly options: OptionTable;
   /** The minimum number of arguments. With fewer, the shell prints the usage. */

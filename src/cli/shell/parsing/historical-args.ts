@@ -1,8 +1,7 @@
 import { type HistoricalArgs, misuse, requireValue } from "../../history/historical-args.ts";
 import type { HistoryCommandName } from "../../history/usage.ts";
-import { get } from "../commands/get.ts";
-import { ls } from "../commands/ls.ts";
-import { tree } from "../commands/tree.ts";
+import { get, ls } from "../commands/reads.ts";
+import { tree } from "../commands/subtrees.ts";
 import { type LongOptionTable, takeLongOptions } from "./long-options.ts";
 import { OptionError, type OptionRow, type ParsedArgs, parseOptions } from "./option-parser.ts";
 

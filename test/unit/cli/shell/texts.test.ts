@@ -6,7 +6,7 @@ import { dataFromJson, dataText } from "../../../../src/cli/print/data-text.ts";
 import { hexDump } from "../../../../src/cli/print/hex-dump.ts";
 import { painter } from "../../../../src/cli/print/painter.ts";
 import { statJson, statLines } from "../../../../src/cli/print/stat-text.ts";
-import { clientLine } from "../../../../src/cli/shell/commands/config.ts";
+import { clientLine } from "../../../../src/cli/shell/commands/membership.ts";
 import { aclLines, readAcl } from "../../../../src/cli/shell/output/acl-text.ts";
 import { commandError, errorText } from "../../../../src/cli/shell/output/error-text.ts";
 import { eventLine, stateEvent, watchEvent } from "../../../../src/cli/shell/output/event-text.ts";

@@ -1,19 +1,45 @@
+// The commands for quotas.
+
 import {
   createQuota,
   limitsPath,
   limitsText,
   quotaAbove,
   quotaBelow,
+  removeQuota,
   statsPath,
-} from "../../../../actions/quota.ts";
-import type { Client } from "../../../../client/client.ts";
-import { QUOTA_PATH } from "../../../../protocol/path.ts";
-import { NO_QUOTA, parseQuota, type QuotaNumbers } from "../../../../protocol/quota-text.ts";
-import { CliError } from "../../../frame/cli-error.ts";
-import { checkPath } from "../../../frame/path-check.ts";
-import type { CommandContext, ShellCommand } from "../../command.ts";
-import type { ParsedArgs } from "../../parsing/option-parser.ts";
-import { QUOTA_FIELDS, quotaOptions } from "../../parsing/quota-options.ts";
+} from "../../../actions/quota.ts";
+import type { Client } from "../../../client/client.ts";
+import { KeeperError } from "../../../client/errors.ts";
+import { QUOTA_PATH } from "../../../protocol/path.ts";
+import { NO_QUOTA, parseQuota, type QuotaNumbers } from "../../../protocol/quota-text.ts";
+import { CliError } from "../../frame/cli-error.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { dataText } from "../../print/data-text.ts";
+import { type CommandContext, NO_OPTIONS, type ShellCommand } from "../command.ts";
+import type { OptionRow, ParsedArgs } from "../parsing/option-parser.ts";
+
+/** Maps each option letter to the quota limit that it sets. */
+const QUOTA_FIELDS: Readonly<Record<string, keyof QuotaNumbers>> = {
+  n: "count",
+  b: "bytes",
+  N: "countHardLimit",
+  B: "byteHardLimit",
+};
+
+const DESCRIPTIONS: readonly (readonly [string, string])[] = [
+  ["n", "num soft quota"],
+  ["b", "bytes soft quota"],
+  ["N", "num hard quota"],
+  ["B", "bytes hard quota"],
+];
+
+/** Returns the options of `setquota`, which take values, or of `delquota`, which are flags. */
+function quotaOptions(kind: "values" | "flags"): OptionRow[] {
+  return DESCRIPTIONS.map(([name, description]) =>
+    kind === "values" ? { name, description, hasValue: true } : { name, description },
+  );
+}
 
 /** `setquota -n|-b|-N|-B val path`: sets one quota limit for a subtree and keeps the other limits. */
 export const setQuota: ShellCommand = {
@@ -92,3 +118,60 @@ function warn(context: CommandContext, limits: QuotaNumbers, usage: QuotaNumbers
   if (isBelow(limits.bytes, limits.byteHardLimit, usage.bytes))
     context.out(`[Warning]: the bytes quota you create is less than the existing bytes:${usage.bytes}`);
 }
+
+/** `listquota path`: prints the limits and the usage stored in the path's quota znodes. */
+export const listQuota: ShellCommand = {
+  options: NO_OPTIONS,
+  argsMin: 1,
+  argsMax: 1,
+  async run(args, context) {
+    const path = args.args[0]!;
+    context.err(`absolute path is ${limitsPath(path)}`);
+    checkPath(limitsPath(path));
+    try {
+      const { data: limits } = await context.client.get(limitsPath(path));
+      const { data: stats } = await context.client.get(statsPath(path));
+      context.out(`Output quota for ${path} ${dataText(limits)}`);
+      context.out(`Output stat for ${path} ${dataText(stats)}`);
+      return { path, limits: parseQuota(limits) ?? null, usage: usageOf(dataText(stats)) };
+    } catch (error) {
+      if (!(error instanceof KeeperError) || error.code !== "NONODE") throw error;
+      context.err(`quota for ${path} does not exist.`);
+      return { path, limits: null, usage: null };
+    }
+  },
+};
+
+function usageOf(text: string): { readonly count: number; readonly bytes: number } {
+  const number = (key: string): number =>
+    Number(new RegExp(`(?:^|[,;])${key}=(-?\\d+)`).exec(text)?.[1] ?? 0);
+  return { count: number("count"), bytes: number("bytes") };
+}
+
+/**
+ * `delquota [-n|-b|-N|-B] path`: removes one limit. Without an option it removes the whole quota, including parent
+ * znodes in the quota tree that become empty.
+ */
+export const delQuota: ShellCommand = {
+  options: { rows: quotaOptions("flags"), group: "optional" },
+  argsMin: 1,
+  argsMax: 1,
+  async run(args, context) {
+    const path = args.args[0]!;
+    const { client } = context;
+    const at = checkPath(limitsPath(path));
+    if ((await client.exists(at)) === null) {
+      context.out(`Quota does not exist for ${path}`);
+      return { path, limits: null };
+    }
+    const letter = Object.keys(QUOTA_FIELDS).find((name) => args.has(name));
+    if (letter === undefined) {
+      await removeQuota(client, path);
+      return { path, limits: null };
+    }
+    const before = parseQuota((await client.get(at)).data) ?? NO_QUOTA;
+    const limits = { ...before, [QUOTA_FIELDS[letter]!]: -1 };
+    await client.set(at, limitsText(limits));
+    return { path, limits };
+  },
+};

@@ -1,7 +1,11 @@
+// The commands that read and change the members of the ensemble.
+
 import { readFile } from "node:fs/promises";
 import { decodeText } from "../../../base/decode-text.ts";
 import type { ReconfigOptions } from "../../../client/call-options.ts";
+import { formatAddress } from "../../../client/connect-string.ts";
 import { PropertiesSyntaxError, parseProperties } from "../../../config/properties.ts";
+import { CONFIG_PATH } from "../../../protocol/path.ts";
 import { zxidFromHex } from "../../../protocol/zxid.ts";
 import { CliError } from "../../frame/cli-error.ts";
 import { statJson, statLines } from "../../print/stat-text.ts";
@@ -12,6 +16,52 @@ import type { ParsedArgs } from "../parsing/option-parser.ts";
 const MIXED =
   "Can't use -file or -members together with -add or -remove (mixing incremental and non-incremental modes is not allowed)";
 const CONFLICTING = "Can't use -file and -members together (conflicting non-incremental modes)";
+
+/** `config [-c] [-w] [-s]`: prints the ensemble's configuration, which is empty on a standalone server. */
+export const config: ShellCommand = {
+  options: {
+    rows: [
+      { name: "s", description: "stats" },
+      { name: "w", description: "watch" },
+      { name: "c", description: "client connection string" },
+    ],
+  },
+  argsMin: 0,
+  argsMax: 0,
+  async run(args, context) {
+    const { text, version, members, stat } = await context.client
+      .config(args.has("w") ? { watch: context.watcher("data", CONFIG_PATH) } : {})
+      .catch((error: unknown) => {
+        throw commandError(error, "") ?? error;
+      });
+    context.out(args.has("c") ? clientLine(text) : text);
+    if (args.has("s")) for (const line of statLines(stat)) context.out(line);
+    return {
+      version: version ?? null,
+      members: members.map(({ id, role, clientAddress }) => ({
+        id,
+        role,
+        client: clientAddress === undefined ? null : formatAddress(clientAddress),
+      })),
+      text,
+      stat: statJson(stat),
+    };
+  },
+};
+
+/** Formats the output of `config -c`: `<version> <host:port,...>`, with the client addresses as configured. */
+export function clientLine(text: string): string {
+  let version = "";
+  const addresses: string[] = [];
+  for (const line of text.split("\n")) {
+    const [key = "", ...rest] = line.trim().split("=");
+    const value = rest.join("=");
+    if (key === "version") version = value;
+    const client = key.startsWith("server.") ? value.split(";")[1] : undefined;
+    if (client !== undefined) addresses.push(client);
+  }
+  return `${version} ${addresses.join(",")}`;
+}
 
 /** `reconfig`: changes the ensemble's membership, either incrementally or by replacing the whole list. */
 export const reconfig: ShellCommand = {

@@ -1,0 +1,168 @@
+// The commands that read one znode or list its children.
+
+import { formatAcl } from "../../../client/acl.ts";
+import { KeeperError } from "../../../client/errors.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { statJson, statLines } from "../../print/stat-text.ts";
+import { showChildren } from "../../views/children.ts";
+import { showData, showStat } from "../../views/data.ts";
+import { type CommandContext, NO_OPTIONS, type ShellCommand } from "../command.ts";
+import { aclLines } from "../output/acl-text.ts";
+import { isWatchArg } from "../parsing/legacy-args.ts";
+import type { ParsedArgs } from "../parsing/option-parser.ts";
+import { LINEARIZABLE, readOptions } from "../parsing/read-options.ts";
+
+const HELP = ["usage: ls [options] path", " -?   help", " -R   recurse", " -s   stat", " -w   watch"];
+
+const DEADLINE_MS = 30_000;
+
+/** `get [-s] [-w] [-b] [-x] [-l] path`: prints a znode's data as text, base64 or a hex dump. */
+export const get: ShellCommand = {
+  options: {
+    rows: [
+      { name: "s", description: "Print znode stats additionally" },
+      { name: "w", description: "Watch for changes on the znode" },
+      { name: "b", description: "Output data in base64 format" },
+      { name: "x", description: "Output data in hexdump format" },
+      LINEARIZABLE,
+    ],
+  },
+  argsMin: 1,
+  argsMax: 1,
+  isLegacyArg: isWatchArg,
+  async run(args, context) {
+    const [path = "", watchArg] = args.args;
+    if (watchArg !== undefined)
+      context.err("'get path [watch]' has been deprecated. Please use 'get [-s] [-w] path' instead.");
+    const isWatching = args.has("w") || watchArg !== undefined;
+    const watch = isWatching ? context.watcher("data", path) : undefined;
+    const formats = { stat: args.has("s"), base64: args.has("b"), hex: args.has("x") };
+    return showData(checkPath(path), { ...formats, ...readOptions(args), watch }, context);
+  },
+};
+
+/** `stat [-w] [-l] path`: prints a znode's Stat. `-w` sets the watch even if the znode does not exist. */
+export const stat: ShellCommand = {
+  options: { rows: [{ name: "w", description: "watch" }, LINEARIZABLE] },
+  argsMin: 1,
+  argsMax: 1,
+  isLegacyArg: isWatchArg,
+  async run(args, context) {
+    const [path = "", watchArg] = args.args;
+    if (watchArg !== undefined)
+      context.err("'stat path [watch]' has been deprecated. Please use 'stat [-w] path' instead.");
+    const isWatching = args.has("w") || watchArg !== undefined;
+    const watch = isWatching ? context.watcher("data", path) : undefined;
+    return showStat(checkPath(path), { ...readOptions(args), watch }, context);
+  },
+};
+
+/** `ls [-s] [-w] [-R] path`: prints a znode's children, sorted. `-R` prints the whole subtree, one path per line. */
+export const ls: ShellCommand = {
+  options: {
+    rows: [
+      { name: "?", description: "help" },
+      { name: "s", description: "stat" },
+      { name: "w", description: "watch" },
+      { name: "R", description: "recurse" },
+      LINEARIZABLE,
+    ],
+  },
+  argsMin: 1,
+  argsMax: 1,
+  isLegacyArg: isWatchArg,
+  async run(args, context) {
+    if (args.has("?")) for (const line of HELP) context.out(line);
+    if (args.args.length > 1) {
+      context.err("'ls path [watch]' has been deprecated. Please use 'ls [-w] path' instead.");
+    }
+    const isWatching = args.has("w") || args.args.length > 1;
+    return list(args, context, isWatching, args.has("s"));
+  },
+};
+
+/** Implements `ls` and `ls2`. */
+export async function list(
+  args: ParsedArgs,
+  context: CommandContext,
+  isWatching: boolean,
+  withStat: boolean,
+): Promise<unknown> {
+  const options = {
+    stat: withStat,
+    recursive: args.has("R"),
+    watcher: isWatching ? context.watcher : undefined,
+  };
+  return showChildren(checkPath(args.args[0]!), { ...options, ...readOptions(args) }, context);
+}
+
+/** `ls2 path [watch]`: the ZooKeeper 3.4 equivalent of `ls -s`. */
+export const ls2: ShellCommand = {
+  options: { rows: [{ name: "w", description: "watch" }] },
+  argsMin: 1,
+  argsMax: 1,
+  isLegacyArg: isWatchArg,
+  run(args, context) {
+    context.err("'ls2' has been deprecated. Please use 'ls [-s] path' instead.");
+    return list(args, context, args.has("w") || args.args.length > 1, true);
+  },
+};
+
+/** `getAcl [-s] [-l] path`: prints a znode's ACL, with two lines per entry. */
+export const getAcl: ShellCommand = {
+  options: { rows: [{ name: "s", description: "stats" }, LINEARIZABLE] },
+  argsMin: 1,
+  argsMax: 1,
+  async run(args, context) {
+    const path = checkPath(args.args[0]!);
+    const { acl, stat } = await context.client.getAcl(path, readOptions(args));
+    for (const line of aclLines(acl)) context.out(line);
+    if (args.has("s")) for (const line of statLines(stat)) context.out(line);
+    return { path, acl: acl.map((entry) => formatAcl([entry])), stat: statJson(stat) };
+  },
+};
+
+/** `getAllChildrenNumber [-l] path`: prints the number of descendants of a znode. */
+export const getAllChildrenNumber: ShellCommand = {
+  options: { rows: [LINEARIZABLE] },
+  argsMin: 1,
+  argsMax: 1,
+  async run(args, context) {
+    const path = checkPath(args.args[0]!);
+    const count = await context.client.countDescendants(path, readOptions(args));
+    context.out(String(count));
+    return { path, count };
+  },
+};
+
+/** `getEphemerals [path]`: prints this session's ephemeral znodes, optionally only those that start with `path`. */
+export const getEphemerals: ShellCommand = {
+  options: NO_OPTIONS,
+  argsMin: 0,
+  argsMax: 1,
+  async run(args, context) {
+    const [prefix] = args.args;
+    const paths = await context.client.ephemerals(prefix === undefined ? "/" : checkPath(prefix));
+    context.out(`[${paths.join(", ")}]`);
+    return { paths };
+  },
+};
+
+/** `sync path`: waits until this server has seen everything that was committed before. */
+export const sync: ShellCommand = {
+  options: NO_OPTIONS,
+  argsMin: 1,
+  argsMax: 1,
+  async run(args, context) {
+    const path = checkPath(args.args[0]!);
+    try {
+      await context.client.sync(path, { deadlineMs: DEADLINE_MS });
+      context.out("Sync is OK");
+      return { path, ok: true };
+    } catch (error) {
+      if (!(error instanceof KeeperError)) throw error;
+      context.out(`Sync has failed. rc=${error.codeNumber}`);
+      return { path, ok: false, code: error.code };
+    }
+  },
+};
