@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { NetLink } from "../../../src/base/ports.ts";
 import { encodeAbstention } from "../../../src/core/election/notification.ts";
@@ -9,13 +9,13 @@ import {
   ElectionNetwork,
   type ElectionNetworkOptions,
 } from "../../../src/server/ensemble/election-network.ts";
-import { FakeNetwork } from "../../support/core/fake-network.ts";
 import { membershipOf, PLAIN_RULES } from "../../support/core/membership.ts";
+import { observedNetwork } from "../../support/core/observed-network.ts";
 
 const THREE = membershipOf([1, 2, 3]);
 
 let clock: VirtualClock;
-let wires: FakeNetwork;
+let wires: ReturnType<typeof observedNetwork>;
 let servers: ElectionNetwork[];
 /** `to<from: text`, in order of arrival. */
 let arrived: string[];
@@ -26,7 +26,7 @@ let unreachable: string[];
 
 beforeEach(() => {
   clock = new VirtualClock();
-  wires = new FakeNetwork(clock);
+  wires = observedNetwork(clock);
   [servers, arrived, lines, failures, unreachable] = [[], [], [], [], []];
 });
 
@@ -34,7 +34,7 @@ afterEach(async () => {
   await Promise.all(servers.map((server) => server.close()));
   await clock.advance(10);
   expect(wires.links.size).toBe(0);
-  expect(wires.listening).toEqual([]);
+  expect([...wires.listening]).toEqual([]);
 });
 
 async function server(
@@ -83,7 +83,7 @@ async function dial(
   let isClosed = false;
   let made: NetLink | undefined;
   wires.at("elsewhere").dial(
-    { to: { host, port: Number(port) }, timeoutMs: 1 },
+    { to: { host, port: Number(port) }, timeoutMs: 5 },
     (link) => {
       made = link;
       for (const bytes of writes) link.write(bytes);
@@ -177,7 +177,9 @@ describe("a notification", () => {
     three.send(1, text("newest"));
     await ms(5);
     expect(arrived).toEqual(["1<3: newest"]);
-    expect(lines).toEqual(["3 warn: cannot connect to the election port of server 1: h1:3888 refused"]);
+    expect(lines).toEqual([
+      "3 warn: cannot connect to the election port of server 1: h1:3888 refuses connections",
+    ]);
   });
 
   it("is resent on a new link, until it is outdated", async () => {
@@ -240,17 +242,23 @@ describe("a notification", () => {
     three.send(1, text("a"));
     await ms(5);
     const link = [...wires.links].find(({ remote }) => remote === "h1:3888")!;
-    link.bufferedBytes = 1_000_000;
+    const buffered = vi.spyOn(link, "bufferedBytes", "get").mockReturnValue(1_000_000);
+    const waiting: (() => void)[] = [];
+    vi.spyOn(link, "whenDrained").mockImplementation((callback) => void waiting.push(callback));
+    const drain = () => {
+      buffered.mockReturnValue(0);
+      return waiting.splice(0).map((callback) => callback()).length;
+    };
     for (let i = 0; i < 1000; i++) three.send(1, text(`b${i}`));
     await ms(5);
     expect(arrived).toEqual(["1<3: a"]);
-    expect(link.drain()).toBe(1);
+    expect(drain()).toBe(1);
     await ms(5);
     expect(arrived).toEqual(["1<3: a", "1<3: b999"]);
     // The same link can be blocked again.
-    link.bufferedBytes = 1_000_000;
+    buffered.mockReturnValue(1_000_000);
     three.send(1, text("c"));
-    link.drain();
+    drain();
     await ms(5);
     expect(arrived.at(-1)).toBe("1<3: c");
   });
@@ -306,7 +314,7 @@ describe("dialing", () => {
     const rules = { ...PLAIN_RULES, allowsSeveralAddresses: true };
     const committed = parseMembershipText("server.1=dead:1:2|h1:1:2\nserver.3=h3:1:2", rules);
     const three = await server(3, committed);
-    wires.silent.add("dead");
+    wires.memory.split((host) => host === "dead");
     three.send(1, text("vote"));
     await ms(1000);
     expect(unreachable).toEqual([]);
@@ -360,7 +368,7 @@ describe("dialing", () => {
     const rules = { ...PLAIN_RULES, allowsSeveralAddresses: true };
     const committed = parseMembershipText("server.1=h1:1:2|x1:1:3\nserver.3=h3:1:2", rules);
     const one = await server(1, committed, { sendsV2: true });
-    expect(wires.listening).toEqual(["h1:2", "x1:3"]);
+    expect([...wires.listening]).toEqual(["h1:2", "x1:3"]);
     await server(3, committed);
     one.send(3, text("vote"));
     await ms(10);
@@ -419,7 +427,7 @@ describe("an accepted link", () => {
     await server(1);
     const { isClosed } = await dial("h1:3888", bytes);
     expect(isClosed()).toBe(true);
-    expect(lines).toEqual([`1 warn: election link from dialer closed: ${why}`]);
+    expect(lines).toEqual([`1 warn: election link from elsewhere:0 closed: ${why}`]);
     await dial("h1:3888", initial(2), encodeElectionFrame(text("a")));
     expect(arrived).toEqual(["1<2: a"]);
     expect(wires.dials).toHaveLength(2);
@@ -461,7 +469,7 @@ describe("an accepted link", () => {
     await ms(100);
     expect(isClosed()).toBe(true);
     expect(lines).toEqual([
-      "1 warn: election link from dialer closed: it did not identify itself within 10000 ms",
+      "1 warn: election link from elsewhere:0 closed: it did not identify itself within 10000 ms",
     ]);
   });
 
@@ -516,7 +524,7 @@ describe("the listener", () => {
     clock.after(2500, () => wires.unbindable.clear());
     await server(1, THREE, { bindRetries: 0 });
     expect(clock.now().elapsedMs).toBe(3000);
-    expect(wires.listening).toEqual(["h1:3888"]);
+    expect([...wires.listening]).toEqual(["h1:3888"]);
     expect(failures).toEqual([]);
   });
 
@@ -531,7 +539,7 @@ describe("the listener", () => {
   it("listens on every address if configured to", async () => {
     const committed = parseMembershipText("server.1=elsewhere:2888:3888", PLAIN_RULES);
     const one = await server(1, committed, { listensOnAllAddresses: true });
-    expect(wires.listening).toEqual(["h1:3888"]);
+    expect([...wires.listening]).toEqual(["h1:3888"]);
     expect(one.ports).toEqual([3888]);
   });
 
@@ -541,13 +549,13 @@ describe("the listener", () => {
       parseMembershipText(`${line}\nserver.2=h2:1:2\nserver.3=h3:1:2\nversion=5`, PLAIN_RULES);
     one.setView({ committed: moved("server.1=h1:2888:4000"), lastSeen: null });
     await ms(5);
-    expect(wires.listening).toEqual(["h1:4000"]);
+    expect([...wires.listening]).toEqual(["h1:4000"]);
     one.setView({ committed: membershipOf([2, 3], 6), lastSeen: null });
     await ms(5);
-    expect(wires.listening).toEqual(["h1:4000"]);
+    expect([...wires.listening]).toEqual(["h1:4000"]);
     one.setView({ committed: moved("server.1=h1:5000:4000"), lastSeen: null });
     await ms(5);
-    expect(wires.listening).toEqual(["h1:4000"]);
+    expect([...wires.listening]).toEqual(["h1:4000"]);
   });
 
   it("that is closed while it retries stops retrying", async () => {
@@ -558,7 +566,7 @@ describe("the listener", () => {
     await listening;
     wires.unbindable.clear();
     await ms(5000);
-    expect(wires.listening).toEqual([]);
+    expect([...wires.listening]).toEqual([]);
     expect(failures).toEqual([]);
   });
 });
