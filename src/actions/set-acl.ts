@@ -93,17 +93,22 @@ export async function writeAcls(
   let changed = 0;
   const writeAll = () =>
     trackWrites(client, { path: root, verb: "given the new ACL", onProgress }, async (report) => {
+      const failures: unknown[] = [];
       const write = async ({ path, aversion }: AclTarget): Promise<void> => {
-        signal.throwIfAborted();
+        if (failures.length > 0) return;
         try {
+          signal.throwIfAborted();
           await client.setAcl(path, acl, { aversion });
           report(++changed, targets.length);
         } catch (error) {
-          if (!(error instanceof KeeperError)) throw error;
-          if (error.code !== "NONODE") codes.set(path, error.code);
+          if (!(error instanceof KeeperError)) failures.push(error);
+          else if (error.code !== "NONODE") codes.set(path, error.code);
         }
       };
+      report(0, targets.length);
+      // The writes in flight end before a failure is reported, so that its count includes them.
       await inParallel(targets, write, WRITES_AT_ONCE);
+      if (failures.length > 0) throw failures.at(-1);
     });
   const { since } = await (targets.length > 1 ? asOneOperation(client, root, writeAll) : writeAll());
   const rejected = targets.flatMap(({ path }) => (codes.has(path) ? { path, code: codes.get(path)! } : []));

@@ -24,6 +24,7 @@ const WRITE_ERRORS = {
   ...NO_ZNODE,
   409: failure("The write conflicts with the state of the znode."),
   413: failure("The body or the subtree is too large."),
+  507: failure("The tree has reached its memory limit. Nothing was changed."),
 };
 const version = parameter("query", "version", "integer", "The version that the znode must have.");
 const created = answer("The znode was created.", "Written");

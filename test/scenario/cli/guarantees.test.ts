@@ -286,7 +286,7 @@ function interfere(
   onTestFinished(() => spy.mockRestore());
 }
 
-const NO_ANSWER = new ConnectionError("closed", "the connection broke", { outcome: "unknown" });
+const NO_ANSWER = new ConnectionError("lost", "the connection broke", { outcome: "unknown" });
 const aclsOf = async (root: string) => new Set([await aclOf(root), await aclOf(`${root}/b1/n9`)]);
 
 /** Follows the message's advice to revert, with the identity that may write everywhere. */
@@ -336,7 +336,7 @@ describe("an action that stops midway says what it did, and how to finish or rev
       () => Promise.reject(NO_ANSWER),
     );
     const message = await setAcl(at, root, "world:anyone:cdra");
-    expect(message).toMatch(/At least \d+ of 23 znodes of .* were given the new ACL\..* to finish/);
+    expect(message).toMatch(/At least 22 of 23 znodes of .* were given the new ACL\..* to finish/);
     expect((await aclsOf(root)).size).toBe(2);
     await revertAsAdvised(message, root);
     expect(await aclsOf(root)).toEqual(new Set(["world:anyone:cdrwa"]));

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { expect } from "vitest";
+import { dataOf } from "../../../src/actions/znode-values.ts";
 import type { Rng } from "../../../src/base/ports.ts";
-import { dataFromJson } from "../../../src/cli/print/data-text.ts";
 import { formatAcl } from "../../../src/client/index.ts";
 import type { HistoryReader } from "../../../src/history/history-reader.ts";
 import { runQuery } from "../../../src/history/queries/run-query.ts";
@@ -209,7 +209,7 @@ function viewOf(tree: ReferenceTree): View {
 
 function plainOf(znode: HistoricalZnodeJson): Plain {
   const { ephemeralOwner: owner, ...stat } = znode.stat;
-  const bytes = dataFromJson(znode);
+  const bytes = dataOf({ path: "/", ...znode });
   const numbers = Object.entries(stat).map(([name, value]) => [
     name,
     name.endsWith("time") ? Date.parse(String(value)) : Number(value),

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { dataJson } from "../../../../src/actions/znode-values.ts";
+import { dataJson, dataOf } from "../../../../src/actions/znode-values.ts";
 import { nearest } from "../../../../src/base/edit-distance.ts";
 import { checkPath } from "../../../../src/cli/frame/path-check.ts";
-import { dataFromJson, dataText } from "../../../../src/cli/print/data-text.ts";
+import { dataText } from "../../../../src/cli/print/data-text.ts";
 import { hexDump } from "../../../../src/cli/print/hex-dump.ts";
 import { painter } from "../../../../src/cli/print/painter.ts";
 import { statJson, statLines } from "../../../../src/cli/print/stat-text.ts";
@@ -155,7 +155,7 @@ describe("data", () => {
     const odd = Uint8Array.of(0xff, 0x00);
     expect(dataJson(odd)).toEqual({ dataBase64: "/wA=" });
     for (const data of [odd, null, bytes(""), bytes("čšž"), bytes("\ufeffx")])
-      expect(dataFromJson(JSON.parse(JSON.stringify(dataJson(data))))).toEqual(data);
+      expect(dataOf({ path: "/", ...JSON.parse(JSON.stringify(dataJson(data))) })).toEqual(data);
     expect([dataText(null), dataText(bytes(""))]).toEqual(["null", ""]);
   });
 
