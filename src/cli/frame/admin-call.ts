@@ -11,8 +11,8 @@ const PROBE_TIMEOUT_MS = 5000;
 /** An admin command that only Menagerie has, and the texts for its failures. */
 export interface AdminCall {
   readonly command: string;
-  /** Is sent as JSON. */
-  readonly body: object;
+  /** Is posted as JSON. Without it, the call is a GET. */
+  readonly body?: object;
   /** The subject of "… did not succeed", such as "The transfer". */
   readonly subject: string;
   /** What to do if the server is an Apache ZooKeeper. */
@@ -27,7 +27,7 @@ interface AdminReply {
 }
 
 /**
- * Posts an admin command to the first Menagerie server that serves, and returns the response. The request is sent only
+ * Sends an admin command to the first Menagerie server that serves, and returns the response. The request is sent only
  * once, because a second one could take effect again.
  * @throws CliError
  */
@@ -40,7 +40,7 @@ export async function callAdmin<Reply extends object>(
   let reply: Reply & AdminReply;
   let status: number | undefined;
   try {
-    const body = Readable.from([Buffer.from(JSON.stringify(call.body))]);
+    const body = call.body && Readable.from([Buffer.from(JSON.stringify(call.body))]);
     const response = await streamCommand(commandUrl(url, call.command), identity, body);
     const { socket } = response;
     status = response.statusCode;

@@ -101,12 +101,16 @@ describe("a recursive ACL change", () => {
     const targets = await planAclChange(world.zk, root, { signal });
     await world.protect(`${root}/changed`, "ra");
     await world.zk.delete(`${root}/gone`);
-    const onProgress = vi.fn();
+    const [onProgress, since] = [vi.fn(), zxidText(world.zk.lastZxid)];
     expect(await writeAcls(world.zk, targets, READ_ACL, { signal, onProgress })).toEqual({
       changed: 1,
       rejected: [{ path: `${root}/changed`, code: "BADVERSION" }],
+      since,
     });
-    expect(onProgress.mock.calls).toEqual([[1, 3]]);
+    expect(onProgress.mock.calls).toEqual([
+      [0, 3],
+      [1, 3],
+    ]);
   });
 
   test("of one znode is one txn", async () => {

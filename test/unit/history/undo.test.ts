@@ -64,11 +64,14 @@ async function undoStepwise(args: string, afterWrite: (count: number) => unknown
   const print = (piece: string) => (output += piece);
   const client = new Proxy(zk, {
     get(target, name: "multi") {
+      if (typeof target[name] !== "function") return target[name];
       const call = (target[name] as (...args: unknown[]) => Promise<unknown>).bind(target);
       if (!["multi", "setAcl"].includes(name)) return call;
       return async (...args: unknown[]) => {
         const result = await call(...args);
-        await afterWrite(++count);
+        const isMarker =
+          name === "multi" && (args[0] as { type: string }[]).every(({ type }) => type === "check");
+        if (!isMarker) await afterWrite(++count);
         return result;
       };
     },

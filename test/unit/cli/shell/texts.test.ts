@@ -155,7 +155,9 @@ describe("data", () => {
     const odd = Uint8Array.of(0xff, 0x00);
     expect(dataJson(odd)).toEqual({ dataBase64: "/wA=" });
     for (const data of [odd, null, bytes(""), bytes("čšž"), bytes("\ufeffx")])
-      expect(dataOf({ path: "/", ...JSON.parse(JSON.stringify(dataJson(data))) })).toEqual(data);
+      expect(dataOf({ path: "/", ...JSON.parse(JSON.stringify(dataJson(data))) })).toEqual(
+        data && Buffer.from(data),
+      );
     expect([dataText(null), dataText(bytes(""))]).toEqual(["null", ""]);
   });
 
