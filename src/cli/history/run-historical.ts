@@ -5,6 +5,7 @@ import { HistoryError, type HistoryQuery } from "../../protocol/history.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { checkPath } from "../frame/path-check.ts";
 import { READS } from "../views/reads.ts";
+import { jsonLine } from "../views/view-context.ts";
 import { AuthorNames } from "./author-names.ts";
 import { type HistoricalArgs, type HistoricalOptions, misuse, requireValue } from "./historical-args.ts";
 import { historicalClient } from "./historical-client.ts";
@@ -94,7 +95,7 @@ async function runRead(
     { client, out, err, outBytes, emit() {}, isJson, paint, signal },
     args[1],
   );
-  if (isJson) console.out(JSON.stringify(result));
+  if (isJson) console.out(jsonLine(result));
 }
 
 async function printAnswer(query: HistoryQuery, ifEmpty: string, context: HistoricalContext): Promise<void> {

@@ -9,6 +9,7 @@ import type { Console } from "../print/console.ts";
 import type { Painter } from "../print/painter.ts";
 import { CommandConnection, type OpenClient } from "../session/connection.ts";
 import { guardedClient } from "../session/guarded-client.ts";
+import { jsonLine } from "../views/view-context.ts";
 import type { CommandContext, ShellCommand } from "./command.ts";
 import { COMMANDS, type CommandRow, commandNamed, historicalRow } from "./command-table.ts";
 import { adviceFor, isLibraryName, withQuotedData } from "./output/advice.ts";
@@ -139,7 +140,7 @@ export class Shell implements ShellControl {
     if (parsed.args.length < command.argsMin) throw new CliError(synopsis(row, command));
     const value = await command.run(parsed, this.#context(row, isJson));
     if (!isJson) this.#nameIgnored(row, command, args, parsed.args);
-    if (isJson && value !== undefined) this.#options.console.out(JSON.stringify(value));
+    if (isJson && value !== undefined) this.#options.console.out(jsonLine(value));
   }
 
   #context(row: CommandRow, isJson: boolean): CommandContext {

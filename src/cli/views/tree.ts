@@ -3,6 +3,7 @@ import { inParallel } from "../../base/concurrency.ts";
 import { childOf } from "../../protocol/path.ts";
 import { byteCount } from "../print/byte-count.ts";
 import type { ViewContext } from "./view-context.ts";
+import { JsonText } from "./view-context.ts";
 
 /** Draws a subtree. `stat` adds each znode's size and version. */
 export async function showTree(
@@ -16,6 +17,7 @@ export async function showTree(
   const denied = new Set<string>();
   const onDenied = (path: string): void => void denied.add(path);
   const visited = await walk(context.client, root, { depthMax, onDenied, signal: context.signal });
+  if (context.isJson) return nestedJson(visited, root);
   const notes = new Map<string, string>();
   if (stat) {
     await inParallel(visited.keys(), async (path) => {
@@ -32,7 +34,7 @@ export async function showTree(
   for (const { prefix, name, path } of branches(visited, root))
     context.out(`${dim(prefix)}${name}${note(path)}`);
   context.out(`\n${visited.size - 1} ${visited.size === 2 ? "znode" : "znodes"} below ${root}`);
-  return context.isJson ? nested(visited, root, root) : {};
+  return {};
 }
 
 interface Branch {
@@ -58,12 +60,14 @@ function* branches(visited: ReadonlyMap<string, WalkEntry>, root: string): Itera
   }
 }
 
-interface Nested {
-  readonly name: string;
-  readonly children: readonly Nested[];
-}
-
-function nested(visited: ReadonlyMap<string, WalkEntry>, path: string, name: string): Nested {
-  const names = (visited.get(path)?.children ?? []).filter((child) => visited.has(childOf(path, child)));
-  return { name, children: names.map((child) => nested(visited, childOf(path, child), child)) };
+/** `{ name, children }` for each znode. `JSON.stringify` would overflow the call stack on a deep tree. */
+function nestedJson(visited: ReadonlyMap<string, WalkEntry>, root: string): JsonText {
+  const opening = (name: string): string => `{"name":${JSON.stringify(name)},"children":[`;
+  let [text, openDepth] = [opening(root), 0];
+  for (const { name, path } of branches(visited, root)) {
+    const { depth } = visited.get(path)!;
+    text += (depth > openDepth ? "" : `${"]}".repeat(openDepth - depth + 1)},`) + opening(name);
+    openDepth = depth;
+  }
+  return new JsonText(text + "]}".repeat(openDepth + 1));
 }

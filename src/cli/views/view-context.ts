@@ -17,3 +17,17 @@ export interface ViewContext {
   /** Aborted if the user presses Ctrl-C while the command runs. */
   readonly signal: AbortSignal;
 }
+
+/** A command's result that is JSON already. */
+export class JsonText {
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+}
+
+/** The line that `--json` prints for a command's result. */
+export function jsonLine(result: unknown): string {
+  return result instanceof JsonText ? result.text : JSON.stringify(result);
+}

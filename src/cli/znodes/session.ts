@@ -9,6 +9,7 @@ import { CommandConnection } from "../session/connection.ts";
 import { cliErrorOf } from "../session/failure.ts";
 import { guardedClient } from "../session/guarded-client.ts";
 import type { ViewContext } from "../views/view-context.ts";
+import { jsonLine } from "../views/view-context.ts";
 import { MENAGERIE_WORDING } from "./wording.ts";
 
 /** The session timeout, and how long a command waits for a connection. */
@@ -48,7 +49,7 @@ export function withSession(
     // Ctrl-C closes the session properly. A second one exits the process.
     const abort = (): void => interrupt.abort();
     process.once("SIGINT", abort);
-    const emit = (value: unknown): void => (isJson ? output.out(`${JSON.stringify(value)}\n`) : undefined);
+    const emit = (value: unknown): void => (isJson ? output.out(`${jsonLine(value)}\n`) : undefined);
     try {
       const result = await work({
         connection,

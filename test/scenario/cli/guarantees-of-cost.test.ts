@@ -1,6 +1,8 @@
 // Cost follows the job, through every front end. The server counts requests and bytes, so nothing is timed.
 
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { showTree } from "../../../src/cli/views/tree.ts";
+import { jsonLine } from "../../../src/cli/views/view-context.ts";
 import { ServerOffer } from "../../../src/client/bulk/server-offer.ts";
 import { op } from "../../../src/client/index.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
@@ -15,6 +17,7 @@ import {
   UNDOS,
   WRITES,
 } from "../../support/cli/front-ends.ts";
+import { NEVER_ABORTED } from "../../support/clients/action-world.ts";
 
 const ZNODES = 80;
 /** The bounds for each znode. Work that grows with the square of the width or depth exceeds them. */
@@ -131,4 +134,14 @@ test("a write to a full tree is rejected with the limit, through every front end
     expect(await importAll(full, { root: "/b", znodes: [{ path: "", data: text }] }), name).toContain(
       "treeMemoryLimit",
     );
+});
+
+test("tree --json prints branches of any depth", async () => {
+  const children = (path: string) =>
+    path === "/" ? ["a", "b"] : path.length < 6000 && path.startsWith("/a") ? ["a"] : [];
+  const client = { children: async (path: string) => ({ children: children(path) }) };
+  const context = { client, isJson: true, signal: NEVER_ABORTED } as never;
+  const text = jsonLine(await showTree("/", { levels: undefined, stat: false }, context));
+  const chain = `${'{"name":"a","children":['.repeat(3000)}${"]}".repeat(3000)}`;
+  expect(text === `{"name":"/","children":[${chain},{"name":"b","children":[]}]}`).toBe(true);
 });

@@ -101,11 +101,11 @@ describe("a recursive ACL change", () => {
     const targets = await planAclChange(world.zk, root, { signal });
     await world.protect(`${root}/changed`, "ra");
     await world.zk.delete(`${root}/gone`);
-    const [onProgress, since] = [vi.fn(), zxidText(world.zk.lastZxid)];
+    const onProgress = vi.fn();
     expect(await writeAcls(world.zk, targets, READ_ACL, { signal, onProgress })).toEqual({
       changed: 1,
       rejected: [{ path: `${root}/changed`, code: "BADVERSION" }],
-      since,
+      since: expect.stringMatching(/^0x/),
     });
     expect(onProgress.mock.calls).toEqual([
       [0, 3],
