@@ -1,13 +1,16 @@
 import { transformSync } from "esbuild";
 import { parseSync, Visitor } from "rolldown/utils";
 
-/** The code that requests pass through. Code that holds credentials is left out, so that no inspection shows them. */
-const REQUEST_PATH = {
+/**
+ * The code that requests pass through. It leaves out values that users compare or serialise, and code that holds
+ * credentials, because their private fields must stay invisible.
+ */
+export const REQUEST_PATH = {
   include: [
     /[\\/]src[\\/](core|storage[\\/]log|server[\\/](clients|disk|ensemble|observability))[\\/].*\.ts$/,
     /[\\/]src[\\/](base[\\/](fifo|summary)|server[\\/](replica|output-pacer))\.ts$/,
-    /[\\/]src[\\/]protocol[\\/](int64|jute-reader|jute-writer|quorum-stream|frame[\w-]*)\.ts$/,
-    /[\\/]src[\\/]transport[\\/](client-connection|node-link)\.ts$/,
+    /[\\/]src[\\/]protocol[\\/](jute-reader|jute-writer|quorum-stream|frame)\.ts$/,
+    /[\\/]src[\\/]transport[\\/]node-link\.ts$/,
   ],
   exclude: /[\\/](auth|sasl|security)[\\/]/,
 };
