@@ -12,6 +12,7 @@ import { NO_NODE, type NodeRef } from "../../tree/tree-types.ts";
 import { PathTable } from "./path-table.ts";
 
 const STAT = new RowStat();
+const SPARE_RECORDS = 32;
 
 /** The state that a znode will have once all outstanding txns are applied. Preparing a txn updates it in place. */
 export class ChangeRecord {
@@ -50,13 +51,7 @@ export class ChangeRecord {
     this.hash = hash;
   }
 
-  copy(): ChangeRecord {
-    const copy = new ChangeRecord(this.path, this.hash);
-    copy.restore(this);
-    return copy;
-  }
-
-  /** Copies all fields from a record of the same path. It is spelled out for speed: a multi calls it per operation. */
+  /** Copies all fields but the path from another record. It is spelled out for speed: a multi calls it per operation. */
   restore(other: ChangeRecord): void {
     this.exists = other.exists;
     this.czxid = other.czxid;
@@ -105,6 +100,8 @@ export class OutstandingChanges {
   readonly #digest = new DigestSum();
   /** For each change of the multi being prepared, its record before it, or undefined if that was not tracked. */
   #undo: (ChangeRecord | undefined)[] | undefined;
+  /** Hold the first states of `#undo`, so that a multi of usual size allocates none. */
+  readonly #spares = Array.from({ length: SPARE_RECORDS }, () => new ChangeRecord("", 0));
   #digestBefore = Int64.ZERO;
   #ephemeralsPending = 0;
 
@@ -165,11 +162,17 @@ export class OutstandingChanges {
       if (this.#changes.length === 0) this.#digest.set(this.#tree.treeDigest());
       this.#digest.subtract(record.digest);
     }
-    this.#undo?.push(record.pendingCount === 0 ? undefined : record.copy());
+    this.#undo?.push(record.pendingCount === 0 ? undefined : this.#saved(record, this.#undo.length));
     if (record.isEphemeral && record.exists && record.pendingCount > 0) this.#ephemeralsPending--;
     if (record.pendingCount === 0) this.#records.add(record);
     record.pendingCount++;
     this.#changes.push(record);
+  }
+
+  #saved(record: ChangeRecord, index: number): ChangeRecord {
+    const saved = this.#spares[index] ?? new ChangeRecord("", 0);
+    saved.restore(record);
+    return saved;
   }
 
   /** Completes a modification started with {@link change} and updates the digest. */

@@ -20,7 +20,9 @@ describe("change records", () => {
     for (const [at, key] of Object.keys(record).entries()) {
       if (key !== "path" && key !== "hash") Object.assign(record, { [key]: at + 100 });
     }
-    expect({ ...record.copy() }).toEqual({ ...record });
+    const restored = new ChangeRecord("/a", 1);
+    restored.restore(record);
+    expect({ ...restored }).toEqual({ ...record });
   });
 });
 
