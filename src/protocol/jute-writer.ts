@@ -31,6 +31,16 @@ export class JuteWriter {
     return bufferView(this.#bytes.buffer, this.#bytes.byteOffset, this.#at);
   }
 
+  /**
+   * A view of a part of the output. Further writes do not change it.
+   * @internal
+   */
+  range(start: number, end: number = this.#at): Buffer {
+    // Unlike the Buffer, the DataView returns its memory without a call into the runtime.
+    const view = this.#view ?? this.#createView();
+    return bufferView(view.buffer, view.byteOffset + start, end - start);
+  }
+
   /** Hands the written bytes over to the caller. The writer starts again with a new buffer of `bytesInitial` bytes. */
   take(bytesInitial = 256): Buffer {
     const out = this.#at === this.#bytes.length ? this.#bytes : this.bytes();

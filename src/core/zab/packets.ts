@@ -4,7 +4,8 @@ import { int64, vector } from "../../protocol/record.ts";
 import { Id } from "../../protocol/records/data.ts";
 import { LearnerInfo, type QuorumPacket } from "../../protocol/records/quorum.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
-import { shortLivedBuffer } from "../../protocol/short-lived.ts";
+import { shortLivedWriter } from "../../protocol/short-lived.ts";
+import { type LoggedTxn, writeTxn } from "../../protocol/txn.ts";
 import { makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { Lineage, LineageOffer } from "./lineage/lineage.ts";
 import { readLineage, writeLineage } from "./lineage/lineage-codec.ts";
@@ -61,19 +62,25 @@ const BARE_BYTES = 20;
 const AUTHINFO = vector(Id);
 type AuthInfo = QuorumPacket["authinfo"];
 
-/** Writes the type and the zxid, with room for the rest of the packet. */
-function beginPacket(type: number, zxid: Zxid, dataBytes: number, authinfo: AuthInfo): JuteWriter {
-  const writer = new JuteWriter(shortLivedBuffer(BARE_BYTES + dataBytes + (authinfo?.length ?? 0) * 64));
+/** Returns a writer with room for a packet. */
+function packetWriter(dataBytes: number, authinfo: AuthInfo): JuteWriter {
+  return shortLivedWriter(BARE_BYTES + dataBytes + (authinfo?.length ?? 0) * 64);
+}
+
+/** Writes the type and the zxid, and returns the offset of the packet. */
+function beginPacket(writer: JuteWriter, type: number, zxid: Zxid): number {
+  const start = writer.length;
   writer.writeInt(type);
   writer.writeZxid(zxid);
-  return writer;
+  return start;
 }
 
 function encode(type: number, zxid: Zxid, data: Uint8Array | null, authinfo: AuthInfo = null): Packet {
-  const writer = beginPacket(type, zxid, data?.length ?? 0, authinfo);
+  const writer = packetWriter(data?.length ?? 0, authinfo);
+  const start = beginPacket(writer, type, zxid);
   writer.writeBuffer(data);
   AUTHINFO.write(writer, authinfo);
-  return writer.take(0);
+  return writer.range(start);
 }
 
 function encodeDurable(type: number, zxid: Zxid, data: Uint8Array | null): DurablePacket {
@@ -83,6 +90,23 @@ function encodeDurable(type: number, zxid: Zxid, data: Uint8Array | null): Durab
 /** Encodes a PROPOSAL. `txn` is the header, body and digest, serialized as in the log. */
 export function encodeProposal(zxid: Zxid, txn: Uint8Array): Packet {
   return encode(PacketType.PROPOSAL, zxid, txn);
+}
+
+/** Encodes a new txn as a PROPOSAL. Its bytes for the log are a part of the packet, which saves a copy. */
+export function encodeTxnProposal(
+  { header, body, digest }: LoggedTxn,
+  bytesExpected: number,
+): { readonly packet: Packet; readonly bytes: Uint8Array } {
+  const writer = packetWriter(bytesExpected, null);
+  const start = beginPacket(writer, PacketType.PROPOSAL, header.zxid);
+  const lengthAt = writer.length;
+  writer.writeInt(0);
+  const txnAt = writer.length;
+  writeTxn(writer, header, body, digest);
+  const txnEnd = writer.length;
+  writer.setInt(lengthAt, txnEnd - txnAt);
+  AUTHINFO.write(writer, null);
+  return { packet: writer.range(start), bytes: writer.range(txnAt, txnEnd) };
 }
 
 export function encodeInform(zxid: Zxid, txn: Uint8Array): Packet {
@@ -216,12 +240,13 @@ export function encodeRequest(body: Uint8Array, authinfo: AuthInfo): Packet {
 /** Encodes the REQUEST for a client's frame, which holds the cxid, the type and the record. */
 export function encodeClientRequest(session: SessionId, frame: Uint8Array, authinfo: AuthInfo): Packet {
   const dataBytes = int64.bytesMin + frame.length;
-  const writer = beginPacket(PacketType.REQUEST, ZXID_NONE, dataBytes, authinfo);
+  const writer = packetWriter(dataBytes, authinfo);
+  const start = beginPacket(writer, PacketType.REQUEST, ZXID_NONE);
   writer.writeInt(dataBytes);
   writer.writeInt64(session);
   writer.writeRaw(frame);
   AUTHINFO.write(writer, authinfo);
-  return writer.take(0);
+  return writer.range(start);
 }
 
 /** Encodes a packet whose data the caller has serialized: a PING reply, a REVALIDATE or its reply. */

@@ -3,12 +3,10 @@
 
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
-import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import { isRulePath } from "../../../protocol/rules.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
-import { shortLivedBuffer } from "../../../protocol/short-lived.ts";
-import { type TxnBody, writeTxn } from "../../../protocol/txn.ts";
+import type { TxnBody } from "../../../protocol/txn.ts";
 import { nextZxid, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import type { ClientAccess, DenialObserver } from "../../access/rules/client-access.ts";
 import type { AccessControl } from "../../auth/acl.ts";
@@ -23,9 +21,6 @@ import type { Context } from "../context.ts";
 import type { Stage } from "../stage.ts";
 import type { OutstandingChanges } from "../txns/outstanding-changes.ts";
 import { TxnBudget } from "../txns/txn-budget.ts";
-
-/** How much larger than its request a log entry is expected to be: the header, the digest and extra txn fields. */
-const ENTRY_BYTES_EXTRA = 128;
 
 /**
  * Turns writes into txns, in order of arrival (quorum-protocol 4.3). This is the only place that assigns a txn's zxid
@@ -85,7 +80,7 @@ export class Prepare implements Stage, PrepareContext {
     return this.#request.ids;
   }
 
-  /** Builds the txn and its log entry and stores both on the request. The txn's buffers are views into the frame. */
+  /** Builds the txn and stores it on the request. The txn's buffers are views into the frame. */
   #makeTxn(request: Request, operation: WriteOperation): void {
     const { broadcast, options, outbox, stats, turn } = this.#context;
     this.#request = request;
@@ -106,10 +101,7 @@ export class Prepare implements Stage, PrepareContext {
     };
     const isDigested = options.hasDigest && body.type !== OpCode.error;
     const digest = isDigested ? { version: DIGEST_VERSION, treeDigest: this.changes.treeDigest } : undefined;
-    const writer = new JuteWriter(shortLivedBuffer(request.frame.length + ENTRY_BYTES_EXTRA));
-    writeTxn(writer, header, body, digest);
     request.txn = { header, body, digest };
-    request.entry = { zxid, bytes: writer.bytes() };
     request.changeCount = this.changes.length - changesBefore;
     stats.counters.outstanding_changes_queued += request.changeCount;
     stats.observer?.reached("order", request);

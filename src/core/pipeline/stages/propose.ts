@@ -7,6 +7,9 @@ import type { Context } from "../context.ts";
 import type { Stage } from "../stage.ts";
 import type { Broadcast } from "../txns/broadcast.ts";
 
+/** How much larger than its request a log entry is expected to be: the header, the digest and extra txn fields. */
+const ENTRY_BYTES_EXTRA = 128;
+
 /** Proposes each txn, in the order of zxids. */
 export class Propose implements Stage {
   readonly #broadcast: Broadcast;
@@ -20,8 +23,8 @@ export class Propose implements Stage {
   }
 
   take(request: Request): void {
-    if (request.entry !== null) {
-      this.#broadcast.propose(request.entry);
+    if (request.txn !== null) {
+      request.entry = this.#broadcast.propose(request.txn, request.frame.length + ENTRY_BYTES_EXTRA);
       this.#stats.observer?.proposed(request.entry);
     }
     this.#next.take(request);

@@ -1,4 +1,6 @@
 import { invariant } from "../../../base/invariant.ts";
+import { shortLivedWriter } from "../../../protocol/short-lived.ts";
+import { type LoggedTxn, writeTxn } from "../../../protocol/txn.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 import type { LogEntry } from "../../ready.ts";
 import type { Outbox } from "../answers/outbox.ts";
@@ -25,10 +27,16 @@ export class QuorumOfOne implements Broadcast {
     return this.#proposed;
   }
 
-  propose(entry: LogEntry): void {
-    invariant(entry.zxid > this.#proposed, () => `proposal ${entry.zxid} after ${this.#proposed}`);
-    this.#proposed = entry.zxid;
+  propose({ header, body, digest }: LoggedTxn, bytesExpected: number): LogEntry {
+    const { zxid } = header;
+    invariant(zxid > this.#proposed, () => `proposal ${zxid} after ${this.#proposed}`);
+    this.#proposed = zxid;
+    const writer = shortLivedWriter(bytesExpected);
+    const start = writer.length;
+    writeTxn(writer, header, body, digest);
+    const entry = { zxid, bytes: writer.range(start) };
     this.#outbox.append(entry);
+    return entry;
   }
 
   persisted(zxid: Zxid): void {

@@ -1,5 +1,6 @@
 import { Fifo } from "../../../base/fifo.ts";
 import { invariant } from "../../../base/invariant.ts";
+import type { LoggedTxn } from "../../../protocol/txn.ts";
 import { epochOf, type Zxid } from "../../../protocol/zxid.ts";
 import type { Broadcast } from "../../pipeline/txns/broadcast.ts";
 import type { Membership } from "../../quorum/membership.ts";
@@ -11,7 +12,7 @@ import {
   encodeCommitAndActivate,
   encodeInform,
   encodeInformAndActivate,
-  encodeProposal,
+  encodeTxnProposal,
 } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { Packet } from "../peer-io.ts";
@@ -96,8 +97,10 @@ export class Proposals implements Broadcast {
     return entries;
   }
 
-  propose(entry: LogEntry): void {
-    const { zxid, bytes } = entry;
+  propose(txn: LoggedTxn, bytesExpected: number): LogEntry {
+    const { zxid } = txn.header;
+    const { packet, bytes } = encodeTxnProposal(txn, bytesExpected);
+    const entry = { zxid, bytes };
     invariant(zxid === this.#proposed + 1, () => `proposal ${zxid} behind ${this.#proposed}`);
     const context = this.#context;
     this.#proposed = zxid;
@@ -106,12 +109,12 @@ export class Proposals implements Broadcast {
     this.#outstanding.push({ entry, systems: this.#currentSystems(), proposedAtMs: context.nowMs, reconfig });
     context.peerStats.proposed(bytes.length);
     context.append(entry);
-    const packet = encodeProposal(zxid, bytes);
     for (const learner of this.#learners) {
       if (!learner.isForwarding || learner.isObserver) continue;
       learner.proposed(zxid, context.nowMs);
       context.peerOutbox.send(learner.link, packet);
     }
+    return entry;
   }
 
   #currentSystems(): readonly QuorumSystem[] {
