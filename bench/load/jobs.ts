@@ -152,6 +152,8 @@ export interface LoadResult {
   readonly latency: LatencySamples;
   /** The CPU time of all servers during the interval, in seconds. */
   readonly serverCpu: number;
+  /** The part of it that their main threads have used. */
+  readonly mainCpu: number;
   /** The seconds in which the load generator was running or waiting for a CPU. */
   readonly loadBusy: number;
 }

@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { digestId } from "../../src/core/auth/digest-scheme.ts";
 import { type MultiOp, writeMultiRequest } from "../../src/protocol/multi.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
@@ -7,10 +8,16 @@ import type { BenchContext } from "../bench-context.ts";
 import type { Load } from "../load/jobs.ts";
 import { SetupClient } from "../load/setup-client.ts";
 import { encodeFrame } from "../load/templates.ts";
-import { inTurns, warmUp } from "../rounds.ts";
-import { CPU_COST, cost, type Measured, type Workload } from "../workloads.ts";
+import { LoadProcess } from "../load-process.ts";
+import { canPin } from "../machine.ts";
+import type { SubjectName } from "../options.ts";
+import { inTurns } from "../rounds.ts";
+import type { Cluster } from "../servers/cluster.ts";
+import { median } from "../statistics.ts";
+import { cost, type Measured, type Workload } from "../workloads.ts";
 import { steadyLoads } from "./loads.ts";
 
+const INTERVAL_MS = 300;
 const RULES = 100;
 /** This rule of each set applies to the load, unless it is a block. */
 const OWN = 44;
@@ -80,33 +87,50 @@ async function underRules<T>(
   return result;
 }
 
-/** One server runs with and without rules in turns. Two would differ by more than the rules cost. */
+/**
+ * The speed of a machine drifts by more than the rules cost, and so do two processes differ. So two servers run at the
+ * same time on one processor, and each has the rules in turn.
+ */
 async function measure(context: BenchContext, load: Load): Promise<Measured> {
   const { subjects, rounds, seconds, warmup } = context.options;
-  const sets = Object.values(RULE_SETS);
   const sides = subjects.filter((name) => name !== "apache");
-  const cpuOf = async (name: (typeof sides)[number], ms: number, set?: (at: number) => string) => {
-    const cluster = await context.cluster(name, SHAPE);
-    const run = async () => CPU_COST.of(await context.load.measure(cluster, load, ms));
-    return set === undefined ? run() : underRules(cluster.port, set, run);
-  };
-  for (const name of sides)
-    await warmUp((await context.cluster(name, SHAPE)).pids, warmup, async (ms) => {
-      for (const set of [undefined, ...sets]) await cpuOf(name, ms / sets.length, set);
+  using second = new LoadProcess(canPin());
+  const serverOf = (name: SubjectName, at: number): Promise<Cluster> =>
+    context.keep(`${name} ${at}`, async () => {
+      const cluster = await context.startPrepared(name, SHAPE);
+      if (canPin()) execFileSync("taskset", ["--cpu-list", "--pid", "0", String(cluster.pids[0])]);
+      return cluster;
     });
-  const figures = await inTurns(sides, rounds, async (name) => {
-    const ms = (seconds * 1000) / sets.length;
-    const without = [await cpuOf(name, ms)];
+  /** Returns the µs per request without rules, and the percentage of each set. */
+  const cycle = async (name: SubjectName): Promise<number[]> => {
+    const servers = [await serverOf(name, 0), await serverOf(name, 1)];
+    const run = (): Promise<number[]> =>
+      Promise.all(
+        [context.load, second].map(async (generator, at) => {
+          const { mainCpu, count } = await generator.measure(servers[at]!, load, INTERVAL_MS);
+          return (mainCpu / count) * 1_000_000;
+        }),
+      );
+    const without: number[] = [];
     const percentages: number[] = [];
-    for (const set of sets) {
-      const cpu = await cpuOf(name, ms, set);
-      without.push(await cpuOf(name, ms));
-      percentages.push((200 * cpu) / (without.at(-2)! + without.at(-1)!));
+    for (const set of Object.values(RULE_SETS)) {
+      const [ruled0, plain1] = await underRules(servers[0]!.port, set, run);
+      const [plain0, ruled1] = await underRules(servers[1]!.port, set, run);
+      without.push(plain0!, plain1!);
+      percentages.push(100 * Math.sqrt((ruled0! / plain1!) * (ruled1! / plain0!)));
     }
-    return [without.reduce((sum, each) => sum + each) / without.length, ...percentages];
-  });
+    return [median(without), ...percentages];
+  };
+  const cycles = async (name: SubjectName, forSeconds: number): Promise<number[]> => {
+    const results: number[][] = [];
+    for (const endMs = performance.now() + forSeconds * 1000; performance.now() < endMs; )
+      results.push(await cycle(name));
+    return results[0]!.map((_, at) => median(results.map((each) => each[at]!)));
+  };
+  for (const name of sides) await cycles(name, warmup);
+  const figures = await inTurns(sides, rounds, (name) => cycles(name, seconds));
   const metrics = Object.keys(RULE_SETS).map((name) => cost(name, "% of that"));
-  return { metrics: [{ ...CPU_COST, name: "CPU without rules" }, ...metrics], figures };
+  return { metrics: [cost("without rules", "µs/op"), ...metrics], figures };
 }
 
 /** The workloads of `npm run bench -- rules`: the CPU time that 100 rules add to a request. */
@@ -116,5 +140,5 @@ export const RULE_WORKLOADS: readonly Workload[] = steadyLoads(1)
     name,
     title,
     fixture: "rules",
-    run: (context) => measure(context, load),
+    run: (context) => measure(context, { ...load, isUnverified: true } as Load),
   }));

@@ -73,6 +73,14 @@ export class ClientAccess {
     return denying.length === 0 || this.#passes(denying, kind, path, observe);
   }
 
+  /** Whether no rule is known to concern a read of this path. If this is false, {@link may} decides. */
+  readsFreely(path: string): boolean {
+    const index = this.#deniedReads;
+    return (
+      index !== undefined && this.blocks.length === 0 && (index.isEmpty || index.find(path).length === 0)
+    );
+  }
+
   /** Whether the client may write everywhere in a subtree, whatever it contains. */
   mayWriteAll(top: string, observe?: DenialObserver): boolean {
     if (!this.may("write", top, observe)) return false;

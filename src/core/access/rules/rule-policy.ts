@@ -54,13 +54,22 @@ export class RulePolicy {
 
   /** The present rules. Another instance is returned once a txn, the host or the time has changed them. */
   get current(): RuleSet {
+    if (!this.#isValid()) this.#set = this.#load();
+    return this.#set;
+  }
+
+  /** Whether a cached access still holds for a client. It never loads the rules, which keeps it small enough to inline. */
+  holds(access: ClientAccess, ids: readonly AuthId[]): boolean {
+    return access.set === this.#set && access.ids === ids && this.#isValid();
+  }
+
+  #isValid(): boolean {
     const { database, stats, turn } = this.#deps;
-    const isValid =
+    return (
       database.rulesVersion === this.#version &&
       stats.limitRules === this.#local &&
-      turn.wallMs < this.#set.validUntilMs;
-    if (!isValid) this.#set = this.#load();
-    return this.#set;
+      turn.wallMs < this.#set.validUntilMs
+    );
   }
 
   #load(): RuleSet {

@@ -1,4 +1,4 @@
-import { isInSubtree } from "../../tree/subtree-counter.ts";
+import { parentOf } from "../../../protocol/path.ts";
 
 const SLASH = 0x2f;
 const SLOTS = 512;
@@ -32,10 +32,16 @@ export class SubtreeIndex<T> {
   readonly #slots: (Entry<T> | undefined)[];
 
   constructor(all: readonly (readonly [top: string, value: T])[]) {
-    const tops = [...new Set(all.map(([top]) => top))].filter((top) => top !== "/");
-    const valuesAt = (path: string): T[] => [
-      ...new Set(all.filter(([top]) => isInSubtree(path, top)).map(([, value]) => value)),
-    ];
+    const byTop = new Map<string, number[]>();
+    for (const [at, [top]] of all.entries()) byTop.set(top, [...(byTop.get(top) ?? []), at]);
+    const tops = [...byTop.keys()].filter((top) => top !== "/");
+    // Each group of clients builds an index after every change of the rules, so this must not take quadratic time.
+    const valuesAt = (path: string): T[] => {
+      const found: number[] = [];
+      for (let top: string | undefined = path; top !== undefined; top = parentOf(top))
+        found.push(...(byTop.get(top) ?? []));
+      return [...new Set(found.sort((a, b) => a - b).map((at) => all[at]![1]))];
+    };
     this.isEmpty = all.length === 0;
     this.isAscii = tops.every((top) => /^[ -~]*$/.test(top));
     this.#ofRoot = valuesAt("/");

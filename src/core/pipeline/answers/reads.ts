@@ -84,19 +84,17 @@ export class Reads implements ReadContext {
   }
 
   mayRead(path: string): boolean {
-    return this.#database.rulesVersion === this.#unruledVersion || this.#mayReadUnderRules(path);
+    if (this.#database.rulesVersion === this.#unruledVersion) return true;
+    const { access } = this.#connection;
+    const isCached = access !== undefined && this.#context.rules.holds(access, this.#request.ids);
+    return (isCached && access.readsFreely(path)) || this.#mayReadUnderRules(path);
   }
 
   #mayReadUnderRules(path: string): boolean {
     const { rules } = this.#context;
-    const set = rules.current;
-    if (!set.deniesReads) {
-      this.#unruledVersion = this.#database.rulesVersion;
-      return true;
-    }
-    const { access } = this.#connection;
-    const isCached = access !== undefined && access.set === set && access.ids === this.#request.ids;
-    return (isCached ? access : this.access).may("read", path, rules.count);
+    if (rules.current.deniesReads) return this.access.may("read", path, rules.count);
+    this.#unruledVersion = this.#database.rulesVersion;
+    return true;
   }
 
   get access(): ClientAccess {

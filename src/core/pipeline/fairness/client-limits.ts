@@ -36,6 +36,8 @@ export interface Shortage {
 export interface Membership {
   readonly access: ClientAccess;
   readonly allowances: readonly Allowance[];
+  /** Whether no limit can apply to it, whatever its paths. */
+  readonly isUnlimited: boolean;
   /** The rule that has last kept one of its requests waiting. */
   limitedBy: ActiveRule | undefined;
 }
@@ -115,7 +117,8 @@ export class ClientLimits {
       allowance.connections.add(connection);
       if (connection.session !== null) allowance.sessions.add(connection.session);
     }
-    const joined: Membership = { access, allowances, limitedBy: undefined };
+    const isUnlimited = allowances.length === 0 && this.#subtrees.isEmpty;
+    const joined: Membership = { access, allowances, isUnlimited, limitedBy: undefined };
     connection.membership = joined;
     if (allowances.length > 0) this.#members.set(connection, joined);
     return joined;
@@ -125,8 +128,8 @@ export class ClientLimits {
    * Admits one of the most common requests if it needs only rates and they have room, without decoding or keeping it.
    * Returns false, and takes nothing, if {@link admit} has to decide.
    */
-  admitsAtOnce(request: Request, { access, allowances }: Membership): boolean {
-    if (allowances.length === 0 && this.#subtrees.isEmpty) return true;
+  admitsAtOnce(request: Request, { access, allowances, isUnlimited }: Membership): boolean {
+    if (isUnlimited) return true;
     const inside = this.#subtreesOf(request);
     if (inside === undefined || access.isAdministrator) return false;
     const bytes = request.frame.length;
@@ -250,8 +253,12 @@ export class ClientLimits {
     this.#spend(inside, connection, membership.access, 0, replyBytes);
   }
 
-  #chargesOf(request: Request, connection: Connection, { access, allowances }: Membership): Charge[] {
-    if (allowances.length === 0 && this.#subtrees.isEmpty) return [];
+  #chargesOf(
+    request: Request,
+    connection: Connection,
+    { access, allowances, isUnlimited }: Membership,
+  ): Charge[] {
+    if (isUnlimited) return [];
     const parts = partsOfRequest(request);
     const bySubtree = new Map<Allowance, RequestPart[]>();
     for (const part of parts) {
@@ -326,7 +333,7 @@ export class ClientLimits {
 }
 
 /** The field is cheaper than a map. Only this module sets it, and its type would make the imports cyclic. */
-function membershipOf(connection: Connection): Membership | undefined {
+export function membershipOf(connection: Connection): Membership | undefined {
   return connection.membership as Membership | undefined;
 }
 

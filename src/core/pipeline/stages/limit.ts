@@ -5,12 +5,13 @@
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import { ruleChanges } from "../../access/rules/rule-changes.ts";
+import type { RulePolicy } from "../../access/rules/rule-policy.ts";
 import type { RuleSet } from "../../access/rules/rule-set.ts";
 import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import { WAIT_MAX } from "../fairness/allowance.ts";
 import { Backlog, BacklogMemory } from "../fairness/backlog.ts";
-import type { ClientLimits, Shortage } from "../fairness/client-limits.ts";
+import { type ClientLimits, membershipOf, type Shortage } from "../fairness/client-limits.ts";
 import { releasesEphemerals } from "../fairness/lock-release.ts";
 import { isSentByLibrary } from "../fairness/request-paths.ts";
 import { checkRules, needsCheck } from "../fairness/rule-gate.ts";
@@ -34,6 +35,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 export class Limit implements Stage {
   readonly #context: Context;
   readonly #limits: ClientLimits;
+  readonly #policy: RulePolicy;
   readonly #next: Stage;
   readonly #memory: BacklogMemory;
   /** The connection that was served last comes last, so that those that share a limit take turns. */
@@ -47,6 +49,7 @@ export class Limit implements Stage {
   constructor(context: Context, next: Stage) {
     this.#context = context;
     this.#limits = context.clientLimits;
+    this.#policy = context.rules;
     this.#next = next;
     this.#memory = new BacklogMemory(context.database.budget.bufferBytesMax);
   }
@@ -57,9 +60,21 @@ export class Limit implements Stage {
 
   take(request: Request): void {
     const { database, stats } = this.#context;
-    if (database.rulesVersion === this.#idleVersion && stats.limitRules.length === 0)
-      this.#next.take(request);
+    const isIdle = database.rulesVersion === this.#idleVersion && stats.limitRules.length === 0;
+    if (isIdle || this.#passesAtOnce(request)) this.#next.take(request);
     else this.#takeUnderRules(request);
+  }
+
+  /** Admits the usual request under rules, by what they were found to mean for its connection. */
+  #passesAtOnce(request: Request): boolean {
+    const { connection } = request;
+    if (connection === null || connection.isLimited) return false;
+    const membership = membershipOf(connection);
+    if (membership === undefined) return false;
+    const { access } = membership;
+    if (!this.#policy.holds(access, connection.ids)) return false;
+    if (needsCheck(this.#context, request, access)) return false;
+    return membership.isUnlimited || this.#limits.admitsAtOnce(request, membership);
   }
 
   #takeUnderRules(request: Request): void {
@@ -73,12 +88,11 @@ export class Limit implements Stage {
     const membership = this.#limits.join(connection);
     if (connection.isLimited || !this.#limits.admitsAtOnce(request, membership))
       this.#admitOrHold(request.keep(), connection);
-    else if (needsCheck(this.#context, request, membership.access)) this.#pass(request, connection);
-    else this.#next.take(request);
+    else this.#pass(request, connection);
   }
 
   #currentRules(): RuleSet {
-    const rules = this.#context.rules.current;
+    const rules = this.#policy.current;
     if (rules !== this.#rules) this.#adopt(rules);
     return rules;
   }
