@@ -190,7 +190,7 @@ export class ClientConnection implements BacklogHolder {
     if (isLast) this.close();
     else this.#boundOutput(waiting);
     if (waiting > UNCOUNTED_BYTES_MAX) this.#countBacklog();
-    return isCopied || this.encryption !== undefined || waiting === 0;
+    return isCopied || this.encryption !== undefined || waiting === 0 || this.#socket.hasCopiedRest === true;
   }
 
   #takesUncopied({ length }: Uint8Array): boolean {

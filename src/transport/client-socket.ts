@@ -4,6 +4,8 @@ export interface ClientSocket {
   readonly remotePort?: number | undefined;
   readonly writableLength: number;
   readonly destroyed: boolean;
+  /** Whether the memory of the latest write is free, although some of its bytes are pending. `net.Socket` lacks it. */
+  readonly hasCopiedRest?: boolean;
   write(bytes: Uint8Array): boolean;
   pause(): void;
   resume(): void;

@@ -9,6 +9,12 @@ import { tryRead, tryWrite } from "./socket-descriptor.ts";
 import type { TcpHandle } from "./tcp-handle.ts";
 
 /**
+ * No `drain` may follow so small a rest, so the buffer of a large output would never be reused. Collecting those buffers
+ * takes a full garbage collection about once a second.
+ */
+const COPIED_REST_BYTES_MAX = 64 * 1024;
+
+/**
  * An accepted TCP connection without Node's stream, which takes memory for each idle client and time for each
  * reset (docs/internals/decisions/0030). It gets a stream only for a write that is not completed at once.
  */
@@ -16,6 +22,7 @@ export class LeanSocket extends EventEmitter implements ClientSocket {
   /** Undefined if the peer left while the connection waited to be accepted. */
   readonly remoteAddress: string | undefined;
   readonly remotePort: number | undefined;
+  hasCopiedRest = false;
   readonly #handle: TcpHandle;
   readonly #fd: number;
   readonly #buffer: Buffer;
@@ -68,9 +75,12 @@ export class LeanSocket extends EventEmitter implements ClientSocket {
     if (this.destroyed) return false;
     const isDirect = this.writableLength === 0 && bytes.length <= UNSLICED_BYTES_MAX;
     const written = isDirect ? tryWrite(this.#fd, bytes) : 0;
-    if (written === bytes.length) return true;
+    const restBytes = bytes.length - written;
+    this.hasCopiedRest = written > 0 && restBytes <= COPIED_REST_BYTES_MAX;
+    if (restBytes === 0) return true;
     this.#stream ??= this.#openStream();
-    return this.#stream.write(bytes.subarray(written));
+    const rest = bytes.subarray(written);
+    return this.#stream.write(this.hasCopiedRest ? new Uint8Array(rest) : rest);
   }
 
   destroy(): void {

@@ -268,9 +268,9 @@ describe("limits", () => {
       else memory = Buffer.alloc(pieceBytes);
     }
     // The kernel accepts some buffers fully and one partly, which must not be reused. Nor must the next few, which
-    // are queued as they are. Later ones are queued as copies.
+    // are queued as they are. Later ones are queued as copies, and so is a small rest of the partly accepted one.
     expect(answers[0]).toBe(true);
-    expect(answers.filter((isFree) => !isFree)).toHaveLength(1 + UNCOPIED_OUTPUTS_MAX);
+    expect([0, 1]).toContain(answers.filter((isFree) => !isFree).length - UNCOPIED_OUTPUTS_MAX);
     expect(answers.at(-1)).toBe(true);
     client.socket.resume();
     await client.closed;

@@ -41,6 +41,21 @@ describe.runIf(process.platform !== "win32")("a lean socket", () => {
     expect([socket.remoteAddress, socket.remotePort]).toEqual(["127.0.0.1", client.localPort]);
   });
 
+  it("copies the small rest of a write, so that its memory is free at once", async () => {
+    const { socket, client } = await connection();
+    const memory = Buffer.alloc(60_001);
+    let sent = 0;
+    while (socket.writableLength === 0) {
+      sent += LARGE.copy(memory, 0, sent);
+      socket.write(memory);
+    }
+    // The kernel may also have been full just before the last write.
+    expect(socket.hasCopiedRest).toBe(socket.writableLength < memory.length);
+    if (socket.hasCopiedRest) memory.fill(0);
+    socket.end();
+    expect((await buffer(client)).equals(LARGE.subarray(0, sent))).toBe(true);
+  });
+
   it("does not mistake the empty read after a full buffer for the end of the stream", async () => {
     const { socket, client, seen } = await connection();
     client.write("full");
