@@ -66,6 +66,7 @@ export function createLogWorker(
     persisted,
     snapshotDue: (logBytes) => snapshots.due(logBytes),
     fileStarted: (zxid) => snapshots.logStarted(zxid),
+    copied: (bytes) => ports.workingMemory?.streamed(bytes),
     failed: (error) => failed(ExitCode.unexpected, "the transaction log cannot be written", error),
     observe: metrics.log,
   });

@@ -44,6 +44,8 @@ export interface LogWorkerOptions {
   readonly snapshotDue: (logBytes: number) => void;
   /** This txn is the first of a file, because the log was opened or {@link LogWorker.roll} was called. */
   readonly fileStarted?: (zxid: Zxid) => void;
+  /** Txns of this size are in the log's own buffers, so the memory that they came in will soon be garbage. */
+  readonly copied?: (bytes: number) => void;
   /** The log cannot be written any more. Called once. */
   readonly failed: (error: unknown) => void;
   readonly observe: LogObserver;
@@ -90,10 +92,12 @@ export class LogWorker {
     const { log, policy, clock, observe } = this.#options;
     if (this.#isFailed) return;
     const beganMs = clock.now().elapsedMs;
+    let bytes = 0;
     try {
       for (const entry of entries) {
         log.append(entry.zxid, entry.bytes);
         this.#lastAppended = entry.zxid;
+        bytes += entry.bytes.length;
         this.#bytesSinceDue += entry.bytes.length;
         if (this.#startsFile) {
           this.#startsFile = false;
@@ -111,6 +115,7 @@ export class LogWorker {
     this.#held += entries.length;
     observe.appended(entries.length, this.waiting, clock.now().elapsedMs - beganMs);
     this.#schedule();
+    this.#options.copied?.(bytes);
   }
 
   /** Makes the next record start a new file. */

@@ -60,8 +60,13 @@ export function processMeter(limitBytes: number): MemoryMeter {
 function collector(): Collect {
   const exposed = (globalThis as { gc?: Collect }).gc;
   if (exposed !== undefined) return exposed;
-  setFlagsFromString("--expose-gc");
-  const collect = runInNewContext("gc") as Collect;
-  setFlagsFromString("--no-expose-gc");
-  return collect;
+  try {
+    setFlagsFromString("--expose-gc");
+    const collect = runInNewContext("gc") as Collect;
+    setFlagsFromString("--no-expose-gc");
+    return collect;
+  } catch {
+    // Runtimes that imitate Node.js may not offer the collector. They collect by their own rules.
+    return () => {};
+  }
 }

@@ -81,6 +81,14 @@ describe("LogWorker", () => {
     expect(sizes).toEqual([30, 20]);
   });
 
+  it("reports the bytes that it has copied in each turn", () => {
+    const sizes: number[] = [];
+    const { worker } = create({ copied: (bytes) => sizes.push(bytes) });
+    worker.append(entries(1, 2));
+    worker.append(entries(3));
+    expect(sizes).toEqual([20, 10]);
+  });
+
   it("requests one commit per turn and reports each durable zxid once", async () => {
     const { log, persisted, worker } = create();
     worker.append(entries(1, 2));
