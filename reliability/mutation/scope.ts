@@ -25,12 +25,12 @@ const FRONT_END_TESTS = [
 export const AREAS = {
   hold: feature(
     /^src\/core\/(zab\/client-hold|pipeline\/hold\/)/,
-    /^test\/unit\/core\/.*(client-hold|held-clients)/,
+    /^test\/unit\/core\/.*(client-hold|held-clients|resubmit)/,
     /^test\/unit\/core\/zab\/(?!client-hold|held-clients).*(transfer|lease|detection|silent)/,
   ),
   fairness: feature(
     /^src\/core\/pipeline\/fairness\//,
-    /^test\/unit\/core\/pipeline\/(client-limits|fair|sliced-reads)/,
+    /^test\/unit\/core\/pipeline\/(allowance|client-limits|fair|sliced-reads)/,
     /^test\/unit\/core\/access\/rule/,
   ),
   memory: feature(/^src\/core\/memory\//, /^test\/unit\/(core\/memory\/|server\/memory)/),

@@ -165,6 +165,21 @@ describe("a restriction", () => {
     expect(zk.exists(admin, "/x")).toBe(NONODE);
   });
 
+  it("counts each kind of request that a follower rejects", () => {
+    const { harness, admin } = start();
+    storeRule(admin, ONLY_KAFKA_READS);
+    storeRule(admin, ONLY_KAFKA_WRITES);
+    const { follower } = followerOf(harness);
+    const [client, root] = [follower.connect(), logIn(follower.connect(), "root")];
+    const check = { type: OpCode.check, path: "/t/kafka/a", version: 0 } as const;
+    for (const denied of [check, removeOp("/t"), createOp("/t/kafka/x")]) {
+      const total = () => reportOf(root).rules.reduce((sum, { count }) => sum + count, 0);
+      const before = total();
+      client.call(OpCode.multi, bulkMulti([denied]));
+      expect(total(), String(denied.type)).toBeGreaterThan(before);
+    }
+  });
+
   it("keeps a follower from forwarding what it cannot decode, or a reconfig", () => {
     const { harness, admin } = start();
     storeRule(admin, "subtree / write=nobody");

@@ -6,6 +6,7 @@ import { AuthPacket, GetDataRequest } from "../../../../src/protocol/records/pro
 import { bulkMulti } from "../../../support/core/bulk-requests.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
 import { CoreHarness, type HarnessClient } from "../../../support/core/core-harness.ts";
+import { becomeAdministrator, reportOf, storeRule } from "../../../support/core/rule-fixture.ts";
 
 const EPHEMERAL = { flags: 1 };
 
@@ -95,7 +96,7 @@ it("the create of a connection that has broken does not keep its reservation", (
   broken.request(OpCode.create, zk.createBody("/missing/lock", EPHEMERAL));
   harness.drop(broken.id);
   harness.autoPersist = true;
-  harness.advance(1100);
+  harness.advance(1000);
   expect(zk.create(client, "/lock", EPHEMERAL)).toBe(0);
 });
 
@@ -109,4 +110,12 @@ it.each<[string, string[]]>([
   answered(client, 1);
   client.request(OpCode.multi, bulkMulti(paths.map((path) => ({ type: OpCode.delete, path, version: -1 }))));
   expect(client.frames).toEqual([]);
+});
+
+it.each(["delays", "would delay"])("a stored limit names the client and the request that it %s", (kind) => {
+  const { harness } = start("");
+  const admin = becomeAdministrator(harness.connect());
+  storeRule(admin, "address * requests=1", { reportOnly: kind !== "delays" });
+  answered(harness.connect(), 2, "/a");
+  expect(reportOf(admin).rules).toMatchObject([{ count: 1, clients: [{ request: "exists /a" }] }]);
 });

@@ -1,5 +1,5 @@
 // What happens to held clients besides their writes. Server 3 leads, and server 2 is next.
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
 import { Outbox } from "../../../../src/core/pipeline/answers/outbox.ts";
 import { INPUT_BYTES_MAX } from "../../../../src/core/pipeline/hold/held-clients.ts";
@@ -238,7 +238,7 @@ describe("a hold on a server that a test drives directly", () => {
       options: { server: harness.options, ensemble: { holdTimeMs: 1000 } },
       database,
       outbox,
-      peerStats: { holds: { abandoned: 0 } },
+      peerStats: { holds: { abandoned: 0, durationMs: { add() {} } } },
       now: harness.now,
       machineOptions: () => ({
         server: harness.options,
@@ -261,6 +261,17 @@ describe("a hold on a server that a test drives directly", () => {
     harness.collect();
     expect([client.isClosed, hold.isActive, hold.defer([])]).toEqual([true, false, false]);
   });
+
+  test.each([true, false])(
+    "passes on to the next role whether bulk writes were offered (%s)",
+    (offersBulkWrites) => {
+      const { harness, hold } = begun();
+      harness.machine.offersBulkWrites = offersBulkWrites;
+      const adopt = vi.fn((_state: { offersBulkWrites: boolean }) => 0);
+      hold.resume({ adopt } as never, { ...TERM, epoch: 2, leaderSid: 2 });
+      expect(adopt.mock.calls[0]![0].offersBulkWrites).toBe(offersBulkWrites);
+    },
+  );
 
   test.each<[string, (world: ReturnType<typeof begun>) => unknown]>([
     ["the role has ended before it took over", ({ hold }) => hold.begin(new CoreHarness().machine)],
