@@ -1,9 +1,11 @@
 import { expect, it } from "vitest";
 import { formatInstance, parseInstance, ServiceDiscovery } from "../../../src/recipes/index.ts";
-import { appears, BASE, runPeer, startWorld, text } from "./shared-world.ts";
+import { appears, BASE, runPeer, sharedServer, text } from "./shared-world.ts";
+
+const startWorld = sharedServer("menagerie");
 
 it("service discovery is shared with Curator's x-discovery, both ways", async () => {
-  await using world = await startWorld("menagerie");
+  await using world = await startWorld();
   const { zk } = world;
   const running = runPeer("discovery", world.address, "discovery", 1);
   const run = async (): Promise<void> => {

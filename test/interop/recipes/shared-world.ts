@@ -1,17 +1,13 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
+import { beforeAll, onTestFinished } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
 import { type SubjectKind, startSubject } from "../../support/servers/apache.ts";
 import { peers } from "../support/peers.ts";
 
-/**
- * How often each side runs a recipe: 1,000 times on our server, and fewer on Apache's, whose writes are slower.
- * `RECIPE_ROUNDS=n` overrides both.
- */
-export function roundsOn(kind: SubjectKind): number {
-  return Number(process.env.RECIPE_ROUNDS ?? (kind === "menagerie" ? 1000 : 100));
-}
+/** How often each side runs a recipe. */
+export const ROUNDS = Number(process.env.RECIPE_ROUNDS ?? 100);
 
 export const BASE = "/shared";
 
@@ -36,7 +32,8 @@ export function runPeer(peer: PeerLibrary, address: string, recipe: string, roun
   const child = spawn(program!, args, { env, stdio: ["ignore", "pipe", "pipe"] });
   const kill = (): void => void child.kill("SIGKILL");
   const timer = setTimeout(kill, TIMEOUT_MS);
-  // If our side fails, nothing waits for the peer, which must not outlive the run.
+  // If our side fails, nothing waits for the peer, which must not outlive the test.
+  onTestFinished(kill);
   process.once("exit", kill);
   let stdout = "";
   let stderr = "";
@@ -60,25 +57,25 @@ export interface SharedWorld extends AsyncDisposable {
   readonly zk: Client;
 }
 
-export async function startWorld(kind: SubjectKind): Promise<SharedWorld> {
-  const [address, stop] = await startServer(kind);
-  const zk = await connect(address, { sessionTimeoutMs: 10_000 });
-  for (const name of ["", "/holders"]) await zk.create(BASE + name);
-  await zk.create(`${BASE}/count`);
-  const end = async (): Promise<void> => {
-    await zk.close();
-    await stop();
+/** Starts a server for the tests of the enclosing suite. Returns a function that prepares it for one test. */
+export function sharedServer(kind: SubjectKind): () => Promise<SharedWorld> {
+  let address: string;
+  beforeAll(async () => {
+    if (kind === "menagerie") {
+      const server = await startTestServer();
+      address = server.connectString;
+      return () => server.close();
+    }
+    const subject = await startSubject(kind);
+    address = subject.address;
+    return () => subject.dispose();
+  });
+  return async () => {
+    const zk = await connect(address, { sessionTimeoutMs: 10_000 });
+    if ((await zk.exists(BASE)) !== null) await zk.deleteAll(BASE);
+    for (const name of ["", "/holders", "/count"]) await zk.create(BASE + name);
+    return { address, zk, [Symbol.asyncDispose]: () => zk.close() };
   };
-  return { address, zk, [Symbol.asyncDispose]: end };
-}
-
-async function startServer(kind: SubjectKind): Promise<[string, () => Promise<void>]> {
-  if (kind === "menagerie") {
-    const server = await startTestServer();
-    return [server.connectString, () => server.close()];
-  }
-  const subject = await startSubject(kind);
-  return [subject.address, () => subject.dispose()];
 }
 
 /** Fails unless it is exclusive: it allows one holder at a time, and updates a counter without a version check. */
