@@ -1,3 +1,4 @@
+import { deepStrictEqual } from "node:assert";
 import { describe, expect, it } from "vitest";
 import { Database } from "../../src/core/tree/database.ts";
 import { PacketType } from "../../src/core/zab/packets.ts";
@@ -103,7 +104,8 @@ describe.each(CAPTURES)("%s", (capture) => {
       const single = Array.from(bytes, (_, i) => bytes.subarray(i, i + 1));
       expect(listen(from === "listener", single)).toEqual(whole);
       for (let cut = 1; cut < bytes.length; cut += 37) {
-        expect(listen(from === "listener", [bytes.subarray(0, cut), bytes.subarray(cut)])).toEqual(whole);
+        // `toEqual` compares buffers element by element, which is too slow for this loop.
+        deepStrictEqual(listen(from === "listener", [bytes.subarray(0, cut), bytes.subarray(cut)]), whole);
       }
     },
   );

@@ -17,6 +17,9 @@ import { clientExchanges } from "../support/data/vectors.ts";
 
 const OWN_ACL: readonly ACL[] = [{ perms: 31, id: { scheme: "auth", id: "" } }];
 
+/** Longer than all steps of a run together, so that the bystander needs no ping meanwhile. */
+const TIMEOUT_MAX_MS = 200_000;
+
 const OPCODES = Object.values(OpCode);
 
 /** Requests that a real client sent, as a basis for mutation. */
@@ -117,7 +120,7 @@ class Attack {
     server: {
       tickTimeMs: 1000,
       hasExtendedTypes: true,
-      timeoutMaxMs: 10_000_000,
+      timeoutMaxMs: TIMEOUT_MAX_MS,
       enforcesQuota: true,
       hasKeeperDiscovery: true,
     },
@@ -126,7 +129,7 @@ class Attack {
   readonly attackers: (HarnessClient | undefined)[] = [];
 
   constructor() {
-    this.bystander = this.harness.connect(10_000_000);
+    this.bystander = this.harness.connect(TIMEOUT_MAX_MS);
     const { bystander } = this;
     bystander.call(OpCode.auth, encode(int, 0, ustring, "digest", ustring, "owner:secret"), -4);
     zk.created(bystander, "/mine", { data: bytes("precious"), acl: OWN_ACL });
@@ -183,7 +186,7 @@ class Attack {
     expect(zk.setData(bystander, "/mine", bytes("still"), 0)).toBe(0);
     // An attacker may have requested the maximum session timeout. Only sessions that send pings outlive this.
     for (let i = 0; i < 2; i++) {
-      harness.advance(9_000_000);
+      harness.advance(0.9 * TIMEOUT_MAX_MS);
       bystander.call(OpCode.ping);
     }
     expect(harness.machine.connections.size, "attackers have expired").toBe(1);

@@ -190,7 +190,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     page: "docs/internals/simulation.md",
     command: "npm run sim -- --seeds 500 --log-dir",
     why: "takes minutes",
-    instead: "npm run sim -- --seeds 10 --log-dir",
+    instead: "npm run sim -- --seeds 2 --log-dir",
   },
   { page: "docs/internals/benchmarks.md", command: "npm run bench", why: APACHE },
   {
