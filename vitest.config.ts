@@ -9,6 +9,9 @@ import { filesOf, MODULE_CACHE, WORKERS } from "./test/support/suites/suites.ts"
 const SHARED = { isolate: false };
 const ISOLATED = { globalSetup: ["test/support/suites/bundle-once.ts"] };
 
+/** Vitest does not pass `--exclude` on to projects. */
+const EXCLUDED = process.argv.flatMap((arg) => /^--exclude=(.+)/.exec(arg)?.[1] ?? []);
+
 /** Projects do not extend the root, because an inherited `maxWorkers` would override `--maxWorkers`. */
 function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlineConfiguration {
   return {
@@ -22,6 +25,7 @@ function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlin
       setupFiles: ["test/support/secret-watch.ts"],
       experimental: MODULE_CACHE,
       ...test,
+      exclude: [...(test?.exclude ?? []), ...EXCLUDED],
     },
   };
 }

@@ -22,6 +22,14 @@ const prebuilt = (step) => ({ ...step, command: step.command.toSpliced(2, 0, "--
 /** For suites that run alongside another, using the CPU while that one waits. */
 const HALF_THE_CORES = `--maxWorkers=${Math.ceil(availableParallelism() / 2)}`;
 
+/** The step `package` runs the same pages, on the oldest and the newest Node.js. */
+const WITHOUT_PAGES = "--exclude=test/docs/commands/quick-pages.test.ts";
+
+/** These test pure code or the repository. `test` runs them, and GitHub's workflow does on every Node.js. */
+const WITHOUT_PURE_CODE = ["property", "repo", "unit/core", "unit/sim"].map(
+  (folder) => `--exclude=test/${folder}/**`,
+);
+
 export const STEPS = {
   peers: { command: ["node", "scripts/interop.mjs", "--install-only"], needs: ["install"] },
   install: { command: ["npm", "ci"] },
@@ -30,9 +38,9 @@ export const STEPS = {
   api: check("api:check", ["lint"]),
   workflows: check("lint:workflows", ["api"]),
   test: prebuilt(suite("test", ["typecheck", "workflows"])),
-  processes: prebuilt(suite("test:processes", ["test"])),
+  processes: prebuilt(suite("test:processes", ["test"], WITHOUT_PAGES)),
   releases: prebuilt(suite("test:releases", ["processes"])),
-  newest: suite("test:newest", ["releases"]),
+  newest: suite("test:newest", ["releases"], ...WITHOUT_PURE_CODE),
   interop: {
     command: ["npm", "run", "test:interop", "--", "--no-build"],
     report: (file) => ["--json", file],

@@ -3,7 +3,7 @@ import { defineConfig } from "vitest/config";
 import { NO_EXTRA_CAS } from "../support/environment.ts";
 import { RELEASES } from "../support/release/releases.ts";
 import { filesOf, WORKERS } from "../support/suites/suites.ts";
-import { changedTests, extractTests, ROOT } from "./support/released-tests.ts";
+import { extractTests, ownTests, ROOT } from "./support/released-tests.ts";
 
 const COMMON = { testTimeout: 60_000, hookTimeout: 60_000, env: NO_EXTRA_CAS };
 
@@ -25,7 +25,7 @@ export default defineConfig({
           name: `release-${release.commit}`,
           // Vitest lists the test files before any global setup runs, so they are extracted here.
           root: extractTests(release),
-          include: changedTests(release),
+          include: ownTests(release),
           // A few of these tests race with real time on a busy machine, and a released test cannot be corrected.
           retry: 1,
           setupFiles: [join(ROOT, "test/releases/support/excepted.ts")],

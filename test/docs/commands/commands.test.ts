@@ -1,16 +1,8 @@
 import { expect, it } from "vitest";
 import { EXCEPTIONS } from "./exceptions.ts";
 import { stepsOf, withoutComment } from "./page-steps.ts";
-import { PAGES, pagesWithCommands, readPage } from "./pages.ts";
+import { PAGES, readPage } from "./pages.ts";
 import { PREREQUISITES } from "./prerequisites.ts";
-import { runPage } from "./run-page.ts";
-
-it.each(pagesWithCommands("quick"))(
-  "%s: its commands work in order and print the documented output",
-  async (page) => {
-    await expect(runPage(page)).resolves.toBeUndefined();
-  },
-);
 
 it("every exception is a command that appears on its page, and is listed once", () => {
   const written = PAGES.flatMap((page) =>

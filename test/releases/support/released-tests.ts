@@ -11,7 +11,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Release } from "../../support/release/releases.ts";
+import { RELEASES, type Release } from "../../support/release/releases.ts";
 import { EXCEPTIONS, type ReleaseException } from "./exceptions.ts";
 
 export const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
@@ -37,17 +37,37 @@ const REPLACED: Readonly<Record<string, readonly string[]>> = {
   testing: ["testing/index"],
 };
 
+/** A test that has cases or programs in other files than `src/` and `test/support/` may differ with the same text. */
+const USES_OTHER_FILES = /from "\.(?![./]*(src|support)\/)|examples/;
+
 /**
- * The tests of a release that have changed or gone since. The others are today's tests too, so a release adds to the
+ * The tests of a release that neither today's suites nor the next release have unchanged. So a release adds to the
  * suite only what would otherwise be lost.
  */
-export function changedTests({ commit }: Release): string[] {
+export function ownTests(release: Release): string[] {
+  const next = RELEASES[RELEASES.indexOf(release) + 1];
+  const changed = changedTests(release.commit);
+  if (next === undefined) return changed;
+  const changedByNext = changedTests(release.commit, next.commit);
+  return changed.filter(
+    (file) => changedByNext.includes(file) || USES_OTHER_FILES.test(git("show", `${release.commit}:${file}`)),
+  );
+}
+
+function git(...args: string[]): string {
+  return execFileSync("git", args, { cwd: ROOT, encoding: "utf8" });
+}
+
+/** The tests of the first commit that the second one, or else the working tree, has changed or removed. */
+function changedTests(...commits: string[]): string[] {
   const patterns = INCLUDED.flatMap((pattern) => {
     const [, before, choices = "", after] = /^(.*)\{(.*)\}(.*)$/.exec(pattern) ?? [];
     return before === undefined ? [pattern] : choices.split(",").map((choice) => before + choice + after);
   });
-  const args = ["diff", "--name-only", "--no-renames", "--diff-filter=MD", commit, "--", ...patterns];
-  return execFileSync("git", args, { cwd: ROOT, encoding: "utf8" }).split("\n").filter(Boolean);
+  const args = ["diff", "--name-only", "--no-renames", "--diff-filter=MD", ...commits, "--", ...patterns];
+  return git(...args)
+    .split("\n")
+    .filter(Boolean);
 }
 
 /**

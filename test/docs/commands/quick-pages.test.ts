@@ -1,0 +1,11 @@
+// `.ci/run` leaves this file out, because test/package runs the same pages on the oldest and the newest Node.js.
+import { expect, it } from "vitest";
+import { pagesWithCommands } from "./pages.ts";
+import { runPage } from "./run-page.ts";
+
+it.each(pagesWithCommands("quick"))(
+  "%s: its commands work in order and print the documented output",
+  async (page) => {
+    await expect(runPage(page)).resolves.toBeUndefined();
+  },
+);
