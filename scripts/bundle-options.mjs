@@ -28,3 +28,8 @@ export const NODE_BUNDLE = {
 
 /** Minifies, but keeps lines short, because Node prints the whole source line of an uncaught error. */
 export const SMALL = { minifySyntax: true, minifyWhitespace: true, lineLimit: 400, legalComments: "none" };
+
+/** Rolldown's log handler. By default it only warns of an import that it cannot resolve, which then fails at run time. */
+export function rejectUnresolved(level, log, print) {
+  print(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log);
+}

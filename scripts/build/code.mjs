@@ -4,7 +4,7 @@ import { dirname, join, relative, sep } from "node:path";
 import { transform } from "esbuild";
 import { rolldown } from "rolldown";
 import { minifySync } from "rolldown/utils";
-import { NODE_BUNDLE, SMALL } from "../bundle-options.mjs";
+import { NODE_BUNDLE, rejectUnresolved, SMALL } from "../bundle-options.mjs";
 import { inlineKerberosHelper } from "./kerberos-helper.mjs";
 import { PAGES_MODULE } from "./pages.mjs";
 import { plainClasses } from "./plain-classes.mjs";
@@ -76,7 +76,7 @@ async function bundle(root, define) {
     optimization: { inlineConst: { mode: "all" } },
     plugins: [vendored, plainClasses, inlineKerberosHelper, topLevelAwait(Object.values(PROGRAMS))],
     checks: { bundlerTimings: false },
-    onLog: (level, log, print) => print(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log),
+    onLog: rejectUnresolved,
   });
   try {
     const { output } = await build.generate({

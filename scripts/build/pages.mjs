@@ -2,6 +2,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { basename, join, relative, sep } from "node:path";
 import { build } from "esbuild";
 import { rolldown } from "rolldown";
+import { rejectUnresolved } from "../bundle-options.mjs";
 
 const BROWSERS = ["chrome123", "firefox121", "safari17.5"];
 
@@ -58,6 +59,7 @@ async function buildScripts(root) {
     preserveEntrySignatures: false,
     tsconfig: join(root, "dashboard-ui/tsconfig.json"),
     transform: { target: BROWSERS },
+    onLog: rejectUnresolved,
   });
   const { output } = await bundle.generate({
     format: "esm",
