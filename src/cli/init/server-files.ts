@@ -85,7 +85,10 @@ function escaped(value: string): string {
 /** The unit of deploy/zookeeper.service with this host's paths. A test keeps the two in step. */
 export function systemdUnit(plan: EnsemblePlan, host: PlannedServer): string {
   const { configDir, dataDir, backupTo } = pathsOf(plan, host);
-  const directories = [dataDir, ...(backupTo.startsWith("s3://") ? [] : [backupTo])];
+  const backups = backupTo.startsWith("s3://") ? [] : [backupTo];
+  // systemd would hide these from the server, whatever ReadWritePaths says.
+  const usesAny = (pattern: RegExp): boolean =>
+    [configDir, dataDir, ...backups].some((path) => pattern.test(`${path}/`));
   const quoted = (path: string): string =>
     /^[\w./+@=,-]+$/.test(path) ? path : JSON.stringify(path).replaceAll("%", "%%");
   return `[Unit]
@@ -105,11 +108,11 @@ RestartSec=5
 RestartPreventExitStatus=2
 LimitNOFILE=65536
 NoNewPrivileges=true
-PrivateTmp=true
-ProtectHome=true
+PrivateTmp=${!usesAny(/^(\/var)?\/tmp\//)}
+ProtectHome=${usesAny(/^\/(home|root|run\/user)\//) ? "read-only" : true}
 ProtectSystem=full
-# The server rewrites its configuration when the members change.
-ReadWritePaths=${[...new Set([configDir, ...directories])].map(quoted).join(" ")}
+# The server rewrites its configuration when the members change. It starts without the directory of the backups too.
+ReadWritePaths=${[...new Set([configDir, dataDir]), ...backups.map((path) => `-${path}`)].map(quoted).join(" ")}
 
 [Install]
 WantedBy=multi-user.target

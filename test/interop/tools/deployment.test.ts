@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { freePort } from "../../support/free-port.ts";
 import { until } from "../../support/until.ts";
 import { Image, REPOSITORY, stopProcess, type Variables, validate } from "./deployment.ts";
@@ -181,16 +182,23 @@ test("the proxy's sidecar in the guide fits the Kubernetes schemas", () => {
   expect(validate(pod!, "1.37")).toMatchObject({ status: 0 });
 });
 
+function expectValidUnit(unit: string): void {
+  const verify = (text: string) => {
+    const file = join(image.root, "menagerie-test.service");
+    writeFileSync(file, text.replaceAll("/opt/menagerie", image.home));
+    return spawnSync("systemd-analyze", ["verify", "--recursive-errors=no", file], { encoding: "utf8" });
+  };
+  expect(verify(unit)).toMatchObject({ status: 0, stderr: expect.not.stringContaining("menagerie-test") });
+  expect(verify(unit.replace("RestartSec", "RestartSecs")).stderr).toContain("RestartSecs");
+}
+
 test.each(["zookeeper", "menagerie-proxy"])(
   "%s.service passes systemd-analyze, unless it is misspelled",
-  (name) => {
-    const unit = read(`deploy/${name}.service`);
-    const verify = (text: string) => {
-      const file = join(image.root, "menagerie-test.service");
-      writeFileSync(file, text.replaceAll("/opt/menagerie", image.home));
-      return spawnSync("systemd-analyze", ["verify", "--recursive-errors=no", file], { encoding: "utf8" });
-    };
-    expect(verify(unit)).toMatchObject({ status: 0, stderr: expect.not.stringContaining("menagerie-test") });
-    expect(verify(unit.replace("RestartSec", "RestartSecs")).stderr).toContain("RestartSecs");
-  },
+  (name) => expectValidUnit(read(`deploy/${name}.service`)),
 );
+
+test("the unit that init writes passes systemd-analyze", async () => {
+  const directory = join(image.root, "ensemble");
+  await runMenagerie(["init", "zk1.example", "--dir", directory, "--data-dir", "/srv/zk"]);
+  expectValidUnit(readFileSync(join(directory, "zk1.example/zookeeper.service"), "utf8"));
+});

@@ -80,6 +80,18 @@ test("the unit has every setting of the one in deploy/", async () => {
   expect(read("zk1.example/zookeeper.service").split("\n")).toEqual(expect.arrayContaining(settings));
 });
 
+test("the unit hides no directory of the server, and does not require that of the backups", async () => {
+  const { init, read } = workspace();
+  await init("zk1.example", "--data-dir", "/home/zk", "--backup-to", "/var/tmp/zk");
+  expect(read("zk1.example/zookeeper.service").split("\n")).toEqual(
+    expect.arrayContaining([
+      "ProtectHome=read-only",
+      "PrivateTmp=false",
+      "ReadWritePaths=/etc/zookeeper /home/zk -/var/tmp/zk",
+    ]),
+  );
+});
+
 test("nothing is overwritten, and an added host gets the next id and the saved settings", async () => {
   const { directory, init, contents, read } = workspace();
   await init("a.example", "b.example", "c.example", "--data-dir", "/srv/zk", "--backup-to", "s3://bucket/zk");
