@@ -118,7 +118,7 @@ function credentialOf(header: string, { address, encryption }: HttpCaller): Admi
 /** For Apache's commands the body is exactly Apache's, so the next step is only in a header. */
 function denied(command: string, status: number, error: string): CommandOutcome {
   const hint =
-    "Call as an administrator, as with curl -u USER:PASSWORD. If there is none yet, run: menagerie init-admin USER";
+    "Call as an administrator, as with curl -u USER:PASSWORD, or with a certificate and the header Authorization: x509. If there is none yet, run: menagerie init-admin USER";
   const text = APACHE_COMMANDS.includes(COMMAND_NAMES.get(command)!) ? error : `${error}. ${hint}`;
   return { ...rejected(command, status, text), headers: { Hint: hint } };
 }

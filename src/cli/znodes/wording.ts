@@ -15,7 +15,7 @@ const HEADLINES: Readonly<Record<string, (path: string) => string>> = {
   BADARGUMENTS: (path) => `Invalid arguments for ${path}`,
   QUOTAEXCEEDED: (path) => `Quota exceeded: ${path}`,
   NOAUTH: (path) =>
-    `Insufficient permission: ${path}\nPass credentials with --auth-file, --auth or MENAGERIE_AUTH.`,
+    `Insufficient permission: ${path}\nPass credentials with --auth-file, --auth or MENAGERIE_AUTH. If you have, an administrator can check the ACL and \`menagerie rule list\`.`,
 };
 
 /** How the commands of `menagerie` word failures. */
