@@ -139,7 +139,7 @@ describe("an earlier state", () => {
     expect((await run("get /a", { raw: true }, lines, { outBytes })).out).toEqual([]);
     const { out } = await run("tree /a", {}, lines, { isJson: true });
     await run("get /a", { raw: true }, lines, { outBytes, isJson: true });
-    expect(outBytes.mock.calls).toEqual([[new TextEncoder().encode("old")]]);
+    expect(outBytes.mock.calls.map(([bytes]) => new TextDecoder().decode(bytes))).toEqual(["old"]);
     expect(out).toEqual([JSON.stringify({ name: "/a", children: [{ name: "b", children: [] }] })]);
     for (const [line, options] of [
       ["tree /a", {}],
