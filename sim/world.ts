@@ -87,6 +87,8 @@ export class World implements Facts, NetworkTap {
   readonly #links = new Map<number, LinkState>();
   readonly #elections = new Map<string, ElectionStream>();
   readonly #clients = new Map<number, ClientStream>();
+  /** How many connections each client has dialled for its session. */
+  readonly #dials = new Map<string, number>();
   readonly #exchanges = new Map<number, ClientExchange>();
   #violation: Violation | undefined;
   #lastAcknowledged = 0 as Zxid;
@@ -195,6 +197,11 @@ export class World implements Facts, NetworkTap {
     const previous = counterOf(zxid) === 1 ? this.durable(leader).lastZxid : undefined;
     const contradiction = this.history.addRestore(zxid, previous);
     if (contradiction !== undefined) this.fail("log-agreement", contradiction);
+  }
+
+  /** Called when a client dials for its session. It ignores its previous connection, even if that stays open. */
+  clientDialled(client: string): void {
+    this.#dials.set(client, (this.#dials.get(client) ?? 0) + 1);
   }
 
   /** Creates the logger for a server. */
@@ -341,8 +348,10 @@ export class World implements Facts, NetworkTap {
     let stream = this.#clients.get(info.id);
     if (stream === undefined) {
       const { saslXids } = this.#exchanges.get(info.id)!;
+      const dials = this.#dials.get(info.from);
       stream = new ClientStream((session, zxid, xid) => {
-        if (!saslXids.has(xid)) this.see({ kind: "answered", client: info.from, session, zxid });
+        if (saslXids.has(xid) || this.#dials.get(info.from) !== dials) return;
+        this.see({ kind: "answered", client: info.from, session, zxid });
       });
       this.#clients.set(info.id, stream);
     }

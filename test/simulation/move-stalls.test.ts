@@ -75,6 +75,27 @@ describe.each(Object.keys(STALLS))("a stall in which %s", (stall) => {
     ));
 });
 
+it("answers each write once if the server that a client is leaving replies during the move", () =>
+  moveScene(
+    async ({ cluster, followers, leader, other, settled, wait }) => {
+      const { client, name } = cluster.client(followers, { movesSession: true, serverOrder: "asListed" });
+      await settled(client.create("/w"));
+      cluster.network.cut(hostOf(followers[0]), name);
+      const writes = [1, 2].map(() => client.create("/w/", { mode: "persistent-sequential" }));
+      await wait(200);
+      // The move begins after 2 s, and waits for the leader.
+      member(cluster, leader).pause();
+      await wait(1950);
+      cluster.network.healAll();
+      await wait(250);
+      member(cluster, leader).resume();
+      const paths = (await settled(Promise.all(writes))).map(({ path }) => path.slice("/w/".length));
+      expect(client.server).toContain(hostOf(followers[1]));
+      expect((await settled(other.children("/w"))).children.toSorted()).toEqual(paths);
+    },
+    { settings: ["leaderChange.detectionTime=0"] },
+  ));
+
 async function pinged({ until }: MoveScene, application: RelayedApplication): Promise<void> {
   const frames = application.frames.length;
   application.send("ping", undefined, Xid.ping);
