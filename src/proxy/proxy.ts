@@ -19,6 +19,8 @@ import { ServerPool } from "./server-pool.ts";
 const TICK_MS = 100;
 /** A server that leaves requests unanswered for this many ticks is checked. */
 const QUIET_TICKS = 5;
+/** After a connection has failed, health checks wait this long, so that they do not compete with moves and an election. */
+const CHECK_DELAY_TICKS = 2;
 /** A connection that has sent neither a handshake nor a four-letter word by then is closed. */
 const GREETING_MS = 10_000;
 
@@ -57,6 +59,7 @@ export class SessionProxy {
   #membership: Client | undefined;
   #cancelTick: (() => void) | undefined;
   #ticks = 0;
+  #delayedTicks = 0;
   #isStopping = false;
   #allClosed: (() => void) | undefined;
 
@@ -215,7 +218,10 @@ export class SessionProxy {
     const { pool, timer } = this.#context;
     this.#cancelTick = timer.after(TICK_MS, () => this.#tick());
     if (++this.#ticks % QUIET_TICKS === 0) pool.checkQuiet((session) => session.isWaiting);
-    this.#checkServers();
+    const isDelayed =
+      this.#delayedTicks < CHECK_DELAY_TICKS && pool.servers.some(({ isSuspect }) => isSuspect);
+    this.#delayedTicks = isDelayed ? this.#delayedTicks + 1 : 0;
+    if (!isDelayed) this.#checkServers();
     if (!this.#isStopping) this.#rebalancer.tick();
   }
 

@@ -29,7 +29,7 @@ export function hasMovableSessions({ machine }: ShutdownContext): boolean {
   return false;
 }
 
-/** Tells the movable sessions to leave, and keeps answering them for a moment so that they find a quiet point. */
+/** Tells the movable sessions to leave, and keeps answering for a moment, until they have arrived at other servers. */
 export async function letSessionsLeave(context: ShutdownContext, { clock, timer }: Time): Promise<void> {
   const endMs = clock.now().elapsedMs + STEP_MAX_MS;
   context.gateway.announceStop();

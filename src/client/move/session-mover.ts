@@ -222,9 +222,7 @@ export class SessionMover {
     const planned = this.#planned;
     if (planned !== undefined && !this.#mayPlanMove) this.#planned = undefined;
     else if (planned !== undefined && this.#tracker.isQuiet) {
-      // A server that has asked the session to leave is waiting for the close.
-      const { server } = planned;
-      this.#begin({ kind: "lost", message: "was left for another server" }, server, server !== undefined);
+      this.#begin({ kind: "lost", message: "was left for another server" }, planned.server, true);
       return;
     }
     for (let frame = this.#held.peek(); frame !== undefined; frame = this.#held.peek()) {
