@@ -1,5 +1,5 @@
 import { string } from "../base/arguments/index.ts";
-import type { Clock, Rng, Timer } from "../base/ports.ts";
+import type { Clock, Instant, Rng, Timer } from "../base/ports.ts";
 import { nextTick, TIMEOUT_MS_MAX } from "../base/real-time.ts";
 import { AddressOrder } from "../transport/address-order.ts";
 import type { TlsConnectionOptions } from "../transport/dial-options.ts";
@@ -29,9 +29,18 @@ export interface ClientTime {
   readonly timer: Timer;
 }
 
+/** The clock is read several times for each call, and only the monotonic time is needed there. */
+class LazyInstant implements Instant {
+  readonly elapsedMs = performance.now();
+
+  get wallMs(): number {
+    return Date.now();
+  }
+}
+
 /** Uses the global timers, so that a test with fake timers controls the client's deadlines. */
 const PROGRAM_TIME: ClientTime = {
-  clock: { now: () => ({ elapsedMs: performance.now(), wallMs: Date.now() }) },
+  clock: { now: () => new LazyInstant() },
   timer: {
     after(delayMs, callback) {
       const timeout = setTimeout(callback, Math.min(delayMs, TIMEOUT_MS_MAX));
