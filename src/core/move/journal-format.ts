@@ -11,6 +11,7 @@
 import type { JuteReader } from "../../protocol/jute-reader.ts";
 import type { JuteWriter } from "../../protocol/jute-writer.ts";
 import { OpCode } from "../../protocol/opcode.ts";
+import { isOpenAcl } from "../../protocol/open-acl.ts";
 import { vector } from "../../protocol/record.ts";
 import { ACL, Stat } from "../../protocol/records/data.ts";
 import { readStat } from "../../protocol/stat-reader.ts";
@@ -47,7 +48,7 @@ export function writeChanges(writer: JuteWriter, tree: DataTree, body: TxnBody):
     case OpCode.createContainer:
     case OpCode.createTTL:
       begin(writer, ChangeKind.created, body.path);
-      aclList.write(writer, isOpen(body.acl) ? null : body.acl);
+      aclList.write(writer, isOpenAcl(body.acl) ? null : body.acl);
       writeZnode(writer, tree, tree.lookup(parentOf(body.path ?? "") ?? ROOT_PATH));
       return 1;
     case OpCode.delete:
@@ -80,11 +81,6 @@ export function writeDelete(writer: JuteWriter, tree: DataTree, path: string): v
 function begin(writer: JuteWriter, kind: number, path: string | null): void {
   writer.writeByte(kind);
   writer.writeString(path);
-}
-
-function isOpen(acl: Acl): boolean {
-  const only = acl?.length === 1 ? acl[0] : undefined;
-  return only?.perms === 31 && only.id.scheme === "world" && only.id.id === "anyone";
 }
 
 function writeZnode(writer: JuteWriter, tree: DataTree, node: NodeRef): void {

@@ -1,5 +1,6 @@
 import type { JuteReader } from "../jute-reader.ts";
 import type { JuteWriter } from "../jute-writer.ts";
+import { isOpenAcl, OPEN_ACL_BYTES } from "../open-acl.ts";
 import { withoutChroot } from "../path.ts";
 import { boolean, buffer, int, long, record, ustring, type ValueOf, vector } from "../record.ts";
 import { ACL, Stat } from "../records/data.ts";
@@ -72,7 +73,8 @@ export type CreateTTLTxn = ValueOf<typeof CreateTTLTxn>;
 function writeCreate(writer: JuteWriter, { path, data, acl, number }: CallArguments): void {
   writer.writeString(path);
   writer.writeBuffer(data);
-  acls.write(writer, acl);
+  if (isOpenAcl(acl)) writer.writeRaw(OPEN_ACL_BYTES);
+  else acls.write(writer, acl);
   writer.writeInt(number);
 }
 
