@@ -158,8 +158,10 @@ export class MovingLink implements ClientLink {
   #performReady(): void {
     const { hangsUp, dial, probes, toServer, toApplication, login, moved, ended } = this.#mover.takeReady();
     const handler = this.#handler;
-    if (!this.#mover.keepsPrevious) this.#closePrevious();
-    else if (this.#previous === undefined) [this.#previous, this.#link] = [this.#link, undefined];
+    const { keepsPrevious } = this.#mover;
+    // One input can complete a move and begin the next.
+    if (!keepsPrevious || moved !== undefined) this.#closePrevious();
+    if (keepsPrevious && this.#previous === undefined) [this.#previous, this.#link] = [this.#link, undefined];
     if (hangsUp) this.#hangUp();
     if (this.#probes !== undefined && !this.#mover.isProbing) this.#closeProbes();
     if (dial !== undefined) this.#dial(dial);

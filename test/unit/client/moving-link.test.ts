@@ -1,0 +1,57 @@
+import { expect, it } from "vitest";
+import type { ClientLinkHandler } from "../../../src/client/client-ports.ts";
+import { MovingLink } from "../../../src/client/move/moving-link.ts";
+import { encodeConnectRequest, writeConnectResponse } from "../../../src/protocol/handshake.ts";
+import { Int64 } from "../../../src/protocol/int64.ts";
+import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
+import { MoveNotice, writeMoveNotice, writeMoveTrailer } from "../../../src/protocol/move-wire.ts";
+import { NO_SESSION } from "../../../src/protocol/session-id.ts";
+import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
+
+const HANDSHAKE = { protocolVersion: 0, timeOut: 4000, passwd: new Uint8Array(16), readOnly: false };
+const BYTES_MAX = 2 ** 20;
+
+function framed(payload: Uint8Array): Uint8Array {
+  const writer = new JuteWriter();
+  writer.writeBuffer(payload);
+  return writer.bytes();
+}
+
+/** Opens a connection, grants the session with an offer of moves, and sends these notices in one piece. */
+function accept(handler: ClientLinkHandler, ...notices: MoveNotice[]): void {
+  handler.opened();
+  const writer = new JuteWriter();
+  writeConnectResponse(writer, { ...HANDSHAKE, sessionId: new Int64(0, 1) }, true);
+  writeMoveTrailer(writer, BYTES_MAX);
+  handler.received(framed(writer.take()));
+  for (const notice of notices) writeMoveNotice(writer, notice, ZXID_ZERO, 0);
+  handler.received(writer.take());
+}
+
+it("keeps the latest connection open if the server that a session arrives at asks it to leave at once", () => {
+  const servers = ["a", "b", "c"].map((host) => ({ host, port: 2181 }));
+  const links: { handler: ClientLinkHandler; isOpen: boolean }[] = [];
+  const limits = { requestBytesMax: BYTES_MAX, replyBytesMax: BYTES_MAX, watchBytesMax: BYTES_MAX };
+  const link = new MovingLink(
+    { server: servers[0]!, servers: () => servers, triesOthersFirst: false, marksResume: true, ...limits },
+    {
+      clock: { now: () => ({ elapsedMs: 0, wallMs: 0 }) },
+      timer: { after: () => () => {}, soon() {} },
+      dial(_server, handler) {
+        const dialled = { handler, isOpen: true };
+        links.push(dialled);
+        return { write() {}, close: () => (dialled.isOpen = false) };
+      },
+    },
+    { opened() {}, received() {}, closed: ({ message }) => expect.unreachable(message) },
+  );
+  link.write(framed(encodeConnectRequest({ ...HANDSHAKE, lastZxidSeen: ZXID_ZERO, sessionId: NO_SESSION })));
+  const open = () => links.map(({ isOpen }) => isOpen);
+
+  accept(links[0]!.handler, MoveNotice.position, MoveNotice.leave);
+  expect(open()).toEqual([true, true]);
+  accept(links[1]!.handler, MoveNotice.resumed, MoveNotice.leave);
+  expect(open()).toEqual([false, true, true]);
+  accept(links[2]!.handler, MoveNotice.resumed);
+  expect(open()).toEqual([false, false, true]);
+});
