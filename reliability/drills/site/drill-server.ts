@@ -13,7 +13,7 @@ export const USUAL_DIRECTORY = "data";
 const POLL_TIMEOUT_MS = 1500;
 /** Logging is a large part of Apache's work in a drill, so it logs only errors unless DRILL_APACHE_LOG names a level. */
 const SMALL_JVM = [
-  "_JAVA_OPTIONS=-Xms16m -Xmx256m -XX:-UsePerfData -XX:ActiveProcessorCount=1",
+  "_JAVA_OPTIONS=-Xms16m -Xmx1g -XX:-UsePerfData -XX:ActiveProcessorCount=1",
   `-Dorg.slf4j.simpleLogger.defaultLogLevel=${process.env.DRILL_APACHE_LOG ?? "error"}`,
 ].join(" ");
 
