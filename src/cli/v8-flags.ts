@@ -10,6 +10,12 @@ const PROCESSORS_FEW = 2;
 export const COMPILER_FLAGS: readonly string[] = ["--max-inlined-bytecode-size-cumulative=3000"];
 
 /**
+ * If two scavenges come in quick succession, all requests in flight survive the second. V8 would conclude that requests
+ * live long, and allocate them in the old generation from then on.
+ */
+const ALLOCATION_FLAGS: readonly string[] = ["--no-allocation-site-pretenuring"];
+
+/**
  * Returns the V8 garbage collector flags for a server process. V8 marks the heap in up to four background threads. On a
  * machine with few processors they compete with the main thread and with other servers: on two processors, the p99
  * latency of a set was 50 % higher. Such machines use incremental marking on the main thread instead.
@@ -20,7 +26,8 @@ export function collectorFlags(processors: number): readonly string[] {
 
 /** Sets the flags for this machine, for the rest of this process. */
 export function tuneV8(): void {
-  for (const flag of [...COMPILER_FLAGS, ...collectorFlags(availableParallelism())]) setFlagsFromString(flag);
+  for (const flag of [...COMPILER_FLAGS, ...ALLOCATION_FLAGS, ...collectorFlags(availableParallelism())])
+    setFlagsFromString(flag);
 }
 
 /**
