@@ -96,6 +96,13 @@ describe("a trial", () => {
     expect((await trialsOf([{ path: "/a", data, version: 0 }, child]))[1]).toEqual([child]);
   });
 
+  test("holds 200 writes, including the ancestors that it repeats", async () => {
+    const pathsOf = (length: number, end: string) =>
+      Array.from({ length }, (_, at) => ({ path: `/${at}${end}` }));
+    const trials = await trialsOf([...pathsOf(168, ""), ...pathsOf(101, "/child")]);
+    expect(trials.map(({ length }) => length)).toEqual([168, 200, 2]);
+  });
+
   test("uses a placeholder from the 33rd new ancestor on", async () => {
     const chain = Array.from({ length: 34 }, (_, at) => ({ path: "/z".repeat(at + 1) }));
     const [trial] = await trialsOf(chain);

@@ -4,6 +4,7 @@ import { createServer as createHttpServer } from "node:http";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { text } from "node:stream/consumers";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { findLeader, findServer } from "../../../src/cli/backup/find-server.ts";
 import { RemoteServer } from "../../../src/cli/backup/remote-server.ts";
 import { adminAccessOf } from "../../../src/cli/frame/admin-access.ts";
 import { callAdmin } from "../../../src/cli/frame/admin-call.ts";
@@ -173,6 +174,28 @@ describe("the source of a backup", () => {
     await expect((await followerOf(leader.url.replace("http", "https"))).leader()).rejects.toMatchObject(
       rejection("of server 2 to --admin"),
     );
+  });
+
+  test("is the first healthy server, and a damaged one only if there is no other", async () => {
+    const serverWith = async (checkpoint: object) =>
+      (await adminServer({ backup: [200, {}, { "backup-checkpoint": JSON.stringify(checkpoint) }] })).url;
+    const [damaged, later, healthy] = [
+      await serverWith({ damage: "a gap" }),
+      await serverWith({ damage: "a gap" }),
+      await serverWith({}),
+    ];
+    const warnings: string[] = [];
+    const choose = async (...urls: string[]) =>
+      (await findServer({ flags: { admin: urls.join() }, warn: warnings.push.bind(warnings) } as never)).name;
+    expect([await choose(damaged, healthy), warnings]).toEqual([healthy, [`${damaged} is damaged: a gap`]]);
+    expect(await choose(damaged, later)).toBe(damaged);
+  });
+
+  test("is no target for a restore if it leads but does not admit the environment's user", async () => {
+    const { url, requests } = await adminServer({ leader: [200, {}], backup: [403, { error: "no" }] });
+    const context = { flags: { admin: url }, variables: { MENAGERIE_AUTH: "a:b" } };
+    await expect(findLeader(context as never)).rejects.toMatchObject(rejection("status 403"));
+    expect(requests[0]).toBe("/commands/leader Basic YTpi");
   });
 
   test("never reports a restore that was not confirmed", async () => {

@@ -8,7 +8,7 @@ import {
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { OpCode, Xid } from "../../../../src/protocol/opcode.ts";
 import { GetDataRequest, SetDataRequest, SetWatches2 } from "../../../../src/protocol/records/proto.ts";
-import { bulkMulti } from "../../../support/core/bulk-requests.ts";
+import { bulkMulti, createOp } from "../../../support/core/bulk-requests.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { CoreHarness, type HarnessClient } from "../../../support/core/core-harness.ts";
 import { servingCluster, untilServing } from "../../../support/zab/cluster-fixtures.ts";
@@ -181,6 +181,51 @@ test("only a few run in slices at a time", () => {
   for (const reader of readers) reader.request(OpCode.multiRead, multiRead());
   turns(1);
   expect(readers.map(({ frames }) => frames.length)).toEqual([...Array(SLICED_READS_MAX).fill(0), 1]);
+});
+
+test("handles the same number of paths in each turn", () => {
+  const { harness, reader, turns } = start();
+  reader.request(OpCode.setWatches2, setWatches("persistentRecursiveWatches"));
+  const watched = [1, 2].map(() => {
+    turns(1);
+    return harness.machine.watches.watchCount;
+  });
+  expect(watched).toEqual([PATHS_PER_TURN, 2 * PATHS_PER_TURN]);
+});
+
+const pathOf = (chars: number, letter: string): string => `/${letter.repeat(chars - 1)}`;
+
+test.each<[string, boolean, (world: ReturnType<typeof start>) => unknown]>([
+  ["a new session", false, ({ harness }) => harness.connect()],
+  ["the end of a session without ephemerals", false, ({ writer }) => writer.call(OpCode.closeSession)],
+  ["the end of a session with ephemerals", true, ({ owner }) => owner.call(OpCode.closeSession)],
+  ["a multi elsewhere", false, ({ writer }) => writer.call(OpCode.multi, bulkMulti([createOp("/other")]))],
+  ["a long path elsewhere", false, ({ writer }) => zk.create(writer, pathOf(1024, "b"))],
+  ["a long path that it has read", true, ({ writer }) => zk.create(writer, pathOf(1024, "a"))],
+  ["a very long path that it has read", true, ({ writer }) => zk.create(writer, pathOf(1025, "a"))],
+])("is completed at once by %s: %s", (_, isAnswered, act) => {
+  const world = start();
+  world.reader.request(OpCode.multiRead, multiRead([pathOf(1024, "a"), pathOf(1025, "a"), ...PATHS]));
+  world.turns(1);
+  act(world);
+  expect(world.reader.frames.length > 0).toBe(isAnswered);
+});
+
+test.each<[string, (world: ReturnType<typeof start>, readers: HarnessClient[]) => unknown]>([
+  ["have lost their connections", ({ harness }, readers) => readers.map(({ id }) => harness.drop(id))],
+  ["were completed by a write", ({ writer }) => zk.setData(writer, USED[0]!, null)],
+  ["have ended", ({ turns }) => turns(SLICES + 2)],
+])("reads that %s make room for the next one", (_, end) => {
+  const world = start();
+  const readers = Array.from({ length: SLICED_READS_MAX }, () => world.harness.connect());
+  for (const reader of readers) reader.request(OpCode.multiRead, multiRead());
+  world.turns(1);
+  end(world, readers);
+  world.reader.request(OpCode.multiRead, multiRead());
+  world.turns(2);
+  expect(world.reader.frames).toEqual([]);
+  world.turns(SLICES);
+  expect(world.reader.frames).toHaveLength(1);
 });
 
 test.each([0, 2])("survives an election after %i slices, and its watches fire once", (slices) => {
