@@ -57,3 +57,9 @@ test("a debt of exactly one second is nobody's own", () => {
   allowance.spend(debtor, 0, 200, 500);
   expect([1500, 1750].map((ms) => allowance.exhaustedRate(debtor, ms))).toEqual(["bytes", undefined]);
 });
+
+test("a small debt delays its connection only until the rate has paid it", () => {
+  const [allowance, debtor] = [allowanceOf("bytes=100"), connectionWith()];
+  allowance.spend(debtor, 0, 110, 0);
+  expect([100, 200].map((ms) => allowance.exhaustedRate(debtor, ms))).toEqual(["bytes", undefined]);
+});

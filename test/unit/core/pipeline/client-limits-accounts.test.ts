@@ -137,6 +137,25 @@ describe("a count limit", () => {
     expect(counted()).toEqual([]);
   });
 
+  it("gets back the watch that a broken connection was waiting to set, and its rate keeps working", () => {
+    const { harness } = start("subtree /app watches=1 bytes=25000");
+    const [broken, client] = [harness.connect(), harness.connect()];
+    reads(client, 1, "/");
+    harness.autoPersist = false;
+    broken.request(OpCode.setData, setData);
+    expect([watches(broken, "/app/a"), watches(client, "/app/b")]).toEqual([false, false]);
+    harness.drop(broken.id);
+    harness.advance(1100);
+    expect([client.frames.length, reads(client, 9)]).toEqual([1, 3]);
+  });
+
+  it("counts an ephemeral whose data exceeds the default jute.maxbuffer", () => {
+    const harness = new CoreHarness({ server: { fieldBytesMax: 4_000_000 } });
+    harness.machine.stats.limitRules = parseLimitRules("address * ephemerals=0");
+    const body = zk.createBody("/large", { ...EPHEMERAL, data: new Uint8Array(3_000_000) });
+    expect(answered(harness.connect(), 1, OpCode.create, body)).toBe(0);
+  });
+
   it("is not raised by a connection that has closed after its reply", () => {
     const { harness } = start("subtree /app ephemerals=1");
     const gone = harness.connect();

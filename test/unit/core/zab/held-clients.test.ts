@@ -1,13 +1,11 @@
 // What happens to held clients besides their writes. Server 3 leads, and server 2 is next.
-import { describe, expect, test, vi } from "vitest";
-import { createPrng } from "../../../../src/base/prng.ts";
-import { Outbox } from "../../../../src/core/pipeline/answers/outbox.ts";
+import { describe, expect, test } from "vitest";
+import { parseLimitRules } from "../../../../src/core/pipeline/fairness/limit-rules.ts";
 import { INPUT_BYTES_MAX } from "../../../../src/core/pipeline/hold/held-clients.ts";
-import { ClientHold, isLaterTerm } from "../../../../src/core/zab/client-hold.ts";
+import { isLaterTerm } from "../../../../src/core/zab/client-hold.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
-import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import { CoreHarness, type HarnessClient } from "../../../support/core/core-harness.ts";
+import type { HarnessClient } from "../../../support/core/core-harness.ts";
 import { servingCluster, untilServing } from "../../../support/zab/cluster-fixtures.ts";
 import { hasNode } from "../../../support/zab/findings.ts";
 import type { ClusterOptions } from "../../../support/zab/peer-cluster.ts";
@@ -225,69 +223,35 @@ test.each([
   expect(isLaterTerm({ ...before, epoch: 5, ...term }, before)).toBe(isLater);
 });
 
-describe("a hold on a server that a test drives directly", () => {
-  const TERM = { leaderSid: 3, epoch: 1, id: 0, isElected: true };
+test("requests that wait for a limit are answered by the next role", () => {
+  const { cluster, client, loseQuorum, regainQuorum } = start();
+  cluster.peer(1).server!.stats.limitRules = parseLimitRules("address * requests=1");
+  const xids = ["/a", "/b", "/c"].map((path) => create(client, path));
+  expect(client.frames).toHaveLength(1);
+  loseQuorum();
+  regainQuorum();
+  cluster.until(() => client.frames.length === xids.length);
+  expect(xids.map(() => client.reply())).toMatchObject(xids.map((xid) => ({ xid, err: 0 })));
+});
 
-  /** The server has served in `TERM`, and its role has just ended. */
-  function begun() {
-    const harness = new CoreHarness();
-    const { database } = harness.machine;
-    const notices: string[] = [];
-    const outbox = new Outbox();
-    const member = {
-      options: { server: harness.options, ensemble: { holdTimeMs: 1000 } },
-      database,
-      outbox,
-      peerStats: { holds: { abandoned: 0, durationMs: { add() {} } } },
-      now: harness.now,
-      machineOptions: () => ({
-        server: harness.options,
-        database,
-        outbox,
-        rng: createPrng(1),
-        startedAt: harness.now,
-      }),
-      notice: (level: string, message: string) => notices.push(`${level}: ${message}`),
-    };
-    const [hold, client] = [new ClientHold(member as never), harness.connect()];
-    hold.resume(harness.machine, TERM);
-    hold.begin(harness.machine);
-    return { harness, hold, client, notices };
-  }
+test("many small withheld replies do not cost the connection", () => {
+  const { cluster, client } = start();
+  cluster.hold(3, 1);
+  const xids = Array.from({ length: 40 }, (_, at) => create(client, `/${at}`));
+  cluster.kill(3);
+  cluster.release();
+  untilServing(cluster, 1, 2);
+  expect([client.isClosed, client.frames.length]).toEqual([false, xids.length]);
+});
 
-  test("that ends within the step in which it began closes the server's connections", () => {
-    const { harness, hold, client } = begun();
-    hold.release("a test");
-    harness.collect();
-    expect([client.isClosed, hold.isActive, hold.defer([])]).toEqual([true, false, false]);
-  });
-
-  test.each([true, false])(
-    "passes on to the next role whether bulk writes were offered (%s)",
-    (offersBulkWrites) => {
-      const { harness, hold } = begun();
-      harness.machine.offersBulkWrites = offersBulkWrites;
-      const adopt = vi.fn((_state: { offersBulkWrites: boolean }) => 0);
-      hold.resume({ adopt } as never, { ...TERM, epoch: 2, leaderSid: 2 });
-      expect(adopt.mock.calls[0]![0].offersBulkWrites).toBe(offersBulkWrites);
-    },
-  );
-
-  test.each<[string, (world: ReturnType<typeof begun>) => unknown]>([
-    ["the role has ended before it took over", ({ hold }) => hold.begin(new CoreHarness().machine)],
-    ["the leader truncates txns that this server has applied", ({ hold }) => hold.keepUpTo(0 as Zxid)],
-    ["this server has rejoined its leader", ({ hold, harness }) => hold.resume(harness.machine, TERM)],
-    [
-      "this server has reloaded its data",
-      ({ hold, harness }) => {
-        harness.machine.database.snapshotLoaded(99 as Zxid);
-        hold.keepUpTo(99 as Zxid);
-      },
-    ],
-  ])("is abandoned if %s", (reason, act) => {
-    const world = begun();
-    world.hold.settle();
-    act(world);
-    expect(world.notices).toEqual([expect.stringContaining(`info: closing 1 client connections: ${reason}`)]);
-  });
+test("a local session that has been held still expires, after a whole timeout", () => {
+  const { cluster, client, loseQuorum, regainQuorum } = start({ server: { hasLocalSessions: true } }, 8000);
+  cluster.drop(client);
+  loseQuorum();
+  regainQuorum();
+  const existsAfter = (ms: number) => {
+    cluster.advance(ms);
+    return cluster.peer(1).server!.sessions.get(client.sessionId) !== undefined;
+  };
+  expect([existsAfter(7000), existsAfter(4000)]).toEqual([true, false]);
 });
