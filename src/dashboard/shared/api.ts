@@ -165,7 +165,7 @@ export interface Answers extends TreeAnswers {
   importInspect: readonly Existing[];
   importTrial: RejectedWrite | null;
   /** `since` is the last zxid before the import. `anchor` is the path for its markers, if there can be any. */
-  importBegin: { readonly since: string; readonly anchor: string | null; readonly intervalMs: number };
+  importBegin: { readonly since: string; readonly anchor: string | null };
   importMark: null;
   importWrite: readonly string[];
 }

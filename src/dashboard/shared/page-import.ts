@@ -2,7 +2,7 @@
 import { IncompleteError } from "../../actions/action-error.ts";
 import { applyImport, type ImportPlan } from "../../actions/import/import-plan.ts";
 import type { ImportTarget } from "../../actions/import/import-target.ts";
-import type { OperationMarker } from "../../protocol/operation-marker.ts";
+import { MARKER_INTERVAL_MS, type OperationMarker } from "../../protocol/operation-marker.ts";
 import type { Answers } from "./api.ts";
 
 type Call = <Name extends keyof Answers>(name: Name, body: object) => Promise<Answers[Name]>;
@@ -26,7 +26,7 @@ export async function writeFromPage(
   plan: ImportPlan,
   { signal, onProgress }: { readonly signal: AbortSignal; readonly onProgress?: (done: number) => void },
 ): Promise<void> {
-  const { since, anchor, intervalMs } = await call("importBegin", { path: root });
+  const { since, anchor } = await call("importBegin", { path: root });
   // A lost marker must not fail the writes.
   const mark = async (marker: OperationMarker): Promise<unknown> =>
     anchor === null ? null : call("importMark", { path: anchor, marker }).catch(() => null);
@@ -34,7 +34,7 @@ export async function writeFromPage(
   let [done, markedMs] = [0, performance.now()];
   // Browsers delay the timers of hidden tabs, so the progress markers go with the writes.
   const write: ImportTarget["write"] = async (writes) => {
-    if (performance.now() - markedMs >= intervalMs) {
+    if (performance.now() - markedMs >= MARKER_INTERVAL_MS) {
       markedMs = performance.now();
       await mark("progress");
     }

@@ -5,7 +5,6 @@ import { decide, type ImportCounts } from "../../actions/import/import-plan.ts";
 import { currentZxid, mark, readableAncestor } from "../../actions/operation.ts";
 import type { WalkStep } from "../../actions/walk/walk-step.ts";
 import type { Client } from "../../client/index.ts";
-import { MARKER_INTERVAL_MS } from "../../protocol/operation-marker.ts";
 import type { Answers } from "../shared/api.ts";
 import { LISTABLE } from "./reads.ts";
 
@@ -41,5 +40,5 @@ export async function importBatch(
 export async function beginImport(client: Client, root: string): Promise<Answers["importBegin"]> {
   const anchor = await readableAncestor(client, root);
   if (anchor !== undefined) await mark(client, anchor, "begin");
-  return { since: await currentZxid(client), anchor: anchor ?? null, intervalMs: MARKER_INTERVAL_MS };
+  return { since: await currentZxid(client), anchor: anchor ?? null };
 }

@@ -1,5 +1,5 @@
 import { OpCode } from "../../protocol/opcode.ts";
-import { MARKER_INTERVAL_MS, markerOf } from "../../protocol/operation-marker.ts";
+import { MARKER_CHECKS, MARKER_INTERVAL_MS, type OperationMarker } from "../../protocol/operation-marker.ts";
 import { decodeTxn, type TxnBody } from "../../protocol/txn.ts";
 import { ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogRecord } from "../../storage/log/log-format.ts";
@@ -240,4 +240,13 @@ function commonAncestor([first = "/", ...others]: readonly string[]): string {
     while (ancestor !== "" && !isWithin(path, ancestor))
       ancestor = ancestor.slice(0, ancestor.lastIndexOf("/"));
   return ancestor || "/";
+}
+
+/** The marker that a txn is, if any. */
+function markerOf(body: TxnBody): OperationMarker | undefined {
+  if (body.type !== OpCode.multi) return undefined;
+  const paths = new Set(body.txns.map((txn) => (txn.type === OpCode.check ? txn.path : null)));
+  if (paths.size !== 1 || paths.has(null)) return undefined;
+  const kinds = Object.keys(MARKER_CHECKS) as OperationMarker[];
+  return kinds.find((kind) => MARKER_CHECKS[kind] === body.txns.length);
 }
