@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { withOrigins } from "../../../src/cli/history/other-members.ts";
 import { Client } from "../../../src/client/client.ts";
+import { parseAcl } from "../../../src/client/index.ts";
 import type { ChangeLine } from "../../../src/protocol/history.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import { startStandalone } from "../../support/cli/flag-servers.ts";
@@ -26,7 +27,8 @@ describe("with another server that has served the author", () => {
     const { zk } = servers[1]!;
     await zk.addAuth("digest", "ann:s3cr3t");
     for (let count = 0; count < 20; count++) await zk.set("/", null);
-    await zk.createAll("/app/a");
+    await zk.create("/app");
+    await zk.create("/app/a", { acl: parseAcl("auth::cdrwa") });
     change = { type: "change", session: "0x1", zxid: zxidText(zk.lastZxid), path: "/a" } as ChangeLine;
   });
   afterAll(() => Promise.all(servers.map((server) => server.close())));
@@ -42,7 +44,12 @@ describe("with another server that has served the author", () => {
       yield* lines as ChangeLine[];
     }
     const connectString = `${named.map(({ address }) => address).join()}/app`;
-    const query = withOrigins(own, connectString, {}, NEVER_ABORTED);
+    const query = withOrigins(
+      own,
+      connectString,
+      { auth: [{ scheme: "digest", auth: "ann:s3cr3t" }] },
+      NEVER_ABORTED,
+    );
     const result = await collect(query({ queryType: "changes", path: "/" }));
     const clients = sync.mock.contexts as Client[];
     expect(clients.filter(({ state }) => state !== "closed")).toEqual([]);
@@ -50,7 +57,7 @@ describe("with another server that has served the author", () => {
     return { result, queries };
   }
 
-  test("each session is looked up once, below the chroot, and a server that fails is not asked again", async () => {
+  test("each session is looked up once, as the user and below the chroot, and a server that fails is not asked again", async () => {
     const lines = [change, change, { ...change, session: "0x2" }];
     expect(await completed(lines)).toEqual({
       result: lines.map((line) => ({ ...line, users: ["ann"], addresses: ["127.0.0.1"] })),

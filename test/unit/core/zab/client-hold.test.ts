@@ -266,6 +266,11 @@ describe("during the hold", () => {
     }
     failOver(cluster, 3);
     expect(greedy).toMatchObject({ isClosed: true, frames: [] });
+    expect(cluster.events.filter(({ event }) => event.kind === "connectionExpired")).toMatchObject([
+      {
+        event: { reason: expect.stringContaining("replies and watch events that wait for a leader exceed") },
+      },
+    ]);
     expect(zk.exists(idle, "/99")).toBe(0);
     expect(cluster.peer(1).server!.outstandingRequests).toBe(0);
   });
