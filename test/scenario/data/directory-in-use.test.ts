@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeEach, expect, it } from "vitest";
+import { freeze } from "../../support/processes/freeze.ts";
 import { freePort } from "../../support/repository/checkout.ts";
 import { removeServerProgram, ServerProcess } from "../../support/servers/server-process.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
@@ -41,7 +42,7 @@ it("a server that was killed in a container restarts without waiting", async () 
 
 it("a server in a container keeps its directory locked, even while it is paused", async () => {
   const first = await startInContainer();
-  first.child.kill("SIGSTOP");
+  freeze(first.child.pid!);
   const second = await ServerProcess.spawn([String(await freePort()), dataDir]);
   processes.push(second);
   expect(await second.exited).toBe(3);

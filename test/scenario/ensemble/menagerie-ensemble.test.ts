@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { isAlive } from "../../../src/cli/pid-file.ts";
 import { connect } from "../../../src/client/connect.ts";
+import { freeze } from "../../support/processes/freeze.ts";
 import { Checkout } from "../../support/repository/checkout.ts";
 
 let checkout: Checkout;
@@ -92,7 +93,7 @@ describe("menagerie ensemble", () => {
     await ensemble.serves();
     const [follower] = Object.entries(ensemble.roles()).find(([, role]) => role === "follower")!;
     const pid = ensemble.pids()[Number(follower) - 1]!;
-    process.kill(pid, "SIGSTOP");
+    freeze(pid);
     await ensemble.prints(new RegExp(`server ${follower}: does not answer`));
     process.kill(pid, "SIGKILL");
     const [, script, configFile] = await ensemble.prints(/to start it again: (.+) start (.+)$/m);

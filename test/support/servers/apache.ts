@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { NO_EXTRA_CAS } from "../environment.ts";
 import { freePort } from "../free-port.ts";
+import { freeze } from "../processes/freeze.ts";
 import { REPOSITORY } from "../repository/root.ts";
 import { searchForSecrets } from "../security/secret-search.ts";
 
@@ -232,7 +233,7 @@ export class Subject {
 
   /** Pauses the process, as a long stall of its machine would. Its connections stay open. */
   pause(): void {
-    process.kill(this.pid, "SIGSTOP");
+    freeze(this.pid);
   }
 
   resume(): void {
