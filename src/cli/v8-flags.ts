@@ -7,7 +7,7 @@ const PROCESSORS_FEW = 2;
  * A request passes through many small functions. V8 stops inlining them after 920 bytes of bytecode in all, and a
  * larger budget makes writes faster (docs/internals/decisions/0031).
  */
-export const COMPILER_FLAGS: readonly string[] = ["--max-inlined-bytecode-size-cumulative=3000"];
+const COMPILER_FLAGS: readonly string[] = ["--max-inlined-bytecode-size-cumulative=3000"];
 
 /**
  * If two scavenges come in quick succession, all requests in flight survive the second. V8 would conclude that requests
@@ -20,14 +20,18 @@ const ALLOCATION_FLAGS: readonly string[] = ["--no-allocation-site-pretenuring"]
  * machine with few processors they compete with the main thread and with other servers: on two processors, the p99
  * latency of a set was 50 % higher. Such machines use incremental marking on the main thread instead.
  */
-export function collectorFlags(processors: number): readonly string[] {
+function collectorFlags(processors: number): readonly string[] {
   return processors <= PROCESSORS_FEW ? ["--no-concurrent-marking"] : [];
+}
+
+/** Returns all V8 flags of a server on a machine with this many processors. */
+export function serverFlags(processors: number): readonly string[] {
+  return [...COMPILER_FLAGS, ...ALLOCATION_FLAGS, ...collectorFlags(processors)];
 }
 
 /** Sets the flags for this machine, for the rest of this process. */
 export function tuneV8(): void {
-  for (const flag of [...COMPILER_FLAGS, ...ALLOCATION_FLAGS, ...collectorFlags(availableParallelism())])
-    setFlagsFromString(flag);
+  for (const flag of serverFlags(availableParallelism())) setFlagsFromString(flag);
 }
 
 /**

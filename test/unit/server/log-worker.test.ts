@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
+import { createLogWorker } from "../../../src/server/disk/create-workers.ts";
 import { LogWorker, type LogWorkerOptions } from "../../../src/server/disk/log-worker.ts";
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -87,6 +88,20 @@ describe("LogWorker", () => {
     worker.append(entries(1, 2));
     worker.append(entries(3));
     expect(sizes).toEqual([20, 10]);
+  });
+
+  it("tells a server's memory budget of those bytes, so that it can collect their buffers", () => {
+    const sizes: number[] = [];
+    const time = new VirtualClock({ elapsedMs: 0 });
+    const context = {
+      config: { storage: { flushDelayMs: 0 } },
+      ports: { clock: time, timer: time, workingMemory: { streamed: (bytes: number) => sizes.push(bytes) } },
+      metrics: { log: { appended() {} } },
+    };
+    const storage = { log: new SlowLog(), policy: { appended: () => false } };
+    const snapshots = { logStarted() {}, useLog() {} };
+    createLogWorker(context as never, storage as never, snapshots as never, () => {}).append(entries(1, 2));
+    expect(sizes).toEqual([20]);
   });
 
   it("requests one commit per turn and reports each durable zxid once", async () => {
