@@ -83,7 +83,7 @@ export function optionSections({ schema, authFamilies, noEffectOptions }) {
     ...Object.fromEntries(tables),
     families: table(
       ["Key", "Description", "Since"],
-      authFamilies.map(({ key, meaning, effect, since }) => [code(key), meaning + effectNote(effect), since]),
+      authFamilies.map(({ key, meaning, since }) => [code(key), meaning, since]),
     ),
     "no-effect": table(
       ["Key", "Purpose in Apache ZooKeeper", "Why it has no effect"],

@@ -9,9 +9,6 @@ export type Effect =
   | { readonly kind: "later"; readonly feature: string }
   | { readonly kind: "none"; readonly reason: string };
 
-export const NOW: Effect = { kind: "now" };
-/** For a member of an ensemble only. */
-export const ENSEMBLE: Effect = { kind: "now" };
 export const ENSEMBLE_LATER: Effect = { kind: "later", feature: "this part of ensembles" };
 
 /**
@@ -50,7 +47,8 @@ export interface OptionSpec<T> {
   readonly type: ValueType<T>;
   readonly default: NoInfer<T>;
   readonly defaultText?: string;
-  readonly importance: Importance;
+  /** The default is `rarely`. */
+  readonly importance?: Importance;
   readonly since: string;
   readonly effect?: Effect;
 }
@@ -74,9 +72,9 @@ function complete<T>(spec: OptionSpec<T>, properties: readonly string[], isNamed
     type: spec.type,
     default: spec.default,
     defaultText: spec.defaultText,
-    importance: spec.importance,
+    importance: spec.importance ?? "rarely",
     since: spec.since,
-    effect: spec.effect ?? NOW,
+    effect: spec.effect ?? { kind: "now" },
   };
 }
 

@@ -1,4 +1,4 @@
-import { NOW, type OptionSection, passThrough } from "../option.ts";
+import { type OptionSection, passThrough } from "../option.ts";
 import { digestAlgorithm, list, orNull, principalRules, secret, text } from "../text-type.ts";
 import { bool, offUnlessYes } from "../value-type.ts";
 
@@ -61,7 +61,6 @@ export const authOptions = {
     type: orNull(text("name")),
     default: null,
     defaultText: "off",
-    importance: "rarely",
     since: "3.4",
   }),
   /** The ensemble names that the `ensemble` authentication scheme accepts. */
@@ -70,7 +69,6 @@ export const authOptions = {
     type: list(),
     default: null,
     defaultText: "anything",
-    importance: "rarely",
     since: "3.6",
   }),
   /** Read the client's address from X-Forwarded-For in AdminServer requests. */
@@ -113,7 +111,6 @@ export const authOptions = {
     key: "kerberos.removeHostFromPrincipal",
     type: bool(),
     default: false,
-    importance: "rarely",
     since: "3.4",
   }),
   /** Drop the realm of a Kerberos principal. */
@@ -121,7 +118,6 @@ export const authOptions = {
     key: "kerberos.removeRealmFromPrincipal",
     type: bool(),
     default: false,
-    importance: "rarely",
     since: "3.4",
   }),
   /** The rules that map Kerberos principals to short names. */
@@ -129,7 +125,6 @@ export const authOptions = {
     key: "security.auth_to_local",
     type: principalRules(),
     default: "DEFAULT",
-    importance: "rarely",
     since: "3.4",
   }),
   /** The server's Kerberos realm. It can only be a system property, because zoo.cfg reserves `server.` for members. */
@@ -139,7 +134,6 @@ export const authOptions = {
     type: orNull(text("realm")),
     default: null,
     defaultText: "the client's",
-    importance: "rarely",
     since: "3.5",
     effect: { kind: "none", reason: "as in Apache, krb5.conf determines the realm of a server's host" },
   }),
@@ -159,7 +153,6 @@ export const authOptions = {
     type: orNull(text("ms")),
     default: null,
     defaultText: "unset",
-    importance: "rarely",
     since: "3.4",
     effect: {
       kind: "none",
@@ -221,17 +214,13 @@ export const AUTH_PROVIDER_PREFIX = "authProvider.";
 export const authFamilies = [
   {
     key: `${AUTH_PROVIDER_PREFIX}<any>`,
-    importance: "must",
     since: "3.0",
     meaning:
       "An additional authentication scheme, named by the class of Apache's provider; the suffix is ignored.",
-    effect: NOW,
   },
   {
     key: "superUser.<any>",
-    importance: "should",
     since: "3.6",
     meaning: "Additional SASL principals that bypass all ACLs.",
-    effect: NOW,
   },
 ] as const;

@@ -1,19 +1,17 @@
 import { JavaRegexError, javaRegex } from "../../base/java-regex.ts";
 import { type Option, type OptionSection, type OptionSpec, passThrough } from "../option.ts";
 import { choice, text } from "../text-type.ts";
-import type { ValueType } from "../value-type.ts";
-import { integer } from "../value-type.ts";
+import { integer, type ValueType } from "../value-type.ts";
 
 /** The ZooKeeper forks that have these keys use either prefix, so both are accepted. */
-const row = <T>(spec: OptionSpec<T>): Option<T> =>
+const row = <T>(spec: Omit<OptionSpec<T>, "since">): Option<T> =>
   passThrough({
     ...spec,
+    since: "Menagerie 0.1",
     key: `ssl.x509.${spec.key}`,
     aliases: [`ssl.${spec.key}`],
     properties: [`zookeeper.ssl.x509.${spec.key}`, `zookeeper.ssl.${spec.key}`],
   });
-
-const ROW = { importance: "rarely", since: "Menagerie 0.1" } as const;
 
 /** How a client certificate is mapped to an identity of the ACL scheme x509. */
 export const certificateIdentityOptions = {
@@ -25,14 +23,12 @@ export const certificateIdentityOptions = {
     type: choice({ sdn: "subject", san: "alternativeName" }),
     default: "subject",
     defaultText: "SDN",
-    ...ROW,
   }),
   /** With `SAN`, the kind of name: 1 e-mail, 2 DNS, 4 directory, 6 URI, 7 IP address, 8 object identifier. */
   kind: row<number>({
     key: "clientCertIdSanMatchType",
     type: choice({ 1: 1, 2: 2, 4: 4, 6: 6, 7: 7, 8: 8 }),
     default: 6,
-    ...ROW,
   }),
   /** With `SAN`, a pattern that selects the name. Unless exactly one name matches, the subject is used. */
   pick: row({
@@ -40,7 +36,6 @@ export const certificateIdentityOptions = {
     type: javaPattern(),
     default: /.*/u,
     defaultText: ".*",
-    ...ROW,
   }),
   /** With `SAN`, a pattern that extracts the identity from the selected name. */
   extract: row({
@@ -48,14 +43,12 @@ export const certificateIdentityOptions = {
     type: javaPattern(),
     default: /.*/u,
     defaultText: ".*",
-    ...ROW,
   }),
   /** The capture group of the extraction pattern that holds the identity; 0 is the whole match. */
   group: row({
     key: "clientCertIdSanExtractMatcherGroupIndex",
     type: integer("", { min: 0 }),
     default: 0,
-    ...ROW,
   }),
 } satisfies OptionSection;
 

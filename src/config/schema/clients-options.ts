@@ -46,7 +46,6 @@ export const clientsOptions = {
     type: integer("connections", { floor: -1 }),
     default: -1,
     defaultText: "-1: the system's maximum",
-    importance: "rarely",
     since: "3.4.14",
   }),
   /** The maximum number of connections per client address and listener; 0 means no limit. */
@@ -71,7 +70,6 @@ export const clientsOptions = {
     type: integer("bytes", { min: 0, bits: 64 }),
     default: null,
     defaultText: "a quarter of the memory",
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
   /** Reject a request larger than `jute.maxbuffer` with BADARGUMENTS instead of closing the connection. */
@@ -113,7 +111,6 @@ export const clientsOptions = {
     key: "netty.server.earlyDropSecureConnectionHandshakes",
     type: bool(),
     default: false,
-    importance: "rarely",
     since: "3.7.1",
   }),
   /** Also accept TLS connections on the plain client port. */
@@ -153,7 +150,6 @@ export const throttleOptions = {
     aliases: ["connectionTokenFillTime"],
     type: integer("ms", { min: 1 }),
     default: 1,
-    importance: "rarely",
     since: "3.6",
   }),
   /** The number of tokens added per refill. */
@@ -162,7 +158,6 @@ export const throttleOptions = {
     aliases: ["connectionTokenFillCount"],
     type: integer("tokens", { min: 0 }),
     default: 1,
-    importance: "rarely",
     since: "3.6",
   }),
   /** How often the probability of dropping a connection is adjusted. */
@@ -172,7 +167,6 @@ export const throttleOptions = {
     type: integer("ms", { floor: -1 }),
     default: -1,
     defaultText: "-1: off",
-    importance: "rarely",
     since: "3.6",
   }),
   /** The increase in the drop probability when the token bucket is empty. */
@@ -181,7 +175,6 @@ export const throttleOptions = {
     aliases: ["connectionDropIncrease"],
     type: ratio(0, 1),
     default: 0.02,
-    importance: "rarely",
     since: "3.6",
   }),
   /** The decrease in the drop probability when the token bucket is sufficiently full. */
@@ -190,7 +183,6 @@ export const throttleOptions = {
     aliases: ["connectionDropDecrease"],
     type: ratio(0, 1),
     default: 0.002,
-    importance: "rarely",
     since: "3.6",
   }),
   /** How full the token bucket must be for the drop probability to decrease. */
@@ -199,7 +191,6 @@ export const throttleOptions = {
     aliases: ["connectionDecreaseRatio"],
     type: ratio(0, 1),
     default: 0,
-    importance: "rarely",
     since: "3.6",
   }),
   /** Use the three weights below. Otherwise each new session costs one token. */
@@ -207,7 +198,6 @@ export const throttleOptions = {
     key: "connection_throttle_weight_enabled",
     type: bool(),
     default: false,
-    importance: "rarely",
     since: "3.6",
   }),
   /** The tokens that a new global session costs. */
@@ -215,7 +205,6 @@ export const throttleOptions = {
     key: "connection_throttle_global_session_weight",
     type: integer("tokens", { min: 1 }),
     default: 3,
-    importance: "rarely",
     since: "3.6",
   }),
   /** The tokens that a new local session costs. */
@@ -223,7 +212,6 @@ export const throttleOptions = {
     key: "connection_throttle_local_session_weight",
     type: integer("tokens", { min: 1 }),
     default: 1,
-    importance: "rarely",
     since: "3.6",
   }),
   /** The tokens that a reconnect to an existing session costs. */
@@ -231,7 +219,6 @@ export const throttleOptions = {
     key: "connection_throttle_renew_session_weight",
     type: integer("tokens", { min: 1 }),
     default: 2,
-    importance: "rarely",
     since: "3.6",
   }),
 } satisfies OptionSection;

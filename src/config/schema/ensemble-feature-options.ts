@@ -1,12 +1,11 @@
-import { ENSEMBLE, ENSEMBLE_LATER, named, type OptionSection } from "../option.ts";
+import { ENSEMBLE_LATER, named, type OptionSection, passThrough } from "../option.ts";
 import { text } from "../text-type.ts";
 import { bool, integer } from "../value-type.ts";
-import { quorumNamed, quorumPassThrough } from "./ensemble-options.ts";
 
 /** Two keys for the same setting. `observer.syncEnabled` overrides `syncEnabled`. */
 export const observersPersistOptions = {
   /** Whether observers write logs and snapshots. */
-  syncEnabled: quorumNamed({
+  syncEnabled: named({
     key: "syncEnabled",
     type: bool(),
     default: true,
@@ -14,7 +13,7 @@ export const observersPersistOptions = {
     since: "3.4.6",
   }),
   /** Overrides `syncEnabled`. */
-  observerSyncEnabled: quorumPassThrough<boolean | null>({
+  observerSyncEnabled: passThrough<boolean | null>({
     key: "observer.syncEnabled",
     type: bool(),
     default: null,
@@ -24,12 +23,12 @@ export const observersPersistOptions = {
   }),
 } satisfies OptionSection;
 
-const multiAddress = { importance: "rarely", since: "3.6" } as const;
+const multiAddress = { since: "3.6" } as const;
 
 /** Several addresses for one server. */
 export const multiAddressOptions = {
   /** Allow several addresses in a `server.N` line. This changes the quorum handshake. */
-  isEnabled: quorumNamed({
+  isEnabled: named({
     key: "multiAddress.enabled",
     properties: ["zookeeper.multiAddress.enabled"],
     type: bool(),
@@ -37,7 +36,7 @@ export const multiAddressOptions = {
     ...multiAddress,
   }),
   /** Probe which of the addresses can be reached. */
-  checksReachability: quorumNamed({
+  checksReachability: named({
     key: "multiAddress.reachabilityCheckEnabled",
     properties: ["zookeeper.multiAddress.reachabilityCheckEnabled"],
     type: bool(),
@@ -46,7 +45,7 @@ export const multiAddressOptions = {
     effect: ENSEMBLE_LATER,
   }),
   /** The time limit for probing an address. */
-  reachabilityTimeoutMs: quorumNamed({
+  reachabilityTimeoutMs: named({
     key: "multiAddress.reachabilityCheckTimeoutMs",
     properties: ["zookeeper.multiAddress.reachabilityCheckTimeoutMs"],
     type: integer("ms", { min: 1 }),
@@ -56,7 +55,7 @@ export const multiAddressOptions = {
   }),
 } satisfies OptionSection;
 
-const sasl = { importance: "should", since: "3.4.10", effect: ENSEMBLE } as const;
+const sasl = { importance: "should", since: "3.4.10" } as const;
 
 /** SASL between servers. */
 export const quorumSaslOptions = {

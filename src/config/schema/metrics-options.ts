@@ -120,7 +120,6 @@ export const metricsOptions = {
     type: list(),
     default: [],
     defaultText: "the library's",
-    importance: "rarely",
     since: "3.10",
   }),
   /** The cipher suites that the exporter accepts. */
@@ -129,7 +128,6 @@ export const metricsOptions = {
     type: list(),
     default: [],
     defaultText: "the library's",
-    importance: "rarely",
     since: "3.10",
   }),
 } satisfies OptionSection;
@@ -139,7 +137,6 @@ function pathStat<T>(key: string, type: ValueType<T>, value: NoInfer<T>, default
     key: `pathStats.${key}`,
     type,
     default: value,
-    importance: "rarely",
     since: "3.6",
     ...(defaultText === undefined ? {} : { defaultText }),
   });

@@ -1,8 +1,7 @@
 import type { LogLevel } from "../../base/ports.ts";
 import { named, type Option, type OptionSection, passThrough } from "../option.ts";
 import { choice, list, orNull, text } from "../text-type.ts";
-import type { ValueType } from "../value-type.ts";
-import { bool, integer, port } from "../value-type.ts";
+import { bool, integer, port, type ValueType } from "../value-type.ts";
 
 /** Four-letter words and the HTTP admin server. */
 export const adminOptions = {
@@ -84,7 +83,6 @@ export const adminOptions = {
     key: "admin.tlsStores",
     type: choice({ quorum: "quorum", client: "client" } as const),
     default: "quorum",
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
   /** The minimum time between two successful `snapshot` commands, and between two `restore` commands. */
@@ -116,7 +114,6 @@ export const adminOptions = {
     key: "admin.restore.maxBytes",
     type: integer("bytes", { min: 1, bits: 64 }),
     default: 2 ** 31,
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
   /** Enables the dashboard at `/`. With `readonly`, nobody can change data through it. */
@@ -124,7 +121,6 @@ export const adminOptions = {
     key: "admin.dashboard",
     type: choice({ on: "on", readonly: "readOnly", off: "off" }),
     default: "on",
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
   /** Enables the API at `/v1`. `auto` follows `admin.dashboard`, and requires a verified identity for remote writes. */
@@ -132,7 +128,6 @@ export const adminOptions = {
     key: "admin.httpApi",
     type: choice({ auto: "auto", on: "on", readonly: "readOnly", off: "off" }),
     default: "auto",
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
   /** The origins whose pages may use the HTTP API, such as `https://app.example.com`. */
@@ -141,7 +136,6 @@ export const adminOptions = {
     type: list(),
     default: [],
     defaultText: "none",
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
   /** The maximum number of change feed readers on all ports. 0 disables the change feed and history queries. */
@@ -149,7 +143,6 @@ export const adminOptions = {
     key: "changeFeed.maxReaders",
     type: integer("readers", { min: 0 }),
     default: 2000,
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
   /** Additional host names under which the dashboard and the HTTP API may be used over plain HTTP. */
@@ -158,7 +151,6 @@ export const adminOptions = {
     type: list(),
     default: [],
     defaultText: "none",
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
   /** Lets `world:anyone` run every admin command, and admits HTTP callers that the client ports would reject. */
@@ -166,7 +158,6 @@ export const adminOptions = {
     key: "admin.admitAllCallers",
     type: bool(),
     default: false,
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
   /** Lets local programs run every admin command while `/` has the open ACL. Web pages and proxies are excluded. */
@@ -174,7 +165,6 @@ export const adminOptions = {
     key: "admin.trustLocalCallers",
     type: bool(),
     default: false,
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
   /** The certificate subject, such as `CN=admin`, that alone may change the ACL of `/` in a new ensemble. */
@@ -183,7 +173,6 @@ export const adminOptions = {
     type: orNull(text()),
     default: null,
     defaultText: "none",
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
   /** The AdminServers of the members, for the dashboard: `1=http://zk1:8081,2=http://zk2:8082`. */
@@ -192,7 +181,6 @@ export const adminOptions = {
     type: memberUrls(),
     default: null,
     defaultText: "the same port on each host",
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
 } satisfies OptionSection;
@@ -211,7 +199,6 @@ export const auditOptions = {
     key: "history.recordClients",
     type: bool(),
     default: false,
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
 } satisfies OptionSection;
@@ -233,7 +220,6 @@ export const logOptions = {
     key: "log.file",
     type: text("name"),
     default: "zookeeper.log",
-    importance: "rarely",
     since: "3.0",
     effect: {
       kind: "none",
@@ -245,7 +231,6 @@ export const logOptions = {
     key: "log.format",
     type: choice({ text: "text", json: "json" }),
     default: "text",
-    importance: "rarely",
     since: "Menagerie 0.1",
   }),
   /** Watches for stalls of the event loop, which correspond to pauses of a JVM. */
@@ -261,7 +246,6 @@ export const logOptions = {
     key: "jvm.pause.sleep.time.ms",
     type: integer("ms", { min: 1, bits: 64 }),
     default: 500,
-    importance: "rarely",
     since: "3.6",
   }),
   /** Event loop stalls longer than this are logged at the info level. */
@@ -269,7 +253,6 @@ export const logOptions = {
     key: "jvm.pause.info-threshold.ms",
     type: integer("ms", { min: 0, bits: 64 }),
     default: 1000,
-    importance: "rarely",
     since: "3.6",
   }),
   /** Event loop stalls longer than this are logged as warnings. */
@@ -277,7 +260,6 @@ export const logOptions = {
     key: "jvm.pause.warn-threshold.ms",
     type: integer("ms", { min: 0, bits: 64 }),
     default: 10_000,
-    importance: "rarely",
     since: "3.6",
   }),
 } satisfies OptionSection;

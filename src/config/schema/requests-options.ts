@@ -1,6 +1,6 @@
 import { millisecondsOrDuration } from "../duration-type.ts";
 import { limitRules } from "../limit-rules-type.ts";
-import { ENSEMBLE, ENSEMBLE_LATER, type OptionSection, passThrough } from "../option.ts";
+import { ENSEMBLE_LATER, type OptionSection, passThrough } from "../option.ts";
 import { bool, integer } from "../value-type.ts";
 
 /** Apache's default of `jute.maxbuffer`: one byte less than a mebibyte. */
@@ -23,7 +23,6 @@ export const requestsOptions = {
     type: integer("bytes", { floor: -1 }),
     default: -1,
     defaultText: "= jute.maxbuffer",
-    importance: "rarely",
     since: "3.5.7",
   }),
   /** The server stops reading from clients while more than this many requests are in progress. */
@@ -39,7 +38,6 @@ export const requestsOptions = {
     key: "fairness.sliceMicros",
     type: integer("µs", { min: 0 }),
     default: 500,
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
   /** Limits on requests, bytes, watches and ephemerals per identity, address or subtree. */
@@ -48,7 +46,6 @@ export const requestsOptions = {
     type: limitRules(),
     default: "",
     defaultText: "none",
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
   /** A request that takes at least this long from its arrival to its reply is logged. 0 disables this log. */
@@ -56,7 +53,6 @@ export const requestsOptions = {
     key: "slowRequestThresholdMs",
     type: millisecondsOrDuration(),
     default: 1000,
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
   /** The size at which a request counts as large. */
@@ -65,7 +61,6 @@ export const requestsOptions = {
     type: integer("bytes", { floor: -1 }),
     default: -1,
     defaultText: "-1: off",
-    importance: "rarely",
     since: "3.6",
   }),
   /** The maximum total size of all large requests in progress. A connection whose request exceeds it is closed. */
@@ -73,7 +68,6 @@ export const requestsOptions = {
     key: "largeRequestMaxBytes",
     type: integer("bytes", { min: 1 }),
     default: 104_857_600,
-    importance: "rarely",
     since: "3.6",
   }),
   /** The number of requests in progress at which new ones are stalled. 0 disables this throttle. */
@@ -82,7 +76,6 @@ export const requestsOptions = {
     aliases: ["requestThrottleLimit"],
     type: integer("requests", { floor: 0 }),
     default: 0,
-    importance: "rarely",
     since: "3.6",
   }),
   /** How long a stalled request waits before it is checked again. */
@@ -91,7 +84,6 @@ export const requestsOptions = {
     aliases: ["requestThrottleStallTime"],
     type: integer("ms", { min: 1 }),
     default: 100,
-    importance: "rarely",
     since: "3.6",
     effect: { kind: "none", reason: "stalled requests continue as soon as there is capacity" },
   }),
@@ -101,7 +93,6 @@ export const requestsOptions = {
     aliases: ["requestThrottleDropStale"],
     type: bool(),
     default: true,
-    importance: "rarely",
     since: "3.6",
   }),
   /** Treat a request as stale if it is older than its session's timeout. */
@@ -110,7 +101,6 @@ export const requestsOptions = {
     aliases: ["requestStaleLatencyCheck"],
     type: bool(),
     default: false,
-    importance: "rarely",
     since: "3.6",
   }),
   /** Treat a request as stale if its connection has closed. */
@@ -119,7 +109,6 @@ export const requestsOptions = {
     aliases: ["requestStaleConnectionCheck"],
     type: bool(),
     default: true,
-    importance: "rarely",
     since: "3.6",
   }),
   /** How long a shutdown waits for requests in progress. */
@@ -127,7 +116,6 @@ export const requestsOptions = {
     key: "request_throttler.shutdownTimeout",
     type: integer("ms", { min: 0 }),
     default: 10_000,
-    importance: "rarely",
     since: "3.6",
   }),
   /** Requests that were queued for longer than this fail with THROTTLEDOP (-127). 0 disables the limit. */
@@ -136,7 +124,6 @@ export const requestsOptions = {
     aliases: ["throttledOpWaitTime"],
     type: integer("ms", { floor: 0 }),
     default: 0,
-    importance: "rarely",
     since: "3.6",
   }),
   /** A learner checks ACLs itself before it forwards a write. */
@@ -144,7 +131,6 @@ export const requestsOptions = {
     key: "enableEagerACLCheck",
     type: bool(),
     default: false,
-    importance: "rarely",
     since: "3.6",
     effect: ENSEMBLE_LATER,
   }),
@@ -153,7 +139,6 @@ export const requestsOptions = {
     key: "maxResponseCacheSize",
     type: integer("entries", { floor: 0 }),
     default: 400,
-    importance: "rarely",
     since: "3.6",
     effect: {
       kind: "none",
@@ -165,7 +150,6 @@ export const requestsOptions = {
     key: "maxGetChildrenResponseCacheSize",
     type: integer("entries", { floor: 0 }),
     default: 400,
-    importance: "rarely",
     since: "3.6",
     effect: { kind: "none", reason: "large lists are always cached, in up to 64 MiB" },
   }),
@@ -177,14 +161,12 @@ export const requestsOptions = {
     default: false,
     importance: "should",
     since: "3.4",
-    effect: ENSEMBLE,
   }),
   /** Advertise ClickHouse Keeper's operations at `/keeper/feature_flags`, so that ClickHouse uses them. */
   hasKeeperDiscovery: passThrough({
     key: "keeperDiscovery.enabled",
     type: bool(),
     default: false,
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
 } satisfies OptionSection;

@@ -1,4 +1,4 @@
-import { ENSEMBLE, named, type OptionSection, passThrough } from "../option.ts";
+import { named, type OptionSection, passThrough } from "../option.ts";
 import { bool, integer, type ValueType } from "../value-type.ts";
 
 /** A positive number of milliseconds. For 0, the message is Apache's "tickTime is not set". */
@@ -48,7 +48,6 @@ export const sessionsOptions = {
     default: false,
     importance: "should",
     since: "3.5",
-    effect: ENSEMBLE,
   }),
   /** A local session becomes global when it creates its first ephemeral znode. */
   upgradesLocalSessions: named({
@@ -57,7 +56,6 @@ export const sessionsOptions = {
     default: false,
     importance: "should",
     since: "3.5",
-    effect: ENSEMBLE,
   }),
   /** List the deleted ephemeral znodes in each closeSession transaction. */
   listsEphemeralsInCloseSession: passThrough({

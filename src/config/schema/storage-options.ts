@@ -1,5 +1,5 @@
 import { millisecondsOrDuration } from "../duration-type.ts";
-import { ENSEMBLE, named, type OptionSection, passThrough } from "../option.ts";
+import { named, type OptionSection, passThrough } from "../option.ts";
 import { choice, hoursOrInterval, ratio } from "../text-type.ts";
 import { bool, integer, onUnlessNo } from "../value-type.ts";
 import { historyOptions } from "./history-options.ts";
@@ -31,7 +31,6 @@ export const storageOptions = {
     type: millisecondsOrDuration(),
     default: 60_000,
     defaultText: "60000, or 0 if snapCount or snapSizeLimitInKb is set",
-    importance: "rarely",
     since: "Menagerie 0.2",
   }),
   /** Start a new log file (without a snapshot) when one has grown to this size. */
@@ -40,7 +39,6 @@ export const storageOptions = {
     type: integer("KB", { floor: 0, scale: 1024, bits: 64 }),
     default: 0,
     defaultText: "-1: off",
-    importance: "rarely",
     since: "3.6",
   }),
   /** A log file grows in steps of this size; 0 disables preallocation. */
@@ -83,7 +81,6 @@ export const storageOptions = {
     type: integer("ms", { bits: 64, floor: -1 }),
     default: -1,
     defaultText: "flushDelay / 3",
-    importance: "rarely",
     since: "3.6",
   }),
   /** The maximum number of transactions per log sync. 0 means no limit. */
@@ -101,16 +98,13 @@ export const storageOptions = {
     default: 500,
     importance: "should",
     since: "3.6",
-    effect: ENSEMBLE,
   }),
   /** Send a learner the log instead of a snapshot, up to this fraction of the snapshot's size. -1 disables it. */
   snapshotSizeFactor: passThrough({
     key: "snapshotSizeFactor",
     type: ratio(0, 1, { below: -1, above: 0.33 }),
     default: 0.33,
-    importance: "rarely",
     since: "3.5",
-    effect: ENSEMBLE,
   }),
   /** The compression method for new snapshots. Existing snapshots are readable with any setting. */
   snapshotCompression: passThrough<"none" | "gz" | "snappy">({

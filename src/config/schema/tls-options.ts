@@ -121,7 +121,6 @@ export const tlsOptions = {
     key: "ssl.authProvider",
     type: text("scheme"),
     default: "x509",
-    importance: "rarely",
     since: "3.5",
   }),
   /** Makes Apache avoid DIGEST-MD5 and its own host name verification. */

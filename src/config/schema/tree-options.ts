@@ -24,7 +24,6 @@ export const treeOptions = {
     key: "emulate353TTLNodes",
     type: bool(),
     default: false,
-    importance: "rarely",
     since: "3.5.4",
   }),
   /** How often the server checks for empty containers and expired TTL znodes. */
@@ -42,7 +41,6 @@ export const treeOptions = {
     properties: ["znode.container.maxPerMinute"],
     type: integer("znodes", { min: 1 }),
     default: 10_000,
-    importance: "rarely",
     since: "3.6",
   }),
   /** A container that never had a child is deleted after this time. 0 keeps such containers. */

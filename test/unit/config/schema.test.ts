@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { isFamilyKey } from "../../../src/config/known-keys.ts";
+import { isFamilyKey, isSilentKey } from "../../../src/config/known-keys.ts";
 import { noEffectOptions } from "../../../src/config/schema/no-effect-options.ts";
 import { allOptions } from "../../../src/config/schema.ts";
 import { REFERENCE_KEYS } from "./reference-keys.ts";
@@ -9,11 +9,11 @@ const spellings = [...options, ...noEffectOptions].flatMap(({ key, aliases = [] 
 
 describe("the table of options", () => {
   test("has every key that Apache reads, with how common it is", () => {
-    const importances = new Map(
-      [...options, ...noEffectOptions].map(({ key, importance }) => [key, importance]),
+    const importances = new Map(options.map(({ key, importance }) => [key, importance]));
+    const implemented = REFERENCE_KEYS.filter(([key]) => !isSilentKey(key));
+    expect(implemented.map(([key]) => [key, importances.get(key)])).toEqual(
+      implemented.map(([key, importance]) => [key, importance]),
     );
-    const found = REFERENCE_KEYS.map(([key]) => [key, importances.get(key)]);
-    expect(found).toEqual(REFERENCE_KEYS.map(([key, importance]) => [key, importance]));
   });
 
   test("also accepts the labels of Apache's guide", () => {
@@ -43,10 +43,10 @@ describe("the table of options", () => {
   );
 
   test("every key that real installations use is implemented, planned, or has a documented reason", () => {
-    const silent = noEffectOptions.filter(
-      ({ importance }) => importance === "must" || importance === "should",
+    const common = REFERENCE_KEYS.filter(
+      ([, importance]) => importance === "must" || importance === "should",
     );
-    expect(silent.map(({ key }) => key)).toEqual(["serverCnxnFactory"]);
+    expect(common.map(([key]) => key).filter(isSilentKey)).toEqual(["serverCnxnFactory"]);
     for (const { reason } of noEffectOptions) expect(reason).not.toBe("");
   });
 });
