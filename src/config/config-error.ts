@@ -61,6 +61,30 @@ export class ConfigError extends Error {
   }
 }
 
+/** A line of a properties, JAAS or password file is malformed. */
+export class FileSyntaxError extends Error {
+  override readonly name = "FileSyntaxError";
+  readonly line: number;
+  readonly advice: string | undefined;
+
+  constructor(line: number, message: string, advice?: string) {
+    super(message);
+    this.line = line;
+    this.advice = advice;
+  }
+}
+
+/** Runs a parser, and reports its {@link FileSyntaxError} as a {@link ConfigError} in `file`. */
+export function parseFile<T>(file: string, parse: () => T): T {
+  try {
+    return parse();
+  } catch (error) {
+    if (!(error instanceof FileSyntaxError)) throw error;
+    const { message: reason, advice, line } = error;
+    throw new ConfigError([{ reason, ...(advice && { advice }), origin: { kind: "file", file, line } }]);
+  }
+}
+
 /** Returns a function that attributes a problem to `file` as a whole, unless it already has an origin. */
 export function inFile(file: string | null): (problem: ConfigProblem) => ConfigProblem {
   return (problem) =>

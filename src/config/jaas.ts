@@ -1,3 +1,4 @@
+import { FileSyntaxError } from "./config-error.ts";
 import { expandProperties, type Properties } from "./java-properties.ts";
 
 /** One login module of a section. */
@@ -8,23 +9,12 @@ export interface JaasModule {
   readonly options: ReadonlyMap<string, string>;
 }
 
-/** The file is not a valid JAAS configuration. */
-export class JaasSyntaxError extends Error {
-  override readonly name = "JaasSyntaxError";
-  readonly line: number;
-
-  constructor(line: number, message: string) {
-    super(message);
-    this.line = line;
-  }
-}
-
 /**
  * Parses the file that `java.security.auth.login.config` names: `Section { module flag key="value" …; … };`. It
  * accepts the same words and comments as the JDK's parser.
  *
  * @param properties the values for `${name}` in options
- * @throws {@link JaasSyntaxError}
+ * @throws {@link FileSyntaxError}
  */
 export function parseJaas(
   text: string,
@@ -37,7 +27,7 @@ export function parseJaas(
     // The JDK closes an open quote at the end of its line. If the rest then fails to parse, that quote is the likely
     // cause.
     if (reader.openQuoteLine === undefined) throw error;
-    throw new JaasSyntaxError(reader.openQuoteLine, "a quote is not closed in its line");
+    throw new FileSyntaxError(reader.openQuoteLine, "a quote is not closed in its line");
   }
 }
 
@@ -117,8 +107,8 @@ class TokenReader {
       const line = this.#lastLine;
       at += all.length;
       if (closing === "") this.openQuoteLine ??= line;
-      if (word?.startsWith("'")) throw new JaasSyntaxError(line, `use double quotes ("), not single quotes`);
-      if (word === "#") throw new JaasSyntaxError(line, "a comment begins with //, not with #");
+      if (word?.startsWith("'")) throw new FileSyntaxError(line, `use double quotes ("), not single quotes`);
+      if (word === "#") throw new FileSyntaxError(line, "a comment begins with //, not with #");
       if (symbol !== undefined) this.#tokens.push({ text: symbol, line, kind: "symbol" });
       else if (word !== undefined || quoted !== undefined)
         this.#tokens.push({ text: word ?? withoutEscapes(quoted!), line, kind: "word" });
@@ -146,14 +136,14 @@ class TokenReader {
   }
 
   /** Builds an error for the line of the last token that was read. */
-  problem(reason: string): JaasSyntaxError {
-    return new JaasSyntaxError(this.#tokens[this.#at - 1]?.line ?? this.#lastLine, reason);
+  problem(reason: string): FileSyntaxError {
+    return new FileSyntaxError(this.#tokens[this.#at - 1]?.line ?? this.#lastLine, reason);
   }
 
-  #unexpected(wanted: string): JaasSyntaxError {
+  #unexpected(wanted: string): FileSyntaxError {
     const token = this.#tokens[this.#at];
     const found = token === undefined ? "the end of the file" : `"${token.text}"`;
-    return new JaasSyntaxError(token?.line ?? this.#lastLine, `expected ${wanted}, found ${found}`);
+    return new FileSyntaxError(token?.line ?? this.#lastLine, `expected ${wanted}, found ${found}`);
   }
 }
 

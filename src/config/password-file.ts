@@ -1,4 +1,5 @@
 import { decodeText } from "../base/decode-text.ts";
+import { FileSyntaxError } from "./config-error.ts";
 
 /** The realm of DIGEST-MD5 for clients, whatever the server's host (client-protocol 6.6). */
 export const CLIENT_REALM = "zk-sasl-md5";
@@ -11,24 +12,13 @@ export interface PasswordEntry {
   readonly secret: string;
 }
 
-/** A line of a password file is malformed. */
-export class PasswordFileError extends Error {
-  override readonly name = "PasswordFileError";
-  readonly line: number;
-
-  constructor(line: number, message: string) {
-    super(message);
-    this.line = line;
-  }
-}
-
 const ENTRY = /^([^:]+):([^:]+):([0-9a-fA-F]{32})$/;
 
 /**
  * Parses the file that `menagerie passwd` writes. Like a file of `htdigest`, it has a line `user:realm:hash` for each
  * user. Blank lines and lines that start with `#` are ignored.
  *
- * @throws {@link PasswordFileError}
+ * @throws {@link FileSyntaxError}
  */
 export function parsePasswordFile(bytes: Uint8Array): PasswordEntry[] {
   const entries: PasswordEntry[] = [];
@@ -39,7 +29,7 @@ export function parsePasswordFile(bytes: Uint8Array): PasswordEntry[] {
       if (line === "" || line.startsWith("#")) return;
       const [, user, realm, secret] = ENTRY.exec(line) ?? [];
       if (user === undefined)
-        throw new PasswordFileError(at + 1, "is not user:realm:hash, as the command passwd writes it");
+        throw new FileSyntaxError(at + 1, "is not user:realm:hash, as the command passwd writes it");
       entries.push({ user, realm: realm!, secret: secret!.toLowerCase() });
     });
   return entries;

@@ -1,3 +1,5 @@
+import { FileSyntaxError } from "./config-error.ts";
+
 /** One `key = value` of a properties file, escapes resolved, nothing trimmed. */
 export interface Property {
   readonly key: string;
@@ -8,18 +10,10 @@ export interface Property {
   readonly written?: string;
 }
 
-/** A properties file contains a malformed `\uXXXX` escape, which is the format's only possible syntax error. */
-export class PropertiesSyntaxError extends Error {
-  override readonly name = "PropertiesSyntaxError";
-  readonly line: number;
-  readonly advice = "A backslash begins an escape in this file: write / or \\\\ in a path";
-  constructor(line: number) {
-    super("Malformed \\uxxxx encoding.");
-    this.line = line;
-  }
-}
-
-/** Parses text as `java.util.Properties.load` does, but keeps the file order and any duplicates (configuration 1.1). */
+/**
+ * Parses text as `java.util.Properties.load` does, but keeps the file order and any duplicates (configuration 1.1).
+ * @throws FileSyntaxError for a malformed `\uXXXX` escape, which is the format's only possible syntax error
+ */
 export function parseProperties(source: string): Property[] {
   return logicalLines(source).map(splitLine);
 }
@@ -81,6 +75,7 @@ function splitLine({ text, line, first }: LogicalLine): Property {
   return { key, value, line, ...(written.includes("\\") ? { written } : {}) };
 }
 
+const ESCAPE_ADVICE = "A backslash begins an escape in this file: write / or \\\\ in a path";
 const LETTERS: Readonly<Record<string, string>> = { t: "\t", r: "\r", n: "\n", f: "\f" };
 
 /** Resolves `\t \r \n \f \uXXXX`. A backslash before any other character is dropped. */
@@ -88,7 +83,7 @@ function resolveEscapes(text: string, line: number): string {
   if (!text.includes("\\")) return text;
   return text.replace(/\\(u[0-9a-fA-F]{4}|[\s\S]|$)/g, (_match, escaped: string) => {
     if (escaped.length === 5) return String.fromCharCode(Number.parseInt(escaped.slice(1), 16));
-    if (escaped === "u") throw new PropertiesSyntaxError(line);
+    if (escaped === "u") throw new FileSyntaxError(line, "Malformed \\uxxxx encoding.", ESCAPE_ADVICE);
     return LETTERS[escaped] ?? escaped;
   });
 }

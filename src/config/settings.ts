@@ -1,7 +1,7 @@
 import { Buffer, isUtf8 } from "node:buffer";
 import { decodeFile, lineCount } from "../base/decode-text.ts";
-import { ConfigError, type Origin, withoutHidden } from "./config-error.ts";
-import { PropertiesSyntaxError, type Property, parseProperties } from "./properties.ts";
+import { ConfigError, type Origin, parseFile, withoutHidden } from "./config-error.ts";
+import { parseProperties } from "./properties.ts";
 
 /** One value as the operator wrote it. */
 export interface Setting {
@@ -28,14 +28,14 @@ export function readSettings(file: string, bytes: Uint8Array): FileSettings {
   const { text, encoding } = decodeFile(bytes);
   rejectZeros(file, text);
   const settings = new Map<string, Setting>();
-  const properties = parse(file, text);
+  const properties = parseFile(file, () => parseProperties(text));
   const isUtf16 = encoding !== "utf8" && encoding !== "latin1";
   const apacheText = isUtf16
     ? text
     : Buffer.from(bytes)
         .toString("latin1")
         .replace(/(^|[\r\n])(?:\xef\xbb\xbf)+/g, "$1");
-  const apache = apacheText === text ? properties : parse(file, apacheText);
+  const apache = apacheText === text ? properties : parseFile(file, () => parseProperties(apacheText));
   const isCertain = isUtf16 || isUtf8(bytes);
   for (const [at, { key: rawKey, value: rawValue, line, written }] of properties.entries()) {
     const key = trim(rawKey);
@@ -60,16 +60,6 @@ export function readSettings(file: string, bytes: Uint8Array): FileSettings {
 function looksEmpty(key: string, value: string): boolean {
   const seen = withoutHidden(key);
   return seen !== key && (/^[#!]/.test(seen) || (seen === "" && value === ""));
-}
-
-function parse(file: string, text: string): Property[] {
-  try {
-    return parseProperties(text);
-  } catch (error) {
-    if (!(error instanceof PropertiesSyntaxError)) throw error;
-    const { message: reason, advice, line } = error;
-    throw new ConfigError([{ reason, advice, origin: { kind: "file", file, line } }]);
-  }
 }
 
 /** Rejects zero bytes. Java would read them as part of the keys, and then ignore those keys as unknown. */

@@ -1,5 +1,7 @@
 import { Secret } from "../base/secret.ts";
+import { RuleError } from "../core/access/rules/rule.ts";
 import { DIGEST_ALGORITHMS, nodeDigestName } from "../core/auth/digest-algorithm.ts";
+import { parseLimitRules } from "../core/pipeline/fairness/limit-rules.ts";
 import { PrincipalRules } from "../core/sasl/principal-name.ts";
 import type { Parsed, ValueType } from "./value-type.ts";
 
@@ -37,22 +39,46 @@ export function digestAlgorithm(): ValueType<string> {
   };
 }
 
-/** Rules that map Kerberos principals to short names. */
-export function principalRules(): ValueType<string> {
+/** A text that another module parses. An error of the class `Invalid` rejects the value, with its message. */
+export function parsedBy<T>(
+  name: string,
+  parse: (text: string) => T,
+  Invalid: abstract new (...args: never[]) => Error,
+  advice: string,
+): ValueType<T> {
   return {
-    ...text("rules"),
+    ...text(name),
     parse(value) {
       try {
-        new PrincipalRules(value);
-        return accept(value);
+        return accept(parse(value));
       } catch (error) {
-        return {
-          ok: false,
-          reason: (error as Error).message,
-          advice: "Write RULE:[n:format](match)s/from/to/ or DEFAULT",
-        };
+        if (!(error instanceof Invalid)) throw error;
+        return { ok: false, reason: error.message, advice };
       }
     },
+  };
+}
+
+/** Rules that map Kerberos principals to short names. */
+export function principalRules(): ValueType<string> {
+  return parsedBy(
+    "rules",
+    checked((rules) => new PrincipalRules(rules)),
+    Error,
+    "Write RULE:[n:format](match)s/from/to/ or DEFAULT",
+  );
+}
+
+/** The text of `clientLimits`. */
+export function limitRules(): ValueType<string> {
+  return parsedBy("rules", checked(parseLimitRules), RuleError, "Write rules like address * requests=1000");
+}
+
+/** The configuration keeps rules as text, once they are known to be valid. */
+function checked(parse: (rules: string) => unknown): (rules: string) => string {
+  return (rules) => {
+    parse(rules);
+    return rules;
   };
 }
 
@@ -67,15 +93,8 @@ export function list(): ValueType<readonly string[]> {
     name: "list",
     range: "comma separated",
     isSecret: false,
-    parse: (value) => accept(splitList(value)),
+    parse: (value) => accept(value.split(",").flatMap((item) => item.trim() || [])),
   };
-}
-
-function splitList(value: string): string[] {
-  return value
-    .split(",")
-    .map((item) => item.trim())
-    .filter((item) => item !== "");
 }
 
 /** The values that replace an out-of-range ratio, for options that Apache corrects instead of rejecting. */

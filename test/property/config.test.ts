@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeText } from "../../src/base/decode-text.ts";
-import { ConfigError } from "../../src/config/config-error.ts";
+import { ConfigError, FileSyntaxError } from "../../src/config/config-error.ts";
 import { configFromEntries } from "../../src/config/load.ts";
-import { PropertiesSyntaxError, parseProperties } from "../../src/config/properties.ts";
+import { parseProperties } from "../../src/config/properties.ts";
 import { allOptions } from "../../src/config/schema.ts";
 import { MembershipError, type ServerSpec } from "../../src/core/quorum/membership.ts";
 import { formatServerLine, parseServerLine } from "../../src/core/quorum/server-line.ts";
@@ -49,7 +49,7 @@ test("arbitrary bytes are either parsed or rejected with a line number", () => {
       try {
         for (const { line } of parseProperties(decodeText(bytes))) expect(line).toBeGreaterThan(0);
       } catch (error) {
-        expect(error).toBeInstanceOf(PropertiesSyntaxError);
+        expect(error).toBeInstanceOf(FileSyntaxError);
       }
     }),
   );

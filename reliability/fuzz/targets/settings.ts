@@ -3,11 +3,11 @@
 import { ImportError, parseExport } from "../../../src/actions/export/export-format.ts";
 import { aclFromEntries, dataOf } from "../../../src/actions/znode-values.ts";
 import { decodeText } from "../../../src/base/decode-text.ts";
-import { ConfigError } from "../../../src/config/config-error.ts";
-import { JaasSyntaxError, parseJaas } from "../../../src/config/jaas.ts";
+import { ConfigError, FileSyntaxError } from "../../../src/config/config-error.ts";
+import { parseJaas } from "../../../src/config/jaas.ts";
 import { defaultRealmIn } from "../../../src/config/kerberos-realm.ts";
-import { PasswordFileError, parsePasswordFile, withPassword } from "../../../src/config/password-file.ts";
-import { PropertiesSyntaxError, parseProperties } from "../../../src/config/properties.ts";
+import { parsePasswordFile, withPassword } from "../../../src/config/password-file.ts";
+import { parseProperties } from "../../../src/config/properties.ts";
 import { resolveConfig } from "../../../src/config/resolve/resolve-config.ts";
 import { allOptions } from "../../../src/config/schema.ts";
 import { parseJvmFlags, readSettings } from "../../../src/config/settings.ts";
@@ -83,7 +83,7 @@ export function zooCfg(): Target {
 export function properties(): Target {
   return {
     seeds: inEncodings("# note\r\na=1\nb : C:\\data\\\n  \\u00e9\\t\n! c\nd e"),
-    rejections: [PropertiesSyntaxError],
+    rejections: [FileSyntaxError],
     read: (input) => parseProperties(decodeText(input)),
   };
 }
@@ -92,7 +92,7 @@ export function properties(): Target {
 export function jaas(): Target {
   return {
     seeds: inEncodings(JAAS),
-    rejections: [JaasSyntaxError],
+    rejections: [FileSyntaxError],
     read: (input) => parseJaas(decodeText(input)),
   };
 }
@@ -101,7 +101,7 @@ export function jaas(): Target {
 export function passwordFile(): Target {
   return {
     seeds: inEncodings(PASSWORDS),
-    rejections: [PasswordFileError],
+    rejections: [FileSyntaxError],
     read: parsePasswordFile,
   };
 }

@@ -12,9 +12,9 @@ import {
 } from "node:fs";
 import { decodeText } from "../../base/decode-text.ts";
 import type { Secret } from "../../base/secret.ts";
+import { FileSyntaxError } from "../../config/config-error.ts";
 import {
   CLIENT_REALM,
-  PasswordFileError,
   parsePasswordFile,
   withoutPassword,
   withPassword,
@@ -67,7 +67,7 @@ export async function passwd(
     output.out(isKnown ? `${user} has a new password in ${file}\n` : `${user} is in ${file} now\n`);
     return ExitCode.ok;
   } catch (error) {
-    if (error instanceof PasswordFileError) return rejected(`${file} line ${error.line}: ${error.message}`);
+    if (error instanceof FileSyntaxError) return rejected(`${file} line ${error.line}: ${error.message}`);
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
     return rejected(`${file} cannot be changed: ${message}`, ExitCode.unexpected);

@@ -2,7 +2,8 @@ import { readFileSync } from "node:fs";
 import { decodeText } from "../../base/decode-text.ts";
 import { KERBEROS, type KerberosOptions } from "../../client/kerberos-options.ts";
 import type { SaslOptions } from "../../client/options.ts";
-import { type JaasModule, JaasSyntaxError, parseJaas } from "../../config/jaas.ts";
+import { FileSyntaxError } from "../../config/config-error.ts";
+import { type JaasModule, parseJaas } from "../../config/jaas.ts";
 import { jaasFilePath, type Properties } from "../../config/java-properties.ts";
 import { type KerberosLoginOptions, readLoginSection, userIdentityOf } from "../../config/login-section.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
@@ -69,7 +70,7 @@ function read(file: string, provided: Properties): ReadonlyMap<string, readonly 
   try {
     return parseJaas(decodeText(readFileSync(file)), provided);
   } catch (error) {
-    if (error instanceof JaasSyntaxError) throw rejected(`${file} line ${error.line}: ${error.message}`);
+    if (error instanceof FileSyntaxError) throw rejected(`${file} line ${error.line}: ${error.message}`);
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
     throw new MissingLoginError(

@@ -1,5 +1,6 @@
 import { decodeText } from "../../base/decode-text.ts";
-import { PropertiesSyntaxError, type Property, parseProperties } from "../../config/properties.ts";
+import { FileSyntaxError } from "../../config/config-error.ts";
+import { type Property, parseProperties } from "../../config/properties.ts";
 import { parseJvmFlags, splitFlags } from "../../config/settings.ts";
 import { hasComment } from "../../config/value-warnings.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
@@ -84,7 +85,7 @@ function propertiesOf({ name, bytes }: PropertiesFile): Property[] {
   try {
     return parseProperties(decodeText(bytes));
   } catch (error) {
-    if (!(error instanceof PropertiesSyntaxError)) throw error;
+    if (!(error instanceof FileSyntaxError)) throw error;
     const { line, message, advice } = error;
     throw new CliError(`${name} line ${line}: ${message} ${advice}`, CliExit.badConfiguration);
   }

@@ -2,12 +2,12 @@ import { createHash } from "node:crypto";
 import { decodeText } from "../../base/decode-text.ts";
 import { Secret } from "../../base/secret.ts";
 import { digestSecret } from "../../protocol/sasl/digest-md5.ts";
-import { ConfigError, type ConfigProblem } from "../config-error.ts";
+import { ConfigError, type ConfigProblem, parseFile } from "../config-error.ts";
 import type { AuthConfig, SaslLoginConfig } from "../config-security.ts";
-import { JaasSyntaxError, parseJaas } from "../jaas.ts";
+import { parseJaas } from "../jaas.ts";
 import { defaultRealmIn } from "../kerberos-realm.ts";
 import { type LoginSection, readLoginSection } from "../login-section.ts";
-import { CLIENT_REALM, PasswordFileError, parsePasswordFile } from "../password-file.ts";
+import { CLIENT_REALM, parsePasswordFile } from "../password-file.ts";
 
 /** The contents of a file, or undefined when there is none. Throws {@link ConfigError} when it cannot be read. */
 export type ReadFile = (path: string) => Uint8Array | undefined;
@@ -93,24 +93,14 @@ export function readJaasSection(
     const advice = /^\w{2,}:/.test(file) ? "Name a path, or a file: URL without a host" : undefined;
     throw missing("java.security.auth.login.config", file, advice);
   }
-  try {
-    const modules = parseJaas(decodeText(bytes), properties).get(name);
-    return modules === undefined ? undefined : readLoginSection(modules);
-  } catch (error) {
-    if (!(error instanceof JaasSyntaxError)) throw error;
-    throw new ConfigError([{ reason: error.message, origin: { kind: "file", file, line: error.line } }]);
-  }
+  const modules = parseFile(file, () => parseJaas(decodeText(bytes), properties)).get(name);
+  return modules === undefined ? undefined : readLoginSection(modules);
 }
 
 function passwords(file: string, readFile: ReadFile): ReturnType<typeof parsePasswordFile> {
   const bytes = readFile(file);
   if (bytes === undefined) throw missing("sasl.passwordFile", file, `Make it: menagerie passwd ${file} NAME`);
-  try {
-    return parsePasswordFile(bytes);
-  } catch (error) {
-    if (!(error instanceof PasswordFileError)) throw error;
-    throw new ConfigError([{ reason: error.message, origin: { kind: "file", file, line: error.line } }]);
-  }
+  return parseFile(file, () => parsePasswordFile(bytes));
 }
 
 function missing(key: string, value: string, advice?: string): ConfigError {

@@ -1,7 +1,7 @@
 import { JavaRegexError, javaRegex } from "../../base/java-regex.ts";
 import { type Option, type OptionSection, type OptionSpec, passThrough } from "../option.ts";
-import { choice, text } from "../text-type.ts";
-import { integer, type ValueType } from "../value-type.ts";
+import { choice, parsedBy } from "../text-type.ts";
+import { integer } from "../value-type.ts";
 
 /** The ZooKeeper forks that have these keys use either prefix, so both are accepted. */
 const row = <T>(spec: Omit<OptionSpec<T>, "since">): Option<T> =>
@@ -12,6 +12,8 @@ const row = <T>(spec: Omit<OptionSpec<T>, "since">): Option<T> =>
     aliases: [`ssl.${spec.key}`],
     properties: [`zookeeper.ssl.x509.${spec.key}`, `zookeeper.ssl.${spec.key}`],
   });
+
+const JAVA_PATTERN = parsedBy("regex", javaRegex, JavaRegexError, "Write a regular expression");
 
 /** How a client certificate is mapped to an identity of the ACL scheme x509. */
 export const certificateIdentityOptions = {
@@ -33,14 +35,14 @@ export const certificateIdentityOptions = {
   /** With `SAN`, a pattern that selects the name. Unless exactly one name matches, the subject is used. */
   pick: row({
     key: "clientCertIdSanMatchRegex",
-    type: javaPattern(),
+    type: JAVA_PATTERN,
     default: /.*/u,
     defaultText: ".*",
   }),
   /** With `SAN`, a pattern that extracts the identity from the selected name. */
   extract: row({
     key: "clientCertIdSanExtractRegex",
-    type: javaPattern(),
+    type: JAVA_PATTERN,
     default: /.*/u,
     defaultText: ".*",
   }),
@@ -51,18 +53,3 @@ export const certificateIdentityOptions = {
     default: 0,
   }),
 } satisfies OptionSection;
-
-/** A regular expression in Java's syntax. */
-function javaPattern(): ValueType<RegExp> {
-  return {
-    ...text("regex"),
-    parse(value) {
-      try {
-        return { ok: true, value: javaRegex(value) };
-      } catch (error) {
-        if (!(error instanceof JavaRegexError)) throw error;
-        return { ok: false, reason: error.message, advice: "Write a regular expression" };
-      }
-    },
-  };
-}

@@ -1,6 +1,6 @@
 import { millisecondsOrDuration } from "../duration-type.ts";
-import { limitRules } from "../limit-rules-type.ts";
 import { ENSEMBLE_LATER, type OptionSection, passThrough } from "../option.ts";
+import { limitRules } from "../text-type.ts";
 import { bool, integer } from "../value-type.ts";
 
 /** Apache's default of `jute.maxbuffer`: one byte less than a mebibyte. */

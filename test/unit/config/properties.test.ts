@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { PropertiesSyntaxError, parseProperties } from "../../../src/config/properties.ts";
+import { FileSyntaxError } from "../../../src/config/config-error.ts";
+import { parseProperties } from "../../../src/config/properties.ts";
 
 interface Vector {
   readonly document: string;
@@ -21,7 +22,7 @@ function read(document: string): Record<string, string> {
 test("reads every document as Java does", () => {
   expect(VECTORS.length).toBe(400);
   for (const { document, properties, error } of VECTORS) {
-    if (error) expect(() => read(document), JSON.stringify(document)).toThrow(PropertiesSyntaxError);
+    if (error) expect(() => read(document), JSON.stringify(document)).toThrow(FileSyntaxError);
     else expect(read(document), JSON.stringify(document)).toEqual(properties);
   }
 });

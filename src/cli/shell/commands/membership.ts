@@ -4,7 +4,8 @@ import { readFile } from "node:fs/promises";
 import { decodeText } from "../../../base/decode-text.ts";
 import type { ReconfigOptions } from "../../../client/call-options.ts";
 import { formatAddress } from "../../../client/connect-string.ts";
-import { PropertiesSyntaxError, parseProperties } from "../../../config/properties.ts";
+import { FileSyntaxError } from "../../../config/config-error.ts";
+import { parseProperties } from "../../../config/properties.ts";
 import { CONFIG_PATH } from "../../../protocol/path.ts";
 import { zxidFromHex } from "../../../protocol/zxid.ts";
 import { CliError } from "../../frame/cli-error.ts";
@@ -119,7 +120,7 @@ async function membersOf(file: string): Promise<string> {
 
 /** Describes a file error in Java's wording. */
 function javaReason(error: unknown, file: string): string {
-  if (error instanceof PropertiesSyntaxError) return ` line ${error.line}: ${error.message} ${error.advice}`;
+  if (error instanceof FileSyntaxError) return ` line ${error.line}: ${error.message} ${error.advice}`;
   const { code, message } = error as NodeJS.ErrnoException;
   if (code === "ENOENT") return `${file} (No such file or directory)`;
   if (code === "EACCES") return `${file} (Permission denied)`;
