@@ -1,5 +1,5 @@
 import { Secret } from "../base/secret.ts";
-import type { TlsStoresConfig } from "./config-security.ts";
+import type { TlsStoresConfig } from "./config.ts";
 import type { OptionReader } from "./option-reader.ts";
 import type { clientTlsOptions } from "./schema/tls-options.ts";
 

@@ -5,9 +5,7 @@ import { allOptions } from "./schema.ts";
 
 /** Returns every recognised zoo.cfg key, including those that deliberately have no effect. */
 function knownKeys(): string[] {
-  const options = allOptions().flatMap(({ key, aliases }) => [key, ...aliases]);
-  const silent = noEffectOptions.flatMap(({ key, aliases = [] }) => [key, ...aliases]);
-  return [...options, ...silent];
+  return [...allOptions(), ...noEffectOptions].flatMap(({ key, aliases = [] }) => [key, ...aliases]);
 }
 
 /** True for keys that have no effect and are accepted without a warning. */

@@ -1,15 +1,20 @@
 import { existsSync, readFileSync } from "node:fs";
 import { severedLink } from "../base/severed-link.ts";
-import type { Config, ConfigNotice } from "./config.ts";
+import type { Config, ConfigNotice, GivenSetting } from "./config.ts";
 import { ConfigError } from "./config-error.ts";
-import type { GivenSetting } from "./config-operator.ts";
 import { deepFreeze } from "./deep-freeze.ts";
 import { fullPath } from "./full-path.ts";
 import { OptionReader } from "./option-reader.ts";
-import { type ConfigSources, resolveConfig } from "./resolve/resolve-config.ts";
+import { resolveConfig } from "./resolve/resolve-config.ts";
 import { allOptions } from "./schema.ts";
-import type { JvmFlags } from "./settings.ts";
-import { type FileSettings, parseJvmFlags, readSettings, type Setting } from "./settings.ts";
+import {
+  type ConfigSources,
+  type FileSettings,
+  type JvmFlags,
+  parseJvmFlags,
+  readSettings,
+  type Setting,
+} from "./settings.ts";
 import { isImplicitlyRelative, pathWarning } from "./value-warnings.ts";
 
 /**
@@ -100,10 +105,9 @@ export function configFromEntries(
   flags: readonly string[] = [],
   readFile: (path: string) => Uint8Array | undefined = readFileOnDisk,
 ): Config {
-  const settings = new Map<string, Setting>();
-  for (const [key, value] of Object.entries(entries)) {
-    settings.set(key, { key, value, origin: { kind: "entry" } });
-  }
+  const settings = new Map<string, Setting>(
+    Object.entries(entries).map(([key, value]) => [key, { key, value, origin: { kind: "entry" } }]),
+  );
   return resolveWithOrigins({ configFile: null, settings, flags: parseJvmFlags(flags), readFile });
 }
 

@@ -1,4 +1,4 @@
-import type { MetricsConfig } from "./config-operator.ts";
+import type { MetricsConfig } from "./config.ts";
 
 /** Apache's default up to release 3.9. */
 const DEFAULT_HTTP_PORT = 7000;

@@ -109,3 +109,17 @@ export function parseJvmFlags(tokens: readonly string[]): JvmFlags {
   }
   return { properties, ignored };
 }
+
+/** The contents of a file, or undefined when there is none. Throws {@link ConfigError} when it cannot be read. */
+export type ReadFile = (path: string) => Uint8Array | undefined;
+
+/** The inputs from which a configuration is resolved. */
+export interface ConfigSources {
+  /** Where `settings` came from; null when from no file. */
+  readonly configFile: string | null;
+  readonly settings: FileSettings;
+  readonly flags: JvmFlags;
+  readonly readFile: ReadFile;
+  /** Explains a missing file if there is a special cause, such as a broken symbolic link. */
+  readonly whyMissing?: (path: string) => string | undefined;
+}

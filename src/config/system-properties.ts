@@ -15,7 +15,9 @@ export function visibleProperties(
   file: FileSettings,
   flags: ReadonlyMap<string, string>,
 ): Map<string, string> {
-  const isNamed = namedKeys();
+  const isNamed = new Set(
+    [...allOptions(), ...noEffectOptions].flatMap((each) => (each.isNamed ? each.key : [])),
+  );
   const entries = new Map(flags);
   for (const { key, value } of file.values()) {
     if (!isNamed.has(key) && !key.startsWith("metricsProvider.")) entries.set(`zookeeper.${key}`, value);
@@ -32,11 +34,4 @@ export function systemProperties(
     ([name, value]) => [name, SECRET_NAME.test(name) ? REDACTED : value] as const,
   );
   return Object.fromEntries(redacted.sort(([a], [b]) => (a < b ? -1 : 1)));
-}
-
-function namedKeys(): ReadonlySet<string> {
-  const keys = new Set<string>();
-  for (const option of allOptions()) if (option.isNamed) keys.add(option.key);
-  for (const option of noEffectOptions) if (option.isNamed === true) keys.add(option.key);
-  return keys;
 }

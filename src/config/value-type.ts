@@ -85,11 +85,9 @@ function decodeInteger(text: string): number | undefined {
   const radix = prefix === undefined ? 10 : prefix === "0" ? 8 : 16;
   if (radix === 10 && !/^\d+$/.test(digits)) return undefined;
   if (radix === 8 && !/^[0-7]+$/.test(digits)) return undefined;
-  return normalZero(Number.parseInt(digits, radix) * (sign === "-" ? -1 : 1));
-}
-
-function normalZero(value: number): number {
-  return value === 0 ? 0 : value;
+  const value = Number.parseInt(digits, radix);
+  // A subtraction, because `-value` would turn "-0" into a negative zero.
+  return sign === "-" ? 0 - value : value;
 }
 
 /** 0..65535; 0 lets the system choose. */

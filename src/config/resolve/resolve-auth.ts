@@ -1,11 +1,12 @@
+import type { AuthConfig, AuthSchemeName, SaslLoginConfig } from "../config.ts";
 import { ConfigError } from "../config-error.ts";
-import type { AuthConfig, AuthSchemeName, SaslLoginConfig } from "../config-security.ts";
 import { jaasFilePath } from "../java-properties.ts";
+import type { ValuesOf } from "../option.ts";
 import type { OptionReader } from "../option-reader.ts";
 import { AUTH_PROVIDER_PREFIX } from "../schema/auth-options.ts";
 import { schema } from "../schema.ts";
-import type { FileSettings } from "../settings.ts";
-import { type LoginOptions, type ReadFile, resolveLogin } from "./resolve-login.ts";
+import type { FileSettings, ReadFile } from "../settings.ts";
+import { type LoginOptions, resolveLogin } from "./resolve-login.ts";
 
 const APACHE_PROVIDERS: Readonly<Record<string, AuthSchemeName>> = {
   IPAuthenticationProvider: "ip",
@@ -42,9 +43,7 @@ export function resolveAuth(
     schemes.add(scheme);
   }
   if (hasSecurePort) schemes.add("x509");
-  const saslSuperUsers = [...family("superUser.", settings, properties, reader)].map(
-    ([, principal]) => principal,
-  );
+  const saslSuperUsers = [...family("superUser.", settings, properties, reader).values()];
   if (switches.superUser !== null) saslSuperUsers.unshift(switches.superUser);
   const provided = reader.section(schema.auth);
   const options = { ...provided, jaasFile: provided.jaasFile && jaasFilePath(provided.jaasFile, properties) };
@@ -93,11 +92,7 @@ function schemeOf(provider: string): AuthSchemeName | undefined {
 }
 
 function requiredSchemes(
-  switches: {
-    readonly enforced: boolean;
-    readonly enforcedSchemes: readonly string[];
-    readonly requiresSasl: boolean;
-  },
+  switches: ValuesOf<typeof schema.authSwitches>,
   available: ReadonlySet<string>,
   reader: OptionReader,
 ): string[] {

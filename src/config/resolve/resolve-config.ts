@@ -1,9 +1,8 @@
 import { parseDecimal } from "../../base/decimal.ts";
 import { decodeText, firstLine, lineCount } from "../../base/decode-text.ts";
 import type { ServerSpec } from "../../core/quorum/membership.ts";
-import type { ClientsConfig, Config, ConfigNotice, SessionsConfig } from "../config.ts";
+import type { ClientsConfig, Config, ConfigNotice, LogConfig, SessionsConfig } from "../config.ts";
 import { ConfigError, type ConfigProblem, inFile } from "../config-error.ts";
-import type { LogConfig } from "../config-operator.ts";
 import { deepFreeze } from "../deep-freeze.ts";
 import { fullPath } from "../full-path.ts";
 import { noticesAboutInactiveOptions } from "../inactive-options.ts";
@@ -11,25 +10,13 @@ import { JVM_TLS_PROPERTIES, readTlsStores } from "../jvm-tls.ts";
 import { noticesAboutKeys, noticesAboutNoEffect } from "../key-notices.ts";
 import { OptionReader } from "../option-reader.ts";
 import { schema } from "../schema.ts";
-import type { FileSettings, JvmFlags } from "../settings.ts";
+import type { ConfigSources, JvmFlags } from "../settings.ts";
 import { systemProperties, visibleProperties } from "../system-properties.ts";
 import { resolveAuth } from "./resolve-auth.ts";
 import { resolveClientPorts } from "./resolve-client-ports.ts";
 import { resolveEnsemble, type ServerId } from "./resolve-ensemble.ts";
 import { resolveJoining } from "./resolve-joining.ts";
 import { resolveQuorumSecurity } from "./resolve-quorum-security.ts";
-
-/** The inputs from which a configuration is resolved. */
-export interface ConfigSources {
-  /** Where `settings` came from; null when from no file. */
-  readonly configFile: string | null;
-  readonly settings: FileSettings;
-  readonly flags: JvmFlags;
-  /** The contents of a file, or undefined when there is none. Throws {@link ConfigError} when it cannot be read. */
-  readonly readFile: (path: string) => Uint8Array | undefined;
-  /** Explains a missing file if there is a special cause, such as a broken symbolic link. */
-  readonly whyMissing?: (path: string) => string | undefined;
-}
 
 /**
  * Checks everything and fills in every default. Precedence as in Apache: the file's key, then the system property, then

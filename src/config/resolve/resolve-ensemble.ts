@@ -7,31 +7,25 @@ import {
 } from "../../core/quorum/membership.ts";
 import { sharedAddress } from "../../core/quorum/shared-address.ts";
 import { ZXID_ZERO } from "../../protocol/zxid.ts";
-import type { EnsembleSettings } from "../config-ensemble.ts";
+import type { EnsembleSettings } from "../config.ts";
 import { showHidden } from "../config-error.ts";
 import { fullPath } from "../full-path.ts";
 import { noticesAboutDuplicates } from "../key-notices.ts";
 import { readMembership, versionOfFileName } from "../membership.ts";
 import { isEnsembleKey, type OptionReader } from "../option-reader.ts";
 import { schema } from "../schema.ts";
-import { type FileSettings, readSettings, type Setting } from "../settings.ts";
+import { type ConfigSources, type FileSettings, readSettings, type Setting } from "../settings.ts";
 import { NO_QUORUM_LOGINS } from "./resolve-quorum-security.ts";
 
 /** The number in `myid`. It is `none` without that file, and `invalid` if a problem with the file was reported. */
 export type ServerId = number | "none" | "invalid";
 
 /** What the ensemble part is resolved from. */
-export interface EnsembleSources {
-  readonly configFile: string | null;
-  readonly settings: FileSettings;
+export interface EnsembleSources extends Omit<ConfigSources, "flags"> {
   /** Null if it is not set. The caller reports that. */
   readonly dataDir: string | null;
   readonly serverId: ServerId;
   readonly tickTimeMs: number;
-  /** The contents of a file, or undefined when there is none. */
-  readonly readFile: (path: string) => Uint8Array | undefined;
-  /** As in `ConfigSources`. */
-  readonly whyMissing?: (path: string) => string | undefined;
   /** The options that `member.seeds` decides. */
   readonly implied?: Partial<
     Pick<EnsembleSettings, "allowsReconfig" | "allowsStandalone" | "dynamicConfigFile" | "bindRetries">
@@ -83,7 +77,7 @@ function readCurrent(
   rules: MembershipRules,
   reader: OptionReader,
 ): Membership | null {
-  const staticLines = [...settings.values()].filter(({ key }) => isEnsembleKey(key));
+  const staticLines = memberLines(settings);
   if (dynamicFile === null) return readMembership(staticLines, ZXID_ZERO, rules, reader);
   for (const line of staticLines) {
     const advice = `Move the line into ${dynamicFile}, or remove dynamicConfigFile`;
@@ -119,7 +113,7 @@ function readCurrent(
     const message = `${dynamicFile} names no server: this one serves alone. If it belongs to an ensemble, stop it and copy that file from another member`;
     reader.notices.push({ level: "error", key: "dynamicConfigFile", message, code: "dynamic-file-empty" });
   }
-  return readMembership(lines.filter(isMemberLine), versionOfFileName(dynamicFile), rules, reader);
+  return readMembership(memberLines(dynamic), versionOfFileName(dynamicFile), rules, reader);
 }
 
 /** The proposal that was pending when the server stopped; it carries its version inside. */
@@ -138,12 +132,11 @@ function readLastSeen(
   if (line !== undefined && version === undefined) {
     reader.reject(line, `For input string: "${line.value}"`, { allowed: "a hexadecimal number" });
   }
-  const lines = [...settings.values()].filter(isMemberLine);
-  return readMembership(lines, version ?? ZXID_ZERO, rules, reader);
+  return readMembership(memberLines(settings), version ?? ZXID_ZERO, rules, reader);
 }
 
-function isMemberLine({ key }: Setting): boolean {
-  return isEnsembleKey(key);
+function memberLines(settings: FileSettings): Setting[] {
+  return [...settings.values()].filter(({ key }) => isEnsembleKey(key));
 }
 
 function checkMembers(
@@ -189,16 +182,10 @@ function checkDistributed(
   syncLimitTicks: number,
   reader: OptionReader,
 ): void {
-  if (initLimitTicks === 0)
-    reader.missing("initLimit", {
-      reason: "initLimit is not set",
-      advice: "Add the line initLimit=10 (ticks)",
-    });
-  if (syncLimitTicks === 0)
-    reader.missing("syncLimit", {
-      reason: "syncLimit is not set",
-      advice: "Add the line syncLimit=5 (ticks)",
-    });
+  const missing = (key: string, usual: number): void =>
+    reader.missing(key, { reason: `${key} is not set`, advice: `Add the line ${key}=${usual} (ticks)` });
+  if (initLimitTicks === 0) missing("initLimit", 10);
+  if (syncLimitTicks === 0) missing("syncLimit", 5);
   if (serverId === "none") {
     const ids = (membership?.servers ?? []).map(({ id }) => id);
     const id = ids.length === 1 ? String(ids[0]) : `the id of this server, one of ${ids.join(", ")},`;

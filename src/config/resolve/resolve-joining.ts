@@ -1,6 +1,6 @@
 import { MembershipError, type ServerSpec } from "../../core/quorum/membership.ts";
 import { formatServerLine, parseServerLine } from "../../core/quorum/server-line.ts";
-import type { JoiningConfig } from "../config-joining.ts";
+import type { JoiningConfig } from "../config.ts";
 import { fullPath } from "../full-path.ts";
 import type { ValuesOf } from "../option.ts";
 import { isEnsembleKey, type OptionReader } from "../option-reader.ts";

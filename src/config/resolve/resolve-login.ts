@@ -2,15 +2,13 @@ import { createHash } from "node:crypto";
 import { decodeText } from "../../base/decode-text.ts";
 import { Secret } from "../../base/secret.ts";
 import { digestSecret } from "../../protocol/sasl/digest-md5.ts";
+import type { AuthConfig, SaslLoginConfig } from "../config.ts";
 import { ConfigError, type ConfigProblem, parseFile } from "../config-error.ts";
-import type { AuthConfig, SaslLoginConfig } from "../config-security.ts";
 import { parseJaas } from "../jaas.ts";
 import { defaultRealmIn } from "../kerberos-realm.ts";
 import { type LoginSection, readLoginSection } from "../login-section.ts";
 import { CLIENT_REALM, parsePasswordFile } from "../password-file.ts";
-
-/** The contents of a file, or undefined when there is none. Throws {@link ConfigError} when it cannot be read. */
-export type ReadFile = (path: string) => Uint8Array | undefined;
+import type { ReadFile } from "../settings.ts";
 
 /** The options that say where a login is described. */
 export type LoginOptions = Pick<

@@ -1,16 +1,12 @@
-import type { Config } from "../config.ts";
-import type { QuorumSaslConfig, QuorumSaslLogins } from "../config-ensemble.ts";
+import type { Config, QuorumSaslConfig, QuorumSaslLogins } from "../config.ts";
 import { ConfigError } from "../config-error.ts";
 import type { LoginSection } from "../login-section.ts";
 import type { OptionReader } from "../option-reader.ts";
-import type { JvmFlags } from "../settings.ts";
-import { type ReadFile, readJaasSection } from "./resolve-login.ts";
+import type { ConfigSources } from "../settings.ts";
+import { readJaasSection } from "./resolve-login.ts";
 
 /** A JAAS file may refer to the system properties in `flags`. */
-interface JaasSources {
-  readonly readFile: ReadFile;
-  readonly flags: JvmFlags;
-}
+type JaasSources = Pick<ConfigSources, "readFile" | "flags">;
 
 /** The logins of a server that does not use SASL with other servers. */
 export const NO_QUORUM_LOGINS: QuorumSaslLogins = { server: null, learner: null };

@@ -264,8 +264,6 @@ export const logOptions = {
   }),
 } satisfies OptionSection;
 
-export type { LogLevel };
-
 const LEVELS = {
   trace: "debug",
   debug: "debug",

@@ -1,6 +1,5 @@
 import type { SettingInfo } from "../../admin/insights.ts";
-import type { Config } from "../../config/config.ts";
-import type { GivenSetting } from "../../config/config-operator.ts";
+import type { Config, GivenSetting } from "../../config/config.ts";
 import type { Option, OptionSection } from "../../config/option.ts";
 import { schema } from "../../config/schema.ts";
 import type { Rule } from "../../core/access/rules/rule.ts";

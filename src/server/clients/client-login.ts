@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Rng } from "../../base/ports.ts";
-import type { AuthConfig, SaslLoginConfig } from "../../config/config-security.ts";
+import type { AuthConfig, SaslLoginConfig } from "../../config/config.ts";
 import { CLIENT_REALM } from "../../config/password-file.ts";
 import { aclNameOf, type PrincipalNaming, PrincipalRules } from "../../core/sasl/principal-name.ts";
 import type { SaslLogin } from "../../core/sasl/sasl-login.ts";

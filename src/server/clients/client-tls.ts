@@ -1,6 +1,5 @@
 import type { Clock, Disk, Log } from "../../base/ports.ts";
-import type { Config } from "../../config/config.ts";
-import type { TlsStoresConfig } from "../../config/config-security.ts";
+import type { Config, TlsStoresConfig } from "../../config/config.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
 import { nodeTimer } from "../node-ports.ts";
 import { ExitCode, ServerFailure } from "../startup/exit-code.ts";

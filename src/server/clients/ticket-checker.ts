@@ -1,5 +1,5 @@
 import { invariant } from "../../base/invariant.ts";
-import type { AuthConfig } from "../../config/config-security.ts";
+import type { AuthConfig } from "../../config/config.ts";
 import type { TicketChecked, TicketPresented } from "../../core/sasl/sasl-login.ts";
 import type { TicketCheck } from "../../protocol/sasl/mechanism.ts";
 import type { KerberosService } from "../../transport/kerberos/kerberos-service.ts";

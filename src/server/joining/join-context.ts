@@ -1,8 +1,7 @@
 import type { Clock, Disk, Log, Rng, Timer } from "../../base/ports.ts";
 import type { Client } from "../../client/client.ts";
 import { KeeperError } from "../../client/errors.ts";
-import type { Config } from "../../config/config.ts";
-import type { JoiningConfig } from "../../config/config-joining.ts";
+import type { Config, JoiningConfig } from "../../config/config.ts";
 import { isOvertaken } from "./ensemble-session.ts";
 
 /** How a server reaches the client ports of its seeds. */

@@ -3,8 +3,7 @@ import type { Disk } from "../../base/ports.ts";
 import { connect, dialOptions } from "../../client/connect.ts";
 import { parseConnectString } from "../../client/connect-string.ts";
 import type { ConnectOptions, TlsOptions } from "../../client/options.ts";
-import type { Config } from "../../config/config.ts";
-import type { JoiningConfig } from "../../config/config-joining.ts";
+import type { Config, JoiningConfig } from "../../config/config.ts";
 import { queryOverTls, sendFourLetterWord } from "../../transport/four-letter-client.ts";
 import type { SeedAccess } from "./join-context.ts";
 

@@ -1,5 +1,5 @@
 import type { Clock, Disk, Log, Timer } from "../../base/ports.ts";
-import type { MetricsConfig } from "../../config/config-operator.ts";
+import type { MetricsConfig } from "../../config/config.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
 import { DEFAULT_TLS_SETTINGS } from "../../transport/tls/tls-settings.ts";
 import { ExitCode, ServerFailure } from "../startup/exit-code.ts";

@@ -1,6 +1,5 @@
 import { hostAndPort } from "../../base/hosts.ts";
-import type { Config } from "../../config/config.ts";
-import type { TlsStoresConfig } from "../../config/config-security.ts";
+import type { Config, TlsStoresConfig } from "../../config/config.ts";
 import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
 import { memberOf } from "../../core/quorum/membership.ts";
 import { SERVER_ADDRESSES } from "../../transport/address-cache.ts";

@@ -1,13 +1,11 @@
-import type { Config } from "../../config/config.ts";
+import type { Config, TlsStoresConfig } from "../../config/config.ts";
 import { ConfigError, type ConfigProblem } from "../../config/config-error.ts";
-import type { TlsStoresConfig } from "../../config/config-security.ts";
 import type { LoginSection } from "../../config/login-section.ts";
 import { OptionReader } from "../../config/option-reader.ts";
 import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
 import { resolveConfig } from "../../config/resolve/resolve-config.ts";
-import type { ReadFile } from "../../config/resolve/resolve-login.ts";
 import { allOptions } from "../../config/schema.ts";
-import { type FileSettings, type JvmFlags, parseJvmFlags } from "../../config/settings.ts";
+import { type FileSettings, type JvmFlags, parseJvmFlags, type ReadFile } from "../../config/settings.ts";
 import type { CertificateFacts } from "../doctor/config/read-certificates.ts";
 import type { Variables } from "./environment-file.ts";
 

@@ -1,7 +1,7 @@
 import type { Buffer } from "node:buffer";
 import type { CertificateNames } from "../../../base/certificate-names.ts";
 import type { Timer } from "../../../base/ports.ts";
-import type { EnsembleSettings } from "../../../config/config-ensemble.ts";
+import type { EnsembleSettings } from "../../../config/config.ts";
 import { isKnown, type QuorumView } from "../../../core/quorum/quorum-view.ts";
 import { PacketType } from "../../../core/zab/packets.ts";
 import { decodeInitialMessage } from "../../../protocol/election-wire.ts";

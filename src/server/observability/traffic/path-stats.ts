@@ -1,7 +1,7 @@
 import { sumBy } from "../../../admin/top-traffic.ts";
 import type { Log } from "../../../base/ports.ts";
 import { createPrng } from "../../../base/prng.ts";
-import type { PathStatsConfig } from "../../../config/config-operator.ts";
+import type { PathStatsConfig } from "../../../config/config.ts";
 import type { Request } from "../../../core/pipeline/connections/connection.ts";
 import { coarserPath, pathLabel } from "./request-labels.ts";
 import { TimeSlots } from "./time-slots.ts";
