@@ -3,10 +3,9 @@ import { backup, restore, snapshot } from "./commands/backup.ts";
 import { clientLimits, setClientLimits } from "./commands/client-limits.ts";
 import { connectionStatReset, connections } from "./commands/connections.ts";
 import { loadSamples, members, settings, timeline } from "./commands/insights.ts";
-import { authors, confirmCall } from "./commands/member-commands.ts";
+import { authors, confirmCall, ruleReports } from "./commands/member-commands.ts";
 import { monitor } from "./commands/monitor.ts";
 import { leader, observerConnectionStatReset, observers, votingView, zabstate } from "./commands/quorum.ts";
-import { ruleReports } from "./commands/rule-reports.ts";
 import {
   configuration,
   dirs,

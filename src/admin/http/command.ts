@@ -78,9 +78,11 @@ export function reply(fields: Readonly<Record<string, JsonValue>>, status = 200)
 }
 
 /** Defines the most common kind of command: a GET that needs a serving server. */
-export function getCommand(
-  aliases: readonly string[],
-  run: (request: CommandRequest) => CommandReply | Promise<CommandReply>,
-): AdminCommand {
+export function getCommand(aliases: readonly string[], run: AdminCommand["run"]): AdminCommand {
   return { aliases, method: "GET", needsServer: true, run };
+}
+
+/** Defines a GET that also works while the server is not serving. */
+export function diagnosticCommand(aliases: readonly string[], run: AdminCommand["run"]): AdminCommand {
+  return { ...getCommand(aliases, run), needsServer: false };
 }

@@ -35,10 +35,8 @@ export interface CommandOutcome extends CommandReply {
  */
 export async function runCommand(call: CommandCall, services: AdminServices): Promise<CommandOutcome> {
   const primaryName = COMMAND_NAMES.get(call.name);
-  const command = primaryName === undefined ? undefined : ADMIN_COMMANDS[primaryName];
-  if (primaryName === undefined || command === undefined) {
-    return rejected(call.name, 200, `Unknown command: ${call.name}`);
-  }
+  if (primaryName === undefined) return rejected(call.name, 200, `Unknown command: ${call.name}`);
+  const command = ADMIN_COMMANDS[primaryName]!;
   if (command.method !== call.method) {
     const error = `Command ${call.name} takes ${command.method} only`;
     return { ...rejected(call.name, 405, error), headers: { Allow: command.method } };

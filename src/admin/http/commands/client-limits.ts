@@ -1,15 +1,10 @@
 import { RuleError } from "../../../core/access/rules/rule.ts";
 import { parseLimitRules } from "../../../core/pipeline/fairness/limit-rules.ts";
 import type { AdminView } from "../../admin-view.ts";
-import { ADMINISTRATOR, type AdminCommand, type CommandReply, reply } from "../command.ts";
+import { ADMINISTRATOR, type AdminCommand, type CommandReply, diagnosticCommand, reply } from "../command.ts";
 
 /** The rules of `clientLimits` that are in effect on this server. */
-export const clientLimits: AdminCommand = {
-  aliases: [],
-  method: "GET",
-  needsServer: false,
-  run: ({ view }) => rulesOf(view),
-};
+export const clientLimits = diagnosticCommand([], ({ view }) => rulesOf(view));
 
 /** Replaces all rules until the server restarts. The body is `{"rules": ["address * requests=1000"]}`. */
 export const setClientLimits: AdminCommand = {

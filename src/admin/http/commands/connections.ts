@@ -4,9 +4,9 @@ import { lastOperationName } from "../../last-operation.ts";
 import { getCommand } from "../command.ts";
 import { type JsonFields, JsonList } from "../json.ts";
 
-export const connections = getCommand(["cons"], ({ view }) => {
-  return { fields: connectionLists(view, fullConnection) };
-});
+export const connections = getCommand(["cons"], ({ view }) => ({
+  fields: connectionLists(view, fullConnection),
+}));
 
 export const connectionStatReset = getCommand(["crst"], ({ view }) => {
   view.resetConnectionStatistics();

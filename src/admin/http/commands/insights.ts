@@ -1,21 +1,16 @@
 import { LOAD_SAMPLE_INTERVAL_MS } from "../../insights.ts";
-import { type AdminCommand, type CommandRequest, reply } from "../command.ts";
+import { type AdminCommand, type CommandRequest, diagnosticCommand, reply } from "../command.ts";
 import type { JsonFields } from "../json.ts";
 
-/** These commands also answer without a quorum, because that is when operators need them most. */
+/** These commands also work without a quorum, because that is when operators need them most. */
 function insight(
-  answer: (request: CommandRequest, after: number) => JsonFields | Promise<JsonFields>,
+  read: (request: CommandRequest, after: number) => JsonFields | Promise<JsonFields>,
 ): AdminCommand {
-  return {
-    aliases: [],
-    method: "GET",
-    needsServer: false,
-    async run(request) {
-      const after = request.parameters.get("after") ?? "0";
-      if (/^\d+$/.test(after)) return reply(await answer(request, Number(after)));
-      return reply({ error: `The parameter after must be a whole number of 0 or more, not "${after}"` }, 400);
-    },
-  };
+  return diagnosticCommand([], async (request) => {
+    const after = request.parameters.get("after") ?? "0";
+    if (/^\d+$/.test(after)) return reply(await read(request, Number(after)));
+    return reply({ error: `The parameter after must be a whole number of 0 or more, not "${after}"` }, 400);
+  });
 }
 
 /** The events with an id above `after`, and the space on the disks. */

@@ -1,27 +1,28 @@
-import { type AdminCommand, reply } from "../command.ts";
+import { type AdminCommand, diagnosticCommand, getCommand, reply } from "../command.ts";
 
 /** Confirms a call of this server to another member. See `MemberCalls`. */
-export const confirmCall: AdminCommand = {
-  aliases: [],
-  method: "GET",
-  needsServer: false,
-  run: ({ memberCalls, parameters }) =>
-    reply({
-      confirmed: memberCalls.confirm(parameters.get("token") ?? "", Number(parameters.get("server_id"))),
-    }),
-};
+export const confirmCall = diagnosticCommand([], ({ memberCalls, parameters }) =>
+  reply({
+    confirmed: memberCalls.confirm(parameters.get("token") ?? "", Number(parameters.get("server_id"))),
+  }),
+);
 
 /** The authors of txns, for a history query on another member. `writes` is a list of `SESSION@ZXID`. */
-export const authors: AdminCommand = {
-  aliases: [],
-  method: "GET",
-  needsServer: true,
-  async run({ insights, parameters, viewer }) {
-    if ((await viewer()) !== "member")
-      return reply({ error: "Not authorized. Only members call this command. Use menagerie history" }, 403);
-    const writes = (parameters.get("writes") ?? "").matchAll(/(0x[\da-f]{1,16})@(0x[\da-f]{1,16})/g);
-    return reply({
-      authors: await insights.authors([...writes].map(([, session, zxid]) => [session!, zxid!])),
-    });
-  },
-};
+export const authors = forMembers("menagerie history", async ({ insights, parameters }) => {
+  const writes = (parameters.get("writes") ?? "").matchAll(/(0x[\da-f]{1,16})@(0x[\da-f]{1,16})/g);
+  return reply({
+    authors: await insights.authors([...writes].map(([, session, zxid]) => [session!, zxid!])),
+  });
+});
+
+/** This server's counts of the rules and the writers that it has seen, for the dashboard of another member. */
+export const ruleReports = forMembers("menagerie rule list", ({ insights }) => reply(insights.ruleReports()));
+
+/** @param alternative what any other caller should use */
+function forMembers(alternative: string, run: AdminCommand["run"]): AdminCommand {
+  return getCommand([], async (request) =>
+    (await request.viewer()) === "member"
+      ? run(request)
+      : reply({ error: `Not authorized. Only members call this command. Use ${alternative}` }, 403),
+  );
+}

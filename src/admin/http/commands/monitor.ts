@@ -1,15 +1,10 @@
 import type { AdminView } from "../../admin-view.ts";
 import { safetyFields } from "../../safety-report.ts";
-import type { AdminCommand } from "../command.ts";
+import { diagnosticCommand } from "../command.ts";
 import { Decimal, type JsonValue } from "../json.ts";
 
 /** `mntr` without the `zk_` prefix. */
-export const monitor: AdminCommand = {
-  aliases: ["mntr"],
-  method: "GET",
-  needsServer: false,
-  run: ({ view }) => ({ fields: monitorFields(view) }),
-};
+export const monitor = diagnosticCommand(["mntr"], ({ view }) => ({ fields: monitorFields(view) }));
 
 function* monitorFields(view: AdminView): Iterable<readonly [string, JsonValue]> {
   yield ["version", view.version()];

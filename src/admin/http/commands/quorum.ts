@@ -1,6 +1,6 @@
 import { counterOf, epochOf, zxidToHex } from "../../../protocol/zxid.ts";
 import type { MemberAddresses, ObserverInfo } from "../../quorum-view.ts";
-import { type AdminCommand, getCommand, reply } from "../command.ts";
+import { diagnosticCommand, getCommand, reply } from "../command.ts";
 import { type JsonFields, JsonList } from "../json.ts";
 
 export const leader = getCommand(["lead"], ({ view }) => {
@@ -37,28 +37,23 @@ export const votingView = getCommand([], ({ view }) => {
   return reply({ current_config: config });
 });
 
-export const zabstate: AdminCommand = {
-  aliases: [],
-  method: "GET",
-  needsServer: false,
-  run({ view }) {
-    const quorum = view.quorum();
-    if (quorum === null) return reply({ voting: false, zabstate: "" });
-    const zxid = view.statistics().lastProcessedZxid;
-    return reply({
-      myid: view.configuration().serverId,
-      is_leader: quorum.isLeader,
-      quorum_address: addresses(quorum.quorumAddress),
-      election_address: addresses(quorum.electionAddress),
-      client_address: quorum.clientAddress,
-      voting: quorum.isVoting,
-      last_zxid: `0x${zxidToHex(zxid)}`,
-      zab_epoch: epochOf(zxid),
-      zab_counter: counterOf(zxid),
-      zabstate: quorum.zabState,
-    });
-  },
-};
+export const zabstate = diagnosticCommand([], ({ view }) => {
+  const quorum = view.quorum();
+  if (quorum === null) return reply({ voting: false, zabstate: "" });
+  const zxid = view.statistics().lastProcessedZxid;
+  return reply({
+    myid: view.configuration().serverId,
+    is_leader: quorum.isLeader,
+    quorum_address: addresses(quorum.quorumAddress),
+    election_address: addresses(quorum.electionAddress),
+    client_address: quorum.clientAddress,
+    voting: quorum.isVoting,
+    last_zxid: `0x${zxidToHex(zxid)}`,
+    zab_epoch: epochOf(zxid),
+    zab_counter: counterOf(zxid),
+    zabstate: quorum.zabState,
+  });
+});
 
 function* described(infos: Iterable<ObserverInfo>): Iterable<JsonFields> {
   for (const info of infos) {

@@ -1,5 +1,5 @@
 import { zxidToHex } from "../../../protocol/zxid.ts";
-import { type AdminCommand, getCommand, reply } from "../command.ts";
+import { diagnosticCommand, getCommand, reply } from "../command.ts";
 import { JsonList } from "../json.ts";
 
 export const configuration = getCommand(["conf", "config"], ({ view }) => {
@@ -21,19 +21,11 @@ export const initialConfiguration = getCommand(["icfg"], ({ view }) => {
   return reply({ initial_configuration: view.initialConfiguration() });
 });
 
-export const environment: AdminCommand = {
-  aliases: ["env", "envi"],
-  method: "GET",
-  needsServer: false,
-  run: ({ view }) => ({ fields: view.environment() }),
-};
+export const environment = diagnosticCommand(["env", "envi"], ({ view }) => ({ fields: view.environment() }));
 
-export const systemProperties: AdminCommand = {
-  aliases: ["sysp"],
-  method: "GET",
-  needsServer: false,
-  run: ({ view }) => ({ fields: [...view.systemProperties()].sort(([a], [b]) => (a < b ? -1 : 1)) }),
-};
+export const systemProperties = diagnosticCommand(["sysp"], ({ view }) => ({
+  fields: [...view.systemProperties()].sort(([a], [b]) => (a < b ? -1 : 1)),
+}));
 
 export const dirs = getCommand([], async ({ view }) => {
   const sizes = await view.directorySizes();

@@ -5,9 +5,9 @@ import { getCommand } from "../command.ts";
 import { Decimal, type JsonFields, type JsonValue } from "../json.ts";
 import { connectionLists, shortConnection } from "./connections.ts";
 
-export const serverStats = getCommand(["srvr"], async ({ view }) => {
-  return { fields: statisticsFields(view, await view.directorySizes()) };
-});
+export const serverStats = getCommand(["srvr"], async ({ view }) => ({
+  fields: statisticsFields(view, await view.directorySizes()),
+}));
 
 export const stats = getCommand(["stat"], async ({ view }) => {
   const sizes = await view.directorySizes();
