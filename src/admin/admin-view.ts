@@ -6,9 +6,8 @@ import type { Int64 } from "../protocol/int64.ts";
 import type { SessionId } from "../protocol/session-id.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { AuditOperation } from "./audit-log.ts";
-import type { BufferSizes } from "./buffer-sizes.ts";
 import type { HttpCaller } from "./dashboard-host.ts";
-import type { QuorumStatus } from "./quorum-view.ts";
+import type { BufferSizes, QuorumStatus } from "./quorum-view.ts";
 
 /** The role of a server, as `srvr`, `mntr` and the admin commands print it. */
 export type ServerState = "standalone" | "leader" | "follower" | "observer" | "read-only";

@@ -1,5 +1,4 @@
 import type { SafetyStatus } from "../core/zab/lineage/safety-status.ts";
-import type { BufferSizes } from "./buffer-sizes.ts";
 
 /** A member's quorum or election addresses. With `multiAddress.enabled` there can be several. */
 export interface MemberAddresses {
@@ -79,4 +78,11 @@ export interface QuorumStatus {
   readonly zabState: ZabState;
   /** `orst`: counters of the observers' connections. */
   resetObserverStatistics(): void;
+}
+
+/** Sizes in bytes of the messages of one kind; all three are -1 before the first one. */
+export interface BufferSizes {
+  readonly lastBytes: number;
+  readonly minBytes: number;
+  readonly maxBytes: number;
 }

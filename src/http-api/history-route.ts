@@ -2,10 +2,17 @@ import type { OutgoingHttpHeaders } from "node:http";
 import { pipeline } from "node:stream/promises";
 import { setIdleTimeout } from "../admin/http/request-body.ts";
 import { sendHistoryQuery } from "../client/feed/send-history-query.ts";
-import { type ClosingLine, HistoryError, type HistoryLine, type HistoryQuery } from "../protocol/history.ts";
+import type { ChangeEvent } from "../protocol/feed.ts";
+import {
+  type ChangeLine,
+  type ClosingLine,
+  type HistoricalZnodeJson,
+  HistoryError,
+  type HistoryLine,
+  type HistoryQuery,
+} from "../protocol/history.ts";
 import type { ApiCall } from "./api-call.ts";
 import { ApiError, badRequest } from "./api-error.ts";
-import { inWatchFormat } from "./watch-format.ts";
 
 const JSON_LINES = "application/x-ndjson";
 /** A server that has to rebuild its index may be silent for minutes. */
@@ -57,4 +64,32 @@ async function* textOf(
     closing = { type: "error", code: error.code, message: error.message };
   }
   yield `${JSON.stringify(closing)}\n`;
+}
+
+const KINDS: Readonly<Record<ChangeLine["kind"], ChangeEvent["kind"]>> = {
+  create: "created",
+  setData: "dataChanged",
+  setACL: "aclChanged",
+  delete: "deleted",
+};
+
+/** Rewrites a line of history with the names, times, data and Stat of `/v1/watch`. A change gets an event's fields. */
+function inWatchFormat(line: HistoryLine): object {
+  if (line.type === "range") return { ...line, fromTime: line.fromTime && Date.parse(line.fromTime) };
+  if (line.type === "znode") return znodeOf(line);
+  if (!("after" in line)) return line;
+  const states = { before: line.before && znodeOf(line.before), after: line.after && znodeOf(line.after) };
+  if (line.type !== "change") return { ...line, ...states };
+  const { data = null, encoding = "utf8", stat = null } = states.after ?? {};
+  return { ...line, kind: KINDS[line.kind], time: Date.parse(line.time), data, encoding, stat, ...states };
+}
+
+function znodeOf(znode: HistoricalZnodeJson) {
+  const { dataBase64, data, stat, ...rest } = { data: null, dataBase64: undefined, ...znode };
+  return {
+    ...rest,
+    data: dataBase64 ?? data,
+    encoding: dataBase64 === undefined ? "utf8" : "base64",
+    stat: { ...stat, ctime: Date.parse(stat.ctime), mtime: Date.parse(stat.mtime) },
+  };
 }

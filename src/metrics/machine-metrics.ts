@@ -1,11 +1,12 @@
 import type { Summary } from "../base/summary.ts";
 import type { CounterName } from "./counter-table.ts";
+import type { QuorumGaugeName } from "./gauge-table.ts";
 import type { Series } from "./metric-family.ts";
-import type { MetricsRegistry } from "./metrics-registry.ts";
+import type { GaugeSource, MetricsRegistry } from "./metrics-registry.ts";
 import type { SummaryName } from "./summary-table.ts";
 
 /** Counters and summaries that the core keeps under their metric names. */
-export interface NamedStats {
+interface NamedStats {
   readonly counters: Readonly<Partial<Record<CounterName, number>>>;
   readonly summaries: Readonly<Partial<Record<SummaryName, Summary>>>;
 }
@@ -29,8 +30,24 @@ export function bindMachineStats(registry: MetricsRegistry, stats: MachineStats)
 }
 
 /** Binds each counter and summary under its own name. */
-export function bindNamedStats(registry: MetricsRegistry, { counters, summaries }: NamedStats): void {
+function bindNamedStats(registry: MetricsRegistry, { counters, summaries }: NamedStats): void {
   for (const name of Object.keys(counters) as CounterName[])
     registry.bindCounter(name, () => counters[name] ?? 0);
   for (const [name, summary] of Object.entries(summaries)) registry.bindSummary(name as SummaryName, summary);
+}
+
+/** The part of the core's `PeerStats` that becomes metrics. */
+export interface PeerNumbers extends NamedStats {
+  ackLatencies(): Series<Summary>;
+}
+
+/** Binds the metrics of an ensemble member. A gauge returns null while the member's role does not have it. */
+export function bindPeerStats(
+  registry: MetricsRegistry,
+  numbers: PeerNumbers,
+  gauges: Readonly<Record<QuorumGaugeName, GaugeSource>>,
+): void {
+  bindNamedStats(registry, numbers);
+  registry.bindSummarySet("ack_latency", () => numbers.ackLatencies());
+  registry.registerGauges(gauges);
 }

@@ -1,7 +1,7 @@
+import { hostAndPort } from "../../base/hosts.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
 import type { ConnectionInfo } from "../admin-view.ts";
 import { lastOperationName } from "../last-operation.ts";
-import { slashedAddress } from "../socket-address.ts";
 
 /** A connection as `stat` shows it, without newline. */
 export function shortConnectionLine(connection: ConnectionInfo): string {
@@ -42,4 +42,9 @@ function session(connection: ConnectionInfo): string {
     `,avglat=${Math.floor(connection.avgLatencyMs)}`,
     `,maxlat=${connection.maxLatencyMs}`,
   ].join("");
+}
+
+/** Returns `/host:port`, which is how Java prints an unresolved address in four-letter words and logs. */
+export function slashedAddress(host: string, port: number): string {
+  return `/${hostAndPort(host, port)}`;
 }

@@ -6,7 +6,7 @@ import type {
   SessionListing,
 } from "../admin-view.ts";
 import { javaDate } from "../java-date.ts";
-import { slashedAddress } from "../socket-address.ts";
+import { slashedAddress } from "./connection-line.ts";
 import type { WordReply } from "./word.ts";
 
 /** `dump`: sessions by expiry, ephemeral znodes by session, connections by expiry. */

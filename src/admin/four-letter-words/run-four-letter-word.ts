@@ -1,4 +1,5 @@
 import type { AdminCredential, AdminView } from "../admin-view.ts";
+import { inChunks } from "../chunks.ts";
 import { NOT_SERVING } from "../not-serving.ts";
 import { rejectionOf } from "./whitelist.ts";
 import type { FourLetterWord, WordReply } from "./word.ts";
@@ -44,10 +45,15 @@ export async function runFourLetterWord(
   if (!options.whitelist.has(word)) return write(rejectionOf(word));
   const entry = wordNamed(word);
   if (entry === undefined || argument.length < (entry.argumentBytes ?? 0)) return;
-  const answer = mustReject(entry, view)
-    ? [notServing(entry)]
-    : await entry.answer(view, argument, options.caller ?? []);
-  await writeInChunks(concatenated(answer, entry.appendix?.(view) ?? []), options.nextTurn, write);
+  const notServing = entry.whileNotServing === "line" ? `${NOT_SERVING}\n` : NOT_SERVING;
+  const response =
+    entry.whileNotServing === "answers" || view.isServing()
+      ? await entry.answer(view, argument, options.caller ?? [])
+      : [notServing];
+  for (const chunk of inChunks(concatenated(response, entry.appendix?.(view) ?? []), CHUNK_CHARS)) {
+    await write(chunk);
+    if (chunk.length >= CHUNK_CHARS) await options.nextTurn();
+  }
 }
 
 function* concatenated(...parts: readonly WordReply[]): WordReply {
@@ -56,29 +62,4 @@ function* concatenated(...parts: readonly WordReply[]): WordReply {
 
 function wordNamed(word: string): FourLetterWord | undefined {
   return Object.hasOwn(FOUR_LETTER_WORDS, word) ? FOUR_LETTER_WORDS[word as WordName] : undefined;
-}
-
-function mustReject(entry: FourLetterWord, view: AdminView): boolean {
-  return entry.whileNotServing !== "answers" && !view.isServing();
-}
-
-function notServing(entry: FourLetterWord): string {
-  return entry.whileNotServing === "line" ? `${NOT_SERVING}\n` : NOT_SERVING;
-}
-
-async function writeInChunks(
-  answer: WordReply,
-  nextTurn: () => Promise<void>,
-  write: WriteChunk,
-): Promise<void> {
-  let chunk = "";
-  for (const piece of answer) {
-    chunk += piece;
-    if (chunk.length >= CHUNK_CHARS) {
-      await write(chunk);
-      chunk = "";
-      await nextTurn();
-    }
-  }
-  if (chunk !== "") await write(chunk);
 }

@@ -1,4 +1,5 @@
 import { Readable } from "node:stream";
+import { inChunks } from "../chunks.ts";
 
 /** How many characters of a response are produced in one event-loop turn. */
 const CHUNK_CHARS = 16 * 1024;
@@ -8,7 +9,7 @@ const CHUNK_CHARS = 16 * 1024;
  * a stream that produces at most one chunk per event-loop turn, as fast as the client reads.
  */
 export function answerBody(pieces: Iterable<string>, nextTurn: () => Promise<void>): Buffer | Readable {
-  const chunks = inChunks(pieces);
+  const chunks = inChunks(pieces, CHUNK_CHARS);
   const first = chunks.next();
   if (first.done) return Buffer.alloc(0);
   const second = chunks.next();
@@ -26,16 +27,4 @@ async function* paced(
     yield chunk;
     await nextTurn();
   }
-}
-
-function* inChunks(pieces: Iterable<string>): Generator<string, void> {
-  let chunk = "";
-  for (const piece of pieces) {
-    chunk += piece;
-    if (chunk.length >= CHUNK_CHARS) {
-      yield chunk;
-      chunk = "";
-    }
-  }
-  if (chunk !== "") yield chunk;
 }

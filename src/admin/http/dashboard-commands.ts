@@ -22,16 +22,11 @@ export async function dashboardCommand(
   const [name = "", query = ""] = command.split("?");
   if (!COMMAND_NAMES.has(name)) throw new Error(`Unknown command: ${name}`);
   const parameters = new URLSearchParams(query);
-  if (serverId === undefined || serverId === options.view.configuration().serverId) {
-    return runHere(options, name, new Map(parameters));
-  }
-  return options.memberCalls.query(serverId, name, parameters);
-}
-
-async function runHere(options: Options, name: string, parameters: Map<string, string>): Promise<string> {
+  if (serverId !== undefined && serverId !== options.view.configuration().serverId)
+    return options.memberCalls.query(serverId, name, parameters);
   const empty = { body: "", stream: Readable.from([]), authorization: null, caller: ANONYMOUS };
   const { fields } = await runCommand(
-    { name, method: "GET", parameters, isDashboard: true, ...empty },
+    { name, method: "GET", parameters: new Map(parameters), isDashboard: true, ...empty },
     options,
   );
   const body = answerBody(jsonPieces(new JsonMap(fields)), options.nextTurn);

@@ -1,5 +1,5 @@
-import type { BufferSizes } from "../../admin/buffer-sizes.ts";
 import type {
+  BufferSizes,
   MemberAddresses,
   MemberInfo,
   ObserverInfo,

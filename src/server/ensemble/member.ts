@@ -6,7 +6,7 @@ import { statusIn } from "../../core/zab/failure-detection/status-message.ts";
 import type { StoredLineage } from "../../core/zab/lineage/lineage-tracker.ts";
 import { Peer } from "../../core/zab/peer.ts";
 import type { PeerInput, PeerReady } from "../../core/zab/peer-io.ts";
-import { bindPeerStats } from "../../metrics/peer-metrics.ts";
+import { bindPeerStats } from "../../metrics/machine-metrics.ts";
 import type { Epochs } from "../../storage/directory/epoch-rules.ts";
 import type { AssembledServer, EnsembleLinks } from "../assembled-server.ts";
 import { memberRestorer } from "../backup/member-restorer.ts";

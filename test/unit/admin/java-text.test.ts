@@ -1,10 +1,10 @@
 import { execFileSync } from "node:child_process";
 import { describe, expect, it, vi } from "vitest";
+import { slashedAddress } from "../../../src/admin/four-letter-words/connection-line.ts";
 import { javaDate, javaDates } from "../../../src/admin/java-date.ts";
 import { javaDouble, roundToFourDigits } from "../../../src/admin/java-number.ts";
 import { JAVA_ZONE_NAMES } from "../../../src/admin/java-zone-names.ts";
 import { lastOperationName } from "../../../src/admin/last-operation.ts";
-import { slashedAddress } from "../../../src/admin/socket-address.ts";
 import { hostAndPort } from "../../../src/base/hosts.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 

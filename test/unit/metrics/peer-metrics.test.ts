@@ -2,9 +2,9 @@ import { expect, it } from "vitest";
 import { PeerStats } from "../../../src/core/zab/peer-stats.ts";
 import { COUNTERS } from "../../../src/metrics/counter-table.ts";
 import { QUORUM_GAUGES, type QuorumGaugeName } from "../../../src/metrics/gauge-table.ts";
+import { bindPeerStats } from "../../../src/metrics/machine-metrics.ts";
 import type { MetricRow } from "../../../src/metrics/metric-row.ts";
 import { type GaugeSource, MetricsRegistry } from "../../../src/metrics/metrics-registry.ts";
-import { bindPeerStats } from "../../../src/metrics/peer-metrics.ts";
 import {
   PERCENTILE_SUMMARIES,
   PERCENTILE_SUMMARY_SETS,

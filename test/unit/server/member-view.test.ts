@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { runFourLetterWord } from "../../../src/admin/four-letter-words/run-four-letter-word.ts";
+import { bindPeerStats } from "../../../src/metrics/machine-metrics.ts";
 import { MetricsRegistry } from "../../../src/metrics/metrics-registry.ts";
-import { bindPeerStats } from "../../../src/metrics/peer-metrics.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { memberGauges } from "../../../src/server/ensemble/member-gauges.ts";
 import { MemberView } from "../../../src/server/ensemble/member-view.ts";

@@ -1,6 +1,6 @@
 import type { AdminView, DirectorySizes } from "../../admin-view.ts";
-import type { BufferSizes } from "../../buffer-sizes.ts";
 import { roundToFourDigits } from "../../java-number.ts";
+import type { BufferSizes } from "../../quorum-view.ts";
 import { getCommand } from "../command.ts";
 import { Decimal, type JsonFields, type JsonValue } from "../json.ts";
 import { connectionLists, shortConnection } from "./connections.ts";
