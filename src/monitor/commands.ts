@@ -1,4 +1,8 @@
+import { NOT_SERVING } from "../admin/not-serving.ts";
 import type { Member } from "./member.ts";
+
+/** The member runs, but has no quorum. */
+export class NotServingError extends Error {}
 
 /** Runs an admin command. Rejects if the member is unreachable or responds with an error. */
 export async function queryCommand<T>(member: Member, command: string): Promise<T> {
@@ -7,6 +11,7 @@ export async function queryCommand<T>(member: Member, command: string): Promise<
   const answer = JSON.parse(
     command === "connections" ? text.replace(/("session_id"\s*:\s*)(-?\d+)/g, '$1"$2"') : text,
   );
+  if (answer?.error === NOT_SERVING) throw new NotServingError(NOT_SERVING);
   if (answer?.error !== null)
     throw new Error(String(answer?.error ?? "the response is not from an AdminServer"));
   return answer as T;
@@ -26,7 +31,7 @@ export async function queryFourLetterWord(member: Member, word: string): Promise
 
 /** Whether a text is ZooKeeper's response while it has no quorum. */
 export function isNotServing(text: string): boolean {
-  return text.startsWith("This ZooKeeper instance is not currently serving");
+  return text.startsWith(NOT_SERVING);
 }
 
 /** The lines of a text that have the form `key<separator>value`. */

@@ -4,6 +4,7 @@ import {
   hexOf,
   ignoreFailure,
   isNotServing,
+  NotServingError,
   pairsOf,
   queryCommand,
   queryFourLetterWord,
@@ -102,7 +103,7 @@ export async function readByFourLetterWords(member: Member): Promise<Reading> {
 }
 
 function unlessNotServing(error: Error): undefined {
-  if (!isNotServing(error.message)) throw error;
+  if (!(error instanceof NotServingError)) throw error;
   return undefined;
 }
 

@@ -5,6 +5,7 @@ import { type Setup, setupOf } from "../differences/setup.ts";
 import { BadInputError, type Level } from "../doctor/check.ts";
 import { votingText } from "../doctor/config/membership-checks.ts";
 import { examineServers } from "../doctor/live/examine-servers.ts";
+import { hasAdminServer } from "../doctor/live/read-server.ts";
 import type { ServerFacts } from "../doctor/live/server-checks.ts";
 import { type Compatibility, compatibilityOf } from "./compatibility.ts";
 import { COMMAND_FLAGS, type CommandName, type Commands, type Plan } from "./plan.ts";
@@ -67,7 +68,7 @@ function* sourceNotes(apache: readonly ServerFacts[], files: readonly Setup[]): 
   if (apache.length === 0) return;
   if (files.length === 0)
     yield "Servers do not report all settings, nor their Java agents, JAAS files and certificates. Name a copy of zoo.cfg with --config to have it read.";
-  const unread = apache.filter(({ environment }) => !environment.has("command")).map(({ name }) => name);
+  const unread = apache.filter((server) => !hasAdminServer(server)).map(({ name }) => name);
   if (unread.length > 0) yield `The -D flags of ${unread.join(", ")} were not read. That needs --admin.`;
   yield "Menagerie has no JMX, and starts its AdminServer only with admin.enableServer=true. Check your monitoring.";
 }

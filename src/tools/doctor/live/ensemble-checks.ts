@@ -17,6 +17,7 @@ import type { MemberRole, MemberStatus } from "../../../monitor/types.ts";
 import type { Check } from "../check.ts";
 import { voterCount, votingText } from "../config/membership-checks.ts";
 import type { OptionValues } from "../config/option-values.ts";
+import { hasAdminServer } from "./read-server.ts";
 import { RULE_CHECKS } from "./rule-checks.ts";
 import type { ServerFacts } from "./server-checks.ts";
 
@@ -160,8 +161,8 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     fix: "Use the same values on all members, also in their -D flags.",
     find: (servers) =>
       Object.entries(FEATURES).flatMap(([key, read]) =>
-        differences(servers, ({ options, environment }) =>
-          environment.has("command") ? `${key}=${read(options)}` : undefined,
+        differences(servers, (server) =>
+          hasAdminServer(server) ? `${key}=${read(server.options)}` : undefined,
         ),
       ),
   },

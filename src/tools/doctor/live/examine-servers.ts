@@ -6,7 +6,7 @@ import { MEMBERSHIP_CHECKS } from "../config/membership-checks.ts";
 import { SECURITY_CHECKS } from "../config/security-checks.ts";
 import { SETTING_CHECKS } from "../config/setting-checks.ts";
 import { ENSEMBLE_CHECKS } from "./ensemble-checks.ts";
-import { readDetails } from "./read-server.ts";
+import { hasAdminServer, readDetails } from "./read-server.ts";
 import { SERVER_CHECKS, type ServerFacts } from "./server-checks.ts";
 
 /**
@@ -53,12 +53,7 @@ function* gapsOf(serving: readonly ServerFacts[], namedCount: number): Iterable<
     ],
     ["the connections", ({ connections }) => connections !== undefined, `${allow("cons")}, or use --admin`],
     ["the heap", ({ environment }) => environment.size > 0, `${allow("envi")}, or use --admin`],
-    // Only a response of the AdminServer has the key "command".
-    [
-      "most settings",
-      ({ environment }) => environment.has("command"),
-      "Use --admin, or examine each zoo.cfg",
-    ],
+    ["most settings", hasAdminServer, "Use --admin, or examine each zoo.cfg"],
   ];
   for (const [part, isReported, advice] of parts) {
     const names = serving.filter((server) => !isReported(server)).map(({ name }) => name);

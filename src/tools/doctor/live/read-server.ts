@@ -65,3 +65,8 @@ async function settingsOf(monitor: MemberMonitor): Promise<FileSettings> {
     }),
   );
 }
+
+/** Whether the server was read through its AdminServer. Only those responses have the key `command`. */
+export function hasAdminServer({ environment }: ServerDetails): boolean {
+  return environment.has("command");
+}
