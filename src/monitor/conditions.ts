@@ -12,8 +12,8 @@ export const RESYNC =
   "serve without this one; see docs/guides/recovery.md.";
 
 /**
- * The conditions that `doctor`, `status`, `top` and the dashboard all report, by the id of the doctor's check.
- * health-rules.ts has the tests for them.
+ * The conditions that the doctor shares with `status`, `top` or the dashboard, by the id of the doctor's check.
+ * health-rules.ts has the tests for running servers, and unusual-settings.ts those for the dashboard's settings.
  */
 export const CONDITIONS = {
   "ensemble-halted": {
@@ -94,6 +94,35 @@ export const CONDITIONS = {
   "reconnect-storm": {
     meaning: "Clients reconnect in a loop, or open a session for each operation.",
     fix: "Find them with menagerie top. connection_throttle_tokens protects the server meanwhile.",
+  },
+  "force-sync-off": {
+    meaning: "A power failure can lose acknowledged writes.",
+    fix: "Remove forceSync=no. If writes are then too slow, give dataLogDir a fast device of its own.",
+  },
+  "digest-off": {
+    meaning: "If the data of this server diverges from that of the others, this is not detected.",
+    fix: "Remove the setting from all servers.",
+  },
+  "connections-unlimited": {
+    meaning: "One client that leaks connections can use up all file descriptors.",
+    fix: "Set maxClientCnxns. Behind a proxy, set maxCnxns.",
+  },
+  "acls-skipped": {
+    meaning: "Every client may read, change and delete everything, and use reconfig if that is enabled.",
+    fix: "Remove skipACL, and give administrators a superDigest.",
+  },
+  "costly-words-open": {
+    meaning:
+      "Anybody can list paths and sessions without logging in. With many watches that slows the server.",
+    fix: "List only what you use, such as 4lw.commands.whitelist=srvr,ruok,mntr,conf,cons,envi.",
+  },
+  "purge-off": {
+    meaning: "Old snapshots and logs stay until the disk is full, unless another job deletes them.",
+    fix: "Set autopurge.purgeInterval=1 to purge every hour.",
+  },
+  "data-in-tmp": {
+    meaning: "The system deletes old files there, and often all of them at a reboot.",
+    fix: "Stop the server, move the directory to a place such as /var/lib/zookeeper, and change the setting.",
   },
 } as const satisfies Record<string, Condition>;
 

@@ -1,14 +1,15 @@
+import { CONDITIONS, type ConditionId } from "./conditions.ts";
 import type { MemberSettings, ReportedSetting } from "./types.ts";
 
 /** Values that are allowed but often cause problems. */
-const RISKS: readonly (readonly [key: string, value: RegExp, remark: string])[] = [
-  ["forceSync", /^(no|false)$/, "A power failure can lose acknowledged writes."],
-  ["skipACL", /^(yes|true)$/, "ACLs are not checked: every client may do everything."],
-  ["maxClientCnxns", /^0$/, "One faulty client can use up all connections."],
-  ["autopurge.purgeInterval", /^0\D*$/, "Old snapshots and logs stay until the disk is full."],
-  ["4lw.commands.whitelist", /\*/, "Any client can list all sessions and watches."],
-  ["dataDir", /^\/tmp\//, "Many systems empty /tmp when they start."],
-  ["digest.enabled", /^false$/, "Differences between the servers' data go unnoticed."],
+const RISKS: readonly (readonly [key: string, value: RegExp, id: ConditionId])[] = [
+  ["forceSync", /^(no|false)$/, "force-sync-off"],
+  ["skipACL", /^(yes|true)$/, "acls-skipped"],
+  ["maxClientCnxns", /^0$/, "connections-unlimited"],
+  ["autopurge.purgeInterval", /^0\D*$/, "purge-off"],
+  ["4lw.commands.whitelist", /\*/, "costly-words-open"],
+  ["dataDir", /^\/tmp\//, "data-in-tmp"],
+  ["digest.enabled", /^false$/, "digest-off"],
 ];
 
 /** Options that should be the same on all members. */
@@ -31,7 +32,7 @@ export function withRemarks(members: readonly MemberSettings[]): MemberSettings[
 
 function risks({ key, value }: ReportedSetting): string[] {
   return RISKS.filter(([name, pattern]) => name === key && pattern.test(value ?? "")).map(
-    ([, , remark]) => remark,
+    ([, , id]) => CONDITIONS[id].meaning,
   );
 }
 

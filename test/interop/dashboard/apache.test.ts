@@ -41,7 +41,7 @@ test.each(["AdminServers", "four-letter words"])("each page works through %s", a
   await tab.go("live", "Waiting for changes");
   await sample.alice.create(`/seen through ${way}`);
   await tab.see(`/seen through ${way}`, "Changes");
-  await tab.go("configuration", "one faulty client can use up all connections");
+  await tab.go("configuration", "one client that leaks connections");
   if (hasAdmin) {
     const options = (await tab.card("Options").innerText()).replace(/\s+/g, " ");
     expect(options).toContain("snapCount 54321 100000 file or -D flag");

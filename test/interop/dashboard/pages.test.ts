@@ -76,7 +76,7 @@ describe("reading", () => {
       await tab.go(route, text);
       expect(await tab.violations(), route).toEqual([]);
     }
-    await tab.see("one faulty client can use up all connections");
+    await tab.see("one client that leaks connections");
     await tab.press("Sign in");
     expect(await tab.violations()).toEqual([]);
   });

@@ -7,6 +7,7 @@ import { roleSpans } from "../../../src/monitor/role-spans.ts";
 import { waitsOf } from "../../../src/monitor/sessions/waits.ts";
 import type { MemberStatus } from "../../../src/monitor/types.ts";
 import { withRemarks } from "../../../src/monitor/unusual-settings.ts";
+import { ALL_CHECKS } from "../../../src/tools/doctor/catalogue.ts";
 
 const follower = (name: string, more: Partial<MemberStatus> = {}): MemberStatus => ({
   name,
@@ -102,6 +103,21 @@ test("only options on which members should agree are compared", () => {
     ["b has 3000. All members should agree."],
     [],
   ]);
+});
+
+test.each([
+  ["forceSync", "no", "force-sync-off"],
+  ["skipACL", "yes", "acls-skipped"],
+  ["maxClientCnxns", "0", "connections-unlimited"],
+  ["autopurge.purgeInterval", "0", "purge-off"],
+  ["4lw.commands.whitelist", "*", "costly-words-open"],
+  ["dataDir", "/tmp/zookeeper", "data-in-tmp"],
+  ["digest.enabled", "false", "digest-off"],
+])("the dashboard explains %s=%s as the doctor explains %s", (key, value, id) => {
+  const [member] = withRemarks([
+    { name: "a", notes: [], settings: [{ key, value, origin: null, remarks: [] }] },
+  ]);
+  expect(member!.settings[0]!.remarks).toEqual([ALL_CHECKS.find((check) => check.id === id)!.meaning]);
 });
 
 test("--admin names each server's AdminServer", () => {

@@ -4,6 +4,7 @@ import { hideSecrets } from "../../../config/hide-secrets.ts";
 import { versionOfFileName } from "../../../config/membership.ts";
 import type { FileSettings } from "../../../config/settings.ts";
 import { sameMembers } from "../../../core/quorum/membership.ts";
+import { condition } from "../../../monitor/conditions.ts";
 import { LOOPBACK_ADVICE } from "../../../server/startup/loopback-name.ts";
 import type { Check } from "../check.ts";
 import { allowsEveryone, type HostMachine } from "../machine.ts";
@@ -34,22 +35,18 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
       `${file} is UTF-16 or has a byte order mark.`,
   },
   {
-    id: "data-in-tmp",
+    ...condition("data-in-tmp"),
     level: "warning",
     when: "A data directory is below /tmp or /var/tmp, as in the sample configuration.",
-    meaning: "The system deletes old files there, and often all of them at a reboot.",
-    fix: "Stop the server, move the directory to a place such as /var/lib/zookeeper, and change the setting.",
     find: ({ config: { files } }) =>
       [files.dataDir, files.dataLogDir].map(
         (path) => /^(\/var)?\/tmp(\/|$)/.test(path) && `The data is in ${path}.`,
       ),
   },
   {
-    id: "purge-off",
+    ...condition("purge-off"),
     level: "advice",
     when: "autopurge.purgeInterval is not set.",
-    meaning: "Old snapshots and logs stay until the disk is full, unless another job deletes them.",
-    fix: "Set autopurge.purgeInterval=1 to purge every hour.",
     find: ({ config }) => config.storage.purgeIntervalMs <= 0 && "Automatic purging is off.",
   },
   {

@@ -1,3 +1,4 @@
+import { condition } from "../../../monitor/conditions.ts";
 import type { Check } from "../check.ts";
 import { DAY_MS, GIB, MIB, MINUTE_MS, mebibytes } from "../units.ts";
 import type { OptionValues } from "./option-values.ts";
@@ -5,19 +6,15 @@ import type { OptionValues } from "./option-values.ts";
 /** The checks of values that a server accepts, but that endanger data or availability. */
 export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
   {
-    id: "force-sync-off",
+    ...condition("force-sync-off"),
     level: "warning",
     when: "forceSync is off.",
-    meaning: "A power failure can lose acknowledged writes.",
-    fix: "Remove forceSync=no. If writes are then too slow, give dataLogDir a fast device of its own.",
     find: ({ storage }) => !storage.syncsLog && "Writes are acknowledged before they are on the disk.",
   },
   {
-    id: "digest-off",
+    ...condition("digest-off"),
     level: "warning",
     when: "digest.enabled is false.",
-    meaning: "If the data of this server diverges from that of the others, this is not detected.",
-    fix: "Remove the setting from all servers.",
     find: ({ tree }) => !tree.hasDigest && "The tree digest is off.",
   },
   {
@@ -179,11 +176,9 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
       sessions.hasLocalSessions && !sessions.upgradesLocalSessions && "localSessionsUpgradingEnabled is off.",
   },
   {
-    id: "connections-unlimited",
+    ...condition("connections-unlimited"),
     level: "advice",
     when: "Neither maxClientCnxns nor maxCnxns sets a limit.",
-    meaning: "One client that leaks connections can use up all file descriptors.",
-    fix: "Set maxClientCnxns. Behind a proxy, set maxCnxns.",
     find: ({ clients }) =>
       clients.cnxnsPerAddressMax === 0 && clients.cnxnsMax <= 0 && "maxClientCnxns is 0.",
   },
