@@ -1,10 +1,11 @@
 import { listedMembers } from "../admin/listed-members.ts";
 import { isLoopback } from "../base/hosts.ts";
-import { type ConnectOptions, connect, formatAddress, type ServerAddress } from "../client/index.ts";
+import { type ConnectOptions, formatAddress, type ServerAddress } from "../client/index.ts";
 import { ADMIN_WORD, type EnsembleListing, type ListedMember } from "../protocol/admin-location.ts";
 import { ignoreFailure, pairsOf } from "./commands.ts";
 import { MONITOR_LIMITS } from "./limits.ts";
 import type { Member } from "./member.ts";
+import { inSession } from "./remote-member.ts";
 import { membershipIn } from "./server-state.ts";
 
 /** A member that another one has reported. */
@@ -63,13 +64,8 @@ function parseListing(text: string): EnsembleListing | undefined {
 }
 
 async function readConfig({ address }: Member, options: ConnectOptions): Promise<string> {
-  const timeoutMs = MONITOR_LIMITS.memberTimeoutMs;
-  const client = await connect(address, {
-    ...options,
-    connectDeadlineMs: timeoutMs,
-    requestDeadlineMs: timeoutMs,
-  });
-  return (await client.config().finally(() => client.close())).text;
+  return (await inSession(address, options, MONITOR_LIMITS.memberTimeoutMs, (client) => client.config()))
+    .text;
 }
 
 /** Derives the other members from what the named servers have reported. Undefined if none has reported anything. */

@@ -1,6 +1,12 @@
 import { type AdminIdentity, fetchCommand } from "../admin/http/admin-client.ts";
 import { dialOptions } from "../client/connect.ts";
-import { type ConnectOptions, formatAddress, type ServerAddress } from "../client/index.ts";
+import {
+  type Client,
+  type ConnectOptions,
+  connect,
+  formatAddress,
+  type ServerAddress,
+} from "../client/index.ts";
 import { queryOverTls, sendFourLetterWord } from "../transport/four-letter-client.ts";
 import { MONITOR_LIMITS } from "./limits.ts";
 import type { Member } from "./member.ts";
@@ -46,4 +52,19 @@ export function memberAt(
 export function pemIdentity(tls: ConnectOptions["tls"]): Omit<AdminIdentity, "authorization"> {
   const pem = (value: unknown) => (typeof value === "string" ? value : undefined);
   return { ca: pem(tls?.ca), cert: pem(tls?.cert), key: pem(tls?.key) };
+}
+
+/** Runs `use` in a session of its own. `deadlineMs` limits connecting, and each request. */
+export async function inSession<T>(
+  address: string,
+  options: ConnectOptions,
+  deadlineMs: number,
+  use: (client: Client) => Promise<T>,
+): Promise<T> {
+  const client = await connect(address, {
+    ...options,
+    connectDeadlineMs: deadlineMs,
+    requestDeadlineMs: deadlineMs,
+  });
+  return use(client).finally(() => client.close());
 }

@@ -8,7 +8,7 @@ import {
   differencesBeyondStart,
   findDifferences,
 } from "../../tools/differences/find-differences.ts";
-import { serverSetup } from "../../tools/differences/server-setup.ts";
+import { serverSetup } from "../../tools/differences/setup.ts";
 import { ALL_CHECKS } from "../../tools/doctor/catalogue.ts";
 import { BadInputError, type Examination, runChecks } from "../../tools/doctor/check.ts";
 import { examineConfig } from "../../tools/doctor/config/examine-config.ts";

@@ -1,5 +1,5 @@
-import type { ProblemCode } from "../../config/config-error.ts";
-import { problemText, type Setup } from "./setup.ts";
+import { type ConfigProblem, describeProblem, type ProblemCode } from "../../config/config-error.ts";
+import type { Setup } from "./setup.ts";
 
 /**
  * What a difference does to one set-up. `refused`: the server does not start. `breaks`: it starts, but something that
@@ -55,8 +55,11 @@ export function whenSet(id: string, pattern: RegExp): Detector {
 /** Creates a detector for the errors of the configuration loader that have this code. */
 export function whenRejected(id: string, code: ProblemCode): Detector {
   return detector(id, "refused", ({ loadErrors }) =>
-    loadErrors
-      .filter((error) => error.code === code)
-      .map((error) => `Menagerie would refuse ${problemText(error)}`),
+    loadErrors.filter((error) => error.code === code).map(rejectionText),
   );
+}
+
+/** It leaves out the location, so that a file and a running server give the same text. */
+export function rejectionText({ origin: _, ...problem }: ConfigProblem): string {
+  return `Menagerie would refuse ${describeProblem(problem)}`;
 }

@@ -1,4 +1,3 @@
-import { X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -13,9 +12,9 @@ import { readJaasSection } from "../../config/resolve/resolve-login.ts";
 import { schema } from "../../config/schema.ts";
 import { splitFlags } from "../../config/settings.ts";
 import { visibleProperties } from "../../config/system-properties.ts";
-import { pemBlocks } from "../../transport/tls/stores/pem.ts";
-import { readStores, StoreError } from "../../transport/tls/stores/read-store.ts";
+import { StoreError } from "../../transport/tls/stores/read-store.ts";
 import { readTlsFiles } from "../../transport/tls/tls-material.ts";
+import { certificatesIn } from "../doctor/config/read-certificates.ts";
 import { matching } from "./difference.ts";
 import { applyAssignments, UNKNOWN, type Variables } from "./environment-file.ts";
 import { type Setup, type StoresInUse, setupOf } from "./setup.ts";
@@ -142,9 +141,7 @@ async function readAllStores(
       "BEGIN X509 CRL",
     );
     try {
-      const { cert = "", ca = [] } = await readStores(files, nowMs);
-      const parse = (pem: string) => new X509Certificate(pem);
-      found.push({ ...stores, chain: pemBlocks(cert, "CERTIFICATE").map(parse), trustedCas: ca.map(parse) });
+      found.push({ ...stores, ...(await certificatesIn(files, nowMs)) });
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       found.push({ ...stores, error: error.message });

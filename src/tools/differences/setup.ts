@@ -1,4 +1,4 @@
-import type { Config, TlsStoresConfig } from "../../config/config.ts";
+import type { Config, ConfigNotice, TlsStoresConfig } from "../../config/config.ts";
 import { ConfigError, type ConfigProblem } from "../../config/config-error.ts";
 import type { LoginSection } from "../../config/login-section.ts";
 import { OptionReader } from "../../config/option-reader.ts";
@@ -7,6 +7,7 @@ import { resolveConfig } from "../../config/resolve/resolve-config.ts";
 import { allOptions } from "../../config/schema.ts";
 import { type FileSettings, type JvmFlags, parseJvmFlags, type ReadFile } from "../../config/settings.ts";
 import type { CertificateFacts } from "../doctor/config/read-certificates.ts";
+import type { ServerDetails } from "../doctor/live/read-server.ts";
 import type { Variables } from "./environment-file.ts";
 
 /** A key store and its trust store that are in use. */
@@ -27,6 +28,8 @@ export interface Setup {
   readonly values: ReadonlyMap<string, string>;
   /** The values that no option accepts. */
   readonly invalidValues: readonly ConfigProblem[];
+  /** What the options say about the values that they accept. */
+  readonly notices: readonly ConfigNotice[];
   /** All errors of the configuration loader. Some only mean that a file is on another machine. */
   readonly loadErrors: readonly ConfigProblem[];
   /** The hosts of the server lines, without wildcard addresses. */
@@ -68,6 +71,7 @@ export function setupOf(
     flags,
     values,
     invalidValues: reader.problems,
+    notices: reader.notices,
     loadErrors,
     memberHosts: hosts.filter((host) => !isAnyAddress(host)),
     variables: {},
@@ -78,11 +82,6 @@ export function setupOf(
     epoch: 0,
     gaps: [],
   };
-}
-
-/** The message of a problem without its location, so that a file and a running server give the same text. */
-export function problemText({ origin: _, ...problem }: ConfigProblem): string {
-  return new ConfigError([problem]).message;
 }
 
 function load(
@@ -96,4 +95,12 @@ function load(
     if (!(error instanceof ConfigError)) throw error;
     return { loadErrors: error.problems };
   }
+}
+
+/** The set-up that a running server reports. The files that it names are on its machine, so they are not opened. */
+export function serverSetup({ settings, jvmProperties }: ServerDetails): Setup {
+  return setupOf(
+    settings,
+    [...jvmProperties].map(([name, value]) => `-D${name}=${value}`),
+  );
 }

@@ -1,5 +1,3 @@
-import { OptionReader } from "../../config/option-reader.ts";
-import { allOptions } from "../../config/schema.ts";
 import { matching } from "../differences/difference.ts";
 import { findDifferences } from "../differences/find-differences.ts";
 import type { Setup } from "../differences/setup.ts";
@@ -42,15 +40,13 @@ const FEATURES: readonly (readonly [RegExp, string])[] = [
  * @param accepted the differences whose loss the operator accepts
  */
 export function compatibilityOf(setup: Setup, accepted: readonly string[] = []): Compatibility {
-  const reader = new OptionReader(setup.settings, setup.flags.properties);
-  for (const option of allOptions()) reader.read(option);
   const found = findDifferences(setup, accepted);
   return {
     blockers: found.filter(({ impact }) => impact !== "note").map(({ text }) => text),
     notes: [
       ...FEATURES.filter(([pattern]) => matching(setup, pattern).length > 0).map(([, note]) => note),
       ...found.filter(({ impact }) => impact === "note").map(({ text }) => text),
-      ...reader.notices.map(({ message }) => message),
+      ...setup.notices.map(({ message }) => message),
       ...setup.gaps.map((gap) => `Not examined: ${gap}`),
     ],
   };

@@ -1,7 +1,6 @@
 import { parseConnectString } from "../../client/index.ts";
 import { isApache, type ServerReport } from "../../monitor/server-state.ts";
-import { serverSetup } from "../differences/server-setup.ts";
-import { type Setup, setupOf } from "../differences/setup.ts";
+import { type Setup, serverSetup, setupOf } from "../differences/setup.ts";
 import { BadInputError, type Level } from "../doctor/check.ts";
 import { votingText } from "../doctor/config/membership-checks.ts";
 import { examineServers } from "../doctor/live/examine-servers.ts";

@@ -1,7 +1,8 @@
-import { type Client, type ConnectOptions, connect } from "../../client/index.ts";
+import type { Client, ConnectOptions } from "../../client/index.ts";
 import type { Membership } from "../../core/quorum/membership.ts";
 import { isServing } from "../../monitor/health-rules.ts";
 import type { Member } from "../../monitor/member.ts";
+import { inSession } from "../../monitor/remote-member.ts";
 import { membershipIn, readState, type ServerReport } from "../../monitor/server-state.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
 
@@ -13,7 +14,7 @@ export interface ServerPool {
   probe(address: string): Promise<void>;
 }
 
-const DEADLINES = { connectDeadlineMs: 10_000, requestDeadlineMs: 10_000 };
+const DEADLINE_MS = 10_000;
 
 /** The pool of these members. */
 export function serverPoolOf(members: readonly Member[], options: ConnectOptions): ServerPool {
@@ -23,28 +24,17 @@ export function serverPoolOf(members: readonly Member[], options: ConnectOptions
     // The four-letter word `conf` is disabled by default, and the AdminServer reports neither observers nor weights.
     return {
       ...state,
-      membership: await inSession(member.address, options, readMembership).catch(() => undefined),
+      membership: await inSession(member.address, options, DEADLINE_MS, readMembership).catch(
+        () => undefined,
+      ),
     };
   };
   return {
     read: () => Promise.all(members.map(read)),
-    probe: (address) => inSession(address, options, async () => {}),
+    probe: (address) => inSession(address, options, DEADLINE_MS, async () => {}),
   };
 }
 
 async function readMembership(client: Client): Promise<Membership | undefined> {
   return membershipIn(new TextDecoder().decode((await client.get(CONFIG_PATH)).data ?? undefined));
-}
-
-async function inSession<T>(
-  address: string,
-  options: ConnectOptions,
-  use: (client: Client) => Promise<T>,
-): Promise<T> {
-  const client = await connect(address, { ...options, ...DEADLINES });
-  try {
-    return await use(client);
-  } finally {
-    await client.close();
-  }
 }

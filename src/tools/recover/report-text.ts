@@ -1,3 +1,4 @@
+import { counted } from "../../base/text.ts";
 import { epochOf, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { SetState } from "../../storage/set-aside/set-names.ts";
 import { isLoss, type Loss, lossOf } from "./losses.ts";
@@ -92,7 +93,7 @@ export function lossLines(subject: string, losses: readonly Loss[]): string[] {
   const uncompared = Math.max(0, ...losses.map((loss) => loss.uncompared));
   const isUncertain = losses.some((loss) => loss.isUncertain);
   if (lost.length === 0 && !isUncertain) return [`${subject} loses no txn that was found in these files.`];
-  const caveat = `  ${uncompared > 0 ? count(uncompared) : "Txns"} older than its snapshot could not be compared, because its log lacks them.`;
+  const caveat = `  ${uncompared > 0 ? counted(uncompared, "txn") : "Txns"} older than its snapshot could not be compared, because its log lacks them.`;
   return [
     lost.length === 0 ? `${subject} MAY LOSE txns:` : `${subject} LOSES:`,
     ...lost.flatMap(describeLoss),
@@ -102,7 +103,7 @@ export function lossLines(subject: string, losses: readonly Loss[]): string[] {
 
 function describeLoss({ holder, txns, ranges, snapshotZxid, isDiverged }: Loss): string[] {
   const lines = [
-    txns > 0 && `  ${count(txns)} that server ${holder} can read: ${rangesText(ranges)}`,
+    txns > 0 && `  ${counted(txns, "txn")} that server ${holder} can read: ${rangesText(ranges)}`,
     isDiverged && `    The histories have diverged: server ${holder} has other txns under the same zxids.`,
     snapshotZxid !== null &&
       `  an unknown number of txns that only the snapshot ${zxidText(snapshotZxid)} of server ${holder} holds`,
@@ -113,10 +114,6 @@ function describeLoss({ holder, txns, ranges, snapshotZxid, isDiverged }: Loss):
 function rangesText(ranges: Loss["ranges"]): string {
   const more = ranges.length > RANGES_SHOWN ? ` and ${ranges.length - RANGES_SHOWN} more ranges` : "";
   return ranges.slice(0, RANGES_SHOWN).map(rangeText).join(", ") + more;
-}
-
-function count(txns: number): string {
-  return txns === 1 ? "1 txn" : `${txns} txns`;
 }
 
 function rangeText({ first, last }: { readonly first: Zxid; readonly last: Zxid }): string {

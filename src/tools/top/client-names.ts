@@ -1,8 +1,9 @@
 import { shared } from "../../base/pacing.ts";
-import { type ConnectOptions, connect } from "../../client/index.ts";
+import type { Client, ConnectOptions } from "../../client/index.ts";
 import { nameFromEphemerals, visibleNames } from "../../monitor/applications/session-names.ts";
 import { MONITOR_LIMITS } from "../../monitor/limits.ts";
 import type { MemberMonitor } from "../../monitor/member-monitor.ts";
+import { inSession } from "../../monitor/remote-member.ts";
 import { readEphemerals } from "../../monitor/sessions/read-sessions.ts";
 
 const FRESH_MS = 10_000;
@@ -20,22 +21,18 @@ export function clientNames(
   const readable = async (address: string, paths: readonly string[]): Promise<Set<string>> => {
     verdicts = new Map(paths.flatMap((path) => (verdicts.has(path) ? [[path, verdicts.get(path)!]] : [])));
     const unknown = [...new Set(paths)].filter((path) => !verdicts.has(path));
-    if (unknown.length > 0) {
-      const client = await connect(address, {
-        ...options,
-        connectDeadlineMs: DEADLINE_MS,
-        requestDeadlineMs: DEADLINE_MS,
-      });
-      const check = async (path: string) =>
-        verdicts.set(
-          path,
-          await client.getAcl(path).then(
-            () => true,
-            () => false,
-          ),
-        );
-      await Promise.all(unknown.map(check)).finally(() => client.close());
-    }
+    const check = async (client: Client, path: string) =>
+      verdicts.set(
+        path,
+        await client.getAcl(path).then(
+          () => true,
+          () => false,
+        ),
+      );
+    if (unknown.length > 0)
+      await inSession(address, options, DEADLINE_MS, (client) =>
+        Promise.all(unknown.map((path) => check(client, path))),
+      );
     return new Set(paths.filter((path) => verdicts.get(path)));
   };
   return shared(FRESH_MS, async () => {

@@ -26,12 +26,10 @@ export interface TopSample extends Omit<Overview, "events" | "roles"> {
 
 /** Returns a function that reads all servers, and derives rates from its previous reading. */
 export function createSampler(
-  members: readonly Member[] | (() => Promise<readonly Member[]>),
+  members: () => Promise<readonly Member[]>,
   client: ConnectOptions = {},
 ): () => Promise<TopSample> {
-  const ensemble = new EnsembleMonitor({
-    members: typeof members === "function" ? members : async () => members,
-  });
+  const ensemble = new EnsembleMonitor({ members });
   const readNames = clientNames(() => ensemble.monitors(), client);
   let last: TopSample | undefined;
   return async () => {

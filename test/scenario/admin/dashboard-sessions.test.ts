@@ -77,7 +77,7 @@ test("top names a session only after znodes that its user may read", async () =>
     },
     {},
   );
-  const lines = screenOf(await createSampler([member])(), {
+  const lines = screenOf(await createSampler(async () => [member])(), {
     order: "rate",
     skipped: 0,
     rows: 99,

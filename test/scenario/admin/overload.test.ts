@@ -23,7 +23,7 @@ test("the admin command, top and Prometheus name the client and the path that ca
   expect((await http("/commands/top?limit=51")).status).toBe(400);
 
   const adminUrl = `http://127.0.0.1:${server.adminPort}/commands`;
-  const sample = await createSampler([
+  const sample = await createSampler(async () => [
     memberAt({ host: "127.0.0.1", port: server.clientPort!, adminUrl }, {}),
   ])();
   const screen = screenOf(sample, { order: "rate", skipped: 0, rows: 23, columns: 80 });

@@ -1,11 +1,8 @@
-import { detector, matching } from "../difference.ts";
-import { problemText } from "../setup.ts";
+import { detector, matching, rejectionText } from "../difference.ts";
 
 /** Rules whose Java patterns cannot be translated. */
 export const principalRules = detector("auth-to-local", "refused", ({ invalidValues }) =>
-  invalidValues
-    .filter(({ key }) => key?.endsWith("auth_to_local"))
-    .map((problem) => `Menagerie would refuse ${problemText(problem)}`),
+  invalidValues.filter(({ key }) => key?.endsWith("auth_to_local")).map(rejectionText),
 );
 
 /** A JAAS section that uses Kerberos. */

@@ -1,15 +1,12 @@
 import { allOptions } from "../../../config/schema.ts";
 import { EPOCH_MAX } from "../../../protocol/zxid.ts";
-import { detector, matching } from "../difference.ts";
-import { problemText } from "../setup.ts";
+import { detector, matching, rejectionText } from "../difference.ts";
 
 const DEFAULT_MAX_BUFFER = 1_048_575;
 
 /** Values that Menagerie rejects. Those of `security.auth_to_local` have a row of their own. */
 export const invalidValue = detector("invalid-value", "refused", ({ invalidValues }) =>
-  invalidValues
-    .filter(({ key }) => !key?.endsWith("auth_to_local"))
-    .map((problem) => `Menagerie would refuse ${problemText(problem)}`),
+  invalidValues.filter(({ key }) => !key?.endsWith("auth_to_local")).map(rejectionText),
 );
 
 /** Keys of zoo.cfg that Apache ignores there, so that they take effect only after the migration. */

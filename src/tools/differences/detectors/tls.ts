@@ -1,7 +1,7 @@
 import { certificateHosts, certificateMatchesHost, isAddressText } from "../../../base/certificate-hosts.ts";
 import { isTooWeakToLoad } from "../../../transport/tls/certificate-strength.ts";
 import { certificateNames } from "../../../transport/tls/client-certificate.ts";
-import { constrainedCas, weakCertificates } from "../../doctor/config/certificate-problems.ts";
+import { constrainedCas, weakCertificates } from "../../doctor/config/certificate-checks.ts";
 import { type Detector, detector, matching } from "../difference.ts";
 import type { Setup } from "../setup.ts";
 

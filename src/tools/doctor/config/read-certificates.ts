@@ -43,19 +43,22 @@ export async function readCertificates(config: Config, nowMs: number): Promise<C
 async function read(settings: TlsSettings, nowMs: number) {
   if (settings.keyStoreLocation === null) return undefined;
   try {
-    const { cert = "", ca = [] } = await readStores(await readTlsFiles(settings, readFile), nowMs);
-    const parse = (pem: string) => new X509Certificate(pem);
-    const chain = pemBlocks(cert, "CERTIFICATE").map(parse);
-    const { allowsWeakCertificates = false } = settings;
+    const { keyStoreLocation: name, allowsWeakCertificates = false } = settings;
     return {
-      name: settings.keyStoreLocation,
-      chain,
+      ...(await certificatesIn(await readTlsFiles(settings, readFile), nowMs)),
+      name,
       allowsWeakCertificates,
-      trustedCas: ca.map(parse),
       nowMs,
     };
   } catch (error) {
     if (error instanceof StoreError) return undefined;
     throw error;
   }
+}
+
+/** The chain of a key store, and the CAs of its trust store. @throws StoreError */
+export async function certificatesIn(files: Parameters<typeof readStores>[0], nowMs: number) {
+  const { cert = "", ca = [] } = await readStores(files, nowMs);
+  const parse = (pem: string) => new X509Certificate(pem);
+  return { chain: pemBlocks(cert, "CERTIFICATE").map(parse), trustedCas: ca.map(parse) };
 }

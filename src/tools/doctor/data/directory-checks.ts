@@ -22,7 +22,7 @@ const ON_NETWORK: Readonly<Record<number, string>> = { 26985: "NFS", 4283649346:
 const OVERLAY = 0x794c7630;
 
 /** What to do about a disk that fills up. */
-export const MAKE_ROOM = CONDITIONS["server-disk-nearly-full"].fix;
+const MAKE_ROOM = CONDITIONS["server-disk-nearly-full"].fix;
 
 /** The checks of names, permissions and file systems. */
 export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [

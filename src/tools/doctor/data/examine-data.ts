@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import { namesIn } from "../../../backup/locations/disk-streams.ts";
 import { type Disk, DiskError } from "../../../base/ports.ts";
 import { EpochFiles } from "../../../storage/directory/epoch-files.ts";
 import { installNames, logNames, pathIn, snapshotNames } from "../../../storage/directory/file-names.ts";
@@ -8,7 +9,7 @@ import type { HostMachine } from "../machine.ts";
 import type { DataFacts, DataTarget } from "./data-facts.ts";
 import { DIRECTORY_CHECKS } from "./directory-checks.ts";
 import { RECOVERY_CHECKS } from "./recovery-checks.ts";
-import { namesIn, scanFiles } from "./scan-files.ts";
+import { scanFiles } from "./scan-files.ts";
 import { TRAFFIC_CHECKS } from "./traffic-checks.ts";
 import { TREE_CHECKS, treeFacts } from "./tree-checks.ts";
 import { trialStart } from "./trial-start.ts";

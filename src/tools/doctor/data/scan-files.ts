@@ -1,3 +1,4 @@
+import { namesIn } from "../../../backup/locations/disk-streams.ts";
 import { type Disk, DiskError } from "../../../base/ports.ts";
 import { JuteError } from "../../../protocol/jute-reader.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
@@ -31,13 +32,6 @@ export interface FileScan {
 export interface Directories {
   readonly snapDir: string;
   readonly logDir: string;
-}
-
-/** The names in a directory, or none if it does not exist. */
-export function namesIn(disk: Disk, directory: string): Promise<string[]> {
-  return disk
-    .list(directory)
-    .catch((error: DiskError) => (error.code === "ENOENT" ? [] : Promise.reject(error)));
 }
 
 /** Reads every file. Snapshots come first, so that the logs of a running server reach at least as far as they do. */

@@ -12,13 +12,13 @@ import {
   standaloneAmong,
   votersInSyncIfFewer,
 } from "../../../monitor/health-rules.ts";
+import { membersWithoutRules, ruleCountOf } from "../../../monitor/rule-coverage.ts";
 import { releaseOf } from "../../../monitor/server-state.ts";
 import type { MemberRole, MemberStatus } from "../../../monitor/types.ts";
 import type { Check } from "../check.ts";
 import { voterCount, votingText } from "../config/membership-checks.ts";
 import type { OptionValues } from "../config/option-values.ts";
 import { hasAdminServer } from "./read-server.ts";
-import { RULE_CHECKS } from "./rule-checks.ts";
 import type { ServerFacts } from "./server-checks.ts";
 
 type Servers = readonly ServerFacts[];
@@ -174,7 +174,28 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     fix: "Finish it before you enable a feature that not all of them have.",
     find: (servers) => differences(servers, releaseOf),
   },
-  ...RULE_CHECKS,
+  {
+    id: "rules-not-enforced",
+    level: "warning",
+    when: "The ensemble has rules, and an Apache or older member.",
+    meaning: "A client evades limits, blocks and restrictions by connecting to that member.",
+    fix: "Upgrade or migrate the member, or keep clients away from it.",
+    find: (servers) =>
+      ruleCountOf(servers) > 0 &&
+      membersWithoutRules(servers).map((server) => `${server.name} (${releaseOf(server)}) enforces no rule.`),
+  },
+  {
+    id: "rule-damaged",
+    level: "warning",
+    when: "A member cannot read a stored rule.",
+    meaning: "The rule has no effect there. It is damaged, or a newer release has written it.",
+    fix: "Find it with menagerie rule list, remove it, and add it again.",
+    find: (servers) =>
+      servers.map(
+        ({ name, numbers: { rule_damaged_count: count = 0 } }) =>
+          count > 0 && `Rules that ${name} cannot read: ${count}.`,
+      ),
+  },
   {
     ...condition("server-behind"),
     level: "warning",
