@@ -130,12 +130,4 @@ export const ARGUMENTS = {
       "znodes",
     ).required(),
   }),
-  import: strictOptions({
-    znodes: shortListOf(
-      strictOptions({ path, data: string.orNull(), dataBase64: string, acl }),
-      "znodes",
-    ).required(),
-    existing: oneOf("keep", "overwrite").default("keep"),
-    run: oneOf("preview", "write").required(),
-  }),
 };

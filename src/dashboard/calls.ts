@@ -19,7 +19,7 @@ import { readQuota, writeQuota } from "./tree/quotas.ts";
 import { readChildren, readMany, readStats, readZnode, statOf } from "./tree/reads.ts";
 import { previewRestore, restore } from "./tree/restore.ts";
 import { search } from "./tree/search.ts";
-import { beginImport, exportSubtree, importBatch } from "./tree/transfer.ts";
+import { beginImport, exportSubtree } from "./tree/transfer.ts";
 import { aclOf, bytesOf, checkUnchanged, deleteZnodes, setAclOfSubtree } from "./tree/writes.ts";
 
 /** One call of a page. */
@@ -179,7 +179,6 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
       throw new CallRejectedError("NOTTRANSFERRED", `The transfer did not succeed: ${result.message}.`);
     return { leader: result.leader ?? null, message: result.message };
   },
-  import: async ({ client, validate }) => importBatch(await client(), validate(ARGUMENTS.import)),
   importInspect: async ({ client, validate }) =>
     clientTarget(await client()).inspect(validate(ARGUMENTS.importWrites).znodes),
   importTrial: async ({ client, validate }) =>

@@ -4,7 +4,6 @@
  */
 
 import type { ExportedZnode } from "../../actions/export/export-format.ts";
-import type { ImportCounts } from "../../actions/import/import-plan.ts";
 import type { Existing, RejectedWrite } from "../../actions/import/import-target.ts";
 import type { WalkStep } from "../../actions/walk/walk-step.ts";
 import type { ValuePreview } from "../../admin/value-preview.ts";
@@ -161,7 +160,6 @@ export interface Answers extends TreeAnswers {
   setAcl: ZnodeStat;
   setQuota: null;
   transferLeadership: { readonly leader: number | null; readonly message: string };
-  import: ImportCounts;
   importInspect: readonly Existing[];
   importTrial: RejectedWrite | null;
   /** `since` is the last zxid before the import. `anchor` is the path for its markers, if there can be any. */

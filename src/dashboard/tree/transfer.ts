@@ -1,7 +1,5 @@
 import { readInSteps } from "../../actions/export/export.ts";
 import type { ExportedZnode } from "../../actions/export/export-format.ts";
-import { clientTarget } from "../../actions/import/client-target.ts";
-import { decide, type ImportCounts } from "../../actions/import/import-plan.ts";
 import { currentZxid, mark, readableAncestor } from "../../actions/operation.ts";
 import type { WalkStep } from "../../actions/walk/walk-step.ts";
 import type { Client } from "../../client/index.ts";
@@ -12,28 +10,6 @@ import { LISTABLE } from "./reads.ts";
 export async function* exportSubtree(client: Client, root: string): AsyncIterable<WalkStep<ExportedZnode>> {
   for await (const step of readInSteps(client, root, LISTABLE))
     yield { ...step, found: step.found.map(({ znode }) => znode) };
-}
-
-/** One batch of an import. The paths are absolute, and their parents exist. */
-export interface ImportBatch {
-  readonly znodes: readonly ExportedZnode[];
-  readonly existing: "keep" | "overwrite";
-  readonly run: "preview" | "write";
-}
-
-/** Writes a batch, or only counts what writing it would do. The pages use `planImport`, which checks a whole file. */
-export async function importBatch(
-  client: Client,
-  { znodes, existing, run }: ImportBatch,
-): Promise<ImportCounts> {
-  const target = clientTarget(client);
-  const decisions = (await target.inspect(znodes)).map((found, index) =>
-    decide(znodes[index]!, found, existing),
-  );
-  if (run === "write") await target.write(decisions.flatMap(({ write }) => write ?? []));
-  const counts = { created: 0, updated: 0, unchanged: 0, kept: 0 };
-  for (const { outcome } of decisions) counts[outcome]++;
-  return counts;
 }
 
 /** Logs the marker with which a page's import begins. */

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
+import { planImport } from "../../../src/actions/import/import-plan.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { dashboard as dashboardCommand } from "../../../src/cli/commands/dashboard.ts";
 import {
@@ -14,8 +15,10 @@ import {
 import { configFromEntries } from "../../../src/config/load.ts";
 import { LIMITS } from "../../../src/dashboard/limits.ts";
 import { TOKEN_HEADER } from "../../../src/dashboard/shared/api.ts";
+import { pageTarget, writeFromPage } from "../../../src/dashboard/shared/page-import.ts";
 import { startDashboard } from "../../../src/dashboard/standalone.ts";
 import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
+import { NEVER_ABORTED } from "../../support/clients/action-world.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { until } from "../../support/until.ts";
@@ -105,7 +108,7 @@ describe("visitors", () => {
 
   test("cannot write before signing in, after signing out, or on a read-only dashboard", async () => {
     const { api } = await start();
-    for (const name of ["create", "set", "setAcl", "setQuota", "import", "transferLeadership"] as const)
+    for (const name of ["create", "set", "setAcl", "setQuota", "importWrite", "transferLeadership"] as const)
       await expect(api.call(name)).rejects.toThrow("SIGNEDOUT");
     await expect(api.pieces("delete", {})).rejects.toThrow("SIGNEDOUT");
     await api.signIn(ANN);
@@ -272,14 +275,16 @@ describe("writes", () => {
     const { api, client } = await start();
     await (await client()).create("/a", { data: "old" });
     await api.signIn(ANN);
+    const [call, signal] = [api.call.bind(api), NEVER_ABORTED];
     for (const [existing, run, outcome, data] of [
       ["keep", "write", "kept", "old"],
       ["overwrite", "preview", "updated", "old"],
       ["overwrite", "write", "updated", "new"],
     ] as const) {
-      expect(
-        await api.call("import", { znodes: [{ path: "/a", data: "new" }], existing, run }),
-      ).toMatchObject({ [outcome]: 1 });
+      const file = { root: "/a", znodes: [{ path: "", data: "new" }] };
+      const plan = await planImport(pageTarget(call), file, { root: "/a", existing, signal });
+      if (run === "write") await writeFromPage(call, "/a", plan, { signal });
+      expect(plan.counts).toMatchObject({ [outcome]: 1 });
       expect((await api.call("znode", { path: "/a" })).data).toBe(btoa(data));
     }
   });
