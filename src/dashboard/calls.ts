@@ -8,10 +8,9 @@ import { ARGUMENTS } from "./call-arguments.ts";
 import { CallRejectedError } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
 import { addRuleOfPage, readRulesPage } from "./rule-calls.ts";
-import type { Services } from "./services.ts";
+import type { PageCall } from "./services.ts";
 import { endSession, readableBy, readNamedTraffic, viewOf } from "./session-calls.ts";
-import type { Answers, DashboardUser, Pieces } from "./shared/api.ts";
-import type { Caller } from "./site.ts";
+import type { Answers, Pieces } from "./shared/api.ts";
 import { readChildRange, readChildRows } from "./tree/children.ts";
 import { copyOrMove } from "./tree/copy.ts";
 import { readDeletedChildren, readHistorical, readStops, readVersions } from "./tree/historical.ts";
@@ -21,18 +20,6 @@ import { previewRestore, restore } from "./tree/restore.ts";
 import { search } from "./tree/search.ts";
 import { beginImport, exportSubtree } from "./tree/transfer.ts";
 import { aclOf, bytesOf, checkUnchanged, deleteZnodes, setAclOfSubtree } from "./tree/writes.ts";
-
-/** One call of a page. */
-export interface PageCall extends Services {
-  readonly caller: Caller;
-  readonly token: string;
-  readonly operator: DashboardUser | null;
-  readonly isLocal: boolean;
-  /** The body, checked against one of {@link ARGUMENTS}. */
-  validate<T>(table: { read(value: never, call: string): T }): T;
-  /** The visitor's session. It is only opened for calls that need it. */
-  client(): Promise<Client>;
-}
 
 /** The calls that need no sign-in. Every other call does, so a new call is closed until it is listed here. */
 export const OPEN_CALLS: ReadonlySet<string> = new Set<keyof Answers | keyof Pieces>([
@@ -96,7 +83,7 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
     sessions.detail(validate(ARGUMENTS.session).id, readableBy(client), () => viewOf(site, client)),
   addresses: ({ sessions, validate, client }) =>
     sessions.addresses(validate(ARGUMENTS.addresses).ids, readableBy(client)),
-  traffic: (call) => readNamedTraffic(call, call.client),
+  traffic: readNamedTraffic,
   endSession: async ({ caller, client, validate }) =>
     endSession(caller, await client(), validate(ARGUMENTS.session).id),
   rules: readRulesPage,

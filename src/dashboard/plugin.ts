@@ -2,13 +2,13 @@ import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from "fastify";
 import { isLocalBrowser, SECURITY_HEADERS } from "../admin/http/request-origin.ts";
 import type { Client } from "../client/index.ts";
-import { CALLS, OPEN_CALLS, type PageCall, STREAMS } from "./calls.ts";
+import { CALLS, OPEN_CALLS, STREAMS } from "./calls.ts";
 import { CallRejectedError, failureOf } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
 import { guardCall } from "./login/request-guard.ts";
 import { connected } from "./login/visitors.ts";
 import { addPageRoutes } from "./page-routes.ts";
-import { createServices, type Services } from "./services.ts";
+import { createServices, type PageCall, type Services } from "./services.ts";
 import { type Failure, TOKEN_HEADER } from "./shared/api.ts";
 import type { DashboardSite } from "./site.ts";
 

@@ -1,6 +1,5 @@
 import { addRule, currentRules, mergeReports, readWriters, suggestRules } from "../actions/rules.ts";
 import { wallMs } from "../base/real-time.ts";
-import type { Client } from "../client/index.ts";
 import { parseRule, RuleError } from "../core/access/rules/rule.ts";
 import { ignoreFailure, queryCommand } from "../monitor/commands.ts";
 import { isServing } from "../monitor/health-rules.ts";
@@ -8,17 +7,11 @@ import { membersWithoutRules } from "../monitor/rule-coverage.ts";
 import type { RulesReport, SubtreeWriters } from "../protocol/rules.ts";
 import { ARGUMENTS } from "./call-arguments.ts";
 import { CallRejectedError } from "./failure.ts";
-import type { Services } from "./services.ts";
+import type { PageCall } from "./services.ts";
 import type { Answers } from "./shared/api.ts";
 
-/** What these functions need of a page's call. */
-interface RuleCall extends Pick<Services, "ensemble"> {
-  validate<T>(table: { read(value: never, call: string): T }): T;
-  client(): Promise<Client>;
-}
-
 /** The rules, with the counts and suggestions of all members that answer. */
-export async function readRulesPage(call: RuleCall): Promise<Answers["rules"]> {
+export async function readRulesPage(call: PageCall): Promise<Answers["rules"]> {
   const client = await call.client();
   // This fails unless the visitor is an administrator, so it must come before the other members are asked.
   const report = await currentRules(client);
@@ -48,7 +41,7 @@ export async function readRulesPage(call: RuleCall): Promise<Answers["rules"]> {
 }
 
 /** Adds a rule for the visitor. */
-export async function addRuleOfPage(call: RuleCall): Promise<Answers["addRule"]> {
+export async function addRuleOfPage(call: PageCall): Promise<Answers["addRule"]> {
   const { rule, mode, expiresInMs, comment } = call.validate(ARGUMENTS.addRule);
   try {
     parseRule(rule);
@@ -65,7 +58,7 @@ export async function addRuleOfPage(call: RuleCall): Promise<Answers["addRule"]>
   return { id, warnings: await coverageWarnings(call) };
 }
 
-async function coverageWarnings({ ensemble }: RuleCall): Promise<string[]> {
+async function coverageWarnings({ ensemble }: PageCall): Promise<string[]> {
   const members = (await ensemble.monitors()).map(({ status }) => status);
   return membersWithoutRules(members).map(
     ({ name }) => `${name} is an Apache or older server. It enforces no rule, so its clients can evade them.`,

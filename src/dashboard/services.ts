@@ -1,4 +1,5 @@
 import { shared } from "../base/pacing.ts";
+import type { Client } from "../client/index.ts";
 import { EnsembleMonitor } from "../monitor/ensemble-monitor.ts";
 import { readSettings } from "../monitor/read-settings.ts";
 import { SessionDirectory } from "../monitor/sessions/session-directory.ts";
@@ -8,7 +9,8 @@ import { CallRejectedError } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
 import { SignIn } from "./login/sign-in.ts";
 import { Visitors } from "./login/visitors.ts";
-import type { DashboardSite } from "./site.ts";
+import type { DashboardUser } from "./shared/api.ts";
+import type { Caller, DashboardSite } from "./site.ts";
 
 /** What all calls of one dashboard share. */
 export interface Services {
@@ -20,6 +22,18 @@ export interface Services {
   settings(): Promise<readonly MemberSettings[]>;
   /** Runs a walk through the tree, unless too many are running. */
   limitWalks<T>(walk: AsyncIterable<T>): AsyncIterable<T>;
+}
+
+/** One call of a page. */
+export interface PageCall extends Services {
+  readonly caller: Caller;
+  readonly token: string;
+  readonly operator: DashboardUser | null;
+  readonly isLocal: boolean;
+  /** The body, checked against a row of `call-arguments.ts`. */
+  validate<T>(table: { read(value: never, call: string): T }): T;
+  /** The visitor's session. It is only opened for calls that need it. */
+  client(): Promise<Client>;
 }
 
 /** Creates the services. None of them starts a timer or opens a connection before it is used. */

@@ -3,9 +3,9 @@ import { NO_ACCESS, TOP_ENTRIES_DEFAULT, type TrafficView } from "../admin/top-t
 import type { Client } from "../client/index.ts";
 import type { ReadableFilter } from "../monitor/applications/session-names.ts";
 import { readTraffic } from "../monitor/read-traffic.ts";
-import type { EnsembleTraffic } from "../monitor/types.ts";
 import { CallRejectedError } from "./failure.ts";
-import type { Services } from "./services.ts";
+import type { PageCall } from "./services.ts";
+import type { Answers } from "./shared/api.ts";
 import type { Caller, DashboardSite } from "./site.ts";
 import { readable } from "./tree/reads.ts";
 
@@ -40,10 +40,8 @@ export async function viewOf(
 }
 
 /** The busiest clients, sessions and paths, with the names of those sessions. */
-export async function readNamedTraffic(
-  { site, ensemble, sessions, visitors }: Services,
-  client: () => Promise<Client>,
-): Promise<EnsembleTraffic & { readonly names: Record<string, string> }> {
+export async function readNamedTraffic(call: PageCall): Promise<Answers["traffic"]> {
+  const { site, ensemble, sessions, visitors, client } = call;
   const view = await viewOf(site, client);
   const traffic = await readTraffic(await ensemble.monitors(), TOP_ENTRIES_DEFAULT, view);
   // Earlier releases do not filter their paths. One is only shown to a visitor who may list its parent.

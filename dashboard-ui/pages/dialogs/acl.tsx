@@ -1,6 +1,6 @@
 import { useSignal } from "@preact/signals";
 import type { AclEntry } from "../../../src/actions/acl-entry.ts";
-import type { AclProgress } from "../../../src/dashboard/shared/tree-api.ts";
+import type { AclProgress } from "../../../src/dashboard/shared/api.ts";
 import { Check } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Notice } from "../../components/states.tsx";

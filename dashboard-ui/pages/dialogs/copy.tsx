@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import type { CopyProgress } from "../../../src/dashboard/shared/tree-api.ts";
+import type { CopyProgress } from "../../../src/dashboard/shared/api.ts";
 import { Field } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Facts } from "../../components/layout.tsx";

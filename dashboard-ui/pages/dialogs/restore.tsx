@@ -1,6 +1,6 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import type { RestorePreview } from "../../../src/dashboard/shared/tree-api.ts";
+import type { RestorePreview } from "../../../src/dashboard/shared/api.ts";
 import { Check } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Facts } from "../../components/layout.tsx";

@@ -3,9 +3,8 @@ import { bufferOf } from "../../base/decode-text.ts";
 import { nextTurn } from "../../base/pacing.ts";
 import type { Client } from "../../client/index.ts";
 import { LIMITS } from "../limits.ts";
-import type { Answers, Pieces } from "../shared/api.ts";
+import { type Answers, type Pieces, RANGE_SIZE } from "../shared/api.ts";
 import { decodedName } from "../shared/child-names.ts";
-import { RANGE_SIZE } from "../shared/tree-api.ts";
 import { readStats } from "./reads.ts";
 
 /** ZooKeeper can only read whole values, and the table polls, so larger ones get no preview. */

@@ -1,7 +1,7 @@
 import { type MoveProgress, moveSubtree } from "../../actions/move.ts";
 import type { Client } from "../../client/index.ts";
 import { LIMITS } from "../limits.ts";
-import { type CopyProgress, EXAMPLES_MAX } from "../shared/tree-api.ts";
+import { type CopyProgress, EXAMPLES_MAX } from "../shared/api.ts";
 import { LISTABLE } from "./reads.ts";
 import { withProgress } from "./with-progress.ts";
 import { checkUnchanged, type Seen, tooLarge } from "./writes.ts";

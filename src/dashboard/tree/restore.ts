@@ -12,8 +12,7 @@ import type { Client } from "../../client/index.ts";
 import type { StepLine } from "../../protocol/history.ts";
 import { CallRejectedError, failureOf } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
-import type { Pieces } from "../shared/api.ts";
-import { EXAMPLES_MAX, type Omission, type RestorePreview } from "../shared/tree-api.ts";
+import { EXAMPLES_MAX, type Omission, type Pieces, type RestorePreview } from "../shared/api.ts";
 import { withProgress } from "./with-progress.ts";
 import { tooLarge } from "./writes.ts";
 

@@ -8,7 +8,7 @@ import { isCode } from "../../protocol/is-code.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { CallRejectedError, failureOf } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
-import { type AclProgress, EXAMPLES_MAX } from "../shared/tree-api.ts";
+import { type AclProgress, EXAMPLES_MAX } from "../shared/api.ts";
 import { LISTABLE } from "./reads.ts";
 import { withProgress } from "./with-progress.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { CREATOR_ACL, formatAcl, op, parseAcl } from "../../../src/client/index.ts";
-import { RANGE_SIZE } from "../../../src/dashboard/shared/tree-api.ts";
+import { RANGE_SIZE } from "../../../src/dashboard/shared/api.ts";
 import { copyOrMove } from "../../../src/dashboard/tree/copy.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { startWithDashboard } from "../../support/dashboard/in-process.ts";
