@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import type { Answers } from "../../src/dashboard/shared/api.ts";
+import type { Responses } from "../../src/dashboard/shared/api.ts";
 import type { Sample } from "../../src/monitor/types.ts";
 import { Chart } from "../components/chart.tsx";
 import { Choice } from "../components/controls.tsx";
@@ -14,7 +14,7 @@ import { timeSlots, valuesIn } from "../values/series.ts";
 
 const MARKS_LISTED = 8;
 
-type LoadSamples = Answers["metrics"];
+type LoadSamples = Responses["metrics"];
 type Percentile = "p50" | "p95" | "p99";
 const SPANS_MS = { "2 min": 120_000, "15 min": 900_000, "1 hour": 3_600_000 };
 type Span = keyof typeof SPANS_MS;

@@ -1,9 +1,9 @@
 import { effect, signal } from "@preact/signals";
 import {
-  type Answers,
   type Envelope,
   type Failure,
   type Pieces,
+  type Responses,
   TOKEN_HEADER,
 } from "../../src/dashboard/shared/api.ts";
 import { remember, remembered } from "./storage.ts";
@@ -31,10 +31,10 @@ export function failureOf(error: unknown): Failure {
 }
 
 /** Makes a call of the back end. Rejects with a {@link CallError}. */
-export async function call<Name extends keyof Answers>(
+export async function call<Name extends keyof Responses>(
   name: Name,
   body: object = {},
-): Promise<Answers[Name]> {
+): Promise<Responses[Name]> {
   const response = await post(name, body, AbortSignal.timeout(name === "about" ? 8_000 : 30_000));
   return unwrap(await response.text().catch(offline));
 }

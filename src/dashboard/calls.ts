@@ -10,7 +10,7 @@ import { LIMITS } from "./limits.ts";
 import { addRuleOfPage, readRulesPage } from "./rule-calls.ts";
 import type { PageCall } from "./services.ts";
 import { endSession, readableBy, readNamedTraffic, viewOf } from "./session-calls.ts";
-import type { Answers, Pieces } from "./shared/api.ts";
+import type { Pieces, Responses } from "./shared/api.ts";
 import { readChildRange, readChildRows } from "./tree/children.ts";
 import { copyOrMove } from "./tree/copy.ts";
 import { readDeletedChildren, readHistorical, readStops, readVersions } from "./tree/historical.ts";
@@ -22,7 +22,7 @@ import { beginImport, exportSubtree } from "./tree/transfer.ts";
 import { aclOf, bytesOf, checkUnchanged, deleteZnodes, setAclOfSubtree } from "./tree/writes.ts";
 
 /** The calls that need no sign-in. Every other call does, so a new call is closed until it is listed here. */
-export const OPEN_CALLS: ReadonlySet<string> = new Set<keyof Answers | keyof Pieces>([
+export const OPEN_CALLS: ReadonlySet<string> = new Set<keyof Responses | keyof Pieces>([
   "about",
   "signIn",
   "signOut",
@@ -52,7 +52,7 @@ export const OPEN_CALLS: ReadonlySet<string> = new Set<keyof Answers | keyof Pie
 ]);
 
 /** The calls with a single response. */
-export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Promise<Answers[Name]> } = {
+export const CALLS: { readonly [Name in keyof Responses]: (call: PageCall) => Promise<Responses[Name]> } = {
   async about({ site: { isEmbedded, isReadOnly }, caller: { hasCertificate }, operator, isLocal }) {
     return { version: MENAGERIE_VERSION, isEmbedded, isReadOnly, hasCertificate, isLocal, operator };
   },

@@ -8,15 +8,15 @@ import type { RulesReport, SubtreeWriters } from "../protocol/rules.ts";
 import { ARGUMENTS } from "./call-arguments.ts";
 import { CallRejectedError } from "./failure.ts";
 import type { PageCall } from "./services.ts";
-import type { Answers } from "./shared/api.ts";
+import type { Responses } from "./shared/api.ts";
 
 /** The rules, with the counts and suggestions of all members that answer. */
-export async function readRulesPage(call: PageCall): Promise<Answers["rules"]> {
+export async function readRulesPage(call: PageCall): Promise<Responses["rules"]> {
   const client = await call.client();
   // This fails unless the visitor is an administrator, so it must come before the other members are asked.
   const report = await currentRules(client);
   const [writers = [], members] = await Promise.all([readWriters(client), call.ensemble.monitors()]);
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     members
       .filter(
         ({ status }) =>
@@ -26,11 +26,11 @@ export async function readRulesPage(call: PageCall): Promise<Answers["rules"]> {
         queryCommand<{ rules: string; writers: string }>(member, "rule_reports").catch(ignoreFailure),
       ),
   );
-  const others = answers.filter((answer) => answer !== undefined);
+  const others = responses.filter((response) => response !== undefined);
   const reports = [report, ...others.map(({ rules }): RulesReport => JSON.parse(rules))];
   const allWriters = [
     ...writers,
-    ...others.flatMap((answer): SubtreeWriters[] => JSON.parse(answer.writers)),
+    ...others.flatMap((response): SubtreeWriters[] => JSON.parse(response.writers)),
   ];
   return {
     rules: mergeReports(reports),
@@ -41,7 +41,7 @@ export async function readRulesPage(call: PageCall): Promise<Answers["rules"]> {
 }
 
 /** Adds a rule for the visitor. */
-export async function addRuleOfPage(call: PageCall): Promise<Answers["addRule"]> {
+export async function addRuleOfPage(call: PageCall): Promise<Responses["addRule"]> {
   const { rule, mode, expiresInMs, comment } = call.validate(ARGUMENTS.addRule);
   try {
     parseRule(rule);

@@ -5,7 +5,7 @@ import type { ReadableFilter } from "../monitor/applications/session-names.ts";
 import { readTraffic } from "../monitor/read-traffic.ts";
 import { CallRejectedError } from "./failure.ts";
 import type { PageCall } from "./services.ts";
-import type { Answers } from "./shared/api.ts";
+import type { Responses } from "./shared/api.ts";
 import type { Caller, DashboardSite } from "./site.ts";
 import { readable } from "./tree/reads.ts";
 
@@ -40,7 +40,7 @@ export async function viewOf(
 }
 
 /** The busiest clients, sessions and paths, with the names of those sessions. */
-export async function readNamedTraffic(call: PageCall): Promise<Answers["traffic"]> {
+export async function readNamedTraffic(call: PageCall): Promise<Responses["traffic"]> {
   const { site, ensemble, sessions, visitors, client } = call;
   const view = await viewOf(site, client);
   const traffic = await readTraffic(await ensemble.monitors(), TOP_ENTRIES_DEFAULT, view);

@@ -2,8 +2,8 @@ import { ref, SCHEMAS } from "./open-api-schemas.ts";
 import { SUBTREE_LIMITS } from "./subtrees.ts";
 
 const json = (name: string) => ({ content: { "application/json": { schema: ref(name) } } });
-const answer = (description: string, name: string) => ({ description, ...json(name) });
-const failure = (description: string) => answer(description, "Error");
+const response = (description: string, name: string) => ({ description, ...json(name) });
+const failure = (description: string) => response(description, "Error");
 
 function parameter(place: string, name: string, type: string, description: string) {
   return { name, in: place, required: place === "path", description, schema: { type } };
@@ -27,7 +27,7 @@ const WRITE_ERRORS = {
   507: failure("The tree has reached its memory limit. Nothing was changed."),
 };
 const version = parameter("query", "version", "integer", "The version that the znode must have.");
-const created = answer("The znode was created.", "Written");
+const created = response("The znode was created.", "Written");
 const RAW = { "application/octet-stream": { schema: { description: "The data itself, with `raw`." } } };
 const { readZnodes, readBytes, deletedZnodes } = SUBTREE_LIMITS;
 const READ = {
@@ -78,7 +78,7 @@ export const OPEN_API = {
           parameter("query", "parents", "boolean", "Also creates missing ancestors."),
         ],
         requestBody: { required: true, content: { ...json("Put").content, ...RAW } },
-        responses: { 200: answer("The data was set.", "Written"), 201: created, ...WRITE_ERRORS },
+        responses: { 200: response("The data was set.", "Written"), 201: created, ...WRITE_ERRORS },
       },
       post: {
         operationId: "createZnode",
@@ -106,7 +106,11 @@ export const OPEN_API = {
         operationId: "multi",
         summary: "Run all of the operations or none",
         requestBody: { required: true, ...json("Multi") },
-        responses: { 200: answer("One result for each operation.", "Results"), ...NO_LEASE, ...WRITE_ERRORS },
+        responses: {
+          200: response("One result for each operation.", "Results"),
+          ...NO_LEASE,
+          ...WRITE_ERRORS,
+        },
       },
     },
     "/v1/leases": {
@@ -114,7 +118,7 @@ export const OPEN_API = {
         operationId: "grantLease",
         summary: "Get a lease for ephemeral znodes",
         requestBody: json("Grant"),
-        responses: { 201: answer("The new lease.", "Lease"), ...ERRORS },
+        responses: { 201: response("The new lease.", "Lease"), ...ERRORS },
       },
     },
     "/v1/leases/{lease}": {
@@ -122,12 +126,12 @@ export const OPEN_API = {
       get: {
         operationId: "readLease",
         summary: "Read a lease without renewing it",
-        responses: { 200: answer("The lease and its znodes.", "LeaseState"), ...NO_LEASE, ...ERRORS },
+        responses: { 200: response("The lease and its znodes.", "LeaseState"), ...NO_LEASE, ...ERRORS },
       },
       put: {
         operationId: "renewLease",
         summary: "Renew a lease",
-        responses: { 200: answer("The lease.", "Lease"), ...NO_LEASE, ...ERRORS },
+        responses: { 200: response("The lease.", "Lease"), ...NO_LEASE, ...ERRORS },
       },
       delete: {
         operationId: "revokeLease",

@@ -6,7 +6,7 @@ import { pacedWalk, withData } from "../actions/walk/paced-walk.ts";
 import type { Client } from "../client/index.ts";
 import { ApiError, apiErrorOf, badRequest } from "./api-error.ts";
 import { dataToJson, statToJson } from "./json-forms.ts";
-import type { ReplyMemory } from "./reply-memory.ts";
+import type { ResponseMemory } from "./response-memory.ts";
 
 /** The limits of one recursive request. The bytes are those of the paths and the data. */
 export const SUBTREE_LIMITS = { readZnodes: 10_000, readBytes: 16 * 1024 * 1024, deletedZnodes: 100_000 };
@@ -14,7 +14,7 @@ export const SUBTREE_LIMITS = { readZnodes: 10_000, readBytes: 16 * 1024 * 1024,
 const UNDELETABLE = ["/", "/zookeeper", "/zookeeper/quota"];
 
 /** Reads the znodes below `root`, sorted by path. Those that the caller may not read are listed in `denied`. */
-export async function readDescendants(client: Client, root: string, memory: ReplyMemory) {
+export async function readDescendants(client: Client, root: string, memory: ResponseMemory) {
   const { readZnodes, readBytes } = SUBTREE_LIMITS;
   const descendants = [];
   const denied = new Set<string>();

@@ -23,8 +23,8 @@ import { version, znodePath } from "../protocol/argument-schemas.ts";
 import { type ApiCall, flag, isSet } from "./api-call.ts";
 import { badRequest } from "./api-error.ts";
 import { dataFromJson, dataToJson, statToJson } from "./json-forms.ts";
-import { ReplyMemory } from "./reply-memory.ts";
 import { parsePutBody, rawBody } from "./request-bodies.ts";
+import { ResponseMemory } from "./response-memory.ts";
 import { deleteRecursively, readDescendants } from "./subtrees.ts";
 
 const ATOMIC_CHILDREN_MAX = 100_000;
@@ -78,7 +78,7 @@ export function getZnode(call: ApiCall) {
     throw badRequest("?raw returns the data of one znode. Leave out ?children and ?recursive.");
   if (isPaged && (!isListed || isRecursive))
     throw badRequest("pageSize and cursor need ?children, and do not work with ?recursive.");
-  const memory = () => new ReplyMemory(call.host.memory, call.reply);
+  const memory = () => new ResponseMemory(call.host.memory, call.reply);
   return call.withClient(async (client) => {
     const linearizable = isSet(query.linearizable) || isSet(query.sync);
     const znode = await client.get(path, { linearizable });
@@ -108,7 +108,7 @@ async function withChildren(
   client: Client,
   path: string,
   known: GetResult,
-  memory: ReplyMemory,
+  memory: ResponseMemory,
 ): Promise<GetResult & { children: string[] }> {
   if (known.stat.numChildren > ATOMIC_CHILDREN_MAX) {
     const names = new Set<string>();

@@ -8,13 +8,13 @@ export class NotServingError extends Error {}
 export async function queryCommand<T>(member: Member, command: string): Promise<T> {
   const text = await member.command(command);
   // Session ids have 64 bits, which JSON.parse would round.
-  const answer = JSON.parse(
+  const response = JSON.parse(
     command === "connections" ? text.replace(/("session_id"\s*:\s*)(-?\d+)/g, '$1"$2"') : text,
   );
-  if (answer?.error === NOT_SERVING) throw new NotServingError(NOT_SERVING);
-  if (answer?.error !== null)
-    throw new Error(String(answer?.error ?? "the response is not from an AdminServer"));
-  return answer as T;
+  if (response?.error === NOT_SERVING) throw new NotServingError(NOT_SERVING);
+  if (response?.error !== null)
+    throw new Error(String(response?.error ?? "the response is not from an AdminServer"));
+  return response as T;
 }
 
 /** The member does not have this four-letter word on its whitelist. */

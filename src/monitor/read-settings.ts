@@ -43,8 +43,8 @@ export async function readSettings(monitor: MemberMonitor): Promise<MemberSettin
 }
 
 async function fromMenagerie(member: Member): Promise<ReportedSettings> {
-  type Answer = { settings: SettingInfo[]; notices: ReturnType<Insights["notices"]> };
-  const { settings, notices } = await queryCommand<Answer>(member, "settings");
+  type Reported = { settings: SettingInfo[]; notices: ReturnType<Insights["notices"]> };
+  const { settings, notices } = await queryCommand<Reported>(member, "settings");
   const warnings = notices.filter(({ level }) => level.startsWith("warn"));
   return {
     settings: settings.map((setting) => ({

@@ -26,8 +26,8 @@ export async function readTraffic(
   limit: number = TOP_ENTRIES_DEFAULT,
   view?: TrafficView,
 ): Promise<EnsembleTraffic> {
-  const answers = await Promise.all(monitors.map((monitor) => readRates(monitor, view)));
-  const all = answers.flatMap((answer) => answer ?? []);
+  const responses = await Promise.all(monitors.map((monitor) => readRates(monitor, view)));
+  const all = responses.flatMap((response) => response ?? []);
   return mergedTraffic(
     {
       total: totalOf(all.map(({ total }) => total)),
@@ -38,7 +38,7 @@ export async function readTraffic(
       error_paths: all.flatMap((each) => each.error_paths),
       error_clients: all.flatMap((each) => each.error_clients),
       limited: all.flatMap((each) => each.limited),
-      missing: monitors.filter((_, at) => answers[at] === undefined).map(({ member }) => member.name),
+      missing: monitors.filter((_, at) => responses[at] === undefined).map(({ member }) => member.name),
     },
     limit,
   );
@@ -47,8 +47,8 @@ export async function readTraffic(
 function readRates(monitor: MemberMonitor, view: TrafficView | undefined): Promise<Rates | undefined> {
   const { member } = monitor;
   const read = async (): Promise<Rates> => {
-    const answer = await queryCommand<TopTraffic>(member, `top_traffic?limit=${TOP_ENTRIES_MAX}`);
-    const reported: TopTraffic = { ...NO_PROBLEMS, ...answer };
+    const response = await queryCommand<TopTraffic>(member, `top_traffic?limit=${TOP_ENTRIES_MAX}`);
+    const reported: TopTraffic = { ...NO_PROBLEMS, ...response };
     const traffic = view === undefined ? reported : visibleTraffic(reported, view, TOP_ENTRIES_MAX);
     const seconds = traffic.window_ms / 1000;
     const rate = <Row extends TrafficUsage>(row: Row): Row => ({

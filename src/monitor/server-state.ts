@@ -67,8 +67,8 @@ export async function readPairs(
 /** Lets several readers share each response, so that they describe the same point in time and add no load. */
 export function withCachedResponses(member: Member): Member {
   const once = (send: (query: string) => Promise<string>) => {
-    const answers = new Map<string, Promise<string>>();
-    return (query: string) => answers.get(query) ?? answers.set(query, send(query)).get(query)!;
+    const responses = new Map<string, Promise<string>>();
+    return (query: string) => responses.get(query) ?? responses.set(query, send(query)).get(query)!;
   };
   return {
     ...member,

@@ -1,6 +1,6 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import type { Answers, Failure, ZnodeStat } from "../../../src/dashboard/shared/api.ts";
+import type { Failure, Responses, ZnodeStat } from "../../../src/dashboard/shared/api.ts";
 import { decodedName } from "../../../src/dashboard/shared/child-names.ts";
 import { Filter } from "../../components/controls.tsx";
 import { Card, Scroller } from "../../components/layout.tsx";
@@ -235,7 +235,7 @@ function Rows(props: {
 }
 
 function Details(props: {
-  row: Answers["childRows"][number] | undefined;
+  row: Responses["childRows"][number] | undefined;
   addresses: Readonly<Record<string, string>>;
 }) {
   const { row, addresses } = props;

@@ -1,4 +1,4 @@
-import type { Answers } from "../../../src/dashboard/shared/api.ts";
+import type { Responses } from "../../../src/dashboard/shared/api.ts";
 import type { ChangeLine } from "../../../src/protocol/history.ts";
 import { Badge, Card, Table } from "../../components/layout.tsx";
 import { Path, Text } from "../../components/links.tsx";
@@ -22,7 +22,7 @@ export function SubtreeCard({
 }: {
   path: string;
   zxid: string;
-  historical: Answers["past"];
+  historical: Responses["past"];
 }) {
   const { znodes, hasMore, changes } = historical;
   if (znodes.length === 0) return <Card title="Subtree" note={`did not exist at ${zxid}`} />;

@@ -1,6 +1,6 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
-import type { Answers, Stop } from "../../../src/dashboard/shared/api.ts";
+import type { Responses, Stop } from "../../../src/dashboard/shared/api.ts";
 import { Card } from "../../components/layout.tsx";
 import { Loaded, Loading, Notice } from "../../components/states.tsx";
 import { call } from "../../state/api.ts";
@@ -122,7 +122,7 @@ function Slider(props: { path: string; stops: readonly Stop[]; linked: number; o
 function useHistory(path: string, stop: Stop) {
   const queue = useRef({ wanted: stop, done: Promise.resolve<unknown>(undefined) }).current;
   queue.wanted = stop;
-  const load = async (): Promise<Answers["past"] & { stop: Stop }> => {
+  const load = async (): Promise<Responses["past"] & { stop: Stop }> => {
     if (queue.wanted.zxid !== stop.zxid) throw new Error("The slider has moved on.");
     const after = stop.changes === 0 ? undefined : String(Number(stop.zxid) - 1);
     return { ...(await call("past", { path, at: stop.zxid, after })), stop };

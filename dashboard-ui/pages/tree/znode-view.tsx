@@ -1,6 +1,6 @@
 import { Fragment } from "preact";
 import { useState } from "preact/hooks";
-import type { Answers, Quota } from "../../../src/dashboard/shared/api.ts";
+import type { Quota, Responses } from "../../../src/dashboard/shared/api.ts";
 import { decodedName } from "../../../src/dashboard/shared/child-names.ts";
 import { Text } from "../../components/links.tsx";
 import { OnDemand } from "../../components/on-demand.tsx";
@@ -27,7 +27,7 @@ import { AclCard, QuotaCard, StatCard } from "./znode-cards.tsx";
 const loadTools = () => import("./tools.ts");
 
 type DialogName = Exclude<DialogRequest["name"], "restore">;
-type Znode = Answers["znode"];
+type Znode = Responses["znode"];
 
 /** Reads the data again only if the Stat shows that it, or the ACL, has changed. */
 async function reread(path: string, known: Znode | undefined): Promise<Znode> {

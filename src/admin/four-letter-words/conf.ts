@@ -1,9 +1,9 @@
 import type { AdminView, DirectorySizes, ServerConfiguration } from "../admin-view.ts";
 import type { MemberAddresses, QuorumStatus } from "../quorum-view.ts";
-import type { WordReply } from "./word.ts";
+import type { WordResponse } from "./word.ts";
 
 /** `conf`: the settings in force; a quorum member adds its part and the membership, whose last line has no newline. */
-export async function conf(view: AdminView): Promise<WordReply> {
+export async function conf(view: AdminView): Promise<WordResponse> {
   const sizes = await view.directorySizes();
   const quorum = view.quorum();
   return [...serverLines(view.configuration(), sizes), ...(quorum === null ? [] : quorumLines(quorum))];

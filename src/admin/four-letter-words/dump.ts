@@ -7,10 +7,10 @@ import type {
 } from "../admin-view.ts";
 import { javaDate } from "../java-date.ts";
 import { slashedAddress } from "./connection-line.ts";
-import type { WordReply } from "./word.ts";
+import type { WordResponse } from "./word.ts";
 
 /** `dump`: sessions by expiry, ephemeral znodes by session, connections by expiry. */
-export function* dump(view: AdminView, _: Uint8Array, caller: readonly AdminCredential[]): WordReply {
+export function* dump(view: AdminView, _: Uint8Array, caller: readonly AdminCredential[]): WordResponse {
   const { elapsedMs, wallMs } = view.now();
   const dateOf = (expiresAtElapsedMs: number) => javaDate(expiresAtElapsedMs - elapsedMs + wallMs);
   yield "SessionTracker dump:\n";
@@ -24,7 +24,7 @@ export function* dump(view: AdminView, _: Uint8Array, caller: readonly AdminCred
   });
 }
 
-function* sessions({ local, global }: SessionListing, dateOf: (elapsedMs: number) => string): WordReply {
+function* sessions({ local, global }: SessionListing, dateOf: (elapsedMs: number) => string): WordResponse {
   if (local !== null) {
     yield "Local Session ";
     yield* expirySets(local, dateOf, String);
@@ -38,7 +38,7 @@ function* sessions({ local, global }: SessionListing, dateOf: (elapsedMs: number
   }
 }
 
-function* ephemerals(listing: EphemeralListing): WordReply {
+function* ephemerals(listing: EphemeralListing): WordResponse {
   yield `Sessions with Ephemerals (${listing.sessionCount}):\n`;
   for (const { sessionId, paths } of listing.sessions) {
     yield `${sessionId}:\n`;
@@ -50,7 +50,7 @@ function* expirySets<E>(
   listing: ExpiryListing<E>,
   dateOf: (elapsedMs: number) => string,
   textOf: (element: E) => string,
-): WordReply {
+): WordResponse {
   yield `Sets (${listing.bucketCount})/(${listing.elementCount}):\n`;
   for (const bucket of listing.buckets) {
     yield `${bucket.size} expire at ${dateOf(bucket.expiresAtElapsedMs)}:\n`;

@@ -1,10 +1,10 @@
 import type { AdminView } from "../admin-view.ts";
 import { javaDouble } from "../java-number.ts";
 import { safetyMetrics } from "../safety-report.ts";
-import type { WordReply } from "./word.ts";
+import type { WordResponse } from "./word.ts";
 
 /** `mntr`: `zk_<name>TAB<value>`; tools want the version and the state first. */
-export function* mntr(view: AdminView): WordReply {
+export function* mntr(view: AdminView): WordResponse {
   yield `zk_version\t${view.version()}\n`;
   yield `zk_server_state\t${view.serverState()}\n`;
   const quorum = view.quorum();
@@ -18,6 +18,6 @@ export function* mntr(view: AdminView): WordReply {
 }
 
 /** The lines of a member that is halted or stays out. */
-export function mntrSafety(view: AdminView): WordReply {
+export function mntrSafety(view: AdminView): WordResponse {
   return safetyMetrics(view.quorum()?.safety);
 }

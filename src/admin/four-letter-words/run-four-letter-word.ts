@@ -2,7 +2,7 @@ import type { AdminCredential, AdminView } from "../admin-view.ts";
 import { inChunks } from "../chunks.ts";
 import { NOT_SERVING } from "../not-serving.ts";
 import { rejectionOf } from "./whitelist.ts";
-import type { FourLetterWord, WordReply } from "./word.ts";
+import type { FourLetterWord, WordResponse } from "./word.ts";
 import { FOUR_LETTER_WORDS, type WordName } from "./word-table.ts";
 
 /**
@@ -48,7 +48,7 @@ export async function runFourLetterWord(
   const notServing = entry.whileNotServing === "line" ? `${NOT_SERVING}\n` : NOT_SERVING;
   const response =
     entry.whileNotServing === "answers" || view.isServing()
-      ? await entry.answer(view, argument, options.caller ?? [])
+      ? await entry.respond(view, argument, options.caller ?? [])
       : [notServing];
   for (const chunk of inChunks(concatenated(response, entry.appendix?.(view) ?? []), CHUNK_CHARS)) {
     await write(chunk);
@@ -56,7 +56,7 @@ export async function runFourLetterWord(
   }
 }
 
-function* concatenated(...parts: readonly WordReply[]): WordReply {
+function* concatenated(...parts: readonly WordResponse[]): WordResponse {
   for (const part of parts) yield* part;
 }
 

@@ -3,16 +3,16 @@ import type { AdminView } from "../admin-view.ts";
 import { javaDouble, roundToFourDigits } from "../java-number.ts";
 import { safetyLines } from "../safety-report.ts";
 import { shortConnectionLine } from "./connection-line.ts";
-import type { WordReply } from "./word.ts";
+import type { WordResponse } from "./word.ts";
 
 /** `srvr`: tools match the beginning of its first line, and `zkServer.sh status` the line `Mode:`. */
-export function* srvr(view: AdminView): WordReply {
+export function* srvr(view: AdminView): WordResponse {
   yield* head(view);
   yield* numbers(view);
 }
 
 /** `stat`: the same as `srvr`, with the list of clients after the first line. */
-export function* stat(view: AdminView): WordReply {
+export function* stat(view: AdminView): WordResponse {
   yield* head(view);
   yield "Clients:\n";
   for (const connection of view.connections()) yield `${shortConnectionLine(connection)}\n`;
@@ -21,17 +21,17 @@ export function* stat(view: AdminView): WordReply {
 }
 
 /** The lines of a member that is halted, stays out or has doubtful txns. Only `srvr` is allowed by default. */
-export function srvrSafety(view: AdminView): WordReply {
+export function srvrSafety(view: AdminView): WordResponse {
   const quorum = view.quorum();
   return safetyLines(quorum?.safety, quorum?.doubtfulSets);
 }
 
-function* head(view: AdminView): WordReply {
+function* head(view: AdminView): WordResponse {
   yield `Zookeeper version: ${view.version()}\n`;
   if (view.serverState() === "read-only") yield "READ-ONLY mode; serving only read-only clients\n";
 }
 
-function* numbers(view: AdminView): WordReply {
+function* numbers(view: AdminView): WordResponse {
   const statistics = view.statistics();
   const average = javaDouble(roundToFourDigits(statistics.avgLatencyMs));
   yield `Latency min/avg/max: ${statistics.minLatencyMs}/${average}/${statistics.maxLatencyMs}\n`;

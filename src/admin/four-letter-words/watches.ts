@@ -1,8 +1,8 @@
 import type { AdminCredential, AdminView } from "../admin-view.ts";
-import type { WordReply } from "./word.ts";
+import type { WordResponse } from "./word.ts";
 
 /** `wchs`: the counts. */
-export function wchs(view: AdminView): WordReply {
+export function wchs(view: AdminView): WordResponse {
   const summary = view.watchSummary();
   return [
     `${summary.connectionCount} connections watching ${summary.pathCount} paths\n`,
@@ -11,7 +11,7 @@ export function wchs(view: AdminView): WordReply {
 }
 
 /** `wchc`: the watched paths of every session, then an empty line. */
-export function* wchc(view: AdminView, _: Uint8Array, caller: readonly AdminCredential[]): WordReply {
+export function* wchc(view: AdminView, _: Uint8Array, caller: readonly AdminCredential[]): WordResponse {
   for (const { sessionId, paths } of view.watchesBySession(caller)) {
     yield `${sessionId}\n`;
     for (const path of paths) yield `\t${path}\n`;
@@ -20,7 +20,7 @@ export function* wchc(view: AdminView, _: Uint8Array, caller: readonly AdminCred
 }
 
 /** `wchp`: the sessions that watch every path, then an empty line. */
-export function* wchp(view: AdminView, _: Uint8Array, caller: readonly AdminCredential[]): WordReply {
+export function* wchp(view: AdminView, _: Uint8Array, caller: readonly AdminCredential[]): WordResponse {
   for (const { path, sessionIds } of view.watchesByPath(caller)) {
     yield `${path}\n`;
     for (const sessionId of sessionIds) yield `\t${sessionId}\n`;

@@ -14,11 +14,11 @@ import type { FourLetterWord } from "./word.ts";
  */
 export const FOUR_LETTER_WORDS = {
   /** The current settings and directory sizes. A member of an ensemble adds its limits, ports and members. */
-  conf: { whileNotServing: "line", answer: conf },
+  conf: { whileNotServing: "line", respond: conf },
   /** [One line for each connection](#fields-of-cons). */
   cons: {
     whileNotServing: "line",
-    *answer(view) {
+    *respond(view) {
       for (const connection of view.connections()) yield `${fullConnectionLine(connection)}\n`;
       yield "\n";
     },
@@ -26,7 +26,7 @@ export const FOUR_LETTER_WORDS = {
   /** Resets the statistics of every connection. */
   crst: {
     whileNotServing: "line",
-    answer(view) {
+    respond(view) {
       view.resetConnectionStatistics();
       return ["Connection stats reset.\n"];
     },
@@ -34,62 +34,62 @@ export const FOUR_LETTER_WORDS = {
   /** The sizes of the data and log directories in bytes. */
   dirs: {
     whileNotServing: "line",
-    async answer(view) {
+    async respond(view) {
       const sizes = await view.directorySizes();
       return [`datadir_size: ${sizes.dataDirBytes}\n`, `logdir_size: ${sizes.dataLogDirBytes}\n`];
     },
   },
   /** Sessions, their ephemeral znodes, and connections. Only the leader knows when sessions expire. */
-  dump: { whileNotServing: "line", answer: dump },
+  dump: { whileNotServing: "line", respond: dump },
   /** The environment. The `java.*` keys describe Node.js, or are `<NA>`. */
   envi: {
     whileNotServing: "answers",
-    *answer(view) {
+    *respond(view) {
       yield "Environment:\n";
       for (const [key, value] of view.environment()) yield `${key}=${value}\n`;
     },
   },
   /** The trace mask. */
-  gtmk: { whileNotServing: "answers", answer: gtmk },
+  gtmk: { whileNotServing: "answers", respond: gtmk },
   /** Digests of the tree at the most recent zxids that are divisible by 128. */
   hash: {
     whileNotServing: "bare",
-    *answer(view) {
+    *respond(view) {
       for (const { zxid, digest } of view.digestLog()) yield `${zxidToHex(zxid)}: ${digest.toBigInt()}\n`;
     },
   },
   /** `rw`, `ro`, or `null` if the server is not serving. */
   isro: {
     whileNotServing: "answers",
-    answer(view) {
+    respond(view) {
       if (!view.isServing()) return ["null"];
       return [view.serverState() === "read-only" ? "ro" : "rw"];
     },
   },
   /** All [metrics](metrics.md) in a fixed order, each as `zk_NAME`, a tab and the value. */
-  mntr: { whileNotServing: "line", answer: mntr, appendix: mntrSafety },
+  mntr: { whileNotServing: "line", respond: mntr, appendix: mntrSafety },
   /** `imok`, even without a quorum, so it is not a useful health check. */
-  ruok: { whileNotServing: "answers", answer: () => ["imok"] },
+  ruok: { whileNotServing: "answers", respond: () => ["imok"] },
   /** Resets latencies, packet counts, counters, summaries and proposal sizes. */
   srst: {
     whileNotServing: "line",
-    answer(view) {
+    respond(view) {
       view.resetServerStatistics();
       return ["Server stats reset.\n"];
     },
   },
   /** Version, latency, packets, connections, zxid, mode and znode count. A leader adds proposal sizes. */
-  srvr: { whileNotServing: "line", answer: srvr, appendix: srvrSafety },
+  srvr: { whileNotServing: "line", respond: srvr, appendix: srvrSafety },
   /** The output of `srvr`, and a short line for each connection. */
-  stat: { whileNotServing: "line", answer: stat, appendix: srvrSafety },
+  stat: { whileNotServing: "line", respond: stat, appendix: srvrSafety },
   /** Sets the trace mask to the 8 big-endian bytes that follow the command, and returns it. */
-  stmk: { whileNotServing: "answers", argumentBytes: 8, answer: stmk },
+  stmk: { whileNotServing: "answers", argumentBytes: 8, respond: stmk },
   /** The paths that each session watches, excluding child watches. */
-  wchc: { whileNotServing: "line", answer: wchc },
+  wchc: { whileNotServing: "line", respond: wchc },
   /** The sessions that watch each path, excluding child watches. */
-  wchp: { whileNotServing: "line", answer: wchp },
+  wchp: { whileNotServing: "line", respond: wchp },
   /** The number of watching connections, watched paths and watches, excluding child watches. */
-  wchs: { whileNotServing: "line", answer: wchs },
+  wchs: { whileNotServing: "line", respond: wchs },
 } as const satisfies Record<string, FourLetterWord>;
 
 export type WordName = keyof typeof FOUR_LETTER_WORDS;

@@ -1,7 +1,7 @@
 import type { AdminCredential, AdminView } from "../admin-view.ts";
 
 /** Pieces of a response, in order; newlines are part of them. Long responses come from a generator, piece by piece. */
-export type WordReply = Iterable<string>;
+export type WordResponse = Iterable<string>;
 
 /** One four-letter word. */
 export interface FourLetterWord {
@@ -13,11 +13,11 @@ export interface FourLetterWord {
   /** Bytes that belong to the word and follow it (only `stmk`: 8). */
   readonly argumentBytes?: number;
   /** Lines that follow the response, whether the server is serving or not. */
-  appendix?(view: AdminView): WordReply;
+  appendix?(view: AdminView): WordResponse;
   /** Builds the response. `argument` has exactly {@link argumentBytes} bytes. */
-  answer(
+  respond(
     view: AdminView,
     argument: Uint8Array,
     caller: readonly AdminCredential[],
-  ): WordReply | Promise<WordReply>;
+  ): WordResponse | Promise<WordResponse>;
 }

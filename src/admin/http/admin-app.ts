@@ -4,7 +4,6 @@ import type { Log } from "../../base/ports.ts";
 import type { ApiAccess, ApiPlugin } from "../api-host.ts";
 import type { DashboardHost, LocalAccess } from "../dashboard-host.ts";
 import type { DashboardPlugin } from "../dashboard-plugin.ts";
-import { answerBody } from "./answer-body.ts";
 import type { AdminServices } from "./command.ts";
 import { ADMIN_COMMANDS } from "./command-table.ts";
 import { createFastify } from "./create-fastify.ts";
@@ -16,6 +15,7 @@ import { JsonMap, type JsonValue, jsonPieces } from "./json.ts";
 import { ADMIN_LIMITS_DEFAULT, type AdminLimits } from "./limits.ts";
 import { limitBodyTime, setIdleTimeout, uploadOf } from "./request-body.ts";
 import { isLocalProgram } from "./request-origin.ts";
+import { responseBody } from "./response-body.ts";
 import { type CommandCall, runCommand } from "./run-command.ts";
 
 /** What the HTTP application is built from. */
@@ -224,7 +224,7 @@ function sendJson(
   return reply
     .code(status)
     .header("Content-Type", "application/json")
-    .send(answerBody(jsonPieces(value), options.nextTurn));
+    .send(responseBody(jsonPieces(value), options.nextTurn));
 }
 
 function sendError(

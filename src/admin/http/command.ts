@@ -33,7 +33,7 @@ export interface CommandInput {
 }
 
 /** The response of a command. The fields `command` and, if it is missing, `error` are appended to it. */
-export interface CommandReply {
+export interface CommandResponse {
   /** The default is 200, even with an error, because Apache reports most errors in the body only. */
   readonly status?: number;
   readonly fields: Iterable<readonly [key: string, value: JsonValue]>;
@@ -69,11 +69,11 @@ export interface AdminCommand {
   readonly auditedAs?: AuditOperation;
   /** True if the command reads the body itself, after the caller has been authorised. */
   readonly takesStream?: boolean;
-  run(request: CommandRequest): CommandReply | Promise<CommandReply>;
+  run(request: CommandRequest): CommandResponse | Promise<CommandResponse>;
 }
 
-/** A reply with these fields in this order. */
-export function reply(fields: Readonly<Record<string, JsonValue>>, status = 200): CommandReply {
+/** A response with these fields in this order. */
+export function respond(fields: Readonly<Record<string, JsonValue>>, status = 200): CommandResponse {
   return { status, fields: Object.entries(fields) };
 }
 

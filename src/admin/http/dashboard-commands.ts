@@ -1,10 +1,10 @@
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import type { HttpCaller } from "../dashboard-host.ts";
-import { answerBody } from "./answer-body.ts";
 import type { AdminServices } from "./command.ts";
 import { COMMAND_NAMES } from "./command-table.ts";
 import { JsonMap, jsonPieces } from "./json.ts";
+import { responseBody } from "./response-body.ts";
 import { runCommand } from "./run-command.ts";
 
 interface Options extends AdminServices {
@@ -29,6 +29,6 @@ export async function dashboardCommand(
     { name, method: "GET", parameters: new Map(parameters), isDashboard: true, ...empty },
     options,
   );
-  const body = answerBody(jsonPieces(new JsonMap(fields)), options.nextTurn);
+  const body = responseBody(jsonPieces(new JsonMap(fields)), options.nextTurn);
   return body instanceof Readable ? text(body) : body.toString();
 }

@@ -3,7 +3,7 @@ import { BackupError } from "../backups.ts";
 import type { HttpCaller } from "../dashboard-host.ts";
 import type { CommandViewer } from "../insights-source.ts";
 import { NOT_SERVING } from "../not-serving.ts";
-import type { AdminCommand, AdminServices, CommandInput, CommandReply } from "./command.ts";
+import type { AdminCommand, AdminServices, CommandInput, CommandResponse } from "./command.ts";
 import { ADMIN_COMMANDS, COMMAND_NAMES } from "./command-table.ts";
 import { sessionIn } from "./commands/sessions.ts";
 import type { JsonValue } from "./json.ts";
@@ -25,7 +25,7 @@ export interface CommandCall extends CommandInput {
 }
 
 /** The complete response: its fields include `command` and `error`. */
-export interface CommandOutcome extends CommandReply {
+export interface CommandOutcome extends CommandResponse {
   readonly status: number;
 }
 
@@ -65,8 +65,8 @@ async function execute(
   services: AdminServices,
 ): Promise<CommandOutcome> {
   try {
-    const reply = await command.run({ ...services, ...call, viewer: () => viewerOf(call, services) });
-    return { ...reply, status: reply.status ?? 200, fields: completed(reply, primaryName) };
+    const response = await command.run({ ...services, ...call, viewer: () => viewerOf(call, services) });
+    return { ...response, status: response.status ?? 200, fields: completed(response, primaryName) };
   } catch (error) {
     if (!(error instanceof BackupError)) throw error;
     const { status, message, retryAfterS } = error;
@@ -125,9 +125,9 @@ function rejected(command: string, status: number, error: string): CommandOutcom
   return { status, fields: Object.entries({ command, error }) };
 }
 
-function* completed(reply: CommandReply, primaryName: string): Iterable<readonly [string, JsonValue]> {
+function* completed(response: CommandResponse, primaryName: string): Iterable<readonly [string, JsonValue]> {
   let hasError = false;
-  for (const field of reply.fields) {
+  for (const field of response.fields) {
     if (field[0] === "error") hasError = true;
     yield field;
   }

@@ -117,7 +117,7 @@ export interface Changes {
 }
 
 /** The response of each `POST api/NAME`. The arguments are in `call-arguments.ts`. */
-export interface Answers {
+export interface Responses {
   about: About;
   history: { readonly stops: readonly Stop[]; readonly notes: readonly string[] };
   /** The last deletion of each child that is gone, newest first. */

@@ -3,9 +3,9 @@ import { IncompleteError } from "../../actions/action-error.ts";
 import { applyImport, type ImportPlan } from "../../actions/import/import-plan.ts";
 import type { ImportTarget } from "../../actions/import/import-target.ts";
 import { MARKER_INTERVAL_MS, type OperationMarker } from "../../protocol/operation-marker.ts";
-import type { Answers } from "./api.ts";
+import type { Responses } from "./api.ts";
 
-type Call = <Name extends keyof Answers>(name: Name, body: object) => Promise<Answers[Name]>;
+type Call = <Name extends keyof Responses>(name: Name, body: object) => Promise<Responses[Name]>;
 
 /** Imports through the calls of the back end. */
 export function pageTarget(call: Call): ImportTarget {

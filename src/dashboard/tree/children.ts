@@ -3,7 +3,7 @@ import { bufferOf } from "../../base/decode-text.ts";
 import { nextTurn } from "../../base/pacing.ts";
 import type { Client } from "../../client/index.ts";
 import { LIMITS } from "../limits.ts";
-import { type Answers, type Pieces, RANGE_SIZE } from "../shared/api.ts";
+import { type Pieces, RANGE_SIZE, type Responses } from "../shared/api.ts";
 import { decodedName } from "../shared/child-names.ts";
 import { readStats } from "./reads.ts";
 
@@ -33,7 +33,10 @@ export async function* readChildRange(
 }
 
 /** The rows of one page of the table. */
-export async function readChildRows(client: Client, paths: readonly string[]): Promise<Answers["childRows"]> {
+export async function readChildRows(
+  client: Client,
+  paths: readonly string[],
+): Promise<Responses["childRows"]> {
   const stats = await readStats(client, paths);
   const small = paths.filter((_, index) => {
     const stat = stats[index]!;

@@ -2,7 +2,7 @@ import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
 import type { Client } from "../../client/index.ts";
 import type { ChangeLine } from "../../protocol/history.ts";
 import { LIMITS } from "../limits.ts";
-import type { Answers, Stop } from "../shared/api.ts";
+import type { Responses, Stop } from "../shared/api.ts";
 
 const STOPS_MAX = 1000;
 const VERSIONS_MAX = 100;
@@ -12,7 +12,7 @@ const COMPARED_BYTES = 64 * 1024;
 const COMPARED_CHANGES_MAX = 20;
 
 /** The stops of the slider: the newest txns that changed a subtree up to `to`, and the point just before them. */
-export async function readStops(client: Client, path: string, to: string): Promise<Answers["history"]> {
+export async function readStops(client: Client, path: string, to: string): Promise<Responses["history"]> {
   const stops: Stop[] = [];
   const notes: string[] = [];
   for await (const line of sendHistoryQuery(client, {
@@ -33,7 +33,7 @@ export async function readStops(client: Client, path: string, to: string): Promi
 }
 
 /** The newest changes of one znode up to `to`, newest first and without their data. */
-export async function readVersions(client: Client, path: string, to: string): Promise<Answers["versions"]> {
+export async function readVersions(client: Client, path: string, to: string): Promise<Responses["versions"]> {
   const versions: ChangeLine[] = [];
   const query = {
     queryType: "changes",
@@ -48,7 +48,7 @@ export async function readVersions(client: Client, path: string, to: string): Pr
 }
 
 /** The persistent children that the newest changes have deleted and not created again, newest first. */
-export async function readDeletedChildren(client: Client, path: string): Promise<Answers["deleted"]> {
+export async function readDeletedChildren(client: Client, path: string): Promise<Responses["deleted"]> {
   const deletions = new Map<string, ChangeLine>();
   const query = { queryType: "changes", path, depth: 1, last: STOPS_MAX, dataBytesMax: 0 } as const;
   for await (const line of sendHistoryQuery(client, query)) {
@@ -65,7 +65,7 @@ export async function readHistorical(
   path: string,
   at: string,
   after: string | undefined,
-): Promise<Answers["past"]> {
+): Promise<Responses["past"]> {
   const [znodes, changes] = await Promise.all([
     readZnodes(client, path, at),
     after ? readChanges(client, path, after, at) : Promise.resolve<ChangeLine[]>([]),
@@ -76,8 +76,8 @@ export async function readHistorical(
   return { znodes: znodes.slice(0, LIMITS.rowsMax), hasMore: znodes.length > LIMITS.rowsMax, changes };
 }
 
-async function readZnodes(client: Client, path: string, at: string): Promise<Answers["past"]["znodes"]> {
-  const znodes: Answers["past"]["znodes"][number][] = [];
+async function readZnodes(client: Client, path: string, at: string): Promise<Responses["past"]["znodes"]> {
+  const znodes: Responses["past"]["znodes"][number][] = [];
   for await (const line of sendHistoryQuery(client, {
     queryType: "state",
     path,

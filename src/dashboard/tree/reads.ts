@@ -6,7 +6,7 @@ import { validatePath } from "../../protocol/path.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { absence, CallRejectedError } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
-import type { Answers, StatResult, Znode, ZnodeStat } from "../shared/api.ts";
+import type { Responses, StatResult, Znode, ZnodeStat } from "../shared/api.ts";
 
 const NAMES_PER_PIECE = 5_000;
 
@@ -39,7 +39,7 @@ export async function readable(client: Client, paths: readonly string[]): Promis
 }
 
 /** One znode with its ACL. */
-export async function readZnode(client: Client, path: string): Promise<Answers["znode"]> {
+export async function readZnode(client: Client, path: string): Promise<Responses["znode"]> {
   const [result, { acl, stat }] = await Promise.all([client.get(path), client.getAcl(path)]);
   // Each version must belong to the value that it guards, even if a write came between the two reads.
   const znode = znodeOf({ ...result, stat: { ...result.stat, aversion: stat.aversion } });

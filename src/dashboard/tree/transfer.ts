@@ -3,7 +3,7 @@ import type { ExportedZnode } from "../../actions/export/export-format.ts";
 import { currentZxid, mark, readableAncestor } from "../../actions/operation.ts";
 import type { WalkStep } from "../../actions/walk/walk-step.ts";
 import type { Client } from "../../client/index.ts";
-import type { Answers } from "../shared/api.ts";
+import type { Responses } from "../shared/api.ts";
 import { LISTABLE } from "./reads.ts";
 
 /** The znodes of an export, without the Stats that the pages do not need. */
@@ -13,7 +13,7 @@ export async function* exportSubtree(client: Client, root: string): AsyncIterabl
 }
 
 /** Logs the marker with which a page's import begins. */
-export async function beginImport(client: Client, root: string): Promise<Answers["importBegin"]> {
+export async function beginImport(client: Client, root: string): Promise<Responses["importBegin"]> {
   const anchor = await readableAncestor(client, root);
   if (anchor !== undefined) await mark(client, anchor, "begin");
   return { since: await currentZxid(client), anchor: anchor ?? null };

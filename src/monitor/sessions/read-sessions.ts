@@ -68,8 +68,8 @@ function readPaths(monitor: MemberMonitor, word: string, field: string): Promise
   const paths: PathsBySession = new Map();
   return monitor.either(
     async () => {
-      const answer = await queryCommand<Record<string, Record<string, string[]>>>(monitor.member, word);
-      await forEachPaced(Object.entries(answer[field]!), ([id, list]) => paths.set(hexOf(id), list));
+      const response = await queryCommand<Record<string, Record<string, string[]>>>(monitor.member, word);
+      await forEachPaced(Object.entries(response[field]!), ([id, list]) => paths.set(hexOf(id), list));
       return paths;
     },
     async () => {

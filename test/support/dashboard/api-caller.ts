@@ -1,7 +1,7 @@
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest, type RequestOptions } from "node:https";
 import { text } from "node:stream/consumers";
-import { type Answers, type Pieces, TOKEN_HEADER } from "../../../src/dashboard/shared/api.ts";
+import { type Pieces, type Responses, TOKEN_HEADER } from "../../../src/dashboard/shared/api.ts";
 
 /** Calls a dashboard on this machine as its pages do. A failure is thrown as `CODE: message`. */
 export class DashboardCaller {
@@ -23,7 +23,7 @@ export class DashboardCaller {
     });
   }
 
-  async call<Name extends keyof Answers>(name: Name, body: unknown = {}): Promise<Answers[Name]> {
+  async call<Name extends keyof Responses>(name: Name, body: unknown = {}): Promise<Responses[Name]> {
     return (await this.#values(name, body))[0];
   }
 
@@ -31,7 +31,7 @@ export class DashboardCaller {
     return this.#values(name, body);
   }
 
-  async signIn(credentials: object): Promise<Answers["about"]["operator"]> {
+  async signIn(credentials: object): Promise<Responses["about"]["operator"]> {
     this.headers[TOKEN_HEADER] = (await this.call("signIn", { scheme: "digest", ...credentials })).token;
     return (await this.call("about")).operator;
   }

@@ -1,6 +1,6 @@
 import { isExactZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { BackupError, type BackupQuery } from "../../backups.ts";
-import { ADMINISTRATOR, type AdminCommand, reply } from "../command.ts";
+import { ADMINISTRATOR, type AdminCommand, respond } from "../command.ts";
 
 /** Writes a snapshot, and sends it unless the parameter `streaming` says otherwise. */
 export const snapshot: AdminCommand = {
@@ -26,7 +26,7 @@ export const restore: AdminCommand = {
   async run({ backups, caller, stream }) {
     const { snapshotZxid, zxid, warnings } = await backups.restore(caller, stream);
     const fields = { last_zxid: snapshotZxid, ...(warnings.length > 0 && { warnings }) };
-    return { ...reply(fields), headers: { restore_zxid: zxidText(zxid) } };
+    return { ...respond(fields), headers: { restore_zxid: zxidText(zxid) } };
   },
 };
 

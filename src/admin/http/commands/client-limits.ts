@@ -1,7 +1,13 @@
 import { RuleError } from "../../../core/access/rules/rule.ts";
 import { parseLimitRules } from "../../../core/pipeline/fairness/limit-rules.ts";
 import type { AdminView } from "../../admin-view.ts";
-import { ADMINISTRATOR, type AdminCommand, type CommandReply, diagnosticCommand, reply } from "../command.ts";
+import {
+  ADMINISTRATOR,
+  type AdminCommand,
+  type CommandResponse,
+  diagnosticCommand,
+  respond,
+} from "../command.ts";
 
 /** The rules of `clientLimits` that are in effect on this server. */
 export const clientLimits = diagnosticCommand([], ({ view }) => rulesOf(view));
@@ -16,19 +22,19 @@ export const setClientLimits: AdminCommand = {
   run({ view, body }) {
     const texts = textsOf(body);
     if (texts === undefined)
-      return reply({ error: 'The body must be JSON such as {"rules": ["address * requests=1000"]}' }, 400);
+      return respond({ error: 'The body must be JSON such as {"rules": ["address * requests=1000"]}' }, 400);
     try {
       view.setClientLimits(parseLimitRules(texts.join(";")));
     } catch (error) {
       if (!(error instanceof RuleError)) throw error;
-      return reply({ error: `Nothing was changed: ${error.message}` }, 400);
+      return respond({ error: `Nothing was changed: ${error.message}` }, 400);
     }
     return rulesOf(view);
   },
 };
 
-function rulesOf(view: AdminView): CommandReply {
-  return reply({ rules: view.clientLimits().map(({ text }) => text) });
+function rulesOf(view: AdminView): CommandResponse {
+  return respond({ rules: view.clientLimits().map(({ text }) => text) });
 }
 
 function textsOf(body: string): string[] | undefined {

@@ -1,5 +1,5 @@
 import { LOAD_SAMPLE_INTERVAL_MS } from "../../insights.ts";
-import { type AdminCommand, type CommandRequest, diagnosticCommand, reply } from "../command.ts";
+import { type AdminCommand, type CommandRequest, diagnosticCommand, respond } from "../command.ts";
 import type { JsonFields } from "../json.ts";
 
 /** These commands also work without a quorum, because that is when operators need them most. */
@@ -8,8 +8,8 @@ function insight(
 ): AdminCommand {
   return diagnosticCommand([], async (request) => {
     const after = request.parameters.get("after") ?? "0";
-    if (/^\d+$/.test(after)) return reply(await read(request, Number(after)));
-    return reply({ error: `The parameter after must be a whole number of 0 or more, not "${after}"` }, 400);
+    if (/^\d+$/.test(after)) return respond(await read(request, Number(after)));
+    return respond({ error: `The parameter after must be a whole number of 0 or more, not "${after}"` }, 400);
   });
 }
 

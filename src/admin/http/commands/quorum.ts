@@ -1,17 +1,17 @@
 import { counterOf, epochOf, zxidToHex } from "../../../protocol/zxid.ts";
 import type { MemberAddresses, ObserverInfo } from "../../quorum-view.ts";
-import { diagnosticCommand, getCommand, reply } from "../command.ts";
+import { diagnosticCommand, getCommand, respond } from "../command.ts";
 import { type JsonFields, JsonList } from "../json.ts";
 
 export const leader = getCommand(["lead"], ({ view }) => {
   const quorum = view.quorum();
-  if (quorum === null) return reply({ error: "server is not initialized" });
-  return reply({ is_leader: quorum.isLeader, leader_id: quorum.leaderId, leader_ip: quorum.leaderHost });
+  if (quorum === null) return respond({ error: "server is not initialized" });
+  return respond({ is_leader: quorum.isLeader, leader_id: quorum.leaderId, leader_ip: quorum.leaderHost });
 });
 
 export const observers = getCommand(["obsr"], ({ view }) => {
   const quorum = view.quorum();
-  return reply({
+  return respond({
     synced_observers: quorum?.syncedObserverCount ?? 0,
     observers: new JsonList(described(quorum?.syncedObservers ?? [])),
   });
@@ -19,7 +19,7 @@ export const observers = getCommand(["obsr"], ({ view }) => {
 
 export const observerConnectionStatReset = getCommand(["orst"], ({ view }) => {
   view.quorum()?.resetObserverStatistics();
-  return reply({});
+  return respond({});
 });
 
 /** Voters only; empty on a standalone server. */
@@ -34,14 +34,14 @@ export const votingView = getCommand([], ({ view }) => {
       learner_type: member.learnerType,
     };
   }
-  return reply({ current_config: config });
+  return respond({ current_config: config });
 });
 
 export const zabstate = diagnosticCommand([], ({ view }) => {
   const quorum = view.quorum();
-  if (quorum === null) return reply({ voting: false, zabstate: "" });
+  if (quorum === null) return respond({ voting: false, zabstate: "" });
   const zxid = view.statistics().lastProcessedZxid;
-  return reply({
+  return respond({
     myid: view.configuration().serverId,
     is_leader: quorum.isLeader,
     quorum_address: addresses(quorum.quorumAddress),

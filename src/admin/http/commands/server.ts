@@ -1,10 +1,10 @@
 import { zxidToHex } from "../../../protocol/zxid.ts";
-import { diagnosticCommand, getCommand, reply } from "../command.ts";
+import { diagnosticCommand, getCommand, respond } from "../command.ts";
 import { JsonList } from "../json.ts";
 
 export const configuration = getCommand(["conf", "config"], ({ view }) => {
   const config = view.configuration();
-  return reply({
+  return respond({
     client_port: config.clientPort,
     data_dir: config.dataDir,
     data_log_dir: config.dataLogDir,
@@ -18,7 +18,7 @@ export const configuration = getCommand(["conf", "config"], ({ view }) => {
 });
 
 export const initialConfiguration = getCommand(["icfg"], ({ view }) => {
-  return reply({ initial_configuration: view.initialConfiguration() });
+  return respond({ initial_configuration: view.initialConfiguration() });
 });
 
 export const environment = diagnosticCommand(["env", "envi"], ({ view }) => ({ fields: view.environment() }));
@@ -29,13 +29,13 @@ export const systemProperties = diagnosticCommand(["sysp"], ({ view }) => ({
 
 export const dirs = getCommand([], async ({ view }) => {
   const sizes = await view.directorySizes();
-  return reply({ datadir_size: sizes.dataDirBytes, logdir_size: sizes.dataLogDirBytes });
+  return respond({ datadir_size: sizes.dataDirBytes, logdir_size: sizes.dataLogDirBytes });
 });
 
 /** `ffffffffffffffff` and -1 when there is no snapshot yet. */
 export const lastSnapshot = getCommand(["lsnp"], ({ view }) => {
   const snapshot = view.lastSnapshot();
-  return reply({
+  return respond({
     zxid: snapshot === null ? "ffffffffffffffff" : zxidToHex(snapshot.zxid),
     timestamp: snapshot?.timestampS ?? -1,
   });
@@ -47,11 +47,11 @@ export const hash = getCommand([], ({ view }) => {
       yield { zxid, digest: digest.toBigInt(), digest_version: digestVersion };
     }
   };
-  return reply({ digests: new JsonList(digests()) });
+  return respond({ digests: new JsonList(digests()) });
 });
 
 export const isReadOnly = getCommand(["isro"], ({ view }) => {
-  return reply({ read_only: view.serverState() === "read-only" });
+  return respond({ read_only: view.serverState() === "read-only" });
 });
 
-export const ruok = getCommand([], () => reply({}));
+export const ruok = getCommand([], () => respond({}));

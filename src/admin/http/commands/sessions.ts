@@ -1,13 +1,13 @@
 import type { SessionId } from "../../../protocol/session-id.ts";
 import type { AdminView, ExpiryListing, SessionPaths } from "../../admin-view.ts";
 import { credentialsOfViewer } from "../../caller-credentials.ts";
-import { ADMINISTRATOR, type AdminCommand, getCommand, reply } from "../command.ts";
+import { ADMINISTRATOR, type AdminCommand, getCommand, respond } from "../command.ts";
 import { JsonList, JsonMap, type JsonValue } from "../json.ts";
 
 /** Session ids are decimal here, unlike in the four-letter words. On a follower, the map of expiry times is empty. */
 export const dump = getCommand([], async ({ view, viewer }) => {
   const caller = credentialsOfViewer(await viewer());
-  return reply({
+  return respond({
     expiry_time_to_session_ids: new JsonMap(expiryTimes(view)),
     session_id_to_ephemeral_paths: pathsBySession(view.ephemerals(caller).sessions),
   });
@@ -23,15 +23,15 @@ export const endSession: AdminCommand = {
   async run({ insights, parameters, caller }) {
     const id = sessionIn(parameters);
     if (id === undefined)
-      return reply({ error: "The parameter session must be 0x and up to 16 hexadecimal digits" }, 400);
+      return respond({ error: "The parameter session must be 0x and up to 16 hexadecimal digits" }, 400);
     const outcome = await insights.endSession(id, caller);
-    if (outcome === "ended") return reply({ outcome, session: id });
+    if (outcome === "ended") return respond({ outcome, session: id });
     if (outcome === "unknown") {
       const error = `There is no session ${id}. It has ended, or it is local to another server`;
-      return reply({ outcome: "nosession", error }, 404);
+      return respond({ outcome: "nosession", error }, 404);
     }
     const error = "No leader confirmed the request in time. Check whether the session still exists";
-    return reply({ outcome, error }, 504);
+    return respond({ outcome, error }, 504);
   },
 };
 

@@ -1,4 +1,4 @@
-import { type AdminCommand, ALL_ON_ROOT, type CommandReply, reply } from "../command.ts";
+import { type AdminCommand, ALL_ON_ROOT, type CommandResponse, respond } from "../command.ts";
 
 /** Closes about a given share of the client connections, so that clients move to other servers. */
 export const shedConnections: AdminCommand = {
@@ -19,7 +19,7 @@ export const shedConnections: AdminCommand = {
     const percentage = integerOf(request.percentage);
     if (percentage < 0 || percentage > 100) return rejected("Percentage must be between 0 and 100");
     const closed = percentage === 0 ? 0 : view.shedConnections(percentage);
-    return reply({ connections_shed: closed, percentage_requested: percentage });
+    return respond({ connections_shed: closed, percentage_requested: percentage });
   },
 };
 
@@ -31,6 +31,6 @@ function integerOf(value: unknown): number {
   return typeof value === "number" ? Math.trunc(value) : 0;
 }
 
-function rejected(error: string): CommandReply {
-  return reply({ error }, 400);
+function rejected(error: string): CommandResponse {
+  return respond({ error }, 400);
 }

@@ -1,18 +1,18 @@
 import { Int64 } from "../../../protocol/int64.ts";
-import { diagnosticCommand, reply } from "../command.ts";
+import { diagnosticCommand, respond } from "../command.ts";
 
 export const getTraceMask = diagnosticCommand(["gtmk"], ({ view }) =>
-  reply({ tracemask: view.traceMask().toBigInt() }),
+  respond({ tracemask: view.traceMask().toBigInt() }),
 );
 
 export const setTraceMask = diagnosticCommand(["stmk"], ({ view, parameters }) => {
   const text = parameters.get("traceMask");
-  if (text === undefined) return reply({ error: "setTraceMask requires long traceMask argument" });
+  if (text === undefined) return respond({ error: "setTraceMask requires long traceMask argument" });
   const mask = parseLong(text);
   if (mask === undefined)
-    return reply({ error: `setTraceMask requires long traceMask argument, got ${text}` });
+    return respond({ error: `setTraceMask requires long traceMask argument, got ${text}` });
   view.setTraceMask(Int64.fromBigInt(mask));
-  return reply({ tracemask: mask });
+  return respond({ tracemask: mask });
 });
 
 /** A decimal 64-bit integer as Java reads it: digits with an optional sign, nothing else. */

@@ -1,5 +1,5 @@
 import type { TransferResult } from "../../../core/zab/transfer/transfer-result.ts";
-import { ADMINISTRATOR, type AdminCommand, reply } from "../command.ts";
+import { ADMINISTRATOR, type AdminCommand, respond } from "../command.ts";
 
 const STATUS: Readonly<Record<TransferResult["outcome"], number>> = {
   handedOver: 200,
@@ -21,10 +21,10 @@ export const transferLeadership: AdminCommand = {
   async run({ view, body, parameters }) {
     const successor = successorIn(body);
     // An id in the query would otherwise be ignored, and any follower would take over.
-    if (successor === null || parameters.size > 0) return reply({ error: USAGE }, 400);
+    if (successor === null || parameters.size > 0) return respond({ error: USAGE }, 400);
     const { outcome, leader = null, message } = await view.transferLeadership(successor);
     const status = STATUS[outcome];
-    return reply({ outcome, leader_id: leader, message, error: status === 200 ? null : message }, status);
+    return respond({ outcome, leader_id: leader, message, error: status === 200 ? null : message }, status);
   },
 };
 

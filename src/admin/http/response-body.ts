@@ -8,7 +8,7 @@ const CHUNK_CHARS = 16 * 1024;
  * Turns `pieces` into a UTF-8 response body. A short body is a buffer, so that the response has a length. A long one is
  * a stream that produces at most one chunk per event-loop turn, as fast as the client reads.
  */
-export function answerBody(pieces: Iterable<string>, nextTurn: () => Promise<void>): Buffer | Readable {
+export function responseBody(pieces: Iterable<string>, nextTurn: () => Promise<void>): Buffer | Readable {
   const chunks = inChunks(pieces, CHUNK_CHARS);
   const first = chunks.next();
   if (first.done) return Buffer.alloc(0);

@@ -5,12 +5,12 @@ import type { MemoryClaim, WorkingMemory } from "../base/working-memory.ts";
 const COPIES = 4;
 const ENTRY_BYTES = 100;
 
-/** Counts the memory of a reply that is assembled from many znodes, until it has been sent. */
-export class ReplyMemory {
+/** Counts the memory of a response that is assembled from many znodes, until it has been sent. */
+export class ResponseMemory {
   readonly #claim: MemoryClaim;
 
   constructor(memory: WorkingMemory, { raw }: FastifyReply) {
-    // A reply that is not complete yet fails at its next addition instead.
+    // A response that is not complete yet fails at its next addition instead.
     this.#claim = memory.claim("HTTP reply", () => void (raw.headersSent && raw.destroy()));
     if (raw.closed) this.#claim.release();
     else raw.once("close", () => this.#claim.release());
