@@ -1,8 +1,10 @@
 import { expect, test } from "vitest";
 import { healthOf } from "../../../dashboard-ui/values/health.ts";
+import { NOT_SERVING } from "../../../src/admin/not-serving.ts";
 import { remoteServers } from "../../../src/cli/commands/dashboard.ts";
 import { findingsOf } from "../../../src/monitor/findings.ts";
 import { inferredEvents, sampleBetween } from "../../../src/monitor/observations.ts";
+import { readByCommands } from "../../../src/monitor/read-status.ts";
 import { roleSpans } from "../../../src/monitor/role-spans.ts";
 import { waitsOf } from "../../../src/monitor/sessions/waits.ts";
 import type { MemberStatus } from "../../../src/monitor/types.ts";
@@ -118,6 +120,18 @@ test.each([
     { name: "a", notes: [], settings: [{ key, value, origin: null, remarks: [] }] },
   ]);
   expect(member!.settings[0]!.remarks).toEqual([ALL_CHECKS.find((check) => check.id === id)!.meaning]);
+});
+
+test("a server without a quorum is looking, and any other error of its AdminServer is a failure", async () => {
+  const failingWith = (error: string) => ({
+    name: "a",
+    address: "a",
+    serverId: 1,
+    command: async (name: string) => JSON.stringify({ error: name === "monitor" ? null : error }),
+    word: async () => "",
+  });
+  expect(await readByCommands(failingWith(NOT_SERVING))).toMatchObject({ role: "looking" });
+  await expect(readByCommands(failingWith("Unknown command"))).rejects.toThrow("Unknown command");
 });
 
 test("--admin names each server's AdminServer", () => {
