@@ -49,25 +49,20 @@ export class BackgroundServices {
 
   /** Starts the services that the configuration enables. */
   async start(): Promise<void> {
-    const { config, ports, storage, history } = this.#context;
+    const { config, ports, storage, metrics, history, timeline } = this.#context;
     this.#stoppers.push(startPurges(config.storage, ports, storage.directory));
     this.#stoppers.push(storage.setAside.start(ports.measureDisk));
     if (ports.measureDisk !== undefined) {
       const directories = [config.files.dataDir, config.files.dataLogDir];
-      const watch = new DiskWatch(
-        directories,
-        ports.measureDisk,
-        this.#context.timeline,
-        ports.timer,
-        ports.log,
-      );
+      const watch = new DiskWatch(directories, ports.measureDisk, timeline, ports);
       this.#diskWatch = watch;
-      this.#stoppers.push(() => watch.stop());
+      this.#stoppers.push(watch.stop);
     }
     if (ports.maintainsHistory !== false)
       this.#stoppers.push(startHistoryMaintenance(this.#context, history));
     this.#stoppers.push(this.#context.traffic.startReports());
-    if (config.log.watchesStalls) this.#stoppers.push(this.#watchStalls());
+    if (config.log.watchesStalls)
+      this.#stoppers.push(startStallMonitor(config.log, ports, (delayMs) => metrics.stalled(delayMs)));
     if (config.backup.location !== null) {
       const { startBackupSchedule } = await import("./backup/backup-schedule.ts");
       this.#stoppers.push(startBackupSchedule(await this.#backupContext()));
@@ -82,19 +77,6 @@ export class BackgroundServices {
 
   async #backupContext(): Promise<ServerBackupContext> {
     return { ...this.#context, history: await this.#context.history.load() };
-  }
-
-  #watchStalls(): () => void {
-    const { config, ports, metrics } = this.#context;
-    return startStallMonitor({
-      clock: ports.clock,
-      timer: ports.timer,
-      log: ports.log,
-      sampleMs: config.log.stallSampleMs,
-      infoMs: config.log.stallInfoMs,
-      warnMs: config.log.stallWarnMs,
-      observe: (delayMs) => metrics.stalled(delayMs),
-    });
   }
 
   async #startAdmin(): Promise<void> {

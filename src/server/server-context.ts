@@ -1,7 +1,8 @@
 import type { Network } from "../base/ports.ts";
 import type { Config } from "../config/config.ts";
 import type { ClientAddress } from "./clients/client-port.ts";
-import type { OpenStorage, StoragePorts } from "./disk/open-storage.ts";
+import type { OpenStorage } from "./disk/open-storage.ts";
+import type { HostPorts } from "./host-ports.ts";
 import type { ModulePorts } from "./lazy-modules.ts";
 import type { ServerMetrics } from "./observability/server-metrics.ts";
 import type { Timeline } from "./observability/timeline.ts";
@@ -10,7 +11,7 @@ import type { ExitCode } from "./startup/exit-code.ts";
 /** What a standalone server or a member is assembled from. Each service takes only the fields that it needs. */
 export interface ServerContext {
   readonly config: Config;
-  readonly ports: StoragePorts & ModulePorts & { readonly network: Network };
+  readonly ports: HostPorts & ModulePorts & { readonly network: Network };
   readonly storage: OpenStorage;
   readonly metrics: ServerMetrics;
   readonly timeline: Timeline;

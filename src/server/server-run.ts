@@ -12,21 +12,23 @@ import type { ClientEndpoint } from "./admin/port-rules.ts";
 import type { AssembledServer } from "./assembled-server.ts";
 import { type BackgroundPorts, BackgroundServices } from "./background-services.ts";
 import { ClientPort } from "./clients/client-port.ts";
-import { type OpenStorage, openStorage, type StoragePorts } from "./disk/open-storage.ts";
+import { type OpenStorage, openStorage } from "./disk/open-storage.ts";
 import type { prepareMember } from "./ensemble/member-start.ts";
+import type { HostPorts } from "./host-ports.ts";
 import type { ModulePorts } from "./lazy-modules.ts";
 import { Observability } from "./observability/observability.ts";
 import { ServerMetrics } from "./observability/server-metrics.ts";
 import { Timeline } from "./observability/timeline.ts";
 import type { RunningServer } from "./running-server.ts";
 import type { ServerContext } from "./server-context.ts";
-import { finishClients, hasMovableSessions, letSessionsLeave, within } from "./shutdown.ts";
+import { finishClients, hasMovableSessions, letSessionsLeave } from "./shutdown.ts";
 import { connectStandalone } from "./standalone.ts";
 import { ExitCode, ServerFailure } from "./startup/exit-code.ts";
 import { openPortsLine } from "./startup/open-ports.ts";
+import { within } from "./timers.ts";
 
 /** What a running server gets from its composition root. */
-export interface ServerSystem extends StoragePorts, BackgroundPorts, ModulePorts {
+export interface ServerSystem extends HostPorts, BackgroundPorts, ModulePorts {
   /** Links to the other servers of an ensemble. */
   readonly network: Network;
   /** Only a member of an ensemble needs this. A standalone server starts sooner without loading its code. */

@@ -1,12 +1,8 @@
-import type { Clock, Timer } from "../base/ports.ts";
 import type { Connection } from "../core/pipeline/connections/connection.ts";
 import type { ClientConnection } from "../transport/client-connection.ts";
 import type { AssembledServer } from "./assembled-server.ts";
-
-interface Time {
-  readonly clock: Clock;
-  readonly timer: Timer;
-}
+import type { TimePorts } from "./host-ports.ts";
+import { nextTurn, sleep, within } from "./timers.ts";
 
 type ShutdownContext = Pick<AssembledServer, "gateway" | "machine" | "ensemble">;
 
@@ -30,29 +26,33 @@ export function hasMovableSessions({ machine }: ShutdownContext): boolean {
 }
 
 /** Tells the movable sessions to leave, and keeps answering for a moment, until they have arrived at other servers. */
-export async function letSessionsLeave(context: ShutdownContext, { clock, timer }: Time): Promise<void> {
+export async function letSessionsLeave(context: ShutdownContext, { clock, timer }: TimePorts): Promise<void> {
   const endMs = clock.now().elapsedMs + STEP_MAX_MS;
   context.gateway.announceStop();
-  while (hasMovableSessions(context) && clock.now().elapsedMs < endMs) await pause(timer);
+  while (hasMovableSessions(context) && clock.now().elapsedMs < endMs) await sleep(timer, PAUSE_MS);
 }
 
 /**
- * Hands over the leadership, and releases each client as soon as its own accepted requests are answered. Reading must
- * be paused. A leader hands over first if that is quick, so that its clients reconnect to a settled ensemble.
+ * Transfers the leadership, and releases each client as soon as its own accepted requests are answered. Reading must
+ * be paused. A leader transfers first if that is quick, so that its clients reconnect to a settled ensemble.
  *
  * @param limitMs the limit for the transfer and the replies
  */
-export async function finishClients(context: ShutdownContext, time: Time, limitMs: number): Promise<void> {
+export async function finishClients(
+  context: ShutdownContext,
+  time: TimePorts,
+  limitMs: number,
+): Promise<void> {
   const { timer } = time;
   const { ensemble, gateway } = context;
   ensemble?.beginStop();
   const release = new ClientRelease(context, time);
   const resign = async (): Promise<void> => {
-    while (context.machine().role === "leader" && release.delaysTransfer) await pause(timer);
+    while (context.machine().role === "leader" && release.delaysTransfer) await sleep(timer, PAUSE_MS);
     await ensemble?.resign();
   };
   const finish = async (): Promise<void> => {
-    await turnEnded(timer);
+    await nextTurn(timer);
     const resigned = resign();
     await within(timer, 2 * STEP_MAX_MS, resigned);
     await Promise.all([resigned, release.done()]);
@@ -66,7 +66,7 @@ export async function finishClients(context: ShutdownContext, time: Time, limitM
 /** Releases the connections of a server that stops. No connection waits for another one's requests or client. */
 class ClientRelease {
   readonly #context: ShutdownContext;
-  readonly #time: Time;
+  readonly #time: TimePorts;
   /** For each connection with pending output: how many requests were unanswered, and since when that has not changed. */
   readonly #unread = new Map<ClientConnection, { readonly queued: number; readonly sinceMs: number }>();
   readonly #beganMs: number;
@@ -74,7 +74,7 @@ class ClientRelease {
   #isWaiting = true;
   #done: Promise<void> | undefined;
 
-  constructor(context: ShutdownContext, time: Time) {
+  constructor(context: ShutdownContext, time: TimePorts) {
     this.#context = context;
     this.#time = time;
     this.#beganMs = time.clock.now().elapsedMs;
@@ -109,14 +109,14 @@ class ClientRelease {
         if (group.push(connection) === groupSize) break;
       }
       // The last replies are sent at the end of their turn.
-      await turnEnded(this.#time.timer);
+      await nextTurn(this.#time.timer);
       for (const connection of group) {
         left.delete(connection);
         // The connections of an embedder's own `listen` port may lack this method.
         if (connection.release === undefined) connection.close();
         else connection.release();
       }
-      if (left.size > 0) await pause(this.#time.timer);
+      if (left.size > 0) await sleep(this.#time.timer, PAUSE_MS);
     }
   }
 
@@ -146,23 +146,4 @@ class ClientRelease {
 /** Requests that wait for a client limit or for their session are not counted yet, but can still take effect. */
 function hasUnanswered({ outstanding, queue, isLimited, held }: Connection): boolean {
   return outstanding > 0 || queue.length > 0 || isLimited || held.length > 0;
-}
-
-function turnEnded(timer: Timer): Promise<void> {
-  return new Promise((resolve) => timer.soon(resolve));
-}
-
-function pause(timer: Timer): Promise<void> {
-  return new Promise((resolve) => timer.after(PAUSE_MS, resolve));
-}
-
-/** Waits up to `limitMs` for `work`, and returns whether it was done in time. */
-export function within(timer: Timer, limitMs: number, work: Promise<void>): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    const cancel = timer.after(limitMs, () => resolve(false));
-    work.then(() => {
-      cancel();
-      resolve(true);
-    }, reject);
-  });
 }

@@ -75,7 +75,7 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     const measureDisk = ports.disk === undefined ? diskSpace : undefined;
     const dashboard = ports.dashboard as AdminPorts["dashboard"];
     const system = { measureDisk, dashboard, disk, clock, timer, rng, log, network, listen, fileDescriptors };
-    const { clientTls } = await prepareStart(config, system);
+    const clientTls = await prepareStart(config, system);
     if (ports.network === undefined) void warnOfLoopback(config, SERVER_ADDRESSES.resolve, log);
     const member = config.ensemble.isDistributed ? await import("./ensemble/member-start.ts") : undefined;
     const join = config.joining && (await import("./joining/index.ts"));

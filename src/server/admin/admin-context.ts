@@ -6,9 +6,10 @@ import type { FourLetterWordParser } from "../../transport/client-connection.ts"
 import type { Gateway } from "../clients/gateway.ts";
 import type { HoldGate } from "../clients/hold-gate.ts";
 import type { DiskWatch } from "../disk/disk-watch.ts";
-import type { OpenStorage, StoragePorts } from "../disk/open-storage.ts";
+import type { OpenStorage } from "../disk/open-storage.ts";
 import type { FeedHub } from "../feed/feed-hub.ts";
 import type { HistoryService } from "../history/history-service.ts";
+import type { HostPorts } from "../host-ports.ts";
 import type { Lazy } from "../lazy.ts";
 import type { Timeline } from "../observability/timeline.ts";
 import type { TrafficMeter } from "../observability/traffic/traffic-meter.ts";
@@ -24,7 +25,7 @@ export interface AdminPorts {
 /** What the AdminServer needs from the running server. */
 export interface AdminContext {
   readonly config: Config;
-  readonly ports: StoragePorts & AdminPorts;
+  readonly ports: HostPorts & AdminPorts;
   readonly storage: Pick<OpenStorage, "storageFactory">;
   readonly view: ServerView;
   readonly machine: () => ServerMachine;

@@ -1,6 +1,7 @@
 import type { AdminTls } from "../../admin/http/https.ts";
 import type { Config } from "../../config/config.ts";
-import type { StoragePorts } from "../disk/open-storage.ts";
+import type { HostPorts } from "../host-ports.ts";
+import { openTls } from "../open-tls.ts";
 import { ExitCode, ServerFailure } from "../startup/exit-code.ts";
 
 /**
@@ -10,10 +11,10 @@ import { ExitCode, ServerFailure } from "../startup/exit-code.ts";
  */
 export async function openAdminTls(
   { admin, tls, ensemble, clients }: Config,
-  { disk, clock, timer, log }: Omit<StoragePorts, "rng">,
+  ports: HostPorts,
 ): Promise<AdminTls | undefined> {
   if (admin.needsClientAuth && !admin.forcesHttps) {
-    log.warn(
+    ports.log.warn(
       {},
       "admin.needClientAuth does not apply to plain HTTP: set admin.forceHttps=true to refuse that",
     );
@@ -30,28 +31,17 @@ export async function openAdminTls(
   if (admin.needsClientAuth && stores.trustStoreLocation === null) {
     throw new Error(`admin.needClientAuth needs trusted CAs: set ${prefix}trustStore.location`);
   }
-  const { openTlsEndpoint } = await import("../../transport/tls/tls-endpoint.ts");
-  const endpoint = await openTlsEndpoint({
-    // As in Apache, an operator's certificate need not name the host that the operator calls from.
-    settings: {
-      ...stores,
-      clientAuth: admin.needsClientAuth ? "need" : "none",
-      verifiesClientName: false,
-    },
-    prefix,
-    reloads,
-    readFile: (path) => disk.readFile(path),
-    clock,
-    timer,
-    log,
-  });
+  const clientAuth = admin.needsClientAuth ? "need" : "none";
+  // As in Apache, an operator's certificate need not name the host that the operator calls from.
+  const settings = { ...stores, clientAuth, verifiesClientName: false } as const;
+  const endpoint = await openTls(ports, { settings, prefix, reloads });
   return {
     accept(socket, ready) {
       const peer = `${socket.remoteAddress}:${socket.remotePort}`;
       endpoint.accept(socket, {
         succeeded: ready,
         failed(reason, { code }) {
-          log[code === "NO_BYTES" ? "debug" : "warn"](
+          ports.log[code === "NO_BYTES" ? "debug" : "warn"](
             { peer },
             `the AdminServer refused a connection: ${reason}`,
           );
@@ -68,7 +58,7 @@ export async function openAdminTls(
 }
 
 /** Tries the stores for `menagerie check`. As at a start, a standalone server fails and a member only warns. */
-export async function checkAdminTls(config: Config, ports: Omit<StoragePorts, "rng">): Promise<void> {
+export async function checkAdminTls(config: Config, ports: HostPorts): Promise<void> {
   if (!config.admin.isEnabled) return;
   try {
     (await openAdminTls(config, ports))?.close();

@@ -1,5 +1,6 @@
 import type { EndSessionOutcome, HttpCaller } from "../../admin/dashboard-host.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
+import { sleep } from "../timers.ts";
 import type { AdminContext } from "./admin-context.ts";
 
 const POLL_MS = 20;
@@ -22,7 +23,7 @@ async function end({ gateway, machine, ports, isRunning }: AdminContext, id: Ses
   gateway.endSession(id);
   while (exists() || machine().database.sessions.has(id.key)) {
     if (!isRunning() || ports.clock.now().elapsedMs >= deadlineMs) return "unconfirmed";
-    await new Promise<void>((resolve) => ports.timer.after(POLL_MS, resolve));
+    await sleep(ports.timer, POLL_MS);
   }
   return "ended";
 }

@@ -1,12 +1,12 @@
 import { getHeapStatistics } from "node:v8";
 import { LOAD_SAMPLE_INTERVAL_MS, type LoadSample } from "../../admin/insights.ts";
 import type { Histogram } from "../../base/histogram.ts";
-import type { Clock, Timer } from "../../base/ports.ts";
 import { residentBytes } from "../../base/resident-bytes.ts";
 import type { Summary } from "../../base/summary.ts";
 import type { ServerStats } from "../../core/pipeline/accounting/server-stats.ts";
+import type { TimePorts } from "../host-ports.ts";
 import type { Timeline } from "../observability/timeline.ts";
-import { repeat } from "../repeat.ts";
+import { repeat } from "../timers.ts";
 
 const SAMPLES_MAX = 3_600_000 / LOAD_SAMPLE_INTERVAL_MS;
 /** The period of the timer whose delay shows that the process did not run. */
@@ -16,9 +16,7 @@ const PAUSE_EVENT_MS = 1_000;
 const STORM_HANDSHAKES_MIN = 100;
 
 /** The sources of the load samples. */
-export interface LoadSources {
-  readonly clock: Clock;
-  readonly timer: Timer;
+export interface LoadSources extends TimePorts {
   readonly timeline: Timeline;
   readonly stats: ServerStats;
   /** The failed requests since the start. */

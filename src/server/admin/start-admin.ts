@@ -2,6 +2,7 @@ import { MemberCalls } from "../../admin/http/member-calls.ts";
 import { type AdminServer, startAdminServer } from "../../admin/http/start-admin-server.ts";
 import type { Insights } from "../../admin/insights-source.ts";
 import { Int64 } from "../../protocol/int64.ts";
+import { nextTurn } from "../timers.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { openAdminTls } from "./admin-tls.ts";
 import { apiAccess } from "./api-access.ts";
@@ -48,7 +49,7 @@ export async function startAdmin(
     commandUrl,
     idleTimeoutMs,
     trustsForwardedFor: config.auth.trustsForwardedFor,
-    nextTurn: () => new Promise((resolve) => ports.timer.soon(resolve)),
+    nextTurn: () => nextTurn(ports.timer),
   }).catch((error) => {
     stop();
     throw error;
@@ -65,10 +66,8 @@ export async function startAdmin(
 
 function startInsights(context: AdminContext, ownPort: () => number): Insights & { stop(): void } {
   const { config, ports, storage, timeline, machine, gateway, view, traffic, diskWatch, history } = context;
-  const { clock, timer } = ports;
   const load = new LoadSamples({
-    clock,
-    timer,
+    ...ports,
     timeline,
     syncs: storage.storageFactory.recentSyncs,
     stats: machine().stats,

@@ -1,11 +1,12 @@
 import type { Timer } from "../../base/ports.ts";
-import { type MemoryClaim, UNLIMITED_MEMORY, type WorkingMemory } from "../../base/working-memory.ts";
+import { type MemoryClaim, UNLIMITED_MEMORY } from "../../base/working-memory.ts";
 import type { TxnObserver } from "../../core/tree/database.ts";
 import type { ExactSnapshotSource } from "../../core/tree/exact-snapshot-source.ts";
 import type { JuteWriter } from "../../protocol/jute-writer.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { SnapshotSource, ZxidDigest } from "../../storage/snapshot/snapshot-port.ts";
 import { type DatabaseServer, SnapshotAbandonedError } from "../disk/served-snapshot.ts";
+import type { HostPorts } from "../host-ports.ts";
 
 const CHECK_MS = 500;
 /** A reader that takes nothing for this long has gone. */
@@ -31,10 +32,7 @@ export class ExactSnapshot implements SnapshotSource {
 
   constructor(
     served: () => DatabaseServer,
-    {
-      timer,
-      workingMemory = UNLIMITED_MEMORY,
-    }: { readonly timer: Timer; readonly workingMemory?: WorkingMemory },
+    { timer, workingMemory = UNLIMITED_MEMORY }: Pick<HostPorts, "timer" | "workingMemory">,
   ) {
     const server = served();
     const { tree, sessions, observers } = server.database;

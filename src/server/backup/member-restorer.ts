@@ -3,6 +3,7 @@ import type { Database } from "../../core/tree/database.ts";
 import type { Peer } from "../../core/zab/peer.ts";
 import { restoreBlocker } from "../../core/zab/restoring-leader.ts";
 import type { ServerContext } from "../server-context.ts";
+import { sleep } from "../timers.ts";
 import type { Restorer } from "./restorer.ts";
 
 const POLL_MS = 20;
@@ -26,7 +27,7 @@ export function memberRestorer(
   const limitMs = INIT_LIMITS_MAX * config.ensemble.initLimitTicks * config.sessions.tickTimeMs;
   const blocker = () => restoreBlocker(peer.role, peer.view);
   const pause = async (deadlineMs: number): Promise<void> => {
-    await new Promise<void>((resolve) => timer.after(POLL_MS, resolve));
+    await sleep(timer, POLL_MS);
     if (isRunning() && clock.now().elapsedMs < deadlineMs) return;
     const when = isRunning() ? `within ${limitMs} ms` : "before this server stopped";
     const pending = "It can still take effect at the next election";

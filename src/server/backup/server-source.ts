@@ -7,6 +7,7 @@ import { encodeSource } from "../../backup/snapshot-stream.ts";
 import { loggedTxns, type Source } from "../../backup/source.ts";
 import type { Timer } from "../../base/ports.ts";
 import { SnapshotAbandonedError } from "../disk/served-snapshot.ts";
+import { nextTurn } from "../timers.ts";
 import type { ServerBackupContext } from "./backup-context.ts";
 import { ExactSnapshot } from "./exact-snapshot.ts";
 
@@ -67,6 +68,6 @@ export async function answerBackup(context: ServerBackupContext, query: BackupQu
 async function* onePerTurn(chunks: Chunks, timer: Timer): Chunks {
   for await (const chunk of chunks) {
     yield chunk;
-    await new Promise<void>((resolve) => timer.soon(resolve));
+    await nextTurn(timer);
   }
 }

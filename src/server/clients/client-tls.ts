@@ -1,14 +1,9 @@
-import type { Clock, Disk, Log } from "../../base/ports.ts";
-import type { Config, TlsStoresConfig } from "../../config/config.ts";
+import type { Config } from "../../config/config.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
+import type { HostPorts } from "../host-ports.ts";
 import { nodeTimer } from "../node-ports.ts";
+import { openTls } from "../open-tls.ts";
 import { ExitCode, ServerFailure } from "../startup/exit-code.ts";
-
-interface TlsSystem {
-  readonly disk: Disk;
-  readonly clock: Clock;
-  readonly log: Log;
-}
 
 /**
  * Reads the stores of the keys `ssl.*`. Resolves to undefined when no client port uses TLS.
@@ -16,11 +11,11 @@ interface TlsSystem {
  */
 export async function prepareClientTls(
   { clients, tls }: Config,
-  system: TlsSystem,
+  ports: HostPorts,
 ): Promise<TlsAcceptor | undefined> {
   if (clients.securePort === null && !clients.isPortUnified) return undefined;
   if (clients.securePort === null && tls.client.keyStoreLocation === null) {
-    system.log.warn(
+    ports.log.warn(
       {},
       "client.portUnification has no effect without ssl.keyStore.location: the port stays plain",
     );
@@ -32,26 +27,11 @@ export async function prepareClientTls(
         "remove the key, and choose the identity with ssl.x509.clientCertIdType",
     );
   }
-  return openClientTls(tls.client, system);
-}
-
-/** The TLS modules are loaded only here, because most servers do not need them. */
-async function openClientTls(
-  settings: TlsStoresConfig,
-  { disk, clock, log }: TlsSystem,
-): Promise<TlsAcceptor> {
-  const { openTlsEndpoint } = await import("../../transport/tls/tls-endpoint.ts");
   try {
-    const readFile = (path: string) => disk.readFile(path);
-    return await openTlsEndpoint({
-      settings,
-      prefix: "ssl.",
-      reloads: false,
-      readFile,
-      clock,
-      timer: nodeTimer,
-      log,
-    });
+    return await openTls(
+      { ...ports, timer: nodeTimer },
+      { settings: tls.client, prefix: "ssl.", reloads: false },
+    );
   } catch (error) {
     throw rejection(`TLS for clients cannot be set up: ${(error as Error).message}`, error);
   }

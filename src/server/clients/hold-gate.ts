@@ -1,5 +1,6 @@
 import type { Timer } from "../../base/ports.ts";
 import type { PeerStats } from "../../core/zab/peer-stats.ts";
+import { sleep } from "../timers.ts";
 
 const POLL_MS = 5;
 
@@ -37,7 +38,7 @@ export class HoldGate {
   }
 
   async #pause(): Promise<void> {
-    await new Promise<void>((resolve) => this.#timer.after(POLL_MS, resolve));
+    await sleep(this.#timer, POLL_MS);
     this.#polled = undefined;
   }
 }

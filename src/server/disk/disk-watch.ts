@@ -1,11 +1,8 @@
 import { type DiskSpace, isNearlyFull } from "../../admin/insights.ts";
-import type { Log, Timer } from "../../base/ports.ts";
+import type { Log } from "../../base/ports.ts";
+import type { MeasureDisk, ServicePorts } from "../host-ports.ts";
 import type { Timeline } from "../observability/timeline.ts";
-
-/** Queries the space on the file system of a directory. The result is null if that is unknown. */
-export type MeasureDisk = (
-  directory: string,
-) => Promise<{ readonly freeBytes: number; readonly totalBytes: number } | null>;
+import { repeat } from "../timers.ts";
 
 const INTERVAL_MS = 5_000;
 /** A disk has recovered at this multiple of the threshold, so that one near the threshold does not fill the log. */
@@ -16,6 +13,7 @@ const RECOVERY_MARGIN = 1.2;
  * it has enough again.
  */
 export class DiskWatch {
+  readonly stop: () => void;
   readonly #directories: ReadonlySet<string>;
   readonly #measure: MeasureDisk;
   readonly #timeline: Timeline;
@@ -25,28 +23,14 @@ export class DiskWatch {
   /** The last measurement. */
   latest: readonly DiskSpace[] = [];
   #measuring: Promise<DiskSpace[]> | undefined;
-  #cancel = (): void => {};
 
-  constructor(
-    directories: readonly string[],
-    measure: MeasureDisk,
-    timeline: Timeline,
-    timer: Timer,
-    log: Log,
-  ) {
-    this.#log = log;
+  constructor(directories: readonly string[], measure: MeasureDisk, timeline: Timeline, ports: ServicePorts) {
+    this.#log = ports.log;
     this.#directories = new Set(directories);
     this.#measure = measure;
     this.#timeline = timeline;
-    const check = (): void => {
-      void this.disks();
-      this.#cancel = timer.after(INTERVAL_MS, check);
-    };
-    check();
-  }
-
-  stop(): void {
-    this.#cancel();
+    void this.disks();
+    this.stop = repeat(ports, INTERVAL_MS, () => void this.disks());
   }
 
   /** Callers share one measurement, so that a hanging disk cannot take the threads that write the log. */

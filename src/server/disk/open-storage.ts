@@ -15,12 +15,11 @@ import type { SnapshotPolicy } from "../../storage/snapshot/snapshot-policy.ts";
 import type { SnapshotStore } from "../../storage/snapshot/snapshot-store.ts";
 import type { DataRepair } from "../ensemble/repair/data-repair.ts";
 import { recoverMember } from "../ensemble/repair/recover-member.ts";
+import type { HostPorts } from "../host-ports.ts";
 import type { ModulePorts } from "../lazy-modules.ts";
 import { purgeIfNearlyFull } from "./purge-schedule.ts";
 import { SetAsideWatch } from "./set-aside-watch.ts";
-import { StorageFactory, type StorageObserver, type StoragePorts } from "./storage-factory.ts";
-
-export type { StorageObserver, StoragePorts } from "./storage-factory.ts";
+import { StorageFactory, type StorageObserver } from "./storage-factory.ts";
 
 /** A server's data, recovered and open for writing. */
 export interface OpenStorage {
@@ -49,7 +48,7 @@ export interface OpenStorage {
  */
 export async function openStorage(
   config: Config,
-  ports: StoragePorts & ModulePorts,
+  ports: HostPorts & ModulePorts,
   observer: StorageObserver,
 ): Promise<OpenStorage> {
   const storageFactory = new StorageFactory(config, ports, observer);

@@ -1,38 +1,31 @@
 import { isNearlyFull } from "../../admin/insights.ts";
 import type { Log, Timer } from "../../base/ports.ts";
-import type { HistoryKeep } from "../../config/schema/history-options.ts";
+import type { StorageConfig } from "../../config/config.ts";
 import type { DataDirectory } from "../../storage/directory/data-directory.ts";
 import { purge as purgeDirectory } from "../../storage/retention.ts";
-import type { StoragePorts } from "./storage-factory.ts";
+import type { HostPorts } from "../host-ports.ts";
 
 /** How often `history.keep` is enforced if `autopurge.purgeInterval` is not set. */
 const HISTORY_PURGE_INTERVAL_MS = 3_600_000;
 
-/** The options that decide which old files a server keeps. */
-export interface RetentionConfig {
-  readonly purgeIntervalMs: number;
-  readonly purgeRetainCount: number;
-  readonly historyKeep: HistoryKeep | null;
-}
-
 /** Starts the purges that a server's configuration enables. Returns a function that stops them. */
 export function startPurges(
-  config: RetentionConfig,
-  ports: StoragePorts,
+  config: StorageConfig,
+  ports: HostPorts,
   directory: DataDirectory,
 ): () => Promise<void> {
   return startPurgeSchedule(purgesOf(config, ports, directory));
 }
 
 /** Whether the configuration lets the server delete old files. */
-export function purges({ purgeIntervalMs, historyKeep }: RetentionConfig): boolean {
+export function purges({ purgeIntervalMs, historyKeep }: StorageConfig): boolean {
   return purgeIntervalMs > 0 || historyKeep !== null;
 }
 
 /** Runs the configured purge once, if there is one. Resolves with whether it has deleted anything. */
 export async function purgeNow(
-  config: RetentionConfig,
-  ports: StoragePorts,
+  config: StorageConfig,
+  ports: HostPorts,
   directory: DataDirectory,
 ): Promise<boolean> {
   return purges(config) && purgeOnce(purgesOf(config, ports, directory));
@@ -40,8 +33,8 @@ export async function purgeNow(
 
 /** The first scheduled purge runs while the server serves. On a nearly full disk, a write could fail before it ends. */
 export async function purgeIfNearlyFull(
-  config: RetentionConfig,
-  ports: StoragePorts,
+  config: StorageConfig,
+  ports: HostPorts,
   directory: DataDirectory,
 ): Promise<void> {
   if (!purges(config)) return;
@@ -51,8 +44,8 @@ export async function purgeIfNearlyFull(
 }
 
 function purgesOf(
-  config: RetentionConfig,
-  { disk, clock, timer, log }: StoragePorts,
+  config: StorageConfig,
+  { disk, clock, timer, log }: HostPorts,
   directory: DataDirectory,
 ): PurgeScheduleOptions {
   const { purgeIntervalMs, purgeRetainCount: snapRetainCount, historyKeep } = config;

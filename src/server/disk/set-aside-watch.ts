@@ -4,15 +4,11 @@ import { pathIn, snapshotNames } from "../../storage/directory/file-names.ts";
 import { listSets, type ServerFiles, SetAside } from "../../storage/set-aside/set-aside.ts";
 import { type SetFiles, setName } from "../../storage/set-aside/set-names.ts";
 import { isExpendable, surplusSets } from "../../storage/set-aside/set-retention.ts";
-import type { StoragePorts } from "./storage-factory.ts";
+import type { MeasureDisk, ServicePorts } from "../host-ports.ts";
 
 const CHECK_INTERVAL_MS = 1000;
 /** Expendable sets are deleted once a disk has less room than two snapshots and this, or a tenth of a small disk. */
 const RESERVE_BYTES = 128 * 1024 * 1024;
-
-type MeasureDisk = (
-  directory: string,
-) => Promise<{ readonly freeBytes: number; readonly totalBytes: number } | null>;
 
 /** Set-aside txns that may have been acknowledged to a client. They lie above `after`, up to `last`. */
 export interface DoubtfulSet {
@@ -27,7 +23,7 @@ export interface DoubtfulSet {
  */
 export class SetAsideWatch {
   readonly #files: ServerFiles;
-  readonly #ports: Pick<StoragePorts, "clock" | "timer" | "log">;
+  readonly #ports: ServicePorts;
   #sets: readonly SetFiles[] = [];
   #doubtful: readonly DoubtfulSet[] = [];
   #measure: MeasureDisk | undefined;
@@ -36,7 +32,7 @@ export class SetAsideWatch {
   /** Checks and changes run one at a time, so that a check never sees a set in the making. */
   #running: Promise<unknown> = Promise.resolve();
 
-  constructor(files: ServerFiles, ports: Pick<StoragePorts, "clock" | "timer" | "log">) {
+  constructor(files: ServerFiles, ports: ServicePorts) {
     this.#files = files;
     this.#ports = ports;
   }

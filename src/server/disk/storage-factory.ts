@@ -1,8 +1,7 @@
-import type { Clock, Disk, Log, Rng, Timer } from "../../base/ports.ts";
+import type { Clock } from "../../base/ports.ts";
 import { Summary } from "../../base/summary.ts";
-import type { WorkingMemory } from "../../base/working-memory.ts";
 import type { Config } from "../../config/config.ts";
-import { fixedBudget, type MemoryBudget } from "../../core/memory/memory-budget.ts";
+import { fixedBudget } from "../../core/memory/memory-budget.ts";
 import { Database, type DatabaseOptions } from "../../core/tree/database.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirectory } from "../../storage/directory/data-directory.ts";
@@ -12,22 +11,8 @@ import { type Recovered, recover } from "../../storage/recovery/recovery.ts";
 import { completeInstall } from "../../storage/snapshot/snapshot-install.ts";
 import { SnapshotPolicy } from "../../storage/snapshot/snapshot-policy.ts";
 import { SnapshotStore } from "../../storage/snapshot/snapshot-store.ts";
+import type { HostPorts } from "../host-ports.ts";
 import { reportDigestMismatch, reportTree } from "../logging/tree-log.ts";
-import type { MeasureDisk } from "./disk-watch.ts";
-
-export interface StoragePorts {
-  readonly disk: Disk;
-  readonly clock: Clock;
-  readonly timer: Timer;
-  readonly rng: Rng;
-  readonly log: Log;
-  /** The memory of a real machine. Without it, only a configured `treeMemoryLimit` applies. */
-  readonly budget?: MemoryBudget;
-  /** What that memory leaves to background work. By default there is no limit. */
-  readonly workingMemory?: WorkingMemory;
-  /** Absent if the data is not on a real disk. */
-  readonly measureDisk?: MeasureDisk | undefined;
-}
 
 /** Receives the measurements of the storage for the metrics. */
 export interface StorageObserver {
@@ -78,10 +63,10 @@ export class StorageFactory {
   /** The durations of the log's syncs in ms, since the last load sample. */
   readonly recentSyncs = new Summary();
   readonly #config: Config;
-  readonly #ports: StoragePorts;
+  readonly #ports: HostPorts;
   readonly #observer: StorageObserver;
 
-  constructor(config: Config, ports: StoragePorts, observer: StorageObserver) {
+  constructor(config: Config, ports: HostPorts, observer: StorageObserver) {
     const { juteMaxBufferBytes, juteExtraBytes } = config.requests;
     this.fieldBytesMax = juteMaxBufferBytes + juteExtraBytes;
     this.recordBytesMax = this.fieldBytesMax + RECORD_EXTRA_BYTES;

@@ -1,11 +1,10 @@
-import type { Clock, Log, Timer } from "../../base/ports.ts";
-import type { WorkingMemory } from "../../base/working-memory.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import { ChangeRecorder } from "../../core/feed/change-recorder.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import { FeedEndedError, type FeedScope, type FeedStart } from "../../protocol/feed.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { HoldGate } from "../clients/hold-gate.ts";
+import type { HostPorts } from "../host-ports.ts";
 import { FeedReader, type ReaderSources } from "./feed-reader.ts";
 import { HistoricalSpans, type ReadHistory } from "./historical-spans.ts";
 import type { FeedLimits } from "./limits.ts";
@@ -16,18 +15,14 @@ import { StateWalks } from "./state-walks.ts";
 const CHECK_MS = 500;
 
 /** What the feed needs from its server. */
-export interface FeedHubOptions {
+export interface FeedHubOptions extends Pick<HostPorts, "clock" | "timer" | "log" | "workingMemory"> {
   /** The current machine. Each role and each restore has a new one. */
   readonly machine: () => ServerMachine;
   /** Readers wait while a member holds its clients. */
   readonly hold?: HoldGate | undefined;
   readonly readHistorical: ReadHistory;
-  readonly clock: Clock;
-  readonly timer: Timer;
-  readonly log: Log;
   readonly readersMax: number;
   readonly limits: FeedLimits;
-  readonly memory?: WorkingMemory | undefined;
 }
 
 /** Somebody who wants to follow the feed. */
@@ -59,7 +54,7 @@ export class FeedHub {
   constructor(options: FeedHubOptions) {
     this.#options = options;
     this.#turns = new ReaderTurns(options.timer);
-    this.#walks = new StateWalks(options.clock, options.limits, options.memory);
+    this.#walks = new StateWalks(options.clock, options.limits, options.workingMemory);
   }
 
   /** Adds a reader, which must be closed after use. @throws FeedEndedError */

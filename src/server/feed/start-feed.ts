@@ -17,13 +17,10 @@ export function startFeed(
 ): ServerFeed {
   const { config, ports, machine, history } = context;
   const hub = new FeedHub({
+    ...ports,
     machine,
     hold: context.hold,
     readHistorical: loggedChanges(history.reader, ports.workingMemory),
-    memory: ports.workingMemory,
-    clock: ports.clock,
-    timer: ports.timer,
-    log: ports.log,
     readersMax: config.admin.feedReadersMax,
     limits,
   });

@@ -1,6 +1,4 @@
 import type { AdminView } from "../../admin/admin-view.ts";
-import type { Clock, Disk, Log, Timer } from "../../base/ports.ts";
-import type { WorkingMemory } from "../../base/working-memory.ts";
 import type { Config } from "../../config/config.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -8,23 +6,18 @@ import type { DataDirectory } from "../../storage/directory/data-directory.ts";
 import type { AdminEndpoint } from "../clients/admin-endpoint.ts";
 import type { Gateway } from "../clients/gateway.ts";
 import type { HoldGate } from "../clients/hold-gate.ts";
+import type { HostPorts } from "../host-ports.ts";
 import type { AuditLog } from "../logging/audit-log.ts";
 
 /** What history needs from the running server. */
 export interface HistoryContext {
   readonly config: Config;
-  readonly ports: {
-    readonly disk: Disk;
-    readonly clock: Clock;
-    readonly timer: Timer;
-    readonly log: Log;
-    readonly workingMemory?: WorkingMemory;
-  };
+  readonly ports: HostPorts;
   readonly storage: { readonly directory: DataDirectory; readonly recovered: { readonly lastZxid: Zxid } };
   readonly view: Pick<AdminView, "isServing" | "serverState">;
   readonly hold?: HoldGate | undefined;
   readonly machine: () => ServerMachine;
   readonly gateway: Pick<Gateway, "get">;
-  readonly adminEndpoint?: Pick<AdminEndpoint, "memberCalls">;
+  readonly adminEndpoint: Pick<AdminEndpoint, "memberCalls">;
   readonly audit: Pick<AuditLog, "takeWriters">;
 }

@@ -14,6 +14,7 @@ import {
   type HistoryQuery,
 } from "../../protocol/history.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
+import { nextTurn } from "../timers.ts";
 import type { HistoryContext } from "./history-context.ts";
 import { HistoryMaintenance } from "./history-maintenance.ts";
 import { QueryPages } from "./query-pages.ts";
@@ -131,10 +132,10 @@ export class HistoryService {
       findActor: await this.maintenance.journal.finder(),
       bytesMax: QUERY_BYTES_MAX,
       nowMs: ports.clock.now().wallMs,
-      nextTurn: () => new Promise((resolve) => ports.timer.soon(resolve)),
+      nextTurn: () => nextTurn(ports.timer),
     });
     const calls =
-      config.audit.isEnabled || config.audit.recordsClients ? adminEndpoint?.memberCalls : undefined;
+      config.audit.isEnabled || config.audit.recordsClients ? adminEndpoint.memberCalls : undefined;
     yield* calls?.others().length ? this.#remoteAuthors.completed(lines, calls) : lines;
   }
 }

@@ -1,5 +1,5 @@
 import type { Lazy } from "../lazy.ts";
-import { repeat } from "../repeat.ts";
+import { repeat } from "../timers.ts";
 import type { HistoryContext } from "./history-context.ts";
 import type { HistoryMaintenance } from "./history-maintenance.ts";
 import type { HistoryService } from "./history-service.ts";

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "../../base/ports.ts";
+import type { TimePorts } from "../host-ports.ts";
 
 /** The part of the time that background work may take while the server is busy, and while it is not. */
 const SHARE = { busy: 0.015, quiet: 0.5 };
@@ -12,14 +12,14 @@ const PAUSE_MS_MAX = 2_000;
 /** Limits background work to a share of the main thread's time, by pausing after each slice of it. */
 export class WorkShare {
   isStopped = false;
-  readonly #ports: { readonly clock: Clock; readonly timer: Timer };
+  readonly #ports: TimePorts;
   readonly #requests: () => number;
   #window: { atMs: number; requests: number };
   #share = SHARE.busy;
   #wake = (): void => {};
 
   /** @param requests a counter that rises with the server's work for clients */
-  constructor(ports: { readonly clock: Clock; readonly timer: Timer }, requests: () => number) {
+  constructor(ports: TimePorts, requests: () => number) {
     this.#ports = ports;
     this.#requests = requests;
     this.#window = { atMs: ports.clock.now().elapsedMs, requests: requests() };

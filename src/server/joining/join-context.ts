@@ -1,7 +1,8 @@
-import type { Clock, Disk, Log, Rng, Timer } from "../../base/ports.ts";
 import type { Client } from "../../client/client.ts";
 import { KeeperError } from "../../client/errors.ts";
 import type { Config, JoiningConfig } from "../../config/config.ts";
+import type { HostPorts } from "../host-ports.ts";
+import { sleep } from "../timers.ts";
 import { isOvertaken } from "./ensemble-session.ts";
 
 /** How a server reaches the client ports of its seeds. */
@@ -13,12 +14,7 @@ export interface SeedAccess {
 }
 
 /** What joining needs from the composition root. */
-export interface JoinPorts {
-  readonly disk: Disk;
-  readonly clock: Clock;
-  readonly timer: Timer;
-  readonly rng: Rng;
-  readonly log: Log;
+export interface JoinPorts extends HostPorts {
   readonly seeds: SeedAccess;
 }
 
@@ -58,7 +54,7 @@ export class JoinContext {
   pause(): Promise<void> {
     const { timer, rng } = this.ports;
     const halfMs = Math.ceil(Math.min(this.config.sessions.tickTimeMs, PAUSE_MS_MAX) / 2);
-    return new Promise((resolve) => void timer.after(halfMs + rng.below(halfMs), resolve));
+    return sleep(timer, halfMs + rng.below(halfMs));
   }
 
   /** Runs `work` in a session of its own. A failure is logged, and resolves with undefined. */

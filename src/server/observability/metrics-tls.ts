@@ -1,7 +1,8 @@
-import type { Clock, Disk, Log, Timer } from "../../base/ports.ts";
 import type { MetricsConfig } from "../../config/config.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
 import { DEFAULT_TLS_SETTINGS } from "../../transport/tls/tls-settings.ts";
+import type { HostPorts } from "../host-ports.ts";
+import { openTls } from "../open-tls.ts";
 import { ExitCode, ServerFailure } from "../startup/exit-code.ts";
 
 /**
@@ -10,7 +11,7 @@ import { ExitCode, ServerFailure } from "../startup/exit-code.ts";
  */
 export async function openMetricsTls(
   config: MetricsConfig,
-  { disk, clock, timer, log }: { disk: Disk; clock: Clock; timer: Timer; log: Log },
+  ports: HostPorts,
 ): Promise<TlsAcceptor | undefined> {
   if (config.provider !== "prometheus" || config.httpsPort === null) return undefined;
   const clientAuth = config.needsClientAuth ? "need" : config.wantsClientAuth ? "want" : "none";
@@ -20,16 +21,8 @@ export async function openMetricsTls(
       throw new Error(
         "set metricsProvider.ssl.trustStore.location, or metricsProvider.ssl.need.client.auth=false",
       );
-    const { openTlsEndpoint } = await import("../../transport/tls/tls-endpoint.ts");
-    return await openTlsEndpoint({
-      settings: { ...DEFAULT_TLS_SETTINGS, ...config, clientAuth },
-      prefix: "metricsProvider.ssl.",
-      reloads: true,
-      readFile: (path) => disk.readFile(path),
-      clock,
-      timer,
-      log,
-    });
+    const settings = { ...DEFAULT_TLS_SETTINGS, ...config, clientAuth } as const;
+    return await openTls(ports, { settings, prefix: "metricsProvider.ssl.", reloads: true });
   } catch (error) {
     const problem = `metricsProvider.httpsPort cannot be served: ${(error as Error).message}`;
     throw new ServerFailure(ExitCode.unexpected, problem, error);

@@ -21,9 +21,9 @@ import {
 } from "../../metrics/prometheus/text-format.ts";
 import { openSocketPort } from "../../transport/socket-port.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
-import type { StoragePorts } from "../disk/storage-factory.ts";
-import { repeat } from "../repeat.ts";
+import type { HostPorts } from "../host-ports.ts";
 import { ExitCode, ServerFailure } from "../startup/exit-code.ts";
+import { repeat } from "../timers.ts";
 import { openMetricsTls } from "./metrics-tls.ts";
 import type { GaugeSources } from "./server-gauges.ts";
 import { StageTimes } from "./stage-times.ts";
@@ -36,7 +36,7 @@ const SAMPLE_MS = 100;
 /** What the exporter reads from its server. */
 export interface ExportedServer {
   readonly config: Config;
-  readonly system: StoragePorts &
+  readonly system: HostPorts &
     Pick<GaugeSources, "fileDescriptors"> & { readonly oversizeMetrics?: OversizeMetrics };
   readonly registry: MetricsRegistry;
   readonly view: Pick<AdminView, "isServing" | "serverState" | "quorum">;

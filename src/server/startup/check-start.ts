@@ -22,10 +22,10 @@ import { startFailure } from "./start-failure.ts";
  */
 export async function checkStart(config: Config, log: Log): Promise<void> {
   const disk = createNodeDisk(log);
+  const ports = { disk, clock: nodeClock, timer: nodeTimer, rng: nodeRng, log };
   try {
-    await prepareStart(config, { disk, clock: nodeClock, log });
-    await checkAdminTls(config, { disk, clock: nodeClock, timer: nodeTimer, log });
-    const ports = { disk, clock: nodeClock, timer: nodeTimer, rng: nodeRng, log };
+    await prepareStart(config, ports);
+    await checkAdminTls(config, ports);
     closeCredentials(await openCredentials(config, ports));
     (await openMetricsTls(config.metrics, ports))?.close();
     await checkBackups(config, disk, log);

@@ -1,8 +1,9 @@
 import type { Config } from "../../config/config.ts";
 import { openDataDirectory } from "../../storage/directory/data-directory.ts";
 import { isOutOfSpace } from "../../storage/disk-advice.ts";
-import { directoryOptionsOf, type StoragePorts } from "../disk/open-storage.ts";
+import { directoryOptionsOf } from "../disk/open-storage.ts";
 import { purgeNow, purges } from "../disk/purge-schedule.ts";
+import type { HostPorts } from "../host-ports.ts";
 import { ServerFailure } from "./exit-code.ts";
 import { startFailure } from "./start-failure.ts";
 
@@ -10,7 +11,7 @@ import { startFailure } from "./start-failure.ts";
  * Runs a step of the start that opens the data directory. If it fails for lack of space, the purge that the server
  * would run after its start is run now, and the step is repeated. Nothing is deleted that this purge would keep.
  */
-export async function withRoom<T>(config: Config, ports: StoragePorts, step: () => Promise<T>): Promise<T> {
+export async function withRoom<T>(config: Config, ports: HostPorts, step: () => Promise<T>): Promise<T> {
   for (let hasPurged = false; ; hasPurged = true) {
     try {
       return await step();
@@ -23,7 +24,7 @@ export async function withRoom<T>(config: Config, ports: StoragePorts, step: () 
   }
 }
 
-async function purgeFullDisk(config: Config, ports: StoragePorts): Promise<boolean> {
+async function purgeFullDisk(config: Config, ports: HostPorts): Promise<boolean> {
   if (!purges(config.storage)) return false;
   ports.log.warn({}, "the disk is full: purging old snapshots and logs before the start");
   const directory = await openDataDirectory({

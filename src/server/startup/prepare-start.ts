@@ -1,33 +1,25 @@
-import type { Clock, Disk, Log } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import { memberOf } from "../../core/quorum/membership.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
 import { prepareClientTls } from "../clients/client-tls.ts";
 import { checkKerberosSetup } from "../clients/ticket-checker.ts";
+import type { HostPorts } from "../host-ports.ts";
 import { ExitCode, ServerFailure } from "./exit-code.ts";
 import { portConflict } from "./own-ports.ts";
-
-/** Resources that startup loads in addition to the configuration, before it touches any data. */
-export interface StartNeeds {
-  /** The TLS acceptor for client connections, or undefined if no secure port is configured. */
-  readonly clientTls: TlsAcceptor | undefined;
-}
 
 /**
  * Checks that a server can start with this configuration, without changing anything or opening a port. Startup and
  * `menagerie check` both call it, so they reject the same configurations.
+ * @returns the TLS acceptor for clients, or undefined if no client port uses TLS
  * @throws {@link ServerFailure} or ConfigError if the server cannot start
  */
-export async function prepareStart(
-  config: Config,
-  system: { readonly disk: Disk; readonly clock: Clock; readonly log: Log },
-): Promise<StartNeeds> {
+export async function prepareStart(config: Config, ports: HostPorts): Promise<TlsAcceptor | undefined> {
   rejectNonMember(config);
   await checkKerberosSetup(config.auth);
   const conflict = portConflict(config);
   if (conflict !== undefined)
     throw new ServerFailure(ExitCode.unexpected, conflict, undefined, "port-conflict");
-  return { clientTls: await prepareClientTls(config, system) };
+  return await prepareClientTls(config, ports);
 }
 
 /**

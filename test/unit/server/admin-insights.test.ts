@@ -91,8 +91,7 @@ describe("the timeline", () => {
       ["/d", "/d"],
       async () => ({ freeBytes: free.shift()!, totalBytes: 100 }),
       timeline,
-      timer,
-      log,
+      { clock, timer, log },
     );
     while (free.length > 0) expect(await watch.disks()).toHaveLength(1);
     expect(timeline.events().map(({ level }) => level)).toEqual(["warn", "warn", "info"]);

@@ -255,15 +255,15 @@ describe("stall monitor", () => {
     const log = new RecordedLog();
     const delays: number[] = [];
     let stalledMs = 0;
-    const stop = startStallMonitor({
-      clock: { now: () => ({ elapsedMs: clock.now().elapsedMs + stalledMs, wallMs: 0 }) },
-      timer: clock,
-      log,
-      sampleMs: 500,
-      infoMs: 1000,
-      warnMs: 10_000,
-      observe: (delayMs) => delays.push(delayMs),
-    });
+    const stop = startStallMonitor(
+      { stallSampleMs: 500, stallInfoMs: 1000, stallWarnMs: 10_000 },
+      {
+        clock: { now: () => ({ elapsedMs: clock.now().elapsedMs + stalledMs, wallMs: 0 }) },
+        timer: clock,
+        log,
+      },
+      (delayMs) => delays.push(delayMs),
+    );
     await clock.advance(500);
     stalledMs += 1500;
     await clock.advance(500);

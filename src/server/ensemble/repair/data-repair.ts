@@ -14,7 +14,8 @@ import { GapFilling } from "../../../storage/repair/gap-filling.ts";
 import { HoleFilling } from "../../../storage/repair/hole-filling.ts";
 import { findExtent, type LogExtent } from "../../../storage/repair/log-extent.ts";
 import { type DataFiles, findGap, findHole, type LogHole } from "../../../storage/repair/log-hole.ts";
-import type { StorageFactory, StoragePorts } from "../../disk/storage-factory.ts";
+import type { StorageFactory } from "../../disk/storage-factory.ts";
+import type { HostPorts } from "../../host-ports.ts";
 import type { Timeline } from "../../observability/timeline.ts";
 import { SafetyFiles } from "../safety/safety-files.ts";
 import type { SuspectedLoss } from "./resume-rule.ts";
@@ -43,7 +44,7 @@ export class DataRepair {
   #onDamage: (() => void) | undefined;
   #timeline: Timeline | undefined;
 
-  constructor(storageFactory: StorageFactory, directory: DataDirectory, { disk, clock, log }: StoragePorts) {
+  constructor(storageFactory: StorageFactory, directory: DataDirectory, { disk, clock, log }: HostPorts) {
     this.#storageFactory = storageFactory;
     this.#files = { disk, directory, recordBytesMax: storageFactory.recordBytesMax };
     this.#epochs = new EpochFiles(disk, directory.snapDir);

@@ -5,7 +5,8 @@ import type { DataDirectory } from "../../../storage/directory/data-directory.ts
 import { EpochFiles } from "../../../storage/directory/epoch-files.ts";
 import type { Recovered } from "../../../storage/recovery/recovery.ts";
 import { diagnose } from "../../../storage/repair/diagnosis.ts";
-import type { StorageFactory, StoragePorts } from "../../disk/storage-factory.ts";
+import type { StorageFactory } from "../../disk/storage-factory.ts";
+import type { HostPorts } from "../../host-ports.ts";
 import { type ModulePorts, modulesOf } from "../../lazy-modules.ts";
 import type { DataRepair } from "./data-repair.ts";
 
@@ -17,7 +18,7 @@ import type { DataRepair } from "./data-repair.ts";
  */
 export async function recoverMember(
   config: Config,
-  ports: StoragePorts & ModulePorts,
+  ports: HostPorts & ModulePorts,
   storageFactory: StorageFactory,
   directory: DataDirectory,
 ): Promise<{ readonly recovered: Recovered<Database>; readonly repair?: DataRepair }> {

@@ -2,7 +2,8 @@ import type { Config } from "../../../config/config.ts";
 import type { Peer } from "../../../core/zab/peer.ts";
 import type { PeerInput } from "../../../core/zab/peer-io.ts";
 import type { DataDirectory } from "../../../storage/directory/data-directory.ts";
-import type { StorageFactory, StoragePorts } from "../../disk/storage-factory.ts";
+import type { StorageFactory } from "../../disk/storage-factory.ts";
+import type { HostPorts } from "../../host-ports.ts";
 import type { Timeline } from "../../observability/timeline.ts";
 
 /** The interval between reminders in the log that a member is still waiting or halted. */
@@ -11,7 +12,7 @@ export const REMINDER_MS = 60_000;
 /** What the repair of data, the vote screen and the safety halt need from the running member. */
 export interface RepairContext {
   readonly config: Config;
-  readonly ports: StoragePorts;
+  readonly ports: HostPorts;
   readonly storage: { readonly storageFactory: StorageFactory; readonly directory: DataDirectory };
   readonly timeline: Timeline;
   readonly machine: Peer;

@@ -3,7 +3,7 @@ import type { Zxid } from "../../../protocol/zxid.ts";
 import { writeAtomically } from "../../../storage/directory/atomic-file.ts";
 import { pathIn } from "../../../storage/directory/file-names.ts";
 import { COMMITTED, encodeSafetyRecord } from "../../../storage/directory/safety-record.ts";
-import type { StoragePorts } from "../../disk/storage-factory.ts";
+import type { HostPorts } from "../../host-ports.ts";
 
 /** The record is at most this far behind after a crash of the process. */
 const WRITE_INTERVAL_MS = 100;
@@ -12,7 +12,7 @@ const WRITES_PER_SYNC = 10;
 
 /** Records the last committed txn in the background. No client waits for it. */
 export class CommitRecorder {
-  readonly #ports: StoragePorts;
+  readonly #ports: HostPorts;
   readonly #directory: string;
   #file: DiskFile | undefined;
   #wanted: Zxid;
@@ -23,7 +23,7 @@ export class CommitRecorder {
   #isStopped = false;
 
   /** @param directory `DataDirectory.snapDir` */
-  constructor(ports: StoragePorts, directory: string, stored: Zxid) {
+  constructor(ports: HostPorts, directory: string, stored: Zxid) {
     this.#ports = ports;
     this.#directory = directory;
     this.#wanted = this.#written = stored;

@@ -6,7 +6,8 @@ import {
   type SaslAcceptors,
   type SaslInitiators,
 } from "../../clients/section-login.ts";
-import type { StoragePorts } from "../../disk/storage-factory.ts";
+import type { HostPorts } from "../../host-ports.ts";
+import { openTls } from "../../open-tls.ts";
 import { ExitCode, ServerFailure } from "../../startup/exit-code.ts";
 
 /** The keys and logins with which servers identify each other. Each is absent unless it is configured. */
@@ -24,12 +25,12 @@ const DIGEST_NAMES = { digestService: "zookeeper-quorum", digestRealm: "zk-quoru
  *
  * @throws {@link ServerFailure} or ConfigError, which name the file that cannot be used
  */
-export async function openCredentials(config: Config, ports: StoragePorts): Promise<QuorumCredentials> {
+export async function openCredentials(config: Config, ports: HostPorts): Promise<QuorumCredentials> {
   const { server, learner } = config.ensemble.saslLogins;
   const login = { ...DIGEST_NAMES, kerberosConfigFile: config.auth.kerberosConfigFile, rng: ports.rng };
   const credentials: QuorumCredentials = {};
   try {
-    if (acceptsTls(config)) credentials.tls = await openTls(config, ports);
+    if (acceptsTls(config)) credentials.tls = await openQuorumTls(config, ports);
     if (server !== null) credentials.acceptors = await openAcceptors(server, login);
     if (learner !== null) credentials.initiators = await openInitiators(learner, login);
     return credentials;
@@ -50,21 +51,10 @@ export function closeCredentials({ tls, acceptors, initiators }: QuorumCredentia
   for (const each of [tls, acceptors, initiators]) each?.close();
 }
 
-async function openTls(
-  { ensemble, tls }: Config,
-  { disk, clock, timer, log }: StoragePorts,
-): Promise<TlsEndpoint> {
-  const { openTlsEndpoint } = await import("../../../transport/tls/tls-endpoint.ts");
+async function openQuorumTls({ ensemble, tls }: Config, ports: HostPorts): Promise<TlsEndpoint> {
   try {
-    return await openTlsEndpoint({
-      settings: tls.quorum,
-      prefix: "ssl.quorum.",
-      reloads: ensemble.reloadsCertificates,
-      readFile: (path) => disk.readFile(path),
-      clock,
-      timer,
-      log,
-    });
+    const reloads = ensemble.reloadsCertificates;
+    return await openTls(ports, { settings: tls.quorum, prefix: "ssl.quorum.", reloads });
   } catch (error) {
     const message = `TLS between servers cannot be set up: ${(error as Error).message}`;
     throw new ServerFailure(ExitCode.unexpected, message, error);

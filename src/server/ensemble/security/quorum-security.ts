@@ -4,7 +4,7 @@ import type { QuorumView } from "../../../core/quorum/quorum-view.ts";
 import { certifiesAny, LinkEncryption } from "../../../transport/link-encryption.ts";
 import { createNodeNetwork, isNodeNetwork } from "../../../transport/node-network.ts";
 import type { TlsEndpoint } from "../../../transport/tls/tls-endpoint.ts";
-import type { StoragePorts } from "../../disk/storage-factory.ts";
+import type { HostPorts } from "../../host-ports.ts";
 import { ExitCode, ServerFailure } from "../../startup/exit-code.ts";
 import { GuardedNetwork, type GuardedNetworkOptions } from "./guarded-network.ts";
 import type { HeldLink } from "./held-link.ts";
@@ -19,7 +19,7 @@ import {
 import { RejectionLog } from "./rejection-log.ts";
 import { logIn } from "./sasl-dialogue.ts";
 
-type Ports = StoragePorts & { readonly network: Network };
+type Ports = HostPorts & { readonly network: Network };
 
 /**
  * TLS and SASL between servers, as two networks that hand out admitted links only. From the bottom up a link is TCP,

@@ -6,12 +6,12 @@ import {
   type TrafficUsage,
   totalOf,
 } from "../../../admin/top-traffic.ts";
-import type { Clock, Log, Timer } from "../../../base/ports.ts";
 import type { Config } from "../../../config/config.ts";
 import type { AccessSource } from "../../../core/access/read-policy.ts";
 import type { UsageObserver } from "../../../core/pipeline/accounting/usage-observer.ts";
 import type { Connection, Request } from "../../../core/pipeline/connections/connection.ts";
 import { OpCode, opName } from "../../../protocol/opcode.ts";
+import type { ServicePorts } from "../../host-ports.ts";
 import { CostSampler } from "./cost-sampler.ts";
 import { PathStats } from "./path-stats.ts";
 import { ProblemMeter } from "./problem-meter.ts";
@@ -40,17 +40,11 @@ class Slot {
   readonly privatePaths = new Map<string, Set<string>>();
 }
 
-interface MeterPorts {
-  readonly clock: Clock;
-  readonly timer: Timer;
-  readonly log: Log;
-}
-
 /** Finds the clients and paths that cause the most load, and logs slow requests (docs/guides/overload.md). */
 export class TrafficMeter implements UsageObserver {
   /** What an anonymous client may see. */
   readonly publicView: AccessView;
-  readonly #ports: MeterPorts;
+  readonly #ports: ServicePorts;
   readonly #pathOptions: Config["metrics"]["pathStats"];
   readonly #slowMs: number;
   readonly #startedMs: number;
@@ -64,7 +58,7 @@ export class TrafficMeter implements UsageObserver {
 
   constructor(
     { metrics, requests }: Pick<Config, "metrics" | "requests">,
-    ports: MeterPorts,
+    ports: ServicePorts,
     server: () => AccessSource,
   ) {
     this.publicView = trafficView(server, []);

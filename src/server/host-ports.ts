@@ -1,0 +1,26 @@
+import type { Clock, Disk, Log, Rng, Timer } from "../base/ports.ts";
+import type { WorkingMemory } from "../base/working-memory.ts";
+import type { MemoryBudget } from "../core/memory/memory-budget.ts";
+
+/** Queries the space on the file system of a directory. The result is null if that is unknown. */
+export type MeasureDisk = (
+  directory: string,
+) => Promise<{ readonly freeBytes: number; readonly totalBytes: number } | null>;
+
+/** The machine on which a server runs, real or simulated. */
+export interface HostPorts {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly timer: Timer;
+  readonly rng: Rng;
+  readonly log: Log;
+  /** The memory of a real machine. Without it, only a configured `treeMemoryLimit` applies. */
+  readonly budget?: MemoryBudget;
+  /** What that memory leaves to background work. By default there is no limit. */
+  readonly workingMemory?: WorkingMemory;
+  /** Absent if the data is not on a real disk. */
+  readonly measureDisk?: MeasureDisk | undefined;
+}
+
+export type TimePorts = Pick<HostPorts, "clock" | "timer">;
+export type ServicePorts = Pick<HostPorts, "clock" | "timer" | "log">;
