@@ -1,20 +1,23 @@
-import type { Restorer } from "./backup/restorer.ts";
+import type { Database } from "../core/tree/database.ts";
+import type { Zxid } from "../protocol/zxid.ts";
 import type { ClientServices } from "./clients/client-services.ts";
-import type { SnapshotWorker } from "./disk/snapshot-worker.ts";
 
 /** A standalone server or a member, with its services connected. Nothing runs yet. */
 export interface AssembledServer extends ClientServices {
   readonly replica: { start(): void; stop(): void };
-  readonly worker: {
-    /** Records that are not durable yet. */
-    readonly waiting: number;
-    drained(): Promise<void>;
-    close(): Promise<void>;
-  };
-  readonly snapshots: SnapshotWorker;
+  /** Makes everything durable that was appended, then closes the log. */
+  readonly closeLog: () => Promise<void>;
   readonly restorer: Restorer;
   /** Undefined on a standalone server. */
   readonly ensemble?: EnsembleLinks;
+}
+
+/** Replaces all data of a running server. */
+export interface Restorer {
+  /** Why a restore is not possible now, or undefined if it is. */
+  blocker(): string | undefined;
+  /** Makes `database` the server's data. Resolves with the zxid of the restore when that is durable and served. */
+  restore(database: Database): Promise<Zxid>;
 }
 
 /** The life cycle of a member's connections to the other servers. */
@@ -25,7 +28,7 @@ export interface EnsembleLinks {
   beginStop(): void;
   /** Whether requests of clients are waiting for a new leader. */
   holdsClients(): boolean;
-  /** Hands the leadership over if this member has it. Resolves when that has succeeded or failed. */
+  /** Transfers the leadership if this member has it. Resolves when that has succeeded or failed. */
   resign(): Promise<void>;
   /** Closes all links and ports. */
   end(): Promise<void>;

@@ -1,27 +1,15 @@
 import type { AdminServer } from "../admin/http/start-admin-server.ts";
 import type { DiskSpace } from "../admin/insights.ts";
-import type { AdminContext, AdminPorts } from "./admin/admin-context.ts";
+import type { AdminContext } from "./admin/admin-context.ts";
 import type { AssembledServer } from "./assembled-server.ts";
 import type { ServerBackupContext } from "./backup/backup-context.ts";
 import { DiskWatch } from "./disk/disk-watch.ts";
 import { startPurges } from "./disk/purge-schedule.ts";
 import { startHistoryMaintenance } from "./history/maintenance-schedule.ts";
 import { startStallMonitor } from "./observability/stall-monitor.ts";
-import type { ServerContext } from "./server-context.ts";
 import { ExitCode } from "./startup/exit-code.ts";
 
-/** What only the background services need from the composition root. */
-export interface BackgroundPorts extends AdminPorts {
-  /** False to write neither the history index nor its journal in the background. The simulator sets this. */
-  readonly maintainsHistory?: boolean;
-}
-
-interface BackgroundContext
-  extends Pick<ServerContext, "config" | "storage" | "metrics" | "failed">,
-    Pick<AdminContext, "endpoints" | "isRunning" | "metricsPage">,
-    Omit<AssembledServer, "replica" | "worker" | "audit" | "tickets"> {
-  readonly ports: ServerContext["ports"] & BackgroundPorts;
-}
+type BackgroundContext = AssembledServer & Pick<AdminContext, "metricsPage">;
 
 /**
  * The services that clients need not wait for: purges, the disk watch, the maintenance of history, the stall
@@ -62,7 +50,7 @@ export class BackgroundServices {
       this.#stoppers.push(startHistoryMaintenance(this.#context, history));
     this.#stoppers.push(this.#context.traffic.startReports());
     if (config.log.watchesStalls)
-      this.#stoppers.push(startStallMonitor(config.log, ports, (delayMs) => metrics.stalled(delayMs)));
+      this.#stoppers.push(startStallMonitor(config.log, ports, (delayMs) => metrics.stalls.add(delayMs)));
     if (config.backup.location !== null) {
       const { startBackupSchedule } = await import("./backup/backup-schedule.ts");
       this.#stoppers.push(startBackupSchedule(await this.#backupContext()));

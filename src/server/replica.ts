@@ -16,7 +16,7 @@ export interface Machine<In = Input, Out extends Ready = Ready> {
 export interface IoHandlers<Out extends Ready = Ready> {
   append(entries: readonly LogEntry[]): void;
   /** Performs the parts of a Ready that only an ensemble member has. */
-  performMember?(ready: Out): void;
+  readonly performMember?: ((ready: Out) => void) | undefined;
   /**
    * Returns true if the buffer can be reused. That is the usual case, because the operating system copies it at once.
    */

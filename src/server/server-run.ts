@@ -1,26 +1,22 @@
 import type { AdminView } from "../admin/admin-view.ts";
 import { decodeText } from "../base/decode-text.ts";
-import { DiskError, type Network } from "../base/ports.ts";
+import { DiskError } from "../base/ports.ts";
 import type { Config } from "../config/config.ts";
-import type { OversizeMetrics } from "../metrics/prometheus/oversize-metrics.ts";
+import type { ClientEndpoint } from "../core/access/admission-policy.ts";
 import { zxidText } from "../protocol/zxid.ts";
 import { recordStandaloneStart } from "../storage/directory/safety-record.ts";
 import { diskAdvice } from "../storage/disk-advice.ts";
-import type { ClientListener, ClientListenerOptions } from "../transport/client-listener.ts";
 import type { TlsAcceptor } from "../transport/tls/tls-acceptor.ts";
-import type { ClientEndpoint } from "./admin/port-rules.ts";
 import type { AssembledServer } from "./assembled-server.ts";
-import { type BackgroundPorts, BackgroundServices } from "./background-services.ts";
+import { BackgroundServices } from "./background-services.ts";
 import { ClientPort } from "./clients/client-port.ts";
 import { type OpenStorage, openStorage } from "./disk/open-storage.ts";
 import type { prepareMember } from "./ensemble/member-start.ts";
-import type { HostPorts } from "./host-ports.ts";
-import type { ModulePorts } from "./lazy-modules.ts";
 import { Observability } from "./observability/observability.ts";
 import { ServerMetrics } from "./observability/server-metrics.ts";
 import { Timeline } from "./observability/timeline.ts";
 import type { RunningServer } from "./running-server.ts";
-import type { ServerContext } from "./server-context.ts";
+import type { ServerContext, SystemPorts } from "./server-context.ts";
 import { finishClients, hasMovableSessions, letSessionsLeave } from "./shutdown.ts";
 import { connectStandalone } from "./standalone.ts";
 import { ExitCode, ServerFailure } from "./startup/exit-code.ts";
@@ -28,16 +24,9 @@ import { openPortsLine } from "./startup/open-ports.ts";
 import { within } from "./timers.ts";
 
 /** What a running server gets from its composition root. */
-export interface ServerSystem extends HostPorts, BackgroundPorts, ModulePorts {
-  /** Links to the other servers of an ensemble. */
-  readonly network: Network;
+export interface ServerSystem extends SystemPorts {
   /** Only a member of an ensemble needs this. A standalone server starts sooner without loading its code. */
   readonly prepareMember?: typeof prepareMember | undefined;
-  /** Binds a client port. */
-  readonly listen: (options: ClientListenerOptions) => Promise<ClientListener>;
-  readonly fileDescriptors: ServerContext["fileDescriptors"];
-  /** What the client ports count for the Prometheus exporter. */
-  readonly oversizeMetrics?: OversizeMetrics;
   /** Called before the server accepts clients. */
   readonly assembled?: (server: AssembledServer) => void;
 }
@@ -55,13 +44,8 @@ type State = "starting" | "serving" | "stopping" | "ended";
 
 /** The life cycle of a standalone server or a member of an ensemble. */
 export class ServerRun implements RunningServer {
-  /** Resolves when the server has ended: undefined after {@link close}, else why it failed. */
   readonly ended: Promise<ServerFailure | undefined>;
-  readonly #config: Config;
-  readonly #system: ServerSystem;
-  readonly #storage: OpenStorage;
-  readonly #metrics: ServerMetrics;
-  readonly #observability = new Observability();
+  readonly #observability: Observability;
   readonly #server: AssembledServer;
   readonly #clientPort: ClientPort;
   readonly #securePort: ClientPort;
@@ -87,7 +71,8 @@ export class ServerRun implements RunningServer {
       const connect = isMember ? await system.prepareMember!(config, system, storage) : connectStandalone;
       const configText = await readConfigText(config, system);
       const ephemeralCount = storage.database.tree.ephemeralCount;
-      const server = new ServerRun(config, system, storage, metrics, configText, connect);
+      const server = new ServerRun({ config, ports: system, storage, metrics, configText }, connect);
+      system.assembled?.(server.#server);
       // A standalone machine removes orphaned ephemerals without a txn. A snapshot must record that, or the next
       // recovery would replay the log on a different tree than it was written for.
       const hasChanged = storage.database.tree.ephemeralCount !== ephemeralCount;
@@ -105,60 +90,30 @@ export class ServerRun implements RunningServer {
   }
 
   private constructor(
-    config: Config,
-    system: ServerSystem,
-    storage: OpenStorage,
-    metrics: ServerMetrics,
-    configText: string | null,
+    recovered: Pick<ServerContext, "config" | "ports" | "storage" | "metrics" | "configText">,
     connect: (context: ServerContext) => AssembledServer,
   ) {
-    this.#config = config;
-    this.#system = system;
-    this.#storage = storage;
-    this.#metrics = metrics;
+    const { ports, storage } = recovered;
     this.ended = new Promise((resolve) => {
       this.#resolveEnded = resolve;
     });
-    const timeline = new Timeline(system.clock);
+    const timeline = new Timeline(ports.clock);
     timeline.add("start", "info", `The server started at zxid ${zxidText(storage.recovered.lastZxid)}`);
-    this.#server = connect({
+    const server = connect({
+      ...recovered,
       timeline,
-      config,
-      ports: system,
-      storage,
-      metrics,
-      configText,
-      isServing: () => this.#state === "serving",
+      isRunning: () => this.#state === "serving",
       clientPort: () => this.clientPort,
       securePort: () => this.secureClientPort,
-      fileDescriptors: system.fileDescriptors,
+      endpoints: () => this.#endpoints(),
       clientsMoved: (to) => this.#clientPort.move(to),
       failed: (exitCode, what, error) => this.#fail(exitCode, what, error),
     });
-    system.assembled?.(this.#server);
-    const ports = {
-      config,
-      clients: this.#server,
-      timer: system.timer,
-      log: system.log,
-      listen: system.listen,
-      rejected: () => metrics.connectionRejected(),
-      failed: (error: Error) => this.#fail(ExitCode.unexpected, "the client port cannot be served", error),
-    };
-    const { handshakes } = metrics;
-    this.#clientPort = new ClientPort({ ...ports, handshakes, isUnified: true });
-    this.#securePort = new ClientPort({ ...ports, handshakes, isUnified: false });
-    this.#services = new BackgroundServices({
-      ...this.#server,
-      config,
-      ports: system,
-      storage,
-      metrics,
-      endpoints: () => this.#endpoints(),
-      metricsPage: () => this.#observability.page(),
-      isRunning: () => this.#state === "serving",
-      failed: (exitCode, what, error) => this.#fail(exitCode, what, error),
-    });
+    this.#server = server;
+    this.#clientPort = new ClientPort(server, true);
+    this.#securePort = new ClientPort(server, false);
+    this.#observability = new Observability({ ...server, disks: () => this.#services.diskSpace });
+    this.#services = new BackgroundServices({ ...server, metricsPage: () => this.#observability.page() });
   }
 
   get metricsPort(): number | null {
@@ -173,22 +128,18 @@ export class ServerRun implements RunningServer {
     return this.#server.view;
   }
 
-  /** The metrics that this server should update but does not. Tests check that there are none. */
   get unfedMetrics(): readonly string[] {
-    return this.#metrics.registry.unconnected();
+    return this.#server.metrics.registry.unconnected();
   }
 
-  /** The bound client port; null before {@link listen} and without one. */
   get clientPort(): number | null {
     return this.#clientPort.bound?.port ?? null;
   }
 
-  /** The bound port for clients that use TLS; null before {@link listen} and without one. */
   get secureClientPort(): number | null {
     return this.#securePort.bound?.port ?? null;
   }
 
-  /** The AdminServer's bound port; null until {@link ready} and without one. */
   get adminPort(): number | null {
     return this.#services.adminPort;
   }
@@ -199,20 +150,10 @@ export class ServerRun implements RunningServer {
    * @param clientTls for the client ports that use TLS
    */
   async listen(clientTls?: TlsAcceptor): Promise<void> {
-    const { clients } = this.#config;
-    const { log } = this.#system;
-    const { replica, audit, ensemble } = this.#server;
-    const observed = {
-      config: this.#config,
-      system: this.#system,
-      registry: this.#metrics.registry,
-      view: this.view,
-      traffic: this.#server.traffic,
-      highSequenceCounter: () => this.#metrics.highSequenceCounter(),
-      disks: () => this.#services.diskSpace,
-      holds: this.#server.hold?.stats,
-    };
-    this.#metrics.observeRequests(await this.#observability.open(observed));
+    const { config, ports, storage, metrics, replica, audit, ensemble } = this.#server;
+    const { clients } = config;
+    const { log } = ports;
+    metrics.observeRequests(await this.#observability.open());
     await ensemble?.begin();
     // The server has failed if it could not bind the election port.
     if (this.#state === "ended") throw (await this.ended)!;
@@ -225,48 +166,46 @@ export class ServerRun implements RunningServer {
       await this.#securePort.open({ host: clients.secureAddress, port: clients.securePort }, clientTls);
     const { host = null, port = null } = this.#clientPort.bound ?? {};
     const securePort = this.secureClientPort ?? undefined;
-    const zxid = zxidText(this.#storage.recovered.lastZxid);
+    const zxid = zxidText(storage.recovered.lastZxid);
     const what = ensemble === undefined ? "serving clients" : "listening for clients";
-    const sid = ensemble === undefined ? undefined : this.#config.files.serverId;
+    const sid = ensemble === undefined ? undefined : config.files.serverId;
     if (port !== null || securePort !== undefined)
       log.info({ sid, address: host, port, securePort, zxid }, what);
     else log.warn({ sid, zxid }, "running, but no client can connect: clientPort is not set");
-    if (this.#config.audit.isEnabled) audit.server("serverStart", "success");
+    if (config.audit.isEnabled) audit.server("serverStart", "success");
     this.#ready = this.#services.start().then(() => {
-      if (this.#state === "serving") log.info({}, openPortsLine(this.#config, this));
+      if (this.#state === "serving") log.info({}, openPortsLine(config, this));
     });
   }
 
-  /** Resolves when the services that start after the client port, such as the AdminServer, are running. */
   async ready(): Promise<void> {
     await this.#ready;
   }
 
-  /** Stops reading requests, answers the accepted ones, and closes connections and files. */
   async close(): Promise<void> {
     if (this.#state === "stopping" || this.#state === "ended") {
       await this.ended;
       return;
     }
     this.#state = "stopping";
-    const { gateway, replica, worker, snapshots, audit, ensemble } = this.#server;
+    const { config, ports, gateway, replica, closeLog, snapshots, audit, ensemble } = this.#server;
     snapshots.stopWaiting();
-    if (this.#config.audit.isEnabled) audit.server("serverStop", "invoked");
+    if (config.audit.isEnabled) audit.server("serverStop", "invoked");
     const stopped = Promise.all([this.#clientPort.stop(), this.#securePort.stop()]);
-    if (hasMovableSessions(this.#server)) await letSessionsLeave(this.#server, this.#system);
+    if (hasMovableSessions(this.#server)) await letSessionsLeave(this.#server, ports);
     gateway.pauseAll();
     await stopped;
-    await finishClients(this.#server, this.#system, this.#config.requests.shutdownTimeoutMs);
+    await finishClients(this.#server, ports, config.requests.shutdownTimeoutMs);
     replica.stop();
     await ensemble?.end();
     try {
-      await worker.close();
+      await closeLog();
     } catch (error) {
       this.#fail(ExitCode.unexpected, "the transaction log cannot be closed", error);
       await this.ended;
       return;
     }
-    await this.#giveBack();
+    await this.#release();
     this.#end(undefined);
   }
 
@@ -275,8 +214,8 @@ export class ServerRun implements RunningServer {
     if (this.#state === "ended") return;
     this.#state = "ended";
     this.#server.replica.stop();
-    await this.#server.worker.close();
-    await this.#giveBack();
+    await this.#server.closeLog();
+    await this.#release();
     this.#end(undefined);
   }
 
@@ -298,20 +237,17 @@ export class ServerRun implements RunningServer {
   #fail(exitCode: ExitCode, what: string, error: unknown): void {
     if (this.#state === "ended") return;
     this.#state = "ended";
-    this.#metrics.unrecoverable();
-    const { replica, gateway } = this.#server;
+    const { ports, metrics, replica, gateway } = this.#server;
+    metrics.unrecoverable.add(1);
     replica.stop();
     gateway.destroyAll();
     const detail = error instanceof Error ? error.message : String(error);
     const failure = new ServerFailure(exitCode, `${what}: ${detail}${adviceAfter(error)}`, error);
-    void within(
-      this.#system.timer,
-      FAIL_MAX_MS,
-      this.#giveBack().catch(() => {}),
-    ).then(() => this.#end(failure));
+    const released = this.#release().catch(() => {});
+    void within(ports.timer, FAIL_MAX_MS, released).then(() => this.#end(failure));
   }
 
-  async #giveBack(): Promise<void> {
+  async #release(): Promise<void> {
     // This comes first, because the tree of a failed server must not be written.
     this.#server.snapshots.stopWaiting();
     await Promise.all([
@@ -324,7 +260,7 @@ export class ServerRun implements RunningServer {
       this.#ready.then(() => this.#services.stop()),
     ]);
     await this.#server.snapshots.idle();
-    await this.#storage.directory.release();
+    await this.#server.storage.directory.release();
   }
 
   #end(failure: ServerFailure | undefined): void {

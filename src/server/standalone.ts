@@ -1,14 +1,16 @@
 import { ServerStats } from "../core/pipeline/accounting/server-stats.ts";
 import { ServerMachine } from "../core/pipeline/server-machine.ts";
+import type { Input } from "../core/ready.ts";
 import type { Database } from "../core/tree/database.ts";
 import { CONFIG_PATH } from "../core/tree/path.ts";
 import { nextZxid, ZXID_ZERO, type Zxid } from "../protocol/zxid.ts";
 import type { AssembledServer } from "./assembled-server.ts";
 import { ClientLogin } from "./clients/client-login.ts";
-import { type ClientServices, clientHandlers, createClientServices } from "./clients/client-services.ts";
-import { createLogWorker, createSnapshotWorker } from "./disk/create-workers.ts";
-import { StorageManager } from "./disk/storage-manager.ts";
-import { Replica } from "./replica.ts";
+import { type ClientServices, createClientServices } from "./clients/client-services.ts";
+import { createReplica } from "./create-replica.ts";
+import { connectStorage } from "./disk/connect-storage.ts";
+import type { StorageManager } from "./disk/storage-manager.ts";
+import type { Replica } from "./replica.ts";
 import type { ServerContext } from "./server-context.ts";
 import { serverOptionsOf } from "./server-options.ts";
 import { ExitCode } from "./startup/exit-code.ts";
@@ -30,43 +32,27 @@ class Standalone {
   #restoring: Promise<Zxid> | undefined;
 
   constructor(context: ServerContext) {
-    const { ports, storage } = context;
     this.#context = context;
-    this.#machine = this.#createMachine(storage.database);
-    const snapshots = createSnapshotWorker(context, () => this.#machine);
-    const storageManager = new StorageManager({
-      storage,
-      disk: ports.disk,
-      log: ports.log,
-      snapshots,
-      createWorker: (log, policy) =>
-        createLogWorker(context, { log, policy }, snapshots, (zxid) =>
-          this.#replica.step({ kind: "persisted", zxid }),
-        ),
-    });
+    this.#machine = this.#createMachine(context.storage.database);
+    const machine = () => this.#machine;
+    const step = (input: Input) => this.#replica.step(input);
+    const { snapshots, storageManager } = connectStorage(context, machine, (zxid) =>
+      step({ kind: "persisted", zxid }),
+    );
     this.#storageManager = storageManager;
     this.#clients = createClientServices({
       ...context,
-      machine: () => this.#machine,
-      stats: this.#stats,
-      serverState: () => "standalone",
-      quorum: null,
-      isServing: () => context.isServing() && this.#restoring === undefined,
-      step: (input) => this.#replica.step(input),
+      machine,
+      step,
       snapshots,
+      quorum: null,
+      servesClients: () => this.#restoring === undefined,
     });
     this.#replica = this.#createReplica();
     this.assembled = {
       ...this.#clients,
-      snapshots,
       replica: { start: () => this.#replica.start(), stop: () => this.#replica.stop() },
-      worker: {
-        get waiting() {
-          return storageManager.waiting;
-        },
-        drained: () => storageManager.drained(),
-        close: () => this.#restoring?.then(() => storageManager.close()) ?? storageManager.close(),
-      },
+      closeLog: () => this.#restoring?.then(() => storageManager.close()) ?? storageManager.close(),
       restorer: {
         blocker: () => undefined,
         restore: (database) => (this.#restoring = this.#restore(database)),
@@ -88,19 +74,7 @@ class Standalone {
   }
 
   #createReplica(): Replica {
-    const { ports, metrics, failed } = this.#context;
-    const { clock, timer, log } = ports;
-    return new Replica({
-      machine: this.#machine,
-      clock,
-      timer,
-      handlers: {
-        append: (entries) => this.#storageManager.append(entries),
-        ...clientHandlers(this.#clients, log),
-      },
-      failed: (error) => failed(ExitCode.unexpected, "the server's state machine failed", error),
-      observe: metrics.turn,
-    });
+    return createReplica(this.#clients, this.#storageManager, { machine: this.#machine });
   }
 
   async #restore(database: Database): Promise<Zxid> {
@@ -125,7 +99,7 @@ class Standalone {
       this.#context.failed(ExitCode.snapshotFailed, "the restored snapshot could not be written", error);
       throw error;
     }
-    if (!this.#context.isServing()) return zxid;
+    if (!this.#context.isRunning()) return zxid;
     // The new machine does not know the connections that were opened in the meantime.
     gateway.destroyAll();
     this.#machine = this.#createMachine(database);

@@ -5,7 +5,6 @@ import { createNodeDisk, diskSpace, fileDescriptors } from "../storage/node-disk
 import { SERVER_ADDRESSES } from "../transport/address-cache.ts";
 import { listenForClients } from "../transport/client-listener.ts";
 import { createNodeNetwork } from "../transport/node-network.ts";
-import type { AdminPorts } from "./admin/admin-context.ts";
 import { ProcessBudget, processMemory } from "./memory/process-budget.ts";
 import { nodeClock, nodeRng, nodeTimer } from "./node-ports.ts";
 import type { RunningServer } from "./running-server.ts";
@@ -73,7 +72,7 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     const listen: typeof bind = (listener) => bind({ ...listener, sockets, backlogs, oversize });
     const network = ports.network ?? createNodeNetwork();
     const measureDisk = ports.disk === undefined ? diskSpace : undefined;
-    const dashboard = ports.dashboard as AdminPorts["dashboard"];
+    const dashboard = ports.dashboard as ServerSystem["dashboard"];
     const system = { measureDisk, dashboard, disk, clock, timer, rng, log, network, listen, fileDescriptors };
     const clientTls = await prepareStart(config, system);
     if (ports.network === undefined) void warnOfLoopback(config, SERVER_ADDRESSES.resolve, log);

@@ -28,6 +28,11 @@ export function parseMembershipText(text: string, rules: MembershipRules): Membe
   return membership;
 }
 
+/** Reads a configuration that a server has already validated by its own rules. */
+export function parseValidatedMembership(text: string): Membership {
+  return parseMembershipText(text, { allowsSeveralAddresses: true, hasOracle: false });
+}
+
 /** A line of a Java properties file, with `=`, `:` or a blank as separator. Escapes do not occur in this text. */
 const LINE = /^[ \t\f]*([^#!=: \t\f][^=: \t\f]*)[ \t\f]*[=: \t\f]?[ \t\f]*(.*?)[ \t\f]*$/;
 

@@ -3,30 +3,15 @@ import type { HttpCaller } from "../../admin/dashboard-host.ts";
 import { hasRequiredLogin, whyNotAdmitted } from "../../core/access/admission-policy.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import { LocalConnections } from "../../transport/local-connections.ts";
+import { gatewayOptionsOf } from "../clients/client-port.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { portRules } from "./port-rules.ts";
 
 /** Client connections inside the process for those callers of the AdminServer that a client port would admit. */
-export function localSessions({
-  config,
-  ports,
-  gateway,
-  words,
-  machine,
-  endpoints,
-  isRunning,
-}: AdminContext) {
+export function localSessions(context: AdminContext) {
+  const { config, machine, endpoints, isRunning } = context;
   const rejection = (caller: HttpCaller) => whyNotAdmitted(caller, portRules(config, endpoints()));
-  const connections = new LocalConnections({
-    perAddressMax: config.clients.cnxnsPerAddressMax,
-    totalMax: config.clients.cnxnsMax,
-    frameBytesMax: config.requests.juteMaxBufferBytes,
-    nextConnectionId: () => gateway.nextConnectionId(),
-    handler: gateway,
-    words,
-    timer: ports.timer,
-    log: ports.log,
-  });
+  const connections = new LocalConnections(gatewayOptionsOf(context));
   return {
     // The client accepts no lower limit than 1024 bytes.
     requestBytesMax: Math.max(1024, config.requests.juteMaxBufferBytes),

@@ -1,7 +1,7 @@
 import type { MemberLocation } from "../../admin/insights.ts";
 import { hostAndPort } from "../../base/hosts.ts";
 import type { Config } from "../../config/config.ts";
-import { parseMembershipText } from "../../core/quorum/membership-text.ts";
+import { parseValidatedMembership } from "../../core/quorum/membership-text.ts";
 
 /**
  * Finds the AdminServers of the members. The servers do not exchange these addresses, so we assume that every host is
@@ -15,10 +15,7 @@ export function memberLocations(
   membership: readonly string[],
   ownPort: number,
 ): MemberLocation[] {
-  const { servers } = parseMembershipText(membership.join("\n"), {
-    allowsSeveralAddresses: true,
-    hasOracle: false,
-  });
+  const { servers } = parseValidatedMembership(membership.join("\n"));
   const scheme = admin.forcesHttps ? "https" : "http";
   const commands = admin.commandUrl.replace(/\/$/, "");
   return servers.map(({ id, addresses, client, peerType }) => {

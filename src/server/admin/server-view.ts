@@ -21,10 +21,8 @@ import type {
 import type { AuditOperation } from "../../admin/audit-log.ts";
 import type { HttpCaller } from "../../admin/dashboard-host.ts";
 import { nodeEnvironment } from "../../admin/environment.ts";
-import { isLoopback } from "../../base/hosts.ts";
-import type { Clock, Instant, Log } from "../../base/ports.ts";
+import type { Disk, Instant } from "../../base/ports.ts";
 import { VERSION_TEXT } from "../../base/version.ts";
-import type { Config } from "../../config/config.ts";
 import { hideSecrets } from "../../config/hide-secrets.ts";
 import { ReadPolicy } from "../../core/access/read-policy.ts";
 import type { Rule } from "../../core/access/rules/rule.ts";
@@ -32,14 +30,13 @@ import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import { isRootUnclaimed } from "../../core/operations/set-initial-acl.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { TransferResult } from "../../core/zab/transfer/transfer-result.ts";
-import type { MetricsRegistry } from "../../metrics/metrics-registry.ts";
 import { Int64 } from "../../protocol/int64.ts";
-import type { DataDirectory } from "../../storage/directory/data-directory.ts";
 import type { Gateway } from "../clients/gateway.ts";
 import type { SnapshotWorker } from "../disk/snapshot-worker.ts";
 import type { LeaderTransfers } from "../ensemble/leader-transfers.ts";
 import type { MemberView } from "../ensemble/member-view.ts";
 import type { AuditLog } from "../logging/audit-log.ts";
+import type { ServerContext } from "../server-context.ts";
 import { authorizeCaller, identitiesOf } from "./authorize-caller.ts";
 import { connectionInfo } from "./connection-info.ts";
 import {
@@ -54,14 +51,11 @@ import {
 /** Apache's initial trace mask (operations 1.4). We only store and show it, because our log uses levels. */
 const TRACE_MASK_DEFAULT = new Int64(0, 306);
 
-export interface ServerViewDeps {
-  readonly config: Config;
-  /** Text of the configuration file as it was read at start. */
-  readonly configText: string | null;
-  readonly directory: DataDirectory;
+export interface ViewContext extends ServerContext {
   /** Returns the current machine. Each role and each restore has a new one. */
   readonly machine: () => ServerMachine;
-  readonly serverState: () => ServerState;
+  /** Whether the machine serves clients, provided that the server is running. */
+  readonly servesClients: () => boolean;
   /** Null on a standalone server. */
   readonly quorum: MemberView | null;
   /** Undefined on a standalone server. */
@@ -69,36 +63,23 @@ export interface ServerViewDeps {
   readonly audit: AuditLog;
   readonly gateway: Gateway;
   readonly snapshots: SnapshotWorker;
-  readonly registry: MetricsRegistry;
-  readonly clock: Clock;
-  readonly log: Log;
-  /** The bound port, or null before it is bound and without one. */
-  readonly clientPort: () => number | null;
-  /** The same for clients that use TLS. */
-  readonly securePort: () => number | null;
-  readonly isServing: () => boolean;
-  /** Bytes of all files directly in a directory. */
-  readonly directoryBytes: (directory: string) => Promise<number>;
-  readonly slowSyncCount: { value: number };
-  /** Uniform in 0 … bound-1. */
-  readonly randomBelow: (bound: number) => number;
 }
 
 /** What four-letter words and the AdminServer see of a server. */
 export class ServerView implements AdminView {
   /** How often {@link resetServerStatistics} has been called. */
   statisticsResets = 0;
-  readonly #deps: ServerViewDeps;
+  readonly #context: ViewContext;
   readonly #servesSinceMs: number;
   #traceMask = TRACE_MASK_DEFAULT;
 
-  constructor(deps: ServerViewDeps) {
-    this.#deps = deps;
-    this.#servesSinceMs = deps.clock.now().elapsedMs;
+  constructor(context: ViewContext) {
+    this.#context = context;
+    this.#servesSinceMs = context.ports.clock.now().elapsedMs;
   }
 
   get #machine(): ServerMachine {
-    return this.#deps.machine();
+    return this.#context.machine();
   }
 
   version(): string {
@@ -106,15 +87,15 @@ export class ServerView implements AdminView {
   }
 
   isServing(): boolean {
-    return this.#deps.isServing();
+    return this.#context.isRunning() && this.#context.servesClients();
   }
 
   serverState(): ServerState {
-    return this.#deps.serverState();
+    return this.#machine.role;
   }
 
   now(): Instant {
-    return this.#deps.clock.now();
+    return this.#context.ports.clock.now();
   }
 
   uptimeMs(): number {
@@ -122,10 +103,10 @@ export class ServerView implements AdminView {
   }
 
   statistics(): ServerStatistics {
-    const { gateway, slowSyncCount } = this.#deps;
+    const { gateway, metrics } = this.#context;
     const machine = this.#machine;
     const { stats } = machine;
-    const locality = countLocality(gateway);
+    const locality = gateway.locality();
     return {
       packetsReceived: stats.packetsReceived,
       packetsSent: stats.packetsSent,
@@ -136,7 +117,7 @@ export class ServerView implements AdminView {
       aliveConnections: gateway.size,
       lastProcessedZxid: machine.database.lastProcessedZxid,
       uptimeMs: this.uptimeMs(),
-      fsyncThresholdExceededCount: slowSyncCount.value,
+      fsyncThresholdExceededCount: metrics.slowSyncs,
       authFailedCount: stats.authFailedCount,
       nonMtlsRemoteConnectionCount: locality.remote,
       nonMtlsLocalConnectionCount: locality.local,
@@ -149,12 +130,12 @@ export class ServerView implements AdminView {
   }
 
   configuration(): ServerConfiguration {
-    const { config, directory, clientPort, securePort } = this.#deps;
+    const { config, storage, clientPort, securePort } = this.#context;
     return {
       clientPort: clientPort() ?? -1,
       secureClientPort: securePort() ?? -1,
-      dataDir: directory.snapDir,
-      dataLogDir: directory.logDir,
+      dataDir: storage.directory.snapDir,
+      dataLogDir: storage.directory.logDir,
       tickTimeMs: config.sessions.tickTimeMs,
       maxClientCnxns: config.clients.cnxnsPerAddressMax,
       minSessionTimeoutMs: config.sessions.timeoutMinMs,
@@ -165,7 +146,7 @@ export class ServerView implements AdminView {
   }
 
   initialConfiguration(): string | null {
-    const { configText, quorum } = this.#deps;
+    const { configText, quorum } = this.#context;
     return quorum === null && configText !== null ? hideSecrets(configText) : null;
   }
 
@@ -174,24 +155,24 @@ export class ServerView implements AdminView {
   }
 
   systemProperties(): Iterable<readonly [key: string, value: string]> {
-    return Object.entries(this.#deps.config.systemProperties);
+    return Object.entries(this.#context.config.systemProperties);
   }
 
   async directorySizes(): Promise<DirectorySizes> {
-    const { directory, directoryBytes } = this.#deps;
+    const { ports, storage } = this.#context;
     const [dataDirBytes, dataLogDirBytes] = await Promise.all([
-      directoryBytes(directory.snapDir),
-      directoryBytes(directory.logDir),
+      directoryBytes(ports.disk, storage.directory.snapDir),
+      directoryBytes(ports.disk, storage.directory.logDir),
     ]);
     return { dataDirBytes, dataLogDirBytes };
   }
 
   lastSnapshot(): LastSnapshot | null {
-    return this.#deps.snapshots.last ?? null;
+    return this.#context.snapshots.last ?? null;
   }
 
   monitorValues(): Iterable<MonitorValue> {
-    return this.#deps.registry.values();
+    return this.#context.metrics.registry.values();
   }
 
   /** Adds one, because ZooKeeper counts the root twice: as "" and as "/" (client-protocol 4.8). */
@@ -211,11 +192,11 @@ export class ServerView implements AdminView {
 
   sessions(): SessionListing {
     const { sessions, role } = this.#machine;
-    return sessionsOf(sessions, role, this.#deps.config.sessions.hasLocalSessions);
+    return sessionsOf(sessions, role, this.#context.config.sessions.hasLocalSessions);
   }
 
   *connections(): Iterable<ConnectionInfo> {
-    const { gateway, config } = this.#deps;
+    const { gateway, config } = this.#context;
     const { sessionlessCnxnTimeoutMs } = config.clients;
     const machine = this.#machine;
     for (const connection of machine.connections.values()) {
@@ -262,12 +243,12 @@ export class ServerView implements AdminView {
   }
 
   resetServerStatistics(): void {
-    const { slowSyncCount, registry, quorum } = this.#deps;
+    const { metrics, quorum } = this.#context;
     const machine = this.#machine;
     this.statisticsResets++;
     machine.stats.reset();
-    slowSyncCount.value = 0;
-    registry.reset();
+    metrics.slowSyncs = 0;
+    metrics.registry.reset();
     quorum?.resetProposalSizes();
   }
 
@@ -279,7 +260,7 @@ export class ServerView implements AdminView {
     const machine = this.#machine;
     // The txn that names the initial administrator may not be committed yet.
     const isReserved =
-      this.#deps.config.admin.initialAdministrator !== null && isRootUnclaimed(machine.database.tree);
+      this.#context.config.admin.initialAdministrator !== null && isRootUnclaimed(machine.database.tree);
     return authorizeCaller(caller, permissions, path, machine, () => !isReserved);
   }
 
@@ -289,17 +270,17 @@ export class ServerView implements AdminView {
 
   setClientLimits(rules: readonly Rule[]): void {
     this.#machine.stats.limitRules = rules;
-    this.#deps.log.info(
+    this.#context.ports.log.info(
       { rules: rules.map(({ text }) => text).join("; ") },
       "the client limits were replaced",
     );
   }
 
   shedConnections(percentage: number): number {
-    const { gateway, randomBelow } = this.#deps;
+    const { gateway, ports } = this.#context;
     let count = 0;
     for (const connection of gateway.connections()) {
-      if (randomBelow(100) >= percentage) continue;
+      if (ports.rng.below(100) >= percentage) continue;
       count++;
       gateway.closeConnection(connection.id);
     }
@@ -308,7 +289,7 @@ export class ServerView implements AdminView {
 
   async transferLeadership(successor: number | undefined): Promise<TransferResult> {
     const message = "a standalone server has no leader";
-    return this.#deps.transfers?.request(successor) ?? { outcome: "rejected", leader: undefined, message };
+    return this.#context.transfers?.request(successor) ?? { outcome: "rejected", leader: undefined, message };
   }
 
   audit(
@@ -318,13 +299,8 @@ export class ServerView implements AdminView {
     isSuccess: boolean,
     session?: string,
   ): void {
-    this.auditAs(
-      operation,
-      caller,
-      credential === null ? [] : identitiesOf(credential, this.#machine),
-      isSuccess,
-      session,
-    );
+    const ids = credential === null ? [] : identitiesOf(credential, this.#machine);
+    this.auditAs(operation, caller, ids, isSuccess, session);
   }
 
   /** Like {@link audit}, for a caller that has already authenticated. `session` is the one that is acted on. */
@@ -335,9 +311,9 @@ export class ServerView implements AdminView {
     isSuccess: boolean,
     session?: string,
   ): void {
-    if (!this.#deps.config.audit.isEnabled) return;
+    if (!this.#context.config.audit.isEnabled) return;
     const { accessControl } = this.#machine;
-    this.#deps.audit.operator({
+    this.#context.audit.operator({
       session,
       operation,
       user: ids.map((id) => accessControl.userName(id)).join(",") || undefined,
@@ -348,14 +324,14 @@ export class ServerView implements AdminView {
   }
 
   quorum(): MemberView | null {
-    return this.#deps.quorum;
+    return this.#context.quorum;
   }
 }
 
-/** Connections without TLS, from this host and from others. */
-export function countLocality(gateway: Gateway): { readonly local: number; readonly remote: number } {
-  const counts = { local: 0, remote: 0 };
-  for (const { peerAddress, encryption } of gateway.connections())
-    if (encryption === undefined) counts[isLoopback(peerAddress) ? "local" : "remote"]++;
-  return counts;
+/** The size of all files directly in a directory. */
+async function directoryBytes(disk: Disk, directory: string): Promise<number> {
+  const names = await disk.list(directory);
+  const sizes = await Promise.all(names.map((name) => disk.size(`${directory}/${name}`)));
+  // A file may have been deleted since it was listed.
+  return sizes.reduce<number>((sum, size) => sum + (size ?? 0), 0);
 }

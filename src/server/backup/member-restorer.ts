@@ -2,9 +2,9 @@ import { BackupError } from "../../admin/backups.ts";
 import type { Database } from "../../core/tree/database.ts";
 import type { Peer } from "../../core/zab/peer.ts";
 import { restoreBlocker } from "../../core/zab/restoring-leader.ts";
+import type { Restorer } from "../assembled-server.ts";
 import type { ServerContext } from "../server-context.ts";
 import { sleep } from "../timers.ts";
-import type { Restorer } from "./restorer.ts";
 
 const POLL_MS = 20;
 /** Changing the epoch, writing the snapshot, the election and the synchronisation may each take `initLimit`. */
@@ -19,7 +19,7 @@ const SAME_DATA =
  * @param offer gives the database to the peer, which takes it as soon as its epoch is high enough
  */
 export function memberRestorer(
-  { config, ports, isServing: isRunning }: Pick<ServerContext, "config" | "ports" | "isServing">,
+  { config, ports, isRunning }: Pick<ServerContext, "config" | "ports" | "isRunning">,
   peer: Peer,
   offer: (database: Database) => void,
 ): Restorer {

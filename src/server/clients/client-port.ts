@@ -1,52 +1,31 @@
 import { hostAndPort } from "../../base/hosts.ts";
-import type { Log, Timer } from "../../base/ports.ts";
-import type { Config } from "../../config/config.ts";
-import type { FourLetterWordParser } from "../../transport/client-connection.ts";
-import type { ClientPortTls, HandshakeCounts } from "../../transport/client-handshakes.ts";
-import type { ClientListener, ClientListenerOptions } from "../../transport/client-listener.ts";
+import type { ClientPortTls } from "../../transport/client-handshakes.ts";
+import type { ClientListener } from "../../transport/client-listener.ts";
+import type { LocalConnectionsOptions } from "../../transport/local-connections.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
-import type { Gateway } from "./gateway.ts";
+import type { ClientAddress } from "../server-context.ts";
+import { ExitCode } from "../startup/exit-code.ts";
+import type { ClientServices } from "./client-services.ts";
 
-/** Where clients connect. */
-export interface ClientAddress {
-  /** null: every address of this machine. */
-  readonly host: string | null;
-  readonly port: number;
-}
-
-export interface ClientPortOptions {
-  readonly config: Config;
-  /** The parts of the server that handle connections and four-letter words. */
-  readonly clients: {
-    readonly gateway: Gateway;
-    readonly words: FourLetterWordParser;
-    readonly view: { isServing(): boolean };
-    readonly hold?: { readonly isHolding: boolean } | undefined;
-  };
-  /** Shared by the two client ports. */
-  readonly handshakes: HandshakeCounts;
-  /** Whether the port takes plain connections even when it has TLS. */
-  readonly isUnified: boolean;
-  readonly timer: Timer;
-  readonly log: Log;
-  readonly listen: (options: ClientListenerOptions) => Promise<ClientListener>;
-  /** A connection was rejected by a limit. */
-  readonly rejected: () => void;
-  /** The listening socket broke. */
-  readonly failed: (error: Error) => void;
-}
+type PortContext = Pick<
+  ClientServices,
+  "config" | "ports" | "metrics" | "failed" | "gateway" | "words" | "view" | "hold"
+>;
 
 /** The port that clients connect to. A reconfig may move it; connections stay where they are. */
 export class ClientPort {
-  readonly #options: ClientPortOptions;
+  readonly #context: PortContext;
+  readonly #isUnified: boolean;
   #at: ClientAddress | undefined;
   #tls: TlsAcceptor | undefined;
   #listener: ClientListener | undefined;
   #isStopped = false;
   #moving: Promise<void> = Promise.resolve();
 
-  constructor(options: ClientPortOptions) {
-    this.#options = options;
+  /** @param isUnified whether the port takes plain connections even when it has TLS */
+  constructor(context: PortContext, isUnified: boolean) {
+    this.#context = context;
+    this.#isUnified = isUnified;
   }
 
   /** The bound port, and on which address; null while it is not open. */
@@ -65,8 +44,8 @@ export class ClientPort {
     // Test harnesses wait for this line of Apache's, in Java's form of name/address:port, and then connect.
     const address = at.host === null ? "0.0.0.0" : this.#listener.host.split(",")[0]!;
     const name = at.host === address && address !== "0.0.0.0" ? "" : (at.host ?? address);
-    this.#options.log.info({}, `binding to port ${name}/${hostAndPort(address, this.#listener.port)}`);
-    if (this.#options.config.clients.reloadsCertificates) tls?.watchFiles();
+    this.#context.ports.log.info({}, `binding to port ${name}/${hostAndPort(address, this.#listener.port)}`);
+    if (this.#context.config.clients.reloadsCertificates) tls?.watchFiles();
   }
 
   /** Moves the port after a reconfig. If the new port cannot be bound, this logs an error and keeps the old one. */
@@ -85,7 +64,7 @@ export class ClientPort {
   async #move(to: ClientAddress): Promise<void> {
     const before = this.#at;
     if (this.#isStopped || (before?.host === to.host && before.port === to.port)) return;
-    const { log } = this.#options;
+    const { log } = this.#context.ports;
     // Close the old listener first, because the new address may use the same port.
     await this.#listener?.stop();
     this.#listener = undefined;
@@ -98,44 +77,50 @@ export class ClientPort {
         {},
         `clients cannot be served at ${where}, where the configuration has them: ${(error as Error).message}`,
       );
-      if (before !== undefined)
-        await this.open(before).catch((cause) => this.#options.failed(cause as Error));
+      if (before !== undefined) await this.open(before).catch(this.#failed);
     }
   }
 
   #tlsOptions(acceptor: TlsAcceptor): ClientPortTls {
-    const { config, clients, handshakes, isUnified } = this.#options;
+    const { config, metrics, view, hold } = this.#context;
     const { outstandingHandshakesMax, dropsHandshakesWhileNotServing } = config.clients;
     return {
       acceptor,
-      isUnified,
-      counts: handshakes,
+      isUnified: this.#isUnified,
+      counts: metrics.handshakes,
       outstandingMax: outstandingHandshakesMax,
-      dropsEarly: () =>
-        dropsHandshakesWhileNotServing && !clients.view.isServing() && !clients.hold?.isHolding,
+      dropsEarly: () => dropsHandshakesWhileNotServing && !view.isServing() && !hold?.isHolding,
     };
   }
 
   #listen({ host, port }: ClientAddress): Promise<ClientListener> {
-    const { config, clients, timer, log, listen, rejected, failed } = this.#options;
-    const { listenBacklog, hasTcpKeepAlive, cnxnsPerAddressMax, cnxnsMax } = config.clients;
-    const { gateway, words } = clients;
-    return listen({
+    const { config, ports, metrics } = this.#context;
+    return ports.listen({
+      ...gatewayOptionsOf(this.#context),
       host,
       port,
-      backlog: listenBacklog,
-      hasTcpKeepAlive,
+      backlog: config.clients.listenBacklog,
+      hasTcpKeepAlive: config.clients.hasTcpKeepAlive,
       tls: this.#tls && this.#tlsOptions(this.#tls),
-      perAddressMax: cnxnsPerAddressMax,
-      totalMax: cnxnsMax,
-      frameBytesMax: config.requests.juteMaxBufferBytes,
-      nextConnectionId: () => gateway.nextConnectionId(),
-      handler: gateway,
-      words,
-      timer,
-      log,
-      rejected,
-      failed,
+      rejected: () => void metrics.rejectedAtAccept++,
+      failed: this.#failed,
     });
   }
+
+  readonly #failed = (error: unknown): void =>
+    this.#context.failed(ExitCode.unexpected, "the client port cannot be served", error);
+}
+
+/** The limits and the handler of client connections, whether they come from a port or from inside the process. */
+export function gatewayOptionsOf({ config, ports, gateway, words }: PortContext): LocalConnectionsOptions {
+  return {
+    perAddressMax: config.clients.cnxnsPerAddressMax,
+    totalMax: config.clients.cnxnsMax,
+    frameBytesMax: config.requests.juteMaxBufferBytes,
+    nextConnectionId: () => gateway.nextConnectionId(),
+    handler: gateway,
+    words,
+    timer: ports.timer,
+    log: ports.log,
+  };
 }

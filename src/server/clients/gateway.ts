@@ -1,4 +1,5 @@
 import type { Buffer } from "node:buffer";
+import { isLoopback } from "../../base/hosts.ts";
 import type { ConnectionOutput, FrameReceived, Input } from "../../core/ready.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { ClientConnection, ClientHandler } from "../../transport/client-connection.ts";
@@ -14,7 +15,7 @@ export interface GatewayOptions {
   /** Passes an input to the machine. */
   readonly step: (input: Input) => void;
   /** Whether the machine is busy, and wants no more frames of the connection in this turn. */
-  readonly isPausing?: (connection: number) => boolean;
+  readonly isPausing: (connection: number) => boolean;
   readonly answerCommand: CommandHandler;
   /** A client went away by itself; the server has not closed the connection. */
   readonly dropped: () => void;
@@ -48,6 +49,14 @@ export class Gateway implements ClientHandler {
     return this.#connections.get(connection);
   }
 
+  /** Counts the connections without TLS, from this host and from others. */
+  locality(): { readonly local: number; readonly remote: number } {
+    const counts = { local: 0, remote: 0 };
+    for (const { peerAddress, encryption } of this.#connections.values())
+      if (encryption === undefined) counts[isLoopback(peerAddress) ? "local" : "remote"]++;
+    return counts;
+  }
+
   nextConnectionId(): number {
     return ++this.#lastId;
   }
@@ -71,7 +80,7 @@ export class Gateway implements ClientHandler {
     this.#options.step(frame);
     // The pause itself comes at the end of the turn. Until then, thousands of connections could add 64 writes each.
     // The connections of an embedder's own `listen` port may lack the methods that are newer than 0.1.0.
-    if (this.#options.isPausing?.(connection.id)) connection.waitForTurn?.();
+    if (this.#options.isPausing(connection.id)) connection.waitForTurn?.();
   }
 
   command(connection: ClientConnection, word: string, argument: Buffer): void {

@@ -20,7 +20,7 @@ export interface RollPolicy {
 /** Receives the worker's measurements for the metrics. */
 export interface LogObserver {
   /**
-   * Records handed over in one turn, how many wait for the disk with them, and how long putting them into the log took.
+   * Records appended in one turn, how many wait for the disk with them, and how long putting them into the log took.
    */
   appended(records: number, waiting: number, elapsedMs: number): void;
   /** Records that became durable together, and how long the first of them waited for that. */
@@ -76,7 +76,6 @@ export class LogWorker {
   #bytesSinceDue = 0;
   #startsFile = true;
   #isFailed = false;
-  #drainWaiters: (() => void)[] = [];
 
   constructor(options: LogWorkerOptions) {
     this.#options = options;
@@ -122,13 +121,6 @@ export class LogWorker {
   roll(): void {
     this.#options.log.roll();
     this.#startsFile = true;
-  }
-
-  /** Flushes the held records. Resolves when all records are durable, or the log has failed. */
-  drained(): Promise<void> {
-    this.#flush();
-    if (this.waiting === 0 || this.#isFailed) return Promise.resolve();
-    return new Promise((resolve) => this.#drainWaiters.push(resolve));
   }
 
   /** Makes everything durable that was appended, then closes the log. */
@@ -179,17 +171,11 @@ export class LogWorker {
       this.#options.clock.now().elapsedMs - first.requestedMs,
     );
     this.#options.persisted(zxid);
-    if (this.waiting === 0) this.#endDrain();
-  }
-
-  #endDrain(): void {
-    for (const resolve of this.#drainWaiters.splice(0)) resolve();
   }
 
   #fail(error: unknown): void {
     if (this.#isFailed) return;
     this.#isFailed = true;
-    this.#endDrain();
     this.#options.failed(error);
   }
 }

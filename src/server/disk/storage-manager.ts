@@ -54,17 +54,8 @@ export class StorageManager {
     this.#worker = options.createWorker(log, policy);
   }
 
-  /** Records that are not durable yet. */
-  get waiting(): number {
-    return this.#worker.waiting;
-  }
-
   append(entries: readonly LogEntry[]): void {
     this.#worker.append(entries);
-  }
-
-  drained(): Promise<void> {
-    return this.#worker.drained();
   }
 
   /** Makes everything durable that was appended, then closes the log. */

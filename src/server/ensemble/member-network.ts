@@ -3,28 +3,16 @@ import type { Network } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import { memberOf, type ServerSpec } from "../../core/quorum/membership.ts";
 import type { QuorumView } from "../../core/quorum/quorum-view.ts";
-import type { PeerInput, PeerReady } from "../../core/zab/peer-io.ts";
+import type { PeerReady } from "../../core/zab/peer-io.ts";
 import type { StorageManager } from "../disk/storage-manager.ts";
-import type { ServerContext } from "../server-context.ts";
 import { ExitCode } from "../startup/exit-code.ts";
 import { ElectionNetwork } from "./election-network.ts";
 import { LearnerLinks } from "./learner-links.ts";
 import { LEARNER_BYTES_MAX } from "./link-outbox.ts";
+import type { MemberContext } from "./member-context.ts";
 import { type BindAddress, PortListener } from "./port-listener.ts";
 import type { QuorumSecurity } from "./security/quorum-security.ts";
 import { WildcardHosts } from "./wildcard-hosts.ts";
-
-type NetworkContext = Pick<ServerContext, "config" | "ports" | "storage" | "failed">;
-
-/** What the network side needs from the rest of a member. */
-export interface MemberNetworkOptions {
-  readonly view: QuorumView;
-  /** Undefined without TLS and SASL between servers. */
-  readonly security: QuorumSecurity | undefined;
-  /** Reads the log for a learner that is behind. */
-  readonly storageManager: StorageManager;
-  readonly step: (input: PeerInput) => void;
-}
 
 /**
  * A member's connections to the other servers. The election port is always open. The quorum port is open while the
@@ -42,17 +30,20 @@ export class MemberNetwork {
   #view: QuorumView;
   #wanted: NonNullable<PeerReady["listen"]> = { quorum: false, observerMaster: false };
 
-  constructor(context: NetworkContext, options: MemberNetworkOptions) {
-    const { timer, log } = context.ports;
-    const network = options.security?.learnerNetwork() ?? context.ports.network;
-    this.#security = options.security;
-    this.#config = context.config;
-    this.#view = options.view;
-    this.links = createLearnerLinks(context, options, network);
-    this.#election = createElectionNetwork(context, options);
-    this.#wildcards = new WildcardHosts(this.#config.files.serverId, this.#config.ensemble.membership);
-    this.#election.setView(options.view);
-    const port = { network, timer, log, quietTries: 3, accepted: this.links.accept.bind(this.links) };
+  /** @param storageManager reads the log for a learner that is behind */
+  constructor(context: MemberContext, storageManager: StorageManager) {
+    const { config, ports, start } = context;
+    const { listensOnAllAddresses, membership } = config.ensemble;
+    const network = start.security?.learnerNetwork() ?? ports.network;
+    this.#security = start.security;
+    this.#config = config;
+    this.#view = start.view;
+    this.links = createLearnerLinks(context, storageManager, network);
+    this.#election = createElectionNetwork(context);
+    this.#wildcards = new WildcardHosts(config.files.serverId, membership);
+    this.#election.setView(start.view);
+    const accepted = this.links.accept.bind(this.links);
+    const port = { ...ports, network, listensOnAllAddresses, quietTries: 3, accepted };
     this.#quorumPort = new PortListener({ ...port, what: "quorum port" });
     this.#observerPort = new PortListener({ ...port, what: "port for observers" });
   }
@@ -111,12 +102,7 @@ export class MemberNetwork {
 
   /** Where to bind the quorum port, or `port` on the same hosts. */
   #bindAddresses(port?: number): BindAddress[] {
-    const addresses = this.#ownLine().addresses.map(({ host, quorumPort }) => ({
-      host,
-      port: port ?? quorumPort,
-    }));
-    if (!this.#config.ensemble.listensOnAllAddresses) return addresses;
-    return [...new Set(addresses.map((address) => address.port))].map((each) => ({ host: null, port: each }));
+    return this.#ownLine().addresses.map(({ host, quorumPort }) => ({ host, port: port ?? quorumPort }));
   }
 
   /** This server's `server.N` line. If a reconfig has removed it, the line that the server started with. */
@@ -133,16 +119,13 @@ export class MemberNetwork {
 }
 
 function createLearnerLinks(
-  { config, ports, storage: { storageFactory } }: NetworkContext,
-  { storageManager, step }: MemberNetworkOptions,
+  { config, ports, storage: { storageFactory }, step }: MemberContext,
+  storageManager: StorageManager,
   network: Network,
 ): LearnerLinks {
-  const { clock, timer, log } = ports;
   return new LearnerLinks({
+    ...ports,
     network,
-    clock,
-    timer,
-    log,
     step,
     hasTcpKeepAlive: config.ensemble.hasTcpKeepAlive,
     createDatabase: () => storageFactory.createDatabase(),
@@ -153,19 +136,19 @@ function createLearnerLinks(
   });
 }
 
-function createElectionNetwork(
-  { config, ports, failed }: NetworkContext,
-  { security, step }: MemberNetworkOptions,
-): ElectionNetwork {
-  const { network, timer, log } = ports;
+function createElectionNetwork({
+  config,
+  ports,
+  start: { security },
+  step,
+  failed,
+}: MemberContext): ElectionNetwork {
   const { ensemble } = config;
   return new ElectionNetwork({
+    ...ports,
     sid: config.files.serverId,
     own: config.joining?.own,
-    network,
     secured: security?.electionNetwork.bind(security),
-    timer,
-    log,
     connectTimeoutMs: ensemble.electionConnectTimeoutMs,
     readTimeoutMs: ensemble.electionReadTimeoutMs,
     bindRetries: ensemble.bindRetries,

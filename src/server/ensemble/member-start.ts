@@ -41,8 +41,8 @@ export async function prepareMember(
     standaloneAfter: await standaloneAfter(disk, directory.snapDir, recovered.lastZxid),
   };
   const memberships = new MembershipKeeper(config, disk, log);
-  if (config.ensemble.dynamicConfigFile === null) await memberships.backUp();
-  else await memberships.settle();
+  const isStatic = config.ensemble.dynamicConfigFile === null;
+  await memberships.update((files) => (isStatic ? files.backUp() : files.settle()));
   const view = { committed: membership, lastSeen: config.ensemble.lastSeenMembership };
   const { hasTls, isPortUnified, sasl } = config.ensemble;
   const secure =

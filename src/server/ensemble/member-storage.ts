@@ -1,16 +1,14 @@
 import type { Peer } from "../../core/zab/peer.ts";
-import type { DurableSend, Inspection, PeerInput } from "../../core/zab/peer-io.ts";
-import type { Zxid } from "../../protocol/zxid.ts";
+import type { DurableSend, Inspection } from "../../core/zab/peer-io.ts";
 import { EpochFiles } from "../../storage/directory/epoch-files.ts";
-import { createLogWorker, createSnapshotWorker, type DiskContext } from "../disk/create-workers.ts";
+import { connectStorage } from "../disk/connect-storage.ts";
 import type { DatabaseServer } from "../disk/served-snapshot.ts";
 import type { SnapshotWorker } from "../disk/snapshot-worker.ts";
-import { StorageManager } from "../disk/storage-manager.ts";
+import type { StorageManager } from "../disk/storage-manager.ts";
 import { ExitCode } from "../startup/exit-code.ts";
 import { DurableQueue } from "./durable-queue.ts";
-import type { MembershipKeeper } from "./membership-keeper.ts";
+import type { MemberContext } from "./member-context.ts";
 import { OracleFile } from "./oracle-file.ts";
-import type { SafetyFiles } from "./safety/safety-files.ts";
 
 /** Everything that a member does with its disk. */
 export interface MemberStorage {
@@ -25,37 +23,37 @@ export interface MemberStorage {
   queryOracle(): void;
 }
 
-/** What the storage needs from the rest of a member. */
-export interface MemberStorageOptions {
-  readonly machine: Peer;
-  readonly memberships: MembershipKeeper;
-  readonly safetyFiles: SafetyFiles;
-  /** Sends the packets that were waiting for the disk. */
-  readonly send: (sends: readonly DurableSend[]) => void;
-  readonly step: (input: PeerInput) => void;
-}
-
-/** Connects the log, the snapshots, the epoch files and the configuration files of a member. */
-export function connectMemberStorage(context: DiskContext, options: MemberStorageOptions): MemberStorage {
-  const { storage, ports } = context;
-  const { machine, step } = options;
-  const { observersPersist } = context.config.ensemble;
-  const snapshots = createSnapshotWorker(context, () => serverToSave(machine, observersPersist));
-  const persisted = (zxid: Zxid): void => {
+/**
+ * Connects the log, the snapshots, the epoch files and the configuration files of a member.
+ *
+ * @param send sends the packets that were waiting for the disk
+ */
+export function connectMemberStorage(
+  context: MemberContext,
+  send: (sends: readonly DurableSend[]) => void,
+): MemberStorage {
+  const { config, ports, storage, metrics, start, machine, step, failed } = context;
+  const { observersPersist, oraclePath } = config.ensemble;
+  const served = () => serverToSave(machine, observersPersist);
+  const { snapshots, storageManager } = connectStorage(context, served, (zxid) => {
     // The acknowledgements are sent first, because other servers are waiting for them.
     durable.persisted(zxid);
     step({ kind: "persisted", zxid });
-  };
-  const storageManager = new StorageManager({
-    storage,
-    disk: ports.disk,
-    log: ports.log,
-    snapshots,
-    createWorker: (log, policy) => createLogWorker(context, { log, policy }, snapshots, persisted),
   });
-  const durable = createDurableQueue(context, options, storageManager);
-  context.metrics.registry.registerGauges({ set_aside_doubtful: () => storage.setAside.doubtful.length });
-  const { oraclePath } = context.config.ensemble;
+  const epochFiles = new EpochFiles(ports.disk, storage.directory.snapDir);
+  const durable: DurableQueue = new DurableQueue({
+    send,
+    storeMemberships: (changed) => start.memberships.update((files) => files.store(changed)),
+    async storeEpochs({ accepted, lineage, current }) {
+      if (accepted !== undefined) await epochFiles.writeAccepted(accepted);
+      if (lineage !== undefined) await start.safetyFiles.writeLineage(lineage, machine.view.committed);
+      if (current !== undefined) await epochFiles.writeCurrent(current);
+    },
+    perform: (job) => storageManager.perform(job),
+    step,
+    failed: (error) => failed(ExitCode.unexpected, "the data of this server cannot be persisted", error),
+  });
+  metrics.registry.registerGauges({ set_aside_doubtful: () => storage.setAside.doubtful.length });
   const oracle = oraclePath === null ? undefined : new OracleFile(oraclePath, ports.disk, ports.log);
   return {
     snapshots,
@@ -77,24 +75,4 @@ export function serverToSave(
 ): DatabaseServer | undefined {
   if (server === null || server.role === "read-only") return undefined;
   return server.role === "observer" && !observersPersist ? undefined : server;
-}
-
-function createDurableQueue(
-  { ports, storage, failed }: DiskContext,
-  { machine, memberships, safetyFiles, send, step }: MemberStorageOptions,
-  storageManager: StorageManager,
-): DurableQueue {
-  const epochFiles = new EpochFiles(ports.disk, storage.directory.snapDir);
-  return new DurableQueue({
-    send,
-    storeMemberships: (changed) => memberships.store(changed),
-    async storeEpochs({ accepted, lineage, current }) {
-      if (accepted !== undefined) await epochFiles.writeAccepted(accepted);
-      if (lineage !== undefined) await safetyFiles.writeLineage(lineage, machine.view.committed);
-      if (current !== undefined) await epochFiles.writeCurrent(current);
-    },
-    perform: (job) => storageManager.perform(job),
-    step,
-    failed: (error) => failed(ExitCode.unexpected, "the data of this server cannot be persisted", error),
-  });
 }

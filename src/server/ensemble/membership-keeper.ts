@@ -1,6 +1,5 @@
 import { type Disk, DiskError, type Log } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
-import type { QuorumView } from "../../core/quorum/quorum-view.ts";
 import { MembershipFiles } from "./membership-files.ts";
 
 /**
@@ -21,24 +20,9 @@ export class MembershipKeeper {
     this.#log = log;
   }
 
-  /** See {@link MembershipFiles.backUp}. */
-  async backUp(): Promise<void> {
-    await this.#attempt(() => this.#files.backUp());
-  }
-
-  /** See {@link MembershipFiles.settle}. */
-  async settle(): Promise<void> {
-    await this.#attempt(() => this.#files.settle());
-  }
-
-  /** See {@link MembershipFiles.store}. */
-  async store(view: QuorumView): Promise<void> {
-    await this.#attempt(() => this.#files.store(view));
-  }
-
-  async #attempt(write: () => Promise<void>): Promise<void> {
+  async update(write: (files: MembershipFiles) => Promise<void>): Promise<void> {
     try {
-      await write();
+      await write(this.#files);
       this.#isRejectionReported = false;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;

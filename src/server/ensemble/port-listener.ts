@@ -14,6 +14,8 @@ export interface PortListenerOptions {
   readonly what: string;
   /** A failure to bind is logged only after this many tries, because the previous leader may still hold the port. */
   readonly quietTries: number;
+  /** `quorumListenOnAllIPs`: the hosts of the addresses are ignored. */
+  readonly listensOnAllAddresses?: boolean;
   accepted(link: NetLink): NetLinkHandler;
   /** If absent, binding is retried forever. */
   readonly giveUp?: GiveUp | undefined;
@@ -53,7 +55,10 @@ export class PortListener {
    * Listens on exactly these addresses from now on. Accepted links stay open. Resolves when every address has been
    * tried and one is bound, or after {@link GiveUp.failed}.
    */
-  async listen(addresses: readonly BindAddress[]): Promise<void> {
+  async listen(configured: readonly BindAddress[]): Promise<void> {
+    const addresses = this.#options.listensOnAllAddresses
+      ? [...new Set(configured.map(({ port }) => port))].map((port) => ({ host: null, port }))
+      : configured;
     const before = this.#binds;
     this.#binds = addresses.map(
       (address) => before.find((bind) => isSame(bind.address, address)) ?? new Bind(address),

@@ -3,7 +3,7 @@ import { KeeperError } from "../../client/errors.ts";
 import { op } from "../../client/operations.ts";
 import type { MemberEdit } from "../../core/members/member-change.ts";
 import { type Membership, MembershipError } from "../../core/quorum/membership.ts";
-import { parseMembershipText } from "../../core/quorum/membership-text.ts";
+import { parseValidatedMembership } from "../../core/quorum/membership-text.ts";
 import { formatServerLine } from "../../core/quorum/server-line.ts";
 import { CONFIG_PATH } from "../../core/tree/path.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -24,12 +24,7 @@ export async function readCurrentMembers(client: Client): Promise<CurrentMembers
   await client.multi([op.check(CONFIG_PATH)]);
   const { text } = await client.config();
   if (text === "") throw new MembershipError("the server is standalone, and has no members");
-  return { membership: parseMembers(text), zxid: client.lastZxid };
-}
-
-/** Parses a configuration that a server has already validated. */
-export function parseMembers(text: string): Membership {
-  return parseMembershipText(text, { allowsSeveralAddresses: true, hasOracle: false });
+  return { membership: parseValidatedMembership(text), zxid: client.lastZxid };
 }
 
 /** Makes one reconfig, unless the configuration has changed since `from`. Resolves with the new one. */
@@ -39,7 +34,7 @@ export async function submitEdit(client: Client, from: Membership, edit: MemberE
     leaving: edit.leaving.map(String),
     fromConfig: from.version,
   });
-  return parseMembers(text);
+  return parseValidatedMembership(text);
 }
 
 /** Whether a reconfig was rejected only because another one came first. */

@@ -3,8 +3,9 @@ import type { Client } from "../../client/client.ts";
 import type { Config } from "../../config/config.ts";
 import { type JoinStep, joinStep } from "../../core/members/join-rules.ts";
 import { type Membership, memberOf } from "../../core/quorum/membership.ts";
+import { parseValidatedMembership } from "../../core/quorum/membership-text.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { parseMembers, readCurrentMembers, submitEdit } from "./ensemble-session.ts";
+import { readCurrentMembers, submitEdit } from "./ensemble-session.ts";
 import { JoinContext, type JoinPorts } from "./join-context.ts";
 
 /** The parts of a running server that its promotion watches. */
@@ -54,7 +55,7 @@ class Promotion {
   /** Uses the server's own configuration to see whether there is work, so a member that restarts needs no session. */
   async #try(): Promise<JoinStep | undefined> {
     const context = this.#context;
-    const local = parseMembers(this.#view.quorum()!.membership.join("\n"));
+    const local = parseValidatedMembership(this.#view.quorum()!.membership.join("\n"));
     if (this.#isServing) {
       this.#servedAtMs = context.nowMs;
       const step = this.#stepFor(local, true);

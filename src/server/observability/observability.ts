@@ -9,16 +9,19 @@ export class Observability {
   /** The bound ports of the exporter. */
   ports: MetricsPorts = { http: null, https: null };
   #exporter: PrometheusExporter | undefined;
-  #server: ExportedServer | undefined;
+  readonly #server: ExportedServer;
   #isClosed = false;
 
-  /** Starts the exporter, and returns the observer to which the core should report requests. */
-  async open(server: ExportedServer): Promise<RequestObserver> {
-    const { metrics, files } = server.config;
+  constructor(server: ExportedServer) {
     this.#server = server;
+  }
+
+  /** Starts the exporter, and returns the observer to which the core should report requests. */
+  async open(): Promise<RequestObserver> {
+    const { metrics, files } = this.#server.config;
     if (metrics.provider === "prometheus") {
       const { PrometheusExporter } = await import("./prometheus-exporter.ts");
-      this.#exporter = new PrometheusExporter(server);
+      this.#exporter = new PrometheusExporter(this.#server);
       this.ports = await this.#exporter.open();
     }
     return new RequestTracing(files.serverId, registeredTracer(), this.#exporter?.stageTimes);
@@ -28,7 +31,7 @@ export class Observability {
   async page(): Promise<{ contentType: string; text: string }> {
     const { PrometheusExporter } = await import("./prometheus-exporter.ts");
     if (this.#exporter === undefined) {
-      this.#exporter = new PrometheusExporter(this.#server!);
+      this.#exporter = new PrometheusExporter(this.#server);
       if (!this.#isClosed) this.#exporter.startSampling();
     }
     return this.#exporter.page();

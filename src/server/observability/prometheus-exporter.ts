@@ -1,4 +1,3 @@
-import type { AdminView } from "../../admin/admin-view.ts";
 import { ADMIN_LIMITS_DEFAULT } from "../../admin/http/limits.ts";
 import { createMetricsPage } from "../../admin/http/metrics-page.ts";
 import { safetyLabels } from "../../admin/safety-report.ts";
@@ -6,12 +5,9 @@ import { NO_ACCESS, TOP_ENTRIES_MAX, visibleTraffic } from "../../admin/top-traf
 import { performance } from "../../base/real-time.ts";
 import { Summary } from "../../base/summary.ts";
 import { MENAGERIE_VERSION } from "../../base/version.ts";
-import type { Config } from "../../config/config.ts";
 import { type MetricsPorts, metricsPorts } from "../../config/metrics-ports.ts";
 import { SET_ASIDE_GAUGES } from "../../metrics/gauge-table.ts";
-import type { MetricsRegistry } from "../../metrics/metrics-registry.ts";
 import { apacheMetric } from "../../metrics/prometheus/apache-metrics.ts";
-import type { OversizeMetrics } from "../../metrics/prometheus/oversize-metrics.ts";
 import { type OwnReadings, ownMetrics } from "../../metrics/prometheus/own-metrics.ts";
 import { processMetrics } from "../../metrics/prometheus/process-metrics.ts";
 import {
@@ -21,29 +17,20 @@ import {
 } from "../../metrics/prometheus/text-format.ts";
 import { openSocketPort } from "../../transport/socket-port.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
-import type { HostPorts } from "../host-ports.ts";
+import type { ClientServices } from "../clients/client-services.ts";
 import { ExitCode, ServerFailure } from "../startup/exit-code.ts";
 import { repeat } from "../timers.ts";
 import { openMetricsTls } from "./metrics-tls.ts";
-import type { GaugeSources } from "./server-gauges.ts";
 import { StageTimes } from "./stage-times.ts";
-import type { TrafficMeter } from "./traffic/traffic-meter.ts";
 import { errorMetric, trafficMetrics } from "./traffic/traffic-metrics.ts";
 
 /** How often the lag of the event loop is measured, and a request is picked for the times by stage. */
 const SAMPLE_MS = 100;
 
 /** What the exporter reads from its server. */
-export interface ExportedServer {
-  readonly config: Config;
-  readonly system: HostPorts &
-    Pick<GaugeSources, "fileDescriptors"> & { readonly oversizeMetrics?: OversizeMetrics };
-  readonly registry: MetricsRegistry;
-  readonly view: Pick<AdminView, "isServing" | "serverState" | "quorum">;
-  readonly traffic: TrafficMeter;
-  readonly highSequenceCounter: () => number;
-  readonly disks?: () => OwnReadings["disks"];
-  readonly holds?: OwnReadings["holds"];
+export interface ExportedServer
+  extends Pick<ClientServices, "config" | "ports" | "metrics" | "view" | "traffic" | "machine" | "hold"> {
+  readonly disks: () => OwnReadings["disks"];
 }
 
 /** Serves `/metrics` for Prometheus. It also answers while the server has no quorum, when it is needed most. */
@@ -63,8 +50,8 @@ export class PrometheusExporter {
    * @throws {@link ServerFailure} if a port or a key store cannot be used
    */
   async open(): Promise<MetricsPorts> {
-    const { config, system } = this.#server;
-    const tls = await openMetricsTls(config.metrics, system);
+    const { config, ports } = this.#server;
+    const tls = await openMetricsTls(config.metrics, ports);
     this.#closers.push(() => tls?.close());
     this.startSampling();
     const { http, https } = metricsPorts(config.metrics);
@@ -76,10 +63,10 @@ export class PrometheusExporter {
 
   /** Starts the timers behind the quantiles and the lag of the event loop. {@link open} does that too. */
   startSampling(): void {
-    const { config, system, registry } = this.#server;
+    const { config, ports, metrics } = this.#server;
     this.#closers.push(
-      repeat(system, config.metrics.summaryRotateIntervalMs, () => registry.rotate()),
-      repeat(system, SAMPLE_MS, (lateMs) => {
+      repeat(ports, config.metrics.summaryRotateIntervalMs, () => metrics.registry.rotate()),
+      repeat(ports, SAMPLE_MS, (lateMs) => {
         this.#eventLoopLagMs.add(lateMs);
         this.stageTimes.sampleNext();
       }),
@@ -96,20 +83,12 @@ export class PrometheusExporter {
   }
 
   async #listen(key: string, port: number, tls: TlsAcceptor | undefined): Promise<number> {
-    const { log } = this.#server.system;
+    const { log } = this.#server.ports;
     const host = this.#server.config.metrics.httpHost;
     const { connectionsMax } = ADMIN_LIMITS_DEFAULT;
+    const options = { name: "metrics port", host, port, connectionsMax, tls, log };
     try {
-      const accepted = this.#page.serve;
-      const bound = await openSocketPort({
-        name: "metrics port",
-        host,
-        port,
-        connectionsMax,
-        tls,
-        log,
-        accepted,
-      });
+      const bound = await openSocketPort({ ...options, accepted: this.#page.serve });
       this.#closers.push(() => bound.close());
       return bound.port;
     } catch (error) {
@@ -120,7 +99,8 @@ export class PrometheusExporter {
   }
 
   *#metrics(): Iterable<ExportedMetric> {
-    const { config, system, registry, view, traffic } = this.#server;
+    const { config, ports, view, traffic, machine, hold, disks } = this.#server;
+    const { registry } = this.#server.metrics;
     const isServing = view.isServing();
     for (const family of registry.families()) {
       // Without a quorum there is no current tree, and a `znode_count` of an empty one would look like lost data.
@@ -132,15 +112,15 @@ export class PrometheusExporter {
       version: MENAGERIE_VERSION,
       serverId: config.files.serverId,
       role: isServing ? view.serverState() : null,
-      highSequenceCounter: isServing ? this.#server.highSequenceCounter() : null,
-      disks: this.#server.disks?.(),
-      holds: this.#server.holds,
+      highSequenceCounter: isServing ? machine().database.tree.highSequenceCounter : null,
+      disks: disks(),
+      holds: hold?.stats,
       eventLoopLagMs: this.#eventLoopLagMs,
       fsyncMs: registry.summary("fsynctime"),
       batchTxns: registry.summary("sync_processor_batch_size"),
       stageTimesUs: this.stageTimes.series(),
     });
-    yield* system.oversizeMetrics?.exported() ?? [];
+    yield* ports.oversizeMetrics?.exported() ?? [];
     yield errorMetric(traffic.errorTotals);
     const top = visibleTraffic(
       traffic.top(TOP_ENTRIES_MAX),
@@ -148,6 +128,6 @@ export class PrometheusExporter {
       TOP_ENTRIES_MAX,
     );
     yield* trafficMetrics(top, config.metrics.pathStats.isEnabled);
-    if (config.metrics.exportsProcess) yield* processMetrics(system.fileDescriptors());
+    if (config.metrics.exportsProcess) yield* processMetrics(ports.fileDescriptors());
   }
 }

@@ -1,6 +1,5 @@
 import type { RequestObserver } from "../../core/pipeline/accounting/request-observer.ts";
 import type { ServerStats } from "../../core/pipeline/accounting/server-stats.ts";
-import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import { bindMachineStats } from "../../metrics/machine-metrics.ts";
 import { MetricsRegistry } from "../../metrics/metrics-registry.ts";
 import { HandshakeCounts } from "../../transport/client-handshakes.ts";
@@ -14,16 +13,15 @@ import { type GaugeSources, serverGauges } from "./server-gauges.ts";
 export class ServerMetrics {
   readonly registry = new MetricsRegistry();
   /** Slow writes of the log since `srst` (`fsync.warningthresholdms`). */
-  readonly slowSyncs = { value: 0 };
+  slowSyncs = 0;
+  /** The connections that a limit of the client ports has rejected. */
+  rejectedAtAccept = 0;
   readonly handshakes = new HandshakeCounts();
-  /** Reads the tree's `highSequenceCounter`. It is not in the registry, because only Prometheus shows it. */
-  highSequenceCounter: () => number = () => 0;
   #stats: ServerStats | undefined;
   #digestMismatches = 0;
-  #rejectedAtAccept = 0;
 
   readonly #fsyncTime = this.registry.summary("fsynctime");
-  readonly #snapshotTime = this.registry.summary("snapshottime");
+  readonly snapshotTime = this.registry.summary("snapshottime");
   readonly #databaseInitTime = this.registry.summary("dbinittime");
   readonly #snapshotLoadTime = this.registry.summary("startup_snap_load_time");
   readonly #replayTime = this.registry.summary("startup_txns_load_time");
@@ -38,13 +36,13 @@ export class ServerMetrics {
   readonly #logFlush = this.registry.summary("sync_processor_queue_flush_time_ms");
   readonly #logAppendTime = this.registry.summary("sync_process_time");
   readonly #logTotal = this.registry.summary("sync_processor_queue_and_flush_time_ms");
-  readonly #stalls = this.registry.summary("jvm_pause_time_ms");
-  readonly #dropped = this.registry.counter("connection_drop_count");
-  readonly #unrecoverable = this.registry.counter("unrecoverable_error_count");
+  readonly stalls = this.registry.summary("jvm_pause_time_ms");
+  readonly dropped = this.registry.counter("connection_drop_count");
+  readonly unrecoverable = this.registry.counter("unrecoverable_error_count");
 
   readonly storage: StorageObserver = {
     synced: (elapsedMs) => this.#fsyncTime.add(elapsedMs),
-    slowSync: () => void this.slowSyncs.value++,
+    slowSync: () => void this.slowSyncs++,
     digestMismatch: () => void this.#digestMismatches++,
     recovered: (snapshotMs, replayMs, txns) => {
       this.#databaseInitTime.add(snapshotMs + replayMs);
@@ -79,42 +77,22 @@ export class ServerMetrics {
     this.#stats!.observer = observer;
   }
 
-  snapshot(elapsedMs: number): void {
-    this.#snapshotTime.add(elapsedMs);
-  }
-
-  stalled(delayMs: number): void {
-    this.#stalls.add(delayMs);
-  }
-
-  connectionRejected(): void {
-    this.#rejectedAtAccept++;
-  }
-
-  connectionDropped(): void {
-    this.#dropped.add(1);
-  }
-
-  unrecoverable(): void {
-    this.#unrecoverable.add(1);
-  }
-
   /**
    * Binds the machine's counters and the gauges. A member has a new machine in each role, but all of them count in the
    * same `stats`.
    */
-  bind(current: () => ServerMachine, stats: ServerStats, sources: GaugeSources): void {
+  bind(sources: GaugeSources): void {
+    const { stats } = sources.machine();
     const { registry } = this;
     this.#stats = stats;
     bindMachineStats(registry, stats);
     const { counters } = stats;
-    registry.bindCounter("connection_rejected", () => counters.connection_rejected + this.#rejectedAtAccept);
+    registry.bindCounter("connection_rejected", () => counters.connection_rejected + this.rejectedAtAccept);
     registry.bindCounter("digest_mismatches_count", () => this.#digestMismatches);
     registry.bindCounter("unsuccessful_handshake", () => this.handshakes.failed);
     registry.bindCounter("tls_handshake_exceeded", () => this.handshakes.exceeded);
     registry.bindCounter("cnxn_closed_without_zk_server_running", () => this.handshakes.droppedEarly);
-    registry.registerGauges(serverGauges(current, stats, sources, this.handshakes));
-    this.highSequenceCounter = () => current().database.tree.highSequenceCounter;
-    registry.registerGaugeSets(quotaGauges(() => current().database.tree));
+    registry.registerGauges(serverGauges(sources, this.handshakes));
+    registry.registerGaugeSets(quotaGauges(() => sources.machine().database.tree));
   }
 }

@@ -68,7 +68,10 @@ async function open(on: VirtualDisk): Promise<void> {
         flushDelayMs: 0,
         idleFlushMs: 0,
         batchRecordsMax: 1000,
-        persisted: (zxid) => persisted.push(zxid),
+        persisted(zxid) {
+          persisted.push(zxid);
+          onPersisted();
+        },
         snapshotDue() {},
         failed: (error) => failures.push(error),
         observe: { appended() {}, flushed() {} },
@@ -76,9 +79,17 @@ async function open(on: VirtualDisk): Promise<void> {
   });
 }
 
+let onPersisted = (): void => {};
+
+function nextPersisted(): Promise<void> {
+  return new Promise((resolve) => {
+    onPersisted = resolve;
+  });
+}
+
 async function append(...zxids: number[]): Promise<void> {
   storageManager.append(zxids.map((zxid) => ({ zxid: zx(zxid), bytes: txn(zxid) })));
-  await clock.runUntil(storageManager.drained());
+  await clock.runUntil(nextPersisted());
 }
 
 function perform(job: StorageJob): Promise<JobDone> {
@@ -320,7 +331,7 @@ describe.each(["create", "setData", "failed multi"])(
     it.each([10, 11])("is doubtful only if that is a committed write (committed: %i)", async (committed) => {
       const bytes = kind === "create" ? txn(11) : encodeTxn(logged(11, kind === "setData" ? update : failed));
       storageManager.append([{ zxid: zx(11), bytes }]);
-      await clock.runUntil(storageManager.drained());
+      await clock.runUntil(nextPersisted());
       const dropped = { after: zx(0), evidence: "unknown", committed: zx(committed) } as const;
       await perform({
         kind: "installSnapshot",

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
-import { createLogWorker } from "../../../src/server/disk/create-workers.ts";
+import { createLogWorker } from "../../../src/server/disk/connect-storage.ts";
 import { LogWorker, type LogWorkerOptions } from "../../../src/server/disk/log-worker.ts";
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));

@@ -5,34 +5,39 @@ import { argumentBytesOf, runFourLetterWord } from "../../admin/four-letter-word
 import { whitelistOf } from "../../admin/four-letter-words/whitelist.ts";
 import { fourLetterWordOf } from "../../admin/four-letter-words/word-table.ts";
 import { listedMembers } from "../../admin/listed-members.ts";
-import type { Log, Timer } from "../../base/ports.ts";
-import type { Config } from "../../config/config.ts";
-import { parseMembershipText } from "../../core/quorum/membership-text.ts";
+import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
+import { parseValidatedMembership } from "../../core/quorum/membership-text.ts";
 import { ADMIN_WORD, type EnsembleListing } from "../../protocol/admin-location.ts";
 import type { FourLetterWordParser } from "../../transport/client-connection.ts";
+import type { ServerContext } from "../server-context.ts";
+import { nextTurn } from "../timers.ts";
 import type { AdminEndpoint } from "./admin-endpoint.ts";
 import type { CommandHandler } from "./gateway.ts";
 
 const ADMIN_CODE = Buffer.from(ADMIN_WORD).readInt32BE();
 
-export interface CommandAnswersOptions {
+/** The length of a four-letter word. */
+const WORD_BYTES = 4;
+
+export interface WordsContext extends Pick<ServerContext, "config" | "ports"> {
   readonly adminEndpoint: AdminEndpoint;
-  readonly config: Config;
   readonly view: AdminView;
-  readonly timer: Timer;
-  readonly log: Log;
-  /** Counts a four-letter word that was received on a connection, or a part of its response that was sent. */
-  readonly count: (connection: number, packets: "packetsReceived" | "packetsSent") => void;
+  readonly machine: () => ServerMachine;
 }
 
 /** Returns the functions with which the client port recognises and answers four-letter words. */
-export function commandAnswers(options: CommandAnswersOptions): {
+export function fourLetterWords({ config, ports, adminEndpoint, view, machine }: WordsContext): {
   readonly words: FourLetterWordParser;
   readonly answer: CommandHandler;
 } {
-  const { config, view, timer, log, count, adminEndpoint } = options;
   const whitelist = whitelistOf(config.admin.fourLetterWords, config.requests.hasReadOnlyMode);
-  const nextTurn = (): Promise<void> => new Promise((resolve) => timer.soon(resolve));
+  const count = (connection: number, packets: "packetsReceived" | "packetsSent"): void => {
+    const { stats, connections } = machine();
+    stats[packets]++;
+    if (packets === "packetsReceived") stats.counters.bytes_received_count += WORD_BYTES;
+    const requester = connections.get(connection);
+    if (requester !== undefined) requester.stats[packets]++;
+  };
   return {
     words: {
       wordOf: (code) => (code === ADMIN_CODE ? ADMIN_WORD : fourLetterWordOf(code)),
@@ -45,13 +50,14 @@ export function commandAnswers(options: CommandAnswersOptions): {
         return connection.sendPart(Buffer.from(chunk, "utf8"));
       };
       const caller = credentialsOf({ address: connection.peerAddress, encryption: connection.encryption });
+      const options = { whitelist, nextTurn: () => nextTurn(ports.timer), caller };
       try {
         // The command line depends on this word as zkServer.sh does on `srvr`, so the whitelist does not apply.
         if (word === ADMIN_WORD)
           await write(`${JSON.stringify({ ...adminEndpoint.location, ...listingOf(view) })}\n`);
-        else await runFourLetterWord(word, argument, view, { whitelist, nextTurn, caller }, write);
+        else await runFourLetterWord(word, argument, view, options, write);
       } catch (error) {
-        log.error(
+        ports.log.error(
           { word, connection: connection.id },
           `four-letter word failed: ${(error as Error).message}`,
         );
@@ -63,9 +69,6 @@ export function commandAnswers(options: CommandAnswersOptions): {
 function listingOf(view: AdminView): EnsembleListing {
   const lines = view.quorum()?.membership;
   if (lines === undefined) return { members: [] };
-  const { servers } = parseMembershipText(lines.join("\n"), {
-    allowsSeveralAddresses: true,
-    hasOracle: false,
-  });
+  const { servers } = parseValidatedMembership(lines.join("\n"));
   return { serverId: view.configuration().serverId, members: listedMembers(servers) };
 }

@@ -6,39 +6,54 @@ import { NeededLogs } from "./needed-logs.ts";
 import type { OpenStorage } from "./open-storage.ts";
 import { type DatabaseServer, ServedSnapshot } from "./served-snapshot.ts";
 import { SnapshotWorker } from "./snapshot-worker.ts";
+import { StorageManager } from "./storage-manager.ts";
 
 /** What the workers that write the log and the snapshots need. */
-export type DiskContext = Pick<
-  ServerContext,
-  "config" | "ports" | "storage" | "metrics" | "timeline" | "failed"
->;
+type DiskContext = Pick<ServerContext, "config" | "ports" | "storage" | "metrics" | "timeline" | "failed">;
 
-/** @param served returns the machine whose database is written, or undefined while none is serving */
-export function createSnapshotWorker(
+/**
+ * Connects the log and the snapshots of a server.
+ *
+ * @param served returns the machine whose database is written, or undefined while none is serving
+ */
+export function connectStorage(
+  context: DiskContext,
+  served: () => DatabaseServer | undefined,
+  persisted: (zxid: Zxid) => void,
+): { readonly snapshots: SnapshotWorker; readonly storageManager: StorageManager } {
+  const { storage, ports } = context;
+  const snapshots = createSnapshotWorker(context, served);
+  const storageManager = new StorageManager({
+    ...ports,
+    storage,
+    snapshots,
+    createWorker: (log, policy) => createLogWorker(context, { log, policy }, snapshots, persisted),
+  });
+  return { snapshots, storageManager };
+}
+
+function createSnapshotWorker(
   { config, ports, storage, metrics, timeline, failed }: DiskContext,
   served: () => DatabaseServer | undefined,
 ): SnapshotWorker {
   const { recovered, snapshots } = storage;
-  const { clock, timer, log } = ports;
   const isNew = recovered.origin === "new";
   return new SnapshotWorker({
+    ...ports,
     store: snapshots,
     source: () => {
       const server = served();
       return server === undefined ? undefined : new ServedSnapshot(server, served);
     },
-    clock,
-    timer,
-    log,
     // Programs that change a Config know this field, which otherwise equals snapshotMinIntervalMs.
     minIntervalMs: config.storage.snapshotRestMs,
     newest: isNew
-      ? { zxid: recovered.lastZxid, timestampS: Math.floor(clock.now().wallMs / 1000) }
+      ? { zxid: recovered.lastZxid, timestampS: Math.floor(ports.clock.now().wallMs / 1000) }
       : undefined,
     neededLogs: new NeededLogs(storage.logStarts, recovered.snapshotZxid ?? ZXID_ZERO),
     failed: (error) => failed(ExitCode.snapshotFailed, "the snapshot could not be written", error),
     observe(elapsedMs, { zxid, bytes }) {
-      metrics.snapshot(elapsedMs);
+      metrics.snapshotTime.add(elapsedMs);
       timeline.add(
         "snapshot",
         "info",

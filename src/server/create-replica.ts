@@ -1,0 +1,60 @@
+import type { Ready } from "../core/ready.ts";
+import type { ClientServices } from "./clients/client-services.ts";
+import type { StorageManager } from "./disk/storage-manager.ts";
+import type { ServerFeed } from "./feed/start-feed.ts";
+import type { HistoryService } from "./history/history-service.ts";
+import type { Lazy } from "./lazy.ts";
+import { reportEvent } from "./logging/machine-log.ts";
+import { type IoHandlers, Replica, type ReplicaOptions } from "./replica.ts";
+import { ExitCode } from "./startup/exit-code.ts";
+
+/** Creates the host loop that carries out a machine's decisions with this log and these clients. */
+export function createReplica<In, Out extends Ready>(
+  { ports, metrics, failed, gateway, audit, tickets, feed, history, hold, timeline }: ClientServices,
+  storageManager: StorageManager,
+  options: Pick<ReplicaOptions<In, Out>, "machine" | "late" | "busy"> &
+    Pick<IoHandlers<Out>, "performMember">,
+): Replica<In, Out> {
+  const { clock, timer, log } = ports;
+  /** Passes a request to a service that may not be loaded yet. A malformed request closes the connection. */
+  const serve = (
+    what: string,
+    service: Lazy<ServerFeed | HistoryService>,
+    { connection, body }: { connection: number; body: Uint8Array },
+  ): void => {
+    service
+      .load()
+      .then(async ({ wire }) => {
+        while (hold?.isHolding) await hold.passed();
+        await wire.answer(connection, body);
+      })
+      .catch(({ message }: Error) => {
+        log.warn({ connection }, `closing the connection after a request for ${what}: ${message}`);
+        gateway.closeConnection(connection);
+      });
+  };
+  const handlers: IoHandlers<Out> = {
+    performMember: options.performMember,
+    append: (entries) => storageManager.append(entries),
+    send: (output) => gateway.send(output),
+    whenReleased: (connection, callback) => gateway.get(connection)?.whenReleased?.(callback),
+    pauseReading: (connection) => gateway.pauseReading(connection),
+    resumeReading: (connection) => gateway.resumeReading(connection),
+    reportTaken: (connection) => gateway.reportTaken(connection),
+    report(event) {
+      if (event.kind === "ticketPresented") tickets.check(event);
+      if (event.kind === "feedRequested") serve("the change feed", feed, event);
+      if (event.kind === "historyRequested") serve("history", history, event);
+      reportEvent(event, log, audit);
+      timeline.observe(event);
+    },
+  };
+  return new Replica({
+    ...options,
+    clock,
+    timer,
+    handlers,
+    failed: (error) => failed(ExitCode.unexpected, "the server's state machine failed", error),
+    observe: metrics.turn,
+  });
+}

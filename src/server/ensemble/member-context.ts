@@ -1,0 +1,27 @@
+import type { QuorumView } from "../../core/quorum/quorum-view.ts";
+import type { StoredLineage } from "../../core/zab/lineage/lineage-tracker.ts";
+import type { Peer } from "../../core/zab/peer.ts";
+import type { PeerInput } from "../../core/zab/peer-io.ts";
+import type { Epochs } from "../../storage/directory/epoch-rules.ts";
+import type { ServerContext } from "../server-context.ts";
+import type { MembershipKeeper } from "./membership-keeper.ts";
+import type { SafetyFiles } from "./safety/safety-files.ts";
+import type { QuorumSecurity } from "./security/quorum-security.ts";
+
+/** What a member has read from its disk before it is put together. */
+export interface MemberStart {
+  readonly epochs: Epochs;
+  readonly lineage: StoredLineage;
+  readonly safetyFiles: SafetyFiles;
+  readonly view: QuorumView;
+  readonly memberships: MembershipKeeper;
+  /** Undefined without TLS and SASL between servers. */
+  readonly security: QuorumSecurity | undefined;
+}
+
+/** What the storage, the network and the clients of a member are assembled from. */
+export interface MemberContext extends ServerContext {
+  readonly start: MemberStart;
+  readonly machine: Peer;
+  readonly step: (input: PeerInput) => void;
+}
