@@ -60,9 +60,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
   readonly #clock: Clock;
   readonly #timer: Timer;
   readonly #handlers: IoHandlers<Out>;
-  readonly #failed: (error: unknown) => void;
-  readonly #observe: TurnObserver;
-  readonly #late: ((delayMs: number) => void) | undefined;
+  readonly #options: ReplicaOptions<In, Out>;
   readonly #busy: (() => void) | undefined;
   readonly #outputs: OutputPacer;
   readonly #turn = (): void => this.#endTurn();
@@ -83,9 +81,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
     this.#clock = options.clock;
     this.#timer = options.timer;
     this.#handlers = options.handlers;
-    this.#failed = options.failed;
-    this.#observe = options.observe;
-    this.#late = options.late;
+    this.#options = options;
     this.#busy = options.busy;
     this.#outputs = new OutputPacer(options.timer, (output) => {
       if (this.#handlers.send(output)) this.#machine.reuse(output);
@@ -153,7 +149,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
     // A resumed connection may have begun the next turn, but its next read comes later.
     this.#now = undefined;
     const doneMs = this.#clock.now().elapsedMs;
-    this.#observe(inputCount, steppedMs - beganMs, doneMs - steppedMs);
+    this.#options.observe(inputCount, steppedMs - beganMs, doneMs - steppedMs);
     this.#armTick(doneMs);
   }
 
@@ -182,7 +178,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
     this.#tickAt = deadline;
     const delayMs = Math.max(0, deadline - nowMs);
     this.#cancelTick = this.#timer.after(delayMs, () => {
-      this.#late?.(this.#clock.now().elapsedMs - nowMs - delayMs);
+      this.#options.late?.(this.#clock.now().elapsedMs - nowMs - delayMs);
       this.#timer.soon(() => {
         this.#tickAt = Number.POSITIVE_INFINITY;
         this.step({ kind: "tick" });
@@ -192,6 +188,6 @@ export class Replica<In = Input, Out extends Ready = Ready> {
 
   #fail(error: unknown): void {
     this.stop();
-    this.#failed(error);
+    this.#options.failed(error);
   }
 }

@@ -8,18 +8,13 @@ const STANDALONE_SESSION_SERVER_ID = 1;
 export function serverOptionsOf(config: Config): ServerOptions {
   const { sessions, tree, requests, clients } = config;
   return {
-    tickTimeMs: sessions.tickTimeMs,
-    timeoutMinMs: sessions.timeoutMinMs,
-    timeoutMaxMs: sessions.timeoutMaxMs,
+    ...sessions,
+    ...tree,
     serverId: STANDALONE_SESSION_SERVER_ID,
     frameBytesMax: requests.juteMaxBufferBytes,
     hasKeeperDiscovery: requests.hasKeeperDiscovery,
     fieldBytesMax: requests.juteMaxBufferBytes + requests.juteExtraBytes,
     sessionlessCnxnTimeoutMs: clients.sessionlessCnxnTimeoutMs,
-    hasExtendedTypes: tree.hasExtendedTypes,
-    hasDigest: tree.hasDigest,
-    listsEphemeralsInCloseSession: sessions.listsEphemeralsInCloseSession,
-    enforcesQuota: tree.enforcesQuota,
     allowsReconfig: config.ensemble.allowsReconfig,
     // Local sessions exist in an ensemble only (client-protocol 7.4).
     hasLocalSessions: false,

@@ -6,6 +6,8 @@ import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import { NO_NODE } from "../../core/tree/tree-types.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 
+type AclSource = Pick<ServerMachine, "accessControl" | "database">;
+
 /**
  * Decides whether the caller of an admin command has all of `permissions` on the ACL of `path` (operations 2.1). The
  * caller authenticates with the same schemes as a client connection.
@@ -16,7 +18,7 @@ export function authorizeCaller(
   caller: AdminCredential,
   permissions: number,
   path: string,
-  machine: Pick<ServerMachine, "accessControl" | "database">,
+  machine: AclSource,
   counts: (entry: ACL) => boolean = () => true,
 ): AuthorizationResult {
   const ids = identitiesOf(caller, machine);
@@ -42,7 +44,7 @@ export function hasPermissions(
   ids: readonly AuthId[],
   permissions: number,
   path: string,
-  { accessControl, database }: Pick<ServerMachine, "accessControl" | "database">,
+  { accessControl, database }: AclSource,
   counts: (entry: ACL) => boolean = () => true,
 ): boolean {
   const node = database.tree.lookup(path);
@@ -55,10 +57,7 @@ export function hasPermissions(
 }
 
 /** Whether the caller has all permissions on `/` by name or as a super user, and not merely as `world:anyone`. */
-export function isNamedAdministrator(
-  caller: AdminCredential,
-  machine: Pick<ServerMachine, "accessControl" | "database">,
-): boolean {
+export function isNamedAdministrator(caller: AdminCredential, machine: AclSource): boolean {
   // With skipACL every check passes, so it proves nothing about the caller.
   if (machine.accessControl.allows([{ perms: 0, id: { scheme: "world", id: "anyone" } }], Perms.READ, []))
     return false;

@@ -95,8 +95,8 @@ export class BackupService implements Backups {
     if (!config.admin.allowsSnapshot)
       throw new BackupError(503, "The command is disabled by admin.snapshot.enabled=false");
     ports.log.info({ peer: caller.address }, `admin command backup reads the ${query.part}`);
-    const { answerBackup } = await import("./server-source.ts");
-    return answerBackup(this.#context, query);
+    const { serveBackup } = await import("./server-source.ts");
+    return serveBackup(this.#context, query);
   }
 
   async #receive(stream: AsyncIterable<Uint8Array>, claim: MemoryClaim) {

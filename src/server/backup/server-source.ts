@@ -49,7 +49,7 @@ async function* chunksOf(snapshot: ExactSnapshot): Chunks {
 }
 
 /** Answers the admin command `backup`. */
-export async function answerBackup(context: ServerBackupContext, query: BackupQuery): Promise<BackupReply> {
+export async function serveBackup(context: ServerBackupContext, query: BackupQuery): Promise<BackupReply> {
   const source = serverSource(context);
   const { timer } = context.ports;
   if (query.part === "snapshot") {

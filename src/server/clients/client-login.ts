@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import type { Rng } from "../../base/ports.ts";
 import type { AuthConfig, SaslLoginConfig } from "../../config/config.ts";
 import { CLIENT_REALM } from "../../config/password-file.ts";
@@ -6,11 +5,10 @@ import { aclNameOf, type PrincipalNaming, PrincipalRules } from "../../core/sasl
 import type { SaslLogin } from "../../core/sasl/sasl-login.ts";
 import { DigestMd5Acceptor } from "../../protocol/sasl/digest-md5-acceptor.ts";
 import type { SaslAcceptor } from "../../protocol/sasl/mechanism.ts";
+import { md5 } from "./section-login.ts";
 
 /** The first byte of an initial GSS-API token (RFC 2743, 3.1). */
 const GSS_TOKEN_TAG = 0x60;
-
-const md5 = (bytes: Uint8Array): Uint8Array => createHash("md5").update(bytes).digest();
 
 /** The SASL logins of the client port, as configured in the JAAS file and the password file. */
 export class ClientLogin implements SaslLogin {

@@ -35,7 +35,7 @@ export interface SaslInitiators {
   close(): void;
 }
 
-const md5 = (bytes: Uint8Array): Uint8Array => createHash("md5").update(bytes).digest();
+export const md5 = (bytes: Uint8Array): Uint8Array => createHash("md5").update(bytes).digest();
 
 /** Prepares to accept the logins that a section allows. @throws {@link ConfigError} */
 export async function openAcceptors(

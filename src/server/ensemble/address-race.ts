@@ -1,11 +1,15 @@
 import type { Endpoint, NetLink, NetLinkHandler, Network, Timer } from "../../base/ports.ts";
 
-export interface AddressRaceOptions {
+export interface DialOptions {
   readonly network: Network;
   readonly timer: Timer;
-  /** How long one address may take to answer. */
-  readonly timeoutMs: number;
+  /** `cnxTimeout`: how long one address may take to answer. */
+  readonly connectTimeoutMs: number;
+  /** `tcpKeepAlive`. */
   readonly hasTcpKeepAlive: boolean;
+}
+
+export interface AddressRaceOptions extends DialOptions {
   /** The first address has answered; the others are given up. */
   opened(link: NetLink): NetLinkHandler;
   /** One address did not answer. */
@@ -47,11 +51,11 @@ export class AddressRace {
     for (const giveUp of this.#dials.values()) giveUp();
     this.#dials.clear();
     this.#waiting = [];
-    this.#stopClock();
+    this.#cancelHeadStart();
   }
 
   #dialNext(): void {
-    this.#stopClock();
+    this.#cancelHeadStart();
     const [to, ...others] = this.#waiting;
     if (to === undefined) return;
     this.#waiting = others;
@@ -62,7 +66,7 @@ export class AddressRace {
   }
 
   #dial(to: Endpoint): () => void {
-    const { network, timeoutMs, hasTcpKeepAlive, opened, failed, lost } = this.#options;
+    const { network, connectTimeoutMs: timeoutMs, hasTcpKeepAlive, opened, failed, lost } = this.#options;
     return network.dial(
       { to, timeoutMs, hasTcpKeepAlive },
       (link) => {
@@ -79,7 +83,7 @@ export class AddressRace {
     );
   }
 
-  #stopClock(): void {
+  #cancelHeadStart(): void {
     this.#cancelNext?.();
     this.#cancelNext = undefined;
   }

@@ -1,3 +1,4 @@
+import { Fifo } from "../../base/fifo.ts";
 import type { DurableSend, EpochsStored, JobDone, PeerReady, StorageJob } from "../../core/zab/peer-io.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 
@@ -22,8 +23,6 @@ interface Item {
 }
 
 const NOTHING = 0 as Zxid;
-/** How many finished entries may stay at the front of the array before it is compacted. */
-const DONE_MAX = 1024;
 
 /**
  * Makes sure that a server acknowledges only what is on its disk. There is one entry for each Ready, handled strictly
@@ -35,8 +34,7 @@ const DONE_MAX = 1024;
  */
 export class DurableQueue {
   readonly #options: DurableQueueOptions;
-  #items: Item[] = [];
-  #head = 0;
+  readonly #items = new Fifo<Item>();
   #isBusy = false;
   /** The entry that is being performed. It never rejects. */
   #inProgress: Promise<void> = Promise.resolve();
@@ -53,7 +51,7 @@ export class DurableQueue {
 
   /** Entries that wait. */
   get size(): number {
-    return this.#items.length - this.#head;
+    return this.#items.length;
   }
 
   /** Call once for every Ready, in order; its `append` is on its way to the log. */
@@ -78,26 +76,21 @@ export class DurableQueue {
   /** Drops all waiting entries. Resolves when the one in progress has finished. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    this.#items = [];
-    this.#head = 0;
+    this.#items.drain();
     await this.#inProgress;
   }
 
   #run(): void {
-    while (!this.#isBusy && this.#head < this.#items.length) {
-      const { barrier, generation, work } = this.#items[this.#head]!;
+    while (!this.#isBusy && this.#items.length > 0) {
+      const { barrier, generation, work } = this.#items.peek()!;
       if (generation === this.#durableGeneration && barrier > this.#durable) return;
-      this.#head++;
+      this.#items.shift();
       if (work.epochs === undefined && work.memberships === undefined && work.jobs.length === 0) {
         this.#options.send(work.sendAfterPersist);
       } else {
         this.#isBusy = true;
         this.#inProgress = this.#perform(work);
       }
-    }
-    if (this.#head === this.#items.length || this.#head > DONE_MAX) {
-      this.#items = this.#items.slice(this.#head);
-      this.#head = 0;
     }
   }
 

@@ -1,4 +1,4 @@
-import type { Endpoint, Log, NetLink, NetLinkHandler, Network, Timer } from "../../base/ports.ts";
+import type { Endpoint, NetLink, NetLinkHandler, Network } from "../../base/ports.ts";
 import { memberOf, type ServerSpec } from "../../core/quorum/membership.ts";
 import type { QuorumView } from "../../core/quorum/quorum-view.ts";
 import {
@@ -7,22 +7,16 @@ import {
   encodeInitialMessage,
   type InitialMessage,
 } from "../../protocol/election-wire.ts";
-import { ElectionPeer } from "./election-peer.ts";
+import { type ElectionLinkOptions, ElectionPeer } from "./election-peer.ts";
 import { NameRefresh } from "./name-refresh.ts";
-import { type BindAddress, PortListener } from "./port-listener.ts";
+import { PortListener } from "./port-listener.ts";
 import { dialableHost } from "./wildcard-hosts.ts";
 
-export interface ElectionNetworkOptions {
-  readonly sid: number;
+export interface ElectionNetworkOptions extends ElectionLinkOptions {
   /** This server's line until a configuration lists it. */
   readonly own?: ServerSpec | undefined;
-  readonly network: Network;
   /** With TLS or SASL, creates the network to use instead. That network sends the initial message itself. */
   readonly secured?: ((initialMessage: () => Uint8Array) => Network) | undefined;
-  readonly timer: Timer;
-  readonly log: Log;
-  /** `cnxTimeout`. */
-  readonly connectTimeoutMs: number;
   /** `quorumCnxnTimeoutMs`: how long a dialer may take to identify itself. */
   readonly readTimeoutMs: number;
   /** `electionPortBindRetry`; 0 means forever. */
@@ -31,14 +25,6 @@ export interface ElectionNetworkOptions {
   readonly listensOnAllAddresses: boolean;
   /** `multiAddress.enabled`: the initial message names all addresses, which servers before 3.6 do not understand. */
   readonly sendsV2: boolean;
-  /** `tcpKeepAlive`. */
-  readonly hasTcpKeepAlive?: boolean;
-  /** Whether a link begins with a TLS or SASL handshake. */
-  readonly hasHandshake?: boolean;
-  /** Delivers the payload of a notification. The receiver may keep it. */
-  received(from: number, payload: Uint8Array): void;
-  /** Called when none of a peer's election addresses can be reached. */
-  unreachable(sid: number): void;
   /** The election port cannot be bound: this server can take part in no election (exit code 14). */
   failed(error: Error): void;
 }
@@ -73,16 +59,12 @@ export class ElectionNetwork {
     this.#network = options.secured?.(() => this.#initialMessage()) ?? options.network;
     this.#names = new NameRefresh({ ...options, hosts: () => this.#linkedHosts() });
     this.#listener = new PortListener({
+      ...options,
       network: this.#network,
-      timer: options.timer,
-      log: options.log,
       what: "election port",
       quietTries: 1,
       accepted: (link) => this.#accepted(link),
-      giveUp:
-        options.bindRetries === 0
-          ? undefined
-          : { tries: options.bindRetries, failed: (error) => options.failed(error) },
+      giveUp: options.bindRetries === 0 ? undefined : { tries: options.bindRetries, failed: options.failed },
     });
   }
 
@@ -94,7 +76,7 @@ export class ElectionNetwork {
     for (const [sid, peer] of this.#peers) {
       if (!this.#isMember(sid) && peer.isIdle) this.#peers.delete(sid);
     }
-    if (this.#isListening) void this.#listener.listen(this.#bindAddresses());
+    if (this.#isListening) void this.#listener.listen(this.#own);
   }
 
   /**
@@ -104,7 +86,7 @@ export class ElectionNetwork {
   async listen(): Promise<void> {
     this.#isListening = true;
     this.#names.run();
-    await this.#listener.listen(this.#bindAddresses());
+    await this.#listener.listen(this.#own);
   }
 
   /** The bound election ports. */
@@ -141,11 +123,6 @@ export class ElectionNetwork {
     await this.#listener.close();
   }
 
-  #bindAddresses(): BindAddress[] {
-    if (!this.#options.listensOnAllAddresses) return [...this.#own];
-    return [...new Set(this.#own.map(({ port }) => port))].map((port) => ({ host: null, port }));
-  }
-
   #initialMessage(): Uint8Array {
     return encodeInitialMessage(this.#options.sid, this.#own, this.#options.sendsV2 ? 2 : 1);
   }
@@ -157,29 +134,13 @@ export class ElectionNetwork {
   #peer(sid: number): ElectionPeer {
     let peer = this.#peers.get(sid);
     if (peer === undefined) {
-      const {
-        secured,
-        timer,
-        log,
-        connectTimeoutMs,
-        hasTcpKeepAlive = false,
-        received,
-        unreachable,
-      } = this.#options;
       peer = new ElectionPeer(sid, {
-        sid: this.#options.sid,
+        ...this.#options,
         network: this.#network,
-        timer,
-        log,
-        connectTimeoutMs,
-        hasTcpKeepAlive,
-        hasHandshake: this.#options.hasHandshake ?? false,
         introduce: (link) => {
-          if (secured === undefined) link.write(this.#initialMessage());
+          if (this.#options.secured === undefined) link.write(this.#initialMessage());
         },
         addressesOf: (of) => this.#addressesOf(of),
-        received,
-        unreachable,
       });
       this.#peers.set(sid, peer);
     }
@@ -219,8 +180,7 @@ export class ElectionNetwork {
         }
       },
       closed: (reason) => {
-        this.#handshakes.get(link)?.();
-        this.#handshakes.delete(link);
+        this.#forgetHandshake(link);
         served?.closed(reason);
       },
     };
@@ -245,8 +205,7 @@ export class ElectionNetwork {
       return undefined;
     }
     if (dialer.sid > this.#options.sid) {
-      this.#handshakes.get(link)?.();
-      this.#handshakes.delete(link);
+      this.#forgetHandshake(link);
       const handler = this.#peer(dialer.sid).accept(link, reader);
       this.#names.run();
       return handler;
@@ -270,10 +229,14 @@ export class ElectionNetwork {
       : undefined;
   }
 
-  /** Closes a link that is still in its handshake, and logs the reason if there is one. */
-  #endHandshake(link: NetLink, reason: string | undefined): void {
+  #forgetHandshake(link: NetLink): void {
     this.#handshakes.get(link)?.();
     this.#handshakes.delete(link);
+  }
+
+  /** Closes a link that is still in its handshake, and logs the reason if there is one. */
+  #endHandshake(link: NetLink, reason: string | undefined): void {
+    this.#forgetHandshake(link);
     // After a login its last packet may not have left yet.
     if (this.#options.secured === undefined) link.destroy();
     else link.close();

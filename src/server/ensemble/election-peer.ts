@@ -1,8 +1,8 @@
 import { Buffer } from "node:buffer";
-import type { Endpoint, Log, NetLink, NetLinkHandler, Network, Timer } from "../../base/ports.ts";
+import type { Endpoint, Log, NetLink, NetLinkHandler } from "../../base/ports.ts";
 import { encodeAbstention } from "../../core/election/notification.ts";
 import { ElectionWireError, ElectionWireReader, encodeElectionFrame } from "../../protocol/election-wire.ts";
-import { AddressRace } from "./address-race.ts";
+import { AddressRace, type DialOptions } from "./address-race.ts";
 
 /** A link with more unsent bytes gets no further notifications. The newest one is sent when it has drained. */
 const HELD_BACK_BYTES = 64 * 1024;
@@ -25,23 +25,23 @@ const NEW_LINK_GRACE_MS = 1000;
 
 const WARNINGS_MAX = 16;
 
-/** What all links of one server have in common. */
-export interface ElectionContext {
+/** What all election links of one server have in common. */
+export interface ElectionLinkOptions extends DialOptions {
   readonly sid: number;
-  readonly network: Network;
-  readonly timer: Timer;
   readonly log: Log;
-  readonly connectTimeoutMs: number;
-  readonly hasTcpKeepAlive: boolean;
   /** Whether a link begins with a TLS or SASL handshake. */
-  readonly hasHandshake: boolean;
+  readonly hasHandshake?: boolean;
+  /** Delivers the payload of a notification. The receiver may keep it. */
+  received(from: number, payload: Uint8Array): void;
+  /** Called when none of a peer's election addresses can be reached. */
+  unreachable(sid: number): void;
+}
+
+interface ElectionContext extends ElectionLinkOptions {
   /** Sends the initial message on a dialed link. */
   introduce(link: NetLink): void;
   /** A peer's election addresses, the most likely one first. */
   addressesOf(sid: number): readonly Endpoint[];
-  received(from: number, payload: Uint8Array): void;
-  /** Nobody answered at any address of the peer. */
-  unreachable(sid: number): void;
 }
 
 /**
@@ -74,10 +74,7 @@ export class ElectionPeer {
     this.sid = sid;
     this.#context = context;
     this.#race = new AddressRace({
-      network: context.network,
-      timer: context.timer,
-      timeoutMs: context.connectTimeoutMs,
-      hasTcpKeepAlive: context.hasTcpKeepAlive,
+      ...context,
       opened: (link) => this.#opened(link),
       failed: (reason) =>
         this.#report(`cannot connect to the election port of server ${this.sid}: ${reason}`),

@@ -29,7 +29,7 @@ export class LeaderTransfers {
     this.#step({ kind: "stopping" });
   }
 
-  /** Hands the leadership over if this member has it. The machine logs the result. */
+  /** Transfers the leadership if this member has it. The machine logs the result. */
   async resign(): Promise<void> {
     if (this.#peer.state === "leading") await this.#pending;
     if (this.#peer.state === "leading" && this.#peer.isServing) await this.#start(undefined);

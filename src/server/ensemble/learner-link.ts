@@ -1,19 +1,18 @@
 import { Buffer } from "node:buffer";
-import type { Clock, Log, NetLink, NetLinkHandler, Timer } from "../../base/ports.ts";
+import type { Clock, Log, NetLink, NetLinkHandler } from "../../base/ports.ts";
 import type { Database } from "../../core/tree/database.ts";
 import { PacketType } from "../../core/zab/packets.ts";
-import type { LinkId, LinkSend, PacketReceived, PeerInput } from "../../core/zab/peer-io.ts";
+import type { LinkId, PacketReceived, PeerInput } from "../../core/zab/peer-io.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import { packetDataBytesMax, QuorumStream, SNAPSHOT_END } from "../../protocol/quorum-stream.ts";
 import type { QuorumPacket } from "../../protocol/records/quorum.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { SnapshotDecoder } from "../../storage/snapshot/snapshot-decoder.ts";
-import { LinkOutbox, type LinkOutboxOptions, type LinkTraffic } from "./link-outbox.ts";
+import { LinkOutbox, type LinkOutboxOptions } from "./link-outbox.ts";
 
 /** The dependencies that all learner links share. */
-export interface LinkContext extends Pick<LinkOutboxOptions, "readLog" | "logFailed" | "bytesMax"> {
+export interface LinkContext extends Pick<LinkOutboxOptions, "timer" | "readLog" | "logFailed" | "bytesMax"> {
   readonly clock: Clock;
-  readonly timer: Timer;
   readonly log: Log;
   /** Passes an input to the machine. */
   readonly step: (input: PeerInput) => void;
@@ -43,10 +42,10 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
  */
 export class LearnerLink implements NetLinkHandler {
   readonly id: LinkId;
+  readonly outbox: LinkOutbox;
   readonly #net: NetLink;
   readonly #context: LinkContext;
   readonly #stream: QuorumStream;
-  readonly #outbox: LinkOutbox;
   /** Reused for every packet, since the machine reads a packet only during the step. */
   readonly #input: Mutable<PacketReceived>;
   /** The database into which a snapshot is being read, and the zxid from its SNAP packet. */
@@ -63,40 +62,18 @@ export class LearnerLink implements NetLinkHandler {
     const dataBytesMax = packetDataBytesMax(context.fieldBytesMax);
     this.#stream = new QuorumStream(dataBytesMax, id > 0 ? INTRODUCTION_BYTES_MAX : dataBytesMax);
     this.#input = { kind: "packet", link: id, packet: NO_PACKET };
-    const { timer, readLog, logFailed, bytesMax } = context;
-    this.#outbox = new LinkOutbox({
+    this.outbox = new LinkOutbox({
+      ...context,
       net,
-      timer,
-      readLog,
-      logFailed,
-      bytesMax,
       progress: () => this.#progress(),
       snapshotSent: () => this.#reportSoon({ kind: "snapshotSent", link: id }),
       failed: (reason) => this.giveUp(reason),
     });
   }
 
-  /** `address:port` of the other side. */
-  get remote(): string {
-    return this.#net.remote;
-  }
-
   /** Whether a packet has arrived. */
   get hasSentPacket(): boolean {
     return this.#hasSentPacket;
-  }
-
-  get traffic(): LinkTraffic {
-    return this.#outbox.traffic;
-  }
-
-  send(item: LinkSend): void {
-    if (item.kind === "packet") this.#outbox.send(item.bytes);
-    else this.#outbox.stream(item);
-  }
-
-  sendBytes(bytes: Uint8Array): void {
-    this.#outbox.send(bytes);
   }
 
   /** Sends the queued packets now. */
@@ -120,8 +97,8 @@ export class LearnerLink implements NetLinkHandler {
       if (next === undefined && this.id < 0 && this.#snapshot === undefined)
         this.#progress(PACKET_PROGRESS_MS);
       for (; next !== undefined; next = this.#stream.next()) {
-        if (next === SNAPSHOT_END) this.#giveSnapshot();
-        else this.#givePacket(next);
+        if (next === SNAPSHOT_END) this.#deliverSnapshot();
+        else this.#deliverPacket(next);
         if (this.#hasEnded) return;
       }
     } catch (error) {
@@ -136,7 +113,7 @@ export class LearnerLink implements NetLinkHandler {
     this.#context.step({ kind: "linkDown", link: this.id, reason });
   }
 
-  #givePacket(packet: QuorumPacket): void {
+  #deliverPacket(packet: QuorumPacket): void {
     this.#hasSentPacket = true;
     this.#input.packet = packet;
     this.#context.step(this.#input);
@@ -161,7 +138,7 @@ export class LearnerLink implements NetLinkHandler {
     });
   }
 
-  #giveSnapshot(): void {
+  #deliverSnapshot(): void {
     const { database, zxid } = this.#snapshot!;
     this.#snapshot = undefined;
     database.snapshotLoaded(zxid);
@@ -189,7 +166,8 @@ export class LearnerLink implements NetLinkHandler {
   giveUp(reason: string): void {
     if (this.#hasEnded) return;
     const { log, timer, step } = this.#context;
-    const { id, remote } = this;
+    const { id } = this;
+    const { remote } = this.#net;
     log.warn({ link: id, remote }, `closing the link to ${remote}: ${reason}`);
     this.#end();
     this.#net.destroy();
@@ -200,7 +178,7 @@ export class LearnerLink implements NetLinkHandler {
   #end(): void {
     this.#hasEnded = true;
     this.#snapshot = undefined;
-    this.#outbox.close();
+    this.outbox.close();
     this.#context.ended(this.id);
   }
 }

@@ -43,7 +43,7 @@ export class LearnerLinks {
 
   /** The counters of a link. They are zero if the link is gone. */
   traffic(id: LinkId): LinkTraffic {
-    return this.#links.get(id)?.traffic ?? { packetsSent: 0, queuedPackets: 0, queuedBytes: 0 };
+    return this.#links.get(id)?.outbox.traffic ?? { packetsSent: 0, queuedPackets: 0, queuedBytes: 0 };
   }
 
   /** A learner has connected: for `Network.listen`. */
@@ -91,15 +91,16 @@ export class LearnerLinks {
   /** Sends in order and flushes at once, because other servers are waiting. Packets for closed links are dropped. */
   send(sends: readonly LinkSend[]): void {
     for (const item of sends) {
-      const link = this.#links.get(item.link);
-      if (link !== undefined) link.send(item);
+      const outbox = this.#links.get(item.link)?.outbox;
+      if (item.kind === "packet") outbox?.send(item.bytes);
+      else if (outbox !== undefined) outbox.stream(item);
       else if (item.kind === "snapshot") item.walk.abandon();
     }
     for (const link of this.#links.values()) link.flush();
   }
 
   sendDurable(sends: readonly DurableSend[]): void {
-    for (const { link, bytes } of sends) this.#links.get(link)?.sendBytes(bytes);
+    for (const { link, bytes } of sends) this.#links.get(link)?.outbox.send(bytes);
   }
 
   close(links: readonly LinkId[]): void {

@@ -17,30 +17,14 @@ export function memberServerOptionsOf(config: Config): ServerOptions {
 /** The options for the election and for Zab. */
 export function ensembleOptionsOf({ ensemble, files, storage, requests }: Config): EnsembleOptions {
   return {
+    ...ensemble,
     sid: files.serverId,
-    initLimitTicks: ensemble.initLimitTicks,
-    syncLimitTicks: ensemble.syncLimitTicks,
-    connectLimitTicks: ensemble.connectLimitTicks,
-    connectRetryDelayMs: ensemble.connectRetryDelayMs,
-    waitForEpochMaxMs: ensemble.waitForEpochMaxMs,
-    notificationIntervalMinMs: ensemble.notificationIntervalMinMs,
-    notificationIntervalMaxMs: ensemble.notificationIntervalMaxMs,
     rules: {
       allowsSeveralAddresses: ensemble.multiAddress.isEnabled,
       hasOracle: ensemble.oraclePath !== null,
       allowsStandalone: ensemble.allowsStandalone,
     },
-    forcesSnapshotSync: ensemble.forcesSnapshotSync,
     snapshotSizeFactor: storage.snapshotSizeFactor,
-    snapSyncsMax: ensemble.snapSyncsMax,
-    diffSyncsMax: ensemble.diffSyncsMax,
-    observersPersist: ensemble.observersPersist,
-    observerElectionDelayMs: ensemble.observerElectionDelayMs,
-    observerMasterPort: ensemble.observerMasterPort,
-    leaderServes: ensemble.leaderServes,
-    holdTimeMs: ensemble.holdTimeMs,
-    detectionTimeMs: ensemble.detectionTimeMs,
     hasReadOnlyMode: requests.hasReadOnlyMode,
-    ...(ensemble.counterMax === undefined ? {} : { counterMax: ensemble.counterMax }),
   };
 }

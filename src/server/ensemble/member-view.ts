@@ -7,6 +7,7 @@ import type {
   UnservingState,
   ZabState,
 } from "../../admin/quorum-view.ts";
+import { hostAndPort } from "../../base/hosts.ts";
 import type { Config } from "../../config/config.ts";
 import { type HostPort, memberOf, type ServerSpec } from "../../core/quorum/membership.ts";
 import { formatMembership } from "../../core/quorum/membership-text.ts";
@@ -207,15 +208,13 @@ function infoOf(spec: ServerSpec): MemberInfo {
 }
 
 function quorumAddresses({ addresses }: ServerSpec): string[] {
-  return addresses.map(({ host, quorumPort }) => textOf({ host, port: quorumPort }));
+  return addresses.map(({ host, quorumPort }) => hostAndPort(host, quorumPort));
 }
 
 function electionAddresses({ addresses }: ServerSpec): string[] {
-  return addresses.map(({ host, electionPort }) => textOf({ host, port: electionPort }));
+  return addresses.map(({ host, electionPort }) => hostAndPort(host, electionPort));
 }
 
 function textOf(endpoint: HostPort | null): string {
-  if (endpoint === null) return "";
-  const { host, port } = endpoint;
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+  return endpoint === null ? "" : hostAndPort(endpoint.host, endpoint.port);
 }

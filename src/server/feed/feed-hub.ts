@@ -1,11 +1,9 @@
-import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import { ChangeRecorder } from "../../core/feed/change-recorder.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
-import { FeedEndedError, type FeedScope, type FeedStart } from "../../protocol/feed.ts";
-import type { SessionId } from "../../protocol/session-id.ts";
+import { FeedEndedError } from "../../protocol/feed.ts";
 import type { HoldGate } from "../clients/hold-gate.ts";
 import type { HostPorts } from "../host-ports.ts";
-import { FeedReader, type ReaderSources } from "./feed-reader.ts";
+import { FeedReader, type ReaderSources, type Subscriber } from "./feed-reader.ts";
 import { HistoricalSpans, type ReadHistory } from "./historical-spans.ts";
 import type { FeedLimits } from "./limits.ts";
 import { ReaderTurns } from "./reader-turns.ts";
@@ -23,16 +21,6 @@ export interface FeedHubOptions extends Pick<HostPorts, "clock" | "timer" | "log
   readonly readHistorical: ReadHistory;
   readonly readersMax: number;
   readonly limits: FeedLimits;
-}
-
-/** Somebody who wants to follow the feed. */
-export interface Subscriber {
-  readonly scope: FeedScope;
-  readonly start: FeedStart;
-  /** A rule may select it. */
-  readonly session?: SessionId | undefined;
-  /** The present identities, or undefined once the subscriber has gone. */
-  readonly ids: () => readonly AuthId[] | undefined;
 }
 
 /**

@@ -14,6 +14,7 @@ import {
   type FeedPage,
   type FeedPosition,
   type FeedScope,
+  type FeedStart,
   feedStartText,
 } from "../../protocol/feed.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
@@ -31,11 +32,18 @@ export interface ReaderSources {
   readonly history: HistoricalSpans;
 }
 
-interface ReaderOptions {
+/** Somebody who wants to follow the feed. */
+export interface Subscriber {
   readonly scope: FeedScope;
-  readonly start: FeedPosition | "state";
-  readonly ids: () => readonly AuthId[] | undefined;
+  readonly start: FeedStart;
+  /** A rule may select it. */
   readonly session?: SessionId | undefined;
+  /** The present identities, or undefined once the subscriber has gone. */
+  readonly ids: () => readonly AuthId[] | undefined;
+}
+
+interface ReaderOptions extends Subscriber {
+  readonly start: FeedPosition | "state";
   /** @throws FeedEndedError */
   readonly sources: () => ReaderSources;
   readonly closed: () => void;

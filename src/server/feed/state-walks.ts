@@ -9,10 +9,9 @@ import type { FeedLimits } from "./limits.ts";
 export class StateWalks {
   readonly #clock: Clock;
   readonly #limits: FeedLimits;
-  /** When each walk was last read. The oldest walk comes first. */
-  readonly #usedAtMs = new Map<StateWalk, number>();
   readonly #memory: WorkingMemory;
-  readonly #claims = new Map<StateWalk, MemoryClaim>();
+  /** Each walk with the time at which it was last read. The oldest walk comes first. */
+  readonly #walks = new Map<StateWalk, { readonly claim: MemoryClaim; usedAtMs: number }>();
 
   constructor(clock: Clock, limits: FeedLimits, memory: WorkingMemory = UNLIMITED_MEMORY) {
     this.#memory = memory;
@@ -23,36 +22,36 @@ export class StateWalks {
   /** Begins a walk. Returns undefined if there is no room for one yet. */
   begin(database: Database, scope: FeedScope, reason: string): StateWalk | undefined {
     const { elapsedMs, wallMs } = this.#clock.now();
-    if (this.#usedAtMs.size >= this.#limits.walksMax) {
-      const idle = [...this.#usedAtMs].find(([, atMs]) => elapsedMs - atMs >= this.#limits.walkIdleMs);
+    if (this.#walks.size >= this.#limits.walksMax) {
+      const idle = [...this.#walks].find(
+        ([, { usedAtMs }]) => elapsedMs - usedAtMs >= this.#limits.walkIdleMs,
+      );
       if (idle === undefined) return undefined;
       this.end(idle[0]);
     }
     const claim = this.#memory.claim("change feed", () => this.end(walk));
     const walk: StateWalk = new StateWalk(database, scope, wallMs, reason, claim);
-    this.#claims.set(walk, claim);
-    this.#usedAtMs.set(walk, elapsedMs);
+    this.#walks.set(walk, { claim, usedAtMs: elapsedMs });
     return walk;
   }
 
   /** Notes that a walk is being read. Returns false if it has been ended. */
   use(walk: StateWalk): boolean {
-    if (!this.#usedAtMs.has(walk)) return false;
-    this.#usedAtMs.set(walk, this.#clock.now().elapsedMs);
-    return true;
+    const known = this.#walks.get(walk);
+    if (known !== undefined) known.usedAtMs = this.#clock.now().elapsedMs;
+    return known !== undefined;
   }
 
   end(walk: StateWalk): void {
     walk.stop();
-    this.#claims.get(walk)?.release();
-    this.#claims.delete(walk);
-    this.#usedAtMs.delete(walk);
+    this.#walks.get(walk)?.claim.release();
+    this.#walks.delete(walk);
   }
 
   /** Ends walks whose copies do not fit. Older walks are preferred, so that one of them gets to its end. */
   trim(): void {
     let bytes = 0;
-    for (const walk of this.#usedAtMs.keys()) {
+    for (const walk of this.#walks.keys()) {
       if (bytes + walk.savedBytes > this.#limits.walkBytesMax) this.end(walk);
       else bytes += walk.savedBytes;
     }

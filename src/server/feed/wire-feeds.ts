@@ -40,16 +40,16 @@ export class WireFeeds {
       readers.delete(feed);
       return;
     }
-    let answer: FeedPage | FeedEndedError;
+    let reply: FeedPage | FeedEndedError;
     try {
       if (!readers.has(feed)) readers.set(feed, this.#open(connection, request));
-      answer = await this.#next(readers.get(feed)!);
+      reply = await this.#next(readers.get(feed)!);
     } catch (error) {
       if (!(error instanceof FeedEndedError)) throw error;
       readers.delete(feed);
-      answer = error;
+      reply = error;
     }
-    this.#context.gateway.get(id)?.send(encodeFeedReply(feed, answer));
+    this.#context.gateway.get(id)?.send(encodeFeedReply(feed, reply));
   }
 
   #open(connection: Connection, { path, isRecursive, from }: FeedRequest): FeedReader {
@@ -73,11 +73,7 @@ export class WireFeeds {
 }
 
 /** Adapts a history query for older clients, which send it as a feed (see {@link QUERY_PREFIX}). */
-function queryAsFeed(
-  history: HistoryService,
-  connection: Connection,
-  from: string,
-): Pick<FeedReader, "next" | "close"> {
+function queryAsFeed(history: HistoryService, connection: Connection, from: string): FeedReader {
   const json = from.slice(QUERY_PREFIX.length);
   // Without a query, the client wants to continue a result that was begun on another connection.
   const pages = json === "" ? undefined : history.open(connection, json);

@@ -50,7 +50,7 @@ export class RemoteAuthors {
     const zxids = new Map(changes.map(({ session, zxid }) => [session, zxid]));
     const parameters = new URLSearchParams({ writes: [...zxids].map((pair) => pair.join("@")).join(",") });
     const startMs = this.#clock.now().elapsedMs;
-    const answers = calls.others().map(async (id) => {
+    const responses = calls.others().map(async (id) => {
       if (startMs < (this.#retryAtMs.get(id) ?? 0)) return undefined;
       try {
         return JSON.parse(await calls.query(id, "authors", parameters, TIMEOUT_MS)).authors;
@@ -60,7 +60,7 @@ export class RemoteAuthors {
         return undefined;
       }
     });
-    return Object.assign({}, ...(await Promise.all(answers)));
+    return Object.assign({}, ...(await Promise.all(responses)));
   }
 }
 

@@ -53,13 +53,8 @@ export async function awaitMembership(config: Config, ports: MembershipPorts): P
       contents === "data" && membersFrom === "members.cfg" ? copiedIdentity(own, membership!) : undefined;
     if (copy !== undefined) {
       const moved = atOwnPorts(config);
-      return await new Admission(
-        moved,
-        ports,
-        new JoinFiles(moved, ports.disk, directory),
-        contents,
-        copy,
-      ).run();
+      const movedFiles = new JoinFiles(moved, ports.disk, directory);
+      return await new Admission(moved, ports, movedFiles, contents, copy).run();
     }
     if (contents !== "data" || membersFrom === "none")
       return await new Admission(config, ports, files, contents).run();

@@ -36,6 +36,11 @@ export type MemberOutcome =
       readonly members: Members;
     };
 
+interface Plan {
+  readonly edits: readonly MemberEdit[];
+  readonly summary: string;
+}
+
 /** How many times a serving member is probed before it counts as lagging. */
 const PROBES_MAX = 15;
 const ATTEMPTS_MAX = 50;
@@ -76,7 +81,7 @@ export class MemberEditor {
     requestFor: (members: Members) => MemberRequest,
     { isForced = false, isDryRun = false } = {},
   ): Promise<MemberOutcome> {
-    let begun: { readonly edits: readonly MemberEdit[]; readonly summary: string } | undefined;
+    let begun: Plan | undefined;
     for (let attempt = 1; ; attempt++) {
       try {
         const memberStates = await this.memberStates();
@@ -101,10 +106,7 @@ export class MemberEditor {
 }
 
 /** The second half of a promotion in two steps, if the first half has taken effect. */
-function restOf(
-  plan: { readonly edits: readonly MemberEdit[]; readonly summary: string } | undefined,
-  members: Members,
-): { readonly edits: readonly MemberEdit[]; readonly summary: string } | undefined {
+function restOf(plan: Plan | undefined, members: Members): Plan | undefined {
   const [leave, enter] = plan?.edits ?? [];
   if (enter === undefined || memberOf(members, leave!.leaving[0]!) !== undefined) return undefined;
   return { edits: [enter], summary: plan!.summary };

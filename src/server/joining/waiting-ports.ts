@@ -3,20 +3,17 @@ import { rejectionOf, whitelistOf } from "../../admin/four-letter-words/whitelis
 import { fourLetterWordOf } from "../../admin/four-letter-words/word-table.ts";
 import { NOT_SERVING } from "../../admin/not-serving.ts";
 import { safetyLines, safetyMetrics } from "../../admin/safety-report.ts";
-import type { Log, Timer } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import { joiningLine } from "../../core/members/member-status.ts";
 import type { SafetyStatus } from "../../core/zab/lineage/safety-status.ts";
 import type { ClientConnection, ClientHandler } from "../../transport/client-connection.ts";
 import { HandshakeCounts } from "../../transport/client-handshakes.ts";
-import type { ClientListener, ClientListenerOptions } from "../../transport/client-listener.ts";
+import type { ClientListener } from "../../transport/client-listener.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
+import type { SystemPorts } from "../server-context.ts";
 
 /** What the client ports of a waiting server need. */
-export interface WaitingPortsOptions {
-  readonly timer: Timer;
-  readonly log: Log;
-  readonly listen: (options: ClientListenerOptions) => Promise<ClientListener>;
+export interface WaitingPortsOptions extends Pick<SystemPorts, "timer" | "log" | "listen"> {
   readonly clientTls?: TlsAcceptor | undefined;
 }
 

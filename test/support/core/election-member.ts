@@ -52,6 +52,7 @@ export class ElectionMember {
       bindRetries: 3,
       listensOnAllAddresses: false,
       sendsV2: false,
+      hasTcpKeepAlive: false,
       received: (from, payload) => {
         this.#machine.receive(from, payload, now());
         this.#received.add(from);

@@ -60,6 +60,7 @@ async function server(
     bindRetries: 3,
     listensOnAllAddresses: false,
     sendsV2: false,
+    hasTcpKeepAlive: false,
     received: (from, payload) => void arrived.push(`${sid}<${from}: ${Buffer.from(payload)}`),
     unreachable: (peer) => void unreachable.push(`${sid}: ${peer}`),
     failed: (error) => void failures.push(error.message),

@@ -39,7 +39,7 @@ export class SafetyHalt {
     if (this.#confirmationTicks > 0) this.#send(from, "objection", this.#objection);
   }
 
-  /** Handles an objection, or the confirmation of this member's own. */
+  /** Handles a peer's objection, or its acknowledgement of ours. */
   received(from: number, { kind, bytes }: RepairMessage): void {
     if (bytes.length !== Epoch.bytesMin) return;
     const { machine, step } = this.#context;

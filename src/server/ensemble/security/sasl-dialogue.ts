@@ -23,16 +23,16 @@ export async function logIn(
   if (preamble !== undefined) held.link.write(preamble);
   for (let challenges = 0; challenges <= CHALLENGES_MAX; challenges++) {
     send(held, AuthStatus.inProgress, token);
-    const answer = await readAnswer(held);
-    if (answer.status === AuthStatus.success) return verifySuccess(initiator, answer.token);
-    if (answer.status !== AuthStatus.inProgress)
-      throw new Error(`it refused our SASL login (see its log): ${initiator.explainRejection(answer.token)}`);
-    token = orThrow(await initiator.respond(answer.token ?? NO_TOKEN)) ?? NO_TOKEN;
+    const reply = await readReply(held);
+    if (reply.status === AuthStatus.success) return verifySuccess(initiator, reply.token);
+    if (reply.status !== AuthStatus.inProgress)
+      throw new Error(`it refused our SASL login (see its log): ${initiator.explainRejection(reply.token)}`);
+    token = orThrow(await initiator.respond(reply.token ?? NO_TOKEN)) ?? NO_TOKEN;
   }
   throw new Error(TOO_LONG);
 }
 
-async function readAnswer(held: HeldLink): Promise<AuthStep> {
+async function readReply(held: HeldLink): Promise<AuthStep> {
   try {
     return await held.read(decodeAuthStep);
   } catch (error) {
