@@ -272,20 +272,6 @@ export class ZnodeReader {
     };
   }
 
-  /** Writes the 60 bytes of {@link statPersisted} without creating the object. */
-  writeStatPersisted(n: NodeRef, writer: JuteWriter): void {
-    const { rows } = this.store;
-    writer.writeZxid(this.czxid(n));
-    writer.writeZxid(this.mzxid(n));
-    writer.writeLong(this.ctime(n));
-    writer.writeLong(this.mtime(n));
-    writer.writeInt(this.version(n));
-    writer.writeInt(this.cversion(n));
-    writer.writeInt(this.aversion(n));
-    writer.writeHalves(rows.int(n, IntField.ownerHi), rows.int(n, IntField.ownerLo));
-    writer.writeZxid(this.pzxid(n));
-  }
-
   /** Reads the stat as it is stored, into an object that can be used again. */
   readStat(n: NodeRef, stat: RowStat): void {
     this.store.rows.readStat(n, stat);

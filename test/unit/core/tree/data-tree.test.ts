@@ -6,7 +6,7 @@ import { JuteReader } from "../../../../src/protocol/jute-reader.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { ustring, vector } from "../../../../src/protocol/record.ts";
-import { Stat, StatPersisted } from "../../../../src/protocol/records/data.ts";
+import { Stat, type StatPersisted } from "../../../../src/protocol/records/data.ts";
 import {
   apply,
   bytes,
@@ -522,9 +522,6 @@ describe("serialization for replies and snapshots", () => {
     const reader = written((writer) => tree.writeStat(node, writer));
     expect(reader.remaining).toBe(68);
     expect(plain(Stat.read(reader))).toEqual(plain(tree.stat(node)));
-    const persisted = written((writer) => tree.writeStatPersisted(node, writer));
-    expect(persisted.remaining).toBe(60);
-    expect(plain(StatPersisted.read(persisted))).toEqual(plain(tree.statPersisted(node)));
   });
 
   it("writes data and children", () => {
