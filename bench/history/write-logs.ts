@@ -9,7 +9,7 @@ import { OpCode } from "../../src/protocol/opcode.ts";
 import { type TxnBody, writeTxn } from "../../src/protocol/txn.ts";
 import { nextZxid } from "../../src/protocol/zxid.ts";
 import { logName, snapshotName } from "../../src/storage/directory/file-names.ts";
-import { LOG_HEADER_BYTES, writeLogHeader, writeRecord } from "../../src/storage/log/log-format.ts";
+import { LOG_HEADER, LOG_HEADER_BYTES, writeRecord } from "../../src/storage/log/log-format.ts";
 import { SnapshotEncoder } from "../../src/storage/snapshot/snapshot-format.ts";
 
 /** The average length of a log with the default `snapCount`. */
@@ -44,7 +44,7 @@ export function writeLogs(
   };
   const paths = Array.from(versions, (_, number) => `/app/n${number}`);
   const file = Buffer.alloc(TXNS_PER_LOG * (dataBytes + 100));
-  writeLogHeader(file, 0);
+  file.set(LOG_HEADER);
   for (const path of ["/app", ...paths])
     apply({ type: OpCode.create, path, data, acl: OPEN_ACL, ephemeral: false, parentCVersion: -1 });
   // As after a purge, the oldest log contains the last txn of the oldest snapshot.

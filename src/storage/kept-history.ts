@@ -1,11 +1,15 @@
 import { Buffer } from "node:buffer";
 import type { Disk } from "../base/ports.ts";
-import { JuteReader } from "../protocol/jute-reader.ts";
-import { TxnHeader } from "../protocol/records/txn.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { DataDirectory } from "./directory/data-directory.ts";
 import { type LogName, pathIn, type SnapshotName } from "./directory/file-names.ts";
-import { LOG_HEADER_BYTES, PAYLOAD_BYTES_MIN, payloadZxid, RECORD_HEAD_BYTES } from "./log/log-format.ts";
+import {
+  LOG_HEADER_BYTES,
+  PAYLOAD_BYTES_MIN,
+  payloadZxid,
+  RECORD_HEAD_BYTES,
+  timeOf,
+} from "./log/log-format.ts";
 import { filesFrom } from "./log/log-reader.ts";
 
 /** The limits of `history.keep` at the time of a purge. Null means no limit. */
@@ -61,5 +65,5 @@ async function isTakenBefore(
   const bytes = Buffer.alloc(PAYLOAD_BYTES_MIN);
   const file = await disk.openRead(pathIn(directory.logDir, next.name));
   await file.read(bytes, LOG_HEADER_BYTES + RECORD_HEAD_BYTES).finally(() => file.close());
-  return payloadZxid(bytes) === next.zxid && TxnHeader.read(new JuteReader(bytes)).time <= timeMs;
+  return payloadZxid(bytes) === next.zxid && timeOf({ bytes }) <= timeMs;
 }

@@ -5,7 +5,7 @@ import { ACL, StatPersisted } from "../../src/protocol/records/data.ts";
 import type { SessionId } from "../../src/protocol/session-id.ts";
 import { decodeTxn, encodeTxn } from "../../src/protocol/txn.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
-import { LOG_HEADER_BYTES, writeLogHeader, writeRecord } from "../../src/storage/log/log-format.ts";
+import { LOG_HEADER, LOG_HEADER_BYTES, writeRecord } from "../../src/storage/log/log-format.ts";
 import { SnapshotDecoder } from "../../src/storage/snapshot/snapshot-decoder.ts";
 import { SnapshotEncoder } from "../../src/storage/snapshot/snapshot-format.ts";
 import type { SnapshotSink, SnapshotSource, ZxidDigest } from "../../src/storage/snapshot/snapshot-port.ts";
@@ -64,7 +64,7 @@ describe("logs of Apache 3.8.0", () => {
     const bytes = vectorBytes(path);
     const { records, end } = scanLog(bytes);
     const again = Buffer.alloc(end.offset);
-    writeLogHeader(again, 0);
+    again.set(LOG_HEADER);
     let at = LOG_HEADER_BYTES;
     for (const record of records) at = writeRecord(again, at, encodeTxn(decodeTxn(record.bytes)));
     expect(at).toBe(end.offset);

@@ -1,9 +1,8 @@
 import { Buffer } from "node:buffer";
 import { OpCode } from "../../protocol/opcode.ts";
-import { decodeTxn } from "../../protocol/txn.ts";
 import { PAYLOAD_BYTES_MIN } from "../../storage/log/log-format.ts";
 import type { Scope } from "../history-types.ts";
-import { RECORD_BYTES_MAX } from "./read-records.ts";
+import { txnIn } from "./read-records.ts";
 
 /**
  * The keys of the index are 32-bit FNV-1a hashes. A txn that changes `/a/b` is indexed under `/a/b`, and under `/a/`
@@ -78,7 +77,7 @@ function addKeysOfMulti(payload: Buffer, add: AddKey): void {
 }
 
 function addKeysOfSessionEnd(payload: Buffer, add: AddKey): void {
-  const { body } = decodeTxn(payload, RECORD_BYTES_MAX);
+  const { body } = txnIn({ bytes: payload });
   const paths = body.type === OpCode.closeSession ? body.paths2Delete : null;
   if (paths === null) add(UNLISTED_KEY);
   for (const path of paths ?? []) {

@@ -4,10 +4,11 @@ import { JuteError } from "../../protocol/jute-reader.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { logNames, pathIn } from "../../storage/directory/file-names.ts";
 import {
+  endOf,
   LOG_HEADER_BYTES,
-  LOG_MAGIC,
   LOG_VERSION,
   type LogRecord,
+  logVersionOf,
   RECORD_HEAD_BYTES,
 } from "../../storage/log/log-format.ts";
 import { HistoryUnavailableError } from "../history-errors.ts";
@@ -15,7 +16,7 @@ import { type HistoryFiles, openLog } from "../history-files.ts";
 import { BLOCK_BYTES, crcOf, findBlocks, type SegmentSummary, summaryOf } from "./index-format.ts";
 import { IndexStore, indexName } from "./index-store.ts";
 import { isRareKey } from "./keys.ts";
-import { endOf, readAt, readRecords } from "./read-records.ts";
+import { readAt, readRecords } from "./read-records.ts";
 import { type Pace, SEGMENT_BYTES, SLICE_BYTES, scanSegment } from "./scan-segment.ts";
 
 /** A shorter segment is scanned as quickly as its index is read, so it gets no index file. */
@@ -164,9 +165,7 @@ async function scan(
   pace: Pace | undefined,
   onScanned: HistoryFiles["onScanned"],
 ): Promise<Buffer | undefined> {
-  const header = await readAt(log, 0, LOG_HEADER_BYTES);
-  if (header.length < LOG_HEADER_BYTES) return undefined;
-  if (header.readUInt32BE(0) !== LOG_MAGIC || header.readUInt32BE(4) !== LOG_VERSION) return undefined;
+  if (logVersionOf(await readAt(log, 0, LOG_HEADER_BYTES)) !== LOG_VERSION) return undefined;
   return scanSegment(log, start, pace, onScanned).catch((error) => {
     if (!(error instanceof JuteError || error instanceof RangeError)) throw error;
     throw new HistoryUnavailableError(`${logName} has a txn that cannot be decoded: ${error.message}`);

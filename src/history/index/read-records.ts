@@ -1,16 +1,18 @@
 import { Buffer } from "node:buffer";
 import type { DiskReader } from "../../base/ports.ts";
-import { adlerOf } from "../../storage/checksum.ts";
+import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
 import {
+  checksumAt,
   type LogRecord,
-  PAYLOAD_BYTES_MIN,
+  lengthAt,
   payloadZxid,
   RECORD_FRAME_BYTES,
   RECORD_HEAD_BYTES,
+  verifiedPayloadAt,
 } from "../../storage/log/log-format.ts";
 
 /** The longest record that is read. It is generous, because the `jute.maxbuffer` of the writer is not known. */
-export const RECORD_BYTES_MAX = 128 * 1024 * 1024;
+const RECORD_BYTES_MAX = 128 * 1024 * 1024;
 /** Reading this much more than was requested usually completes the last record without a second read. */
 const SLACK_BYTES = 2048;
 
@@ -37,33 +39,24 @@ export async function readRecords(reader: DiskReader, start: number, end: number
 /** Reads the bytes for {@link parseRecords}. The first record is read whole, however long it is. */
 export async function readChunk(reader: DiskReader, start: number, end: number): Promise<Buffer> {
   const chunk = await readAt(reader, start, end - start + SLACK_BYTES);
-  const needed = chunk.length < RECORD_HEAD_BYTES ? 0 : RECORD_HEAD_BYTES + chunk.readInt32BE(8);
+  const needed = RECORD_HEAD_BYTES + lengthAt(chunk, 0);
   return needed > chunk.length && needed <= RECORD_BYTES_MAX ? readAt(reader, start, needed) : chunk;
 }
 
-/** The intact records at the beginning of a chunk that was read at offset `start`. */
+/** The verified records at the beginning of a chunk that was read at offset `start`. The last may lack its end byte. */
 export function parseRecords(chunk: Buffer, start: number, end: number): LogRecord[] {
   const records: LogRecord[] = [];
-  for (let at = 0; start + at < end && at + RECORD_HEAD_BYTES <= chunk.length; ) {
-    const length = chunk.readInt32BE(at + 8);
-    const from = at + RECORD_HEAD_BYTES;
-    if (length < PAYLOAD_BYTES_MIN || from + length > chunk.length) break;
-    const bytes = chunk.subarray(from, from + length);
-    const checksum = chunk.readUInt32BE(at + 4);
-    const zxid = adlerOf(bytes) === checksum ? payloadZxid(bytes) : undefined;
-    if (zxid === undefined) break;
-    records.push({ zxid, bytes, offset: start + at, checksum });
-    at += length + RECORD_FRAME_BYTES;
+  for (let at = 0; start + at < end; ) {
+    const bytes = verifiedPayloadAt(chunk, at);
+    const zxid = bytes && payloadZxid(bytes);
+    if (bytes === undefined || zxid === undefined) break;
+    records.push({ zxid, bytes, offset: start + at, checksum: checksumAt(chunk, at) });
+    at += bytes.length + RECORD_FRAME_BYTES;
   }
   return records;
 }
 
-/** The offset at which the next record begins. */
-export function endOf({ offset, bytes }: LogRecord): number {
-  return offset + bytes.length + RECORD_FRAME_BYTES;
-}
-
-/** The time in a record's txn header, in milliseconds since 1970. */
-export function timeOf({ bytes }: LogRecord): number {
-  return bytes.readInt32BE(20) * 0x1_0000_0000 + bytes.readUInt32BE(24);
+/** Decodes a record's txn. @throws JuteError */
+export function txnIn({ bytes }: Pick<LogRecord, "bytes">): LoggedTxn {
+  return decodeTxn(bytes, RECORD_BYTES_MAX);
 }

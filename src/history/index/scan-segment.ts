@@ -1,11 +1,12 @@
 import type { Buffer } from "node:buffer";
 import type { DiskReader } from "../../base/ports.ts";
 import { OpCode } from "../../protocol/opcode.ts";
-import { DIGEST_VERSION, decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
+import { DIGEST_VERSION, type LoggedTxn } from "../../protocol/txn.ts";
 import type { LogRecord } from "../../storage/log/log-format.ts";
+import { endOf, timeOf } from "../../storage/log/log-format.ts";
 import { BLOCK_BYTES, crcOf, IndexWriter } from "./index-format.ts";
 import { addKeysOfTxn, isRareKey } from "./keys.ts";
-import { endOf, parseRecords, RECORD_BYTES_MAX, readChunk, timeOf } from "./read-records.ts";
+import { parseRecords, readChunk, txnIn } from "./read-records.ts";
 
 /** The approximate maximum size of a segment. It bounds what a query has to scan at the growing end of the log. */
 export const SEGMENT_BYTES = 32 * 1024 * 1024;
@@ -70,7 +71,7 @@ class SegmentScan {
   finish(): Buffer | undefined {
     const [first, last] = [this.#first, this.#last];
     if (first === undefined || last === undefined) return undefined;
-    const opening = decodeTxn(first.bytes, RECORD_BYTES_MAX);
+    const opening = txnIn(first);
     return this.#writer.finish({
       start: this.#start,
       end: this.end,
@@ -82,7 +83,7 @@ class SegmentScan {
       lastOffset: last.offset,
       lastCrc: crcOf(last.bytes),
       digestBefore: leavesTreeAlone(opening) ? digestOf(opening) : undefined,
-      digestAfter: digestOf(decodeTxn(last.bytes, RECORD_BYTES_MAX)),
+      digestAfter: digestOf(txnIn(last)),
     });
   }
 }

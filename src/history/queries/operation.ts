@@ -1,11 +1,12 @@
 import { OpCode } from "../../protocol/opcode.ts";
 import { MARKER_CHECKS, MARKER_INTERVAL_MS, type OperationMarker } from "../../protocol/operation-marker.ts";
-import { decodeTxn, type TxnBody } from "../../protocol/txn.ts";
+import type { TxnBody } from "../../protocol/txn.ts";
 import { ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogRecord } from "../../storage/log/log-format.ts";
+import { timeOf } from "../../storage/log/log-format.ts";
 import { HistoryUnavailableError } from "../history-errors.ts";
 import type { Segment } from "../index/log-index.ts";
-import { RECORD_BYTES_MAX, timeOf } from "../index/read-records.ts";
+import { txnIn } from "../index/read-records.ts";
 import type { Archive } from "../replay/archive.ts";
 import { recordOf } from "../replay/reach.ts";
 import { type Changed, isChangedBy } from "./changed-paths.ts";
@@ -208,8 +209,8 @@ async function* sessionTxns(
   }
 }
 
-function txnOf({ bytes }: Pick<LogRecord, "bytes">): Txn {
-  const { header, body } = decodeTxn(bytes, RECORD_BYTES_MAX);
+function txnOf(record: Pick<LogRecord, "bytes">): Txn {
+  const { header, body } = txnIn(record);
   return { zxid: header.zxid, timeMs: header.time, body };
 }
 

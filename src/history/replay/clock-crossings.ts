@@ -1,7 +1,7 @@
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import { timeOf } from "../../storage/log/log-format.ts";
 import { InvalidQueryError } from "../history-errors.ts";
 import type { Segment } from "../index/log-index.ts";
-import { timeOf } from "../index/read-records.ts";
 import type { Archive } from "./archive.ts";
 
 /** The most zxids that a message offers. */

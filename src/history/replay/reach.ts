@@ -1,7 +1,7 @@
 import { counterOf, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogRecord } from "../../storage/log/log-format.ts";
+import { timeOf } from "../../storage/log/log-format.ts";
 import { HistoryUnavailableError } from "../history-errors.ts";
-import { timeOf } from "../index/read-records.ts";
 import type { Archive, LogSpan } from "./archive.ts";
 import type { Held } from "./partial-tree.ts";
 import { Replay } from "./replay.ts";

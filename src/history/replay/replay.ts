@@ -1,11 +1,10 @@
 import { QUOTA_PATH } from "../../protocol/path.ts";
-import { decodeTxn } from "../../protocol/txn.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { SnapshotName } from "../../storage/directory/file-names.ts";
 import { HistoryUnavailableError } from "../history-errors.ts";
 import { type HistoricalChange, isInScope, type Scope } from "../history-types.ts";
 import { keysOfScope } from "../index/keys.ts";
-import { RECORD_BYTES_MAX } from "../index/read-records.ts";
+import { txnIn } from "../index/read-records.ts";
 import type { Archive, LogSpan } from "./archive.ts";
 import { type LoadedSubtree, loadSnapshot } from "./load-snapshot.ts";
 import type { Held, PartialTree } from "./partial-tree.ts";
@@ -97,14 +96,14 @@ export class Replay {
   async *changes(shown: Scope | undefined, through: Zxid): AsyncGenerator<HistoricalChange[]> {
     const span = { ...this.#span, end: through };
     for await (const records of this.#archive.records(span, this.position, keysOfScope(this.tree.held))) {
-      for (const { zxid, bytes } of records) {
-        const changes = this.tree.apply(decodeTxn(bytes, RECORD_BYTES_MAX), shown);
+      for (const record of records) {
+        const changes = this.tree.apply(txnIn(record), shown);
         if (this.tree.lastMisfit > this.exactFrom) {
           throw new HistoryUnavailableError(
-            `The txn ${zxidText(zxid)} does not fit the txns before it, so the log lacks a change`,
+            `The txn ${zxidText(record.zxid)} does not fit the txns before it, so the log lacks a change`,
           );
         }
-        this.position = zxid;
+        this.position = record.zxid;
         if (changes.length > 0) yield changes;
       }
     }

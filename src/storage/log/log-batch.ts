@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { invariant } from "../../base/invariant.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { LOG_HEADER_BYTES, RECORD_FRAME_BYTES, writeLogHeader, writeRecord } from "./log-format.ts";
+import { LOG_HEADER, LOG_HEADER_BYTES, RECORD_FRAME_BYTES, writeRecord } from "./log-format.ts";
 
 const BATCH_BYTES_INITIAL = 64 * 1024;
 /** The largest buffer that a batch keeps for reuse. */
@@ -48,9 +48,8 @@ export class LogBatch {
     invariant(this.#records > 0, "an empty batch is not written");
     const end = this.#end;
     this.#reserve(zeros);
-    this.#end = end;
     this.#buffer.fill(0, end, end + zeros);
-    if (this.startsFile) writeLogHeader(this.#buffer, 0);
+    if (this.startsFile) this.#buffer.set(LOG_HEADER);
     return this.#buffer.subarray(this.startsFile ? 0 : LOG_HEADER_BYTES, end + zeros);
   }
 

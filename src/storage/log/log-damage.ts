@@ -1,12 +1,21 @@
 import { Buffer } from "node:buffer";
 import { ADLER_START, adlerOf, isOneByteOff } from "../checksum.ts";
 import {
+  CHECKSUM_AT,
+  checksumAt,
   END_OF_RECORD,
+  hasPaddingAt,
+  intactPayloadAt,
+  LENGTH_AT,
   type LogEnd,
+  type LogRecord,
+  lengthAt,
   PAYLOAD_BYTES_MIN,
   payloadZxid,
   RECORD_FRAME_BYTES,
   RECORD_HEAD_BYTES,
+  TIME_AT,
+  verifiedPayloadAt,
 } from "./log-format.ts";
 
 /**
@@ -35,11 +44,8 @@ const ZEROS_BEHIND_MAX = 20;
 /** A record always starts with four zero bytes, so it takes at least five to indicate an unwritten sector. */
 const START_ZEROS_MIN = 5;
 
-/** The offset of the checksum in a record. The four bytes before it are always zero. */
-const CHECKSUM_AT = 4;
-const LENGTH_AT = 8;
 /** The offset of the txn's time in a record. The time and the type end the txn header, and neither is ever zero. */
-const TIME_AT = RECORD_HEAD_BYTES + 20;
+const RECORD_TIME_AT = RECORD_HEAD_BYTES + TIME_AT;
 const BODY_AT = RECORD_HEAD_BYTES + PAYLOAD_BYTES_MIN;
 
 /** The part of a log file that follows its last readable record. */
@@ -58,14 +64,14 @@ export interface Tail {
 /** Classifies the bytes after the last readable record. `tail.bytes` must not be empty: that is a clean end. */
 export function classifyTail(tail: Tail): LogEnd {
   const { bytes, offset, fileBytes, recordBytesMax } = tail;
-  const { checksumHigh, checksum, length } = headOf(bytes);
-  if (checksumHigh !== 0) return damaged(tail, "a checksum above 32 bits");
+  const { hasPadding, checksum, length } = headOf(bytes);
+  if (!hasPadding) return damaged(tail, "a checksum above 32 bits");
   if (isLengthSplit(offset) && isTornInside(tail, RECORD_HEAD_BYTES)) {
     return tornInside(tail, "the end of a sector is inside a record's length");
   }
   if (fileBytes - offset < RECORD_HEAD_BYTES)
     return torn(tail, "the file ends inside the checksum or length of a record");
-  if (length === 0 && bytes.length <= 8) return torn(tail, "a record's checksum without its length");
+  if (length === 0 && bytes.length <= LENGTH_AT) return torn(tail, "a record's checksum without its length");
   if (length >= 0 && length < PAYLOAD_BYTES_MIN) {
     if (bytes.length <= RECORD_HEAD_BYTES) return torn(tail, "a record's length was written only in part");
     return tornInsideOrDamaged(tail, unreasonable(tail, length));
@@ -80,10 +86,10 @@ export function classifyTail(tail: Tail): LogEnd {
 
 /** Classifies a record with only zeros after its payload. It is the last one, and lacks at least its end byte. */
 function classifyLast(tail: Tail): LogEnd {
-  const { checksum, length } = headOf(tail.bytes);
+  const { length } = headOf(tail.bytes);
   const payloadEnd = RECORD_HEAD_BYTES + length;
-  const isThere = tail.fileBytes - tail.offset >= payloadEnd;
-  if (isThere && isPayload(payloadOf(tail.bytes, length), checksum)) {
+  const isInFile = tail.fileBytes - tail.offset >= payloadEnd;
+  if (isInFile && unterminatedRecord(tail) !== undefined) {
     const detail = "the end byte of the last record is missing";
     return { kind: "unterminated", offset: tail.offset + payloadEnd, detail, recordsBehind: 0 };
   }
@@ -141,28 +147,19 @@ function unreasonable(tail: Tail, length: number): string {
   return `Unreasonable length = ${length} of a record (${PAYLOAD_BYTES_MIN} to ${tail.recordBytesMax} bytes)`;
 }
 
-interface Head {
-  readonly checksumHigh: number;
-  readonly checksum: number;
-  readonly length: number;
+/** Decodes the head of the tail's first record. Bytes past the end of `bytes` are zeros. */
+function headOf(bytes: Buffer): { hasPadding: boolean; checksum: number; length: number } {
+  const head = Buffer.concat([bytes], RECORD_HEAD_BYTES);
+  return { hasPadding: hasPaddingAt(head, 0), checksum: checksumAt(head, 0), length: lengthAt(head, 0) };
 }
 
-/** Decodes a record's 12-byte head. Bytes past the end of `bytes` are read as zero. */
-export function headOf(bytes: Buffer): Head {
-  const at = (i: number): number => bytes[i] ?? 0;
-  const int = (i: number): number => (at(i) << 24) | (at(i + 1) << 16) | (at(i + 2) << 8) | at(i + 3);
-  return { checksumHigh: int(0), checksum: int(4) >>> 0, length: int(8) };
-}
-
-/** Copies a record's payload, restoring any trailing zeros that lie past the end of `bytes`. */
-export function payloadOf(bytes: Buffer, length: number): Buffer {
-  const payload = Buffer.alloc(length);
-  payload.set(bytes.subarray(RECORD_HEAD_BYTES, RECORD_HEAD_BYTES + length));
-  return payload;
-}
-
-function isPayload(payload: Buffer, checksum: number): boolean {
-  return adlerOf(payload) === checksum && payloadZxid(payload) !== undefined;
+/** The tail's first record with its trailing zeros restored, if it then has its checksum. Its length must be valid. */
+export function unterminatedRecord({ bytes: tail, offset }: Tail): LogRecord | undefined {
+  const { checksum, length } = headOf(tail);
+  const bytes = verifiedPayloadAt(Buffer.concat([tail], RECORD_HEAD_BYTES + length), 0);
+  if (bytes === undefined) return undefined;
+  const zxid = payloadZxid(bytes);
+  return zxid === undefined ? undefined : { zxid, bytes, offset, checksum };
 }
 
 /**
@@ -209,7 +206,7 @@ function isTornInside({ bytes, offset, isCutShort }: Tail, recordBytes: number):
  * zero. This detects an unwritten sector even if the data around it is also zeros, so that the run is not aligned.
  */
 function isHeaderLost(recordStart: number, from: number, to: number): boolean {
-  const sectorStart = Math.floor((recordStart + TIME_AT) / SECTOR_BYTES) * SECTOR_BYTES;
+  const sectorStart = Math.floor((recordStart + RECORD_TIME_AT) / SECTOR_BYTES) * SECTOR_BYTES;
   const sectorEnd = Math.ceil((recordStart + BODY_AT) / SECTOR_BYTES) * SECTOR_BYTES;
   return from <= Math.max(recordStart, sectorStart) && to >= sectorEnd;
 }
@@ -229,21 +226,9 @@ export function isLostWrite(recordStart: number, from: number, to: number): bool
 export function countRecords(bytes: Buffer, recordBytesMax: number): number {
   let count = 0;
   for (let at = 1; at + RECORD_FRAME_BYTES + PAYLOAD_BYTES_MIN <= bytes.length; ) {
-    const size = recordAt(bytes, at, recordBytesMax);
-    if (size > 0) count++;
-    at += size > 0 ? size : 1;
+    const payload = intactPayloadAt(bytes, at, recordBytesMax);
+    if (payload !== undefined) count++;
+    at += payload === undefined ? 1 : RECORD_FRAME_BYTES + payload.length;
   }
   return count;
-}
-
-/** Size of the complete record at `at`, 0 if there is none. */
-export function recordAt(bytes: Buffer, at: number, recordBytesMax: number): number {
-  if (bytes.readInt32BE(at) !== 0) return 0;
-  const length = bytes.readInt32BE(at + 8);
-  if (length < PAYLOAD_BYTES_MIN || length > recordBytesMax) return 0;
-  const end = at + RECORD_HEAD_BYTES + length;
-  if (end >= bytes.length || bytes[end] !== END_OF_RECORD) return 0;
-  return adlerOf(bytes.subarray(at + RECORD_HEAD_BYTES, end)) === bytes.readUInt32BE(at + 4)
-    ? RECORD_FRAME_BYTES + length
-    : 0;
 }

@@ -1,6 +1,6 @@
-import type { Buffer } from "node:buffer";
+import { Buffer } from "node:buffer";
 import { isExactZxid, type Zxid, zxidFromHalves } from "../../protocol/zxid.ts";
-import { adlerOfRange } from "../checksum.ts";
+import { adlerOf, adlerOfRange } from "../checksum.ts";
 
 /**
  * The log file format (storage-formats 2). A file is a header, then records, then zeros up to its preallocated size.
@@ -12,8 +12,12 @@ import { adlerOfRange } from "../checksum.ts";
  * A TxnHeader has 32 bytes: long clientId, int cxid, long zxid, long time, int type.
  */
 export const LOG_HEADER_BYTES = 16;
-export const LOG_MAGIC = 0x5a4b4c47;
+const LOG_MAGIC = 0x5a4b4c47;
 export const LOG_VERSION = 2;
+/** The header that this server writes. It is shared, and must not be changed. */
+export const LOG_HEADER: Buffer = Buffer.alloc(LOG_HEADER_BYTES);
+LOG_HEADER.writeUInt32BE(LOG_MAGIC, 0);
+LOG_HEADER.writeUInt32BE(LOG_VERSION, 4);
 
 /** The size of the checksum and length that precede a payload. */
 export const RECORD_HEAD_BYTES = 12;
@@ -24,14 +28,17 @@ export const END_OF_RECORD = 0x42;
 /** The smallest possible payload, which is a TxnHeader alone. */
 export const PAYLOAD_BYTES_MIN = 32;
 
-/** Offset of the zxid in a payload. */
-const ZXID_AT = 12;
+/** Offsets in a record. The four bytes before the checksum are always zero. */
+export const CHECKSUM_AT = 4;
+export const LENGTH_AT = 8;
+/** Offsets in a payload. */
+export const ZXID_AT = 12;
+export const TIME_AT = 20;
 
-/** Writes the 16 bytes that start a file. */
-export function writeLogHeader(into: Buffer, at: number): void {
-  into.writeUInt32BE(LOG_MAGIC, at);
-  into.writeUInt32BE(LOG_VERSION, at + 4);
-  into.fill(0, at + 8, at + LOG_HEADER_BYTES);
+/** The format version in a file's header, or undefined if the header is incomplete or not that of a log. */
+export function logVersionOf(header: Buffer): number | undefined {
+  const isLog = header.length >= LOG_HEADER_BYTES && header.readUInt32BE(0) === LOG_MAGIC;
+  return isLog ? header.readUInt32BE(4) : undefined;
 }
 
 /**
@@ -48,10 +55,47 @@ export function writeRecord(
   const end = start + payload.length;
   into.set(payload, start);
   view.setUint32(at, 0);
-  view.setUint32(at + 4, adlerOfRange(into, view, start, end));
-  view.setUint32(at + 8, payload.length);
+  view.setUint32(at + CHECKSUM_AT, adlerOfRange(into, view, start, end));
+  view.setUint32(at + LENGTH_AT, payload.length);
   into[end] = END_OF_RECORD;
   return end + 1;
+}
+
+/** The payload length that the record at offset `at` states, or 0 if its head is incomplete. */
+export function lengthAt(bytes: Buffer, at: number): number {
+  return at + RECORD_HEAD_BYTES <= bytes.length ? bytes.readInt32BE(at + LENGTH_AT) : 0;
+}
+
+/** The checksum that the record at offset `at` states. */
+export function checksumAt(bytes: Buffer, at: number): number {
+  return bytes.readUInt32BE(at + CHECKSUM_AT);
+}
+
+/** Whether the record at offset `at` starts with the four zero bytes that pad its checksum to a long. */
+export function hasPaddingAt(bytes: Buffer, at: number): boolean {
+  return bytes.readInt32BE(at) === 0;
+}
+
+/** Whether the record at offset `at` has its end byte where its length says. */
+export function hasEndByteAt(bytes: Buffer, at: number): boolean {
+  return bytes[at + RECORD_HEAD_BYTES + lengthAt(bytes, at)] === END_OF_RECORD;
+}
+
+/** The payload of the record at offset `at`, if it is complete and has its checksum. The rest of the frame is ignored. */
+export function verifiedPayloadAt(bytes: Buffer, at: number): Buffer | undefined {
+  const start = at + RECORD_HEAD_BYTES;
+  const end = start + lengthAt(bytes, at);
+  if (end - start < PAYLOAD_BYTES_MIN || end > bytes.length) return undefined;
+  const payload = bytes.subarray(start, end);
+  return adlerOf(payload) === checksumAt(bytes, at) ? payload : undefined;
+}
+
+/** The payload of the record at offset `at`, if every byte of the record is intact. */
+export function intactPayloadAt(bytes: Buffer, at: number, lengthMax = bytes.length): Buffer | undefined {
+  const length = lengthAt(bytes, at);
+  if (length < PAYLOAD_BYTES_MIN || length > lengthMax) return undefined;
+  // The checksum comes last, because a search for records tries every offset.
+  return hasPaddingAt(bytes, at) && hasEndByteAt(bytes, at) ? verifiedPayloadAt(bytes, at) : undefined;
 }
 
 /** Reads the zxid from a payload of at least {@link PAYLOAD_BYTES_MIN} bytes. Undefined if its epoch is too large. */
@@ -68,6 +112,16 @@ export interface LogRecord {
   /** Where the record starts in its file. */
   readonly offset: number;
   readonly checksum: number;
+}
+
+/** The offset at which the next record begins. */
+export function endOf({ offset, bytes }: LogRecord): number {
+  return offset + bytes.length + RECORD_FRAME_BYTES;
+}
+
+/** The time in a record's txn header, in milliseconds since 1970. */
+export function timeOf({ bytes }: Pick<LogRecord, "bytes">): number {
+  return bytes.readInt32BE(TIME_AT) * 0x1_0000_0000 + bytes.readUInt32BE(TIME_AT + 4);
 }
 
 /**
@@ -88,4 +142,9 @@ export interface LogEnd {
   readonly detail: string;
   /** The number of intact records after a torn one, all from the same unacknowledged write. 0 for other kinds. */
   readonly recordsBehind: number;
+}
+
+/** Whether a file ends in a way that a crash can explain, so that all its records have been read. */
+export function isReadableToEnd({ kind }: LogEnd): boolean {
+  return kind === "clean" || kind === "torn" || kind === "unterminated";
 }

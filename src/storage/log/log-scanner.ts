@@ -1,27 +1,25 @@
 import { Buffer } from "node:buffer";
 import { FIELD_BYTES_MAX } from "../../protocol/jute-reader.ts";
-import { adlerOf } from "../checksum.ts";
 import {
-  END_OF_RECORD,
+  checksumAt,
+  intactPayloadAt,
   LOG_HEADER_BYTES,
-  LOG_MAGIC,
   LOG_VERSION,
   type LogEnd,
   type LogRecord,
+  lengthAt,
+  logVersionOf,
   PAYLOAD_BYTES_MIN,
   payloadZxid,
   RECORD_FRAME_BYTES,
   RECORD_HEAD_BYTES,
+  ZXID_AT,
 } from "./log-format.ts";
 import { LogTailGatherer } from "./log-tail.ts";
 
 /** The default record size limit: twice the largest field. Apache allows only slightly more than one such field. */
 const RECORD_BYTES_MAX = 2 * FIELD_BYTES_MAX;
 const BUFFER_BYTES = 1024 * 1024;
-/** The magic number and version with which a log file starts. */
-const EXPECTED_START = Buffer.alloc(8);
-EXPECTED_START.writeUInt32BE(LOG_MAGIC, 0);
-EXPECTED_START.writeUInt32BE(LOG_VERSION, 4);
 
 /**
  * An incremental parser for one log file. Copy bytes into `space()`, report their count with `filled()`, call `next()`
@@ -43,7 +41,9 @@ export class LogScanner {
   #tail: LogTailGatherer | undefined;
   #end: LogEnd | undefined;
 
-  constructor(options: { readonly recordBytesMax?: number; readonly bufferBytes?: number } = {}) {
+  constructor(
+    options: { readonly recordBytesMax?: number | undefined; readonly bufferBytes?: number | undefined } = {},
+  ) {
     this.#recordBytesMax = options.recordBytesMax ?? RECORD_BYTES_MAX;
     this.#buffer = Buffer.allocUnsafe(options.bufferBytes ?? BUFFER_BYTES);
   }
@@ -92,23 +92,22 @@ export class LogScanner {
 
   /** Classifies the tail at the end of the file. Returns the last record if it lacks only its end byte. */
   #classify(tail: LogTailGatherer): LogRecord | undefined {
-    this.#end = this.#isHeaderRead ? tail.classify() : tail.classifyHeader(EXPECTED_START);
+    this.#end = this.#isHeaderRead ? tail.classify() : tail.classifyHeader();
     return this.#end.kind === "unterminated" ? tail.unterminated() : undefined;
   }
 
   #readHeader(): boolean {
     if (this.#to < LOG_HEADER_BYTES) {
-      if (this.#isFinished) this.#breakHere();
+      if (this.#isFinished) this.#beginTail();
       return false;
     }
-    const magic = this.#buffer.readUInt32BE(0);
-    const version = this.#buffer.readUInt32BE(4);
-    if (magic === LOG_MAGIC && version === LOG_VERSION) {
+    const version = logVersionOf(this.#buffer);
+    if (version === LOG_VERSION) {
       this.#isHeaderRead = true;
       this.#from = LOG_HEADER_BYTES;
       return true;
     }
-    if (magic === LOG_MAGIC && version > LOG_VERSION) {
+    if (version !== undefined && version > LOG_VERSION) {
       this.#end = {
         kind: "newer",
         offset: 4,
@@ -116,7 +115,7 @@ export class LogScanner {
         recordsBehind: 0,
       };
     } else {
-      this.#breakHere();
+      this.#beginTail();
     }
     return false;
   }
@@ -125,34 +124,30 @@ export class LogScanner {
   #readRecord(): LogRecord | undefined {
     const at = this.#from;
     const there = this.#to - at;
-    const b = this.#buffer;
     if (there < RECORD_HEAD_BYTES) return this.#wait();
-    const length = b.readInt32BE(at + 8);
-    if (length < PAYLOAD_BYTES_MIN || length > this.#recordBytesMax) return this.#breakHere();
+    const length = lengthAt(this.#buffer, at);
+    if (length < PAYLOAD_BYTES_MIN || length > this.#recordBytesMax) return this.#beginTail();
     if (there < length + RECORD_FRAME_BYTES) return this.#wait();
-    const start = at + RECORD_HEAD_BYTES;
-    const bytes = b.subarray(start, start + length);
-    if (b[start + length] !== END_OF_RECORD || b.readUInt32BE(at) !== 0) return this.#breakHere();
-    const checksum = b.readUInt32BE(at + 4);
-    if (adlerOf(bytes) !== checksum) return this.#breakHere();
+    const bytes = intactPayloadAt(this.#buffer, at);
+    if (bytes === undefined) return this.#beginTail();
     const zxid = payloadZxid(bytes);
     if (zxid === undefined) return this.#rejectZxid(bytes);
-    this.#from = start + length + 1;
-    return { zxid, bytes, offset: this.#base + at, checksum };
+    this.#from += length + RECORD_FRAME_BYTES;
+    return { zxid, bytes, offset: this.#base + at, checksum: checksumAt(this.#buffer, at) };
   }
 
   #wait(): undefined {
-    if (this.#isFinished) this.#breakHere();
+    if (this.#isFinished) this.#beginTail();
     return undefined;
   }
 
   #rejectZxid(bytes: Buffer): undefined {
-    const detail = `a zxid of 0x${bytes.toString("hex", 12, 20)}: its epoch is above 0x1fffff`;
+    const detail = `a zxid of 0x${bytes.toString("hex", ZXID_AT, ZXID_AT + 8)}: its epoch is above 0x1fffff`;
     this.#end = { kind: "newer", offset: this.#base + this.#from, detail, recordsBehind: 0 };
     return undefined;
   }
 
-  #breakHere(): undefined {
+  #beginTail(): undefined {
     this.#tail = new LogTailGatherer(this.#base + this.#from, this.#recordBytesMax);
     this.#gather(this.#tail);
     return undefined;

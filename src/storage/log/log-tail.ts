@@ -1,16 +1,24 @@
 import { Buffer } from "node:buffer";
 import { invariant } from "../../base/invariant.ts";
-import { adlerOf } from "../checksum.ts";
-import { classifyTail, countRecords, headOf, isLostWrite, payloadOf, TORN_BYTES_MAX } from "./log-damage.ts";
 import {
+  classifyTail,
+  countRecords,
+  isLostWrite,
+  type Tail,
+  TORN_BYTES_MAX,
+  unterminatedRecord,
+} from "./log-damage.ts";
+import {
+  LOG_HEADER,
   LOG_HEADER_BYTES,
   type LogEnd,
   type LogRecord,
-  payloadZxid,
   RECORD_FRAME_BYTES,
 } from "./log-format.ts";
 
 const ZEROS = Buffer.alloc(64 * 1024);
+/** The magic number and the version. */
+const LOG_START = LOG_HEADER.subarray(0, 8);
 
 /** Collects the bytes after a log file's last readable record, and classifies them at the end of the file. */
 export class LogTailGatherer {
@@ -59,57 +67,43 @@ export class LogTailGatherer {
     this.#length = needed;
   }
 
-  /** Whether the tail is empty or all zeros. */
-  get isZero(): boolean {
-    return this.#length === 0;
-  }
-
-  /** Classifies how the file ends. Call it after adding the file's last byte. */
-  classify(): LogEnd {
-    const tail = {
+  get #tail(): Tail {
+    return {
       bytes: this.#kept.subarray(0, this.#length),
       offset: this.#offset,
       fileBytes: this.#offset + this.#seen,
       isCutShort: this.#isCutShort,
       recordBytesMax: this.#recordBytesMax,
     };
-    if (!this.isZero) return classifyTail(tail);
+  }
+
+  /** Classifies how the file ends. Call it after adding the file's last byte. */
+  classify(): LogEnd {
+    if (this.#length > 0) return classifyTail(this.#tail);
     return { kind: "clean", offset: this.#offset, detail: "end of the records", recordsBehind: 0 };
   }
 
   /** Returns the record that {@link classify} found to be unterminated: its checksum is valid but it has no end byte. */
   unterminated(): LogRecord {
-    const kept = this.#kept.subarray(0, this.#length);
-    const { checksum, length } = headOf(kept);
-    const bytes = payloadOf(kept, length);
-    const zxid = payloadZxid(bytes);
-    invariant(zxid !== undefined && adlerOf(bytes) === checksum, "only a whole record can be unterminated");
-    return { zxid, bytes, offset: this.#offset, checksum };
+    const record = unterminatedRecord(this.#tail);
+    invariant(record !== undefined, "only an intact record can be unterminated");
+    return record;
   }
 
   /** Like {@link classify}, for a file without a valid header. Either its creation was interrupted or it is not a log. */
-  classifyHeader(expected: Buffer): LogEnd {
-    const there = this.#kept.subarray(0, Math.min(this.#length, expected.length));
-    const isBegun = there.equals(expected.subarray(0, there.length)) && this.#length < LOG_HEADER_BYTES;
-    const end = { offset: 0, recordsBehind: 0 };
-    if (isBegun)
-      return { ...end, kind: "torn", detail: "the file was created, but its header never written" };
+  classifyHeader(): LogEnd {
+    const { bytes, isCutShort, recordBytesMax } = this.#tail;
+    const start = bytes.subarray(0, LOG_START.length);
+    const end = { kind: "torn", offset: 0, recordsBehind: 0 } as const;
+    if (bytes.length < LOG_HEADER_BYTES && start.equals(LOG_START.subarray(0, start.length)))
+      return { ...end, detail: "the file was created, but its header never written" };
     let zeros = 0;
-    while (zeros < this.#length && this.#kept[zeros] === 0) zeros++;
-    if (zeros > 0 && !this.#isCutShort && isLostWrite(0, 0, zeros)) {
-      const recordsBehind = countRecords(this.#kept.subarray(0, this.#length), this.#recordBytesMax);
-      return {
-        ...end,
-        kind: "torn",
-        detail: "the first sectors of a new file never reached the disk",
-        recordsBehind,
-      };
+    while (bytes[zeros] === 0) zeros++;
+    if (zeros > 0 && !isCutShort && isLostWrite(0, 0, zeros)) {
+      const recordsBehind = countRecords(bytes, recordBytesMax);
+      return { ...end, detail: "the first sectors of a new file never reached the disk", recordsBehind };
     }
-    const found = `0x${this.#kept.toString("hex", 0, Math.min(8, this.#length))}`;
-    return {
-      ...end,
-      kind: "foreign",
-      detail: `it starts with ${found}, a log starts with 0x${expected.toString("hex")}`,
-    };
+    const detail = `it starts with 0x${start.toString("hex")}, a log starts with 0x${LOG_START.toString("hex")}`;
+    return { ...end, kind: "foreign", detail };
   }
 }

@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import { ZXID_NONE, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { settleNames } from "../directory/data-directory.ts";
 import {
@@ -21,7 +20,7 @@ import {
   unlessMissing,
 } from "../set-aside/set-aside.ts";
 import { type SetFiles, setName } from "../set-aside/set-names.ts";
-import { LOG_HEADER_BYTES, writeLogHeader } from "./log-format.ts";
+import { LOG_HEADER, LOG_HEADER_BYTES } from "./log-format.ts";
 import { filesFrom, LogFileReader } from "./log-reader.ts";
 import { replaceLog } from "./log-replace.ts";
 import { clearLogTail, type LogTail } from "./log-tail-repair.ts";
@@ -203,14 +202,12 @@ async function keepRecords(
     const piece = await digestOf(disk, set.pathOf(logName(zxid)), LOG_HEADER_BYTES);
     if (piece === (await digestOf(disk, set.originalPathOf(name), offset, end))) return before(copiedAt);
   }
-  const header = Buffer.alloc(LOG_HEADER_BYTES);
-  writeLogHeader(header, 0);
   for (let count = records.length; ; count >>= 1) {
     const { zxid, offset: start } = records.at(-count)!;
     try {
       await set.write(logName(zxid), async (file) => {
-        await file.write(header, 0);
-        await copyBytes(disk, set.originalPathOf(name), file, { start, end, at: header.length });
+        await file.write(LOG_HEADER, 0);
+        await copyBytes(disk, set.originalPathOf(name), file, { start, end, at: LOG_HEADER_BYTES });
       });
       return before(records.length - count);
     } catch (error) {

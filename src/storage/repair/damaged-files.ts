@@ -1,7 +1,6 @@
-import { Buffer } from "node:buffer";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { logName, pathIn } from "../directory/file-names.ts";
-import { LOG_HEADER_BYTES, writeLogHeader } from "../log/log-format.ts";
+import { LOG_HEADER, LOG_HEADER_BYTES } from "../log/log-format.ts";
 import { replaceLog } from "../log/log-replace.ts";
 import { copyBytes, SetAside } from "../set-aside/set-aside.ts";
 import { setName } from "../set-aside/set-names.ts";
@@ -43,11 +42,9 @@ export class DamagedFiles {
     const { disk, directory } = this.#files;
     const name = logName(firstZxid);
     if ((await disk.size(pathIn(directory.logDir, name))) !== undefined) await this.keepCopy(name);
-    const header = Buffer.alloc(LOG_HEADER_BYTES);
-    writeLogHeader(header, 0);
     await replaceLog(this.#files, name, async (file) => {
-      await file.write(header, 0);
-      await file.write(records, header.length);
+      await file.write(LOG_HEADER, 0);
+      await file.write(records, LOG_HEADER_BYTES);
     });
   }
 }

@@ -1,7 +1,6 @@
 import { Buffer } from "node:buffer";
 import { nextZxid, type Zxid } from "../../protocol/zxid.ts";
-import { recordAt } from "../log/log-damage.ts";
-import { payloadZxid, RECORD_FRAME_BYTES, RECORD_HEAD_BYTES, writeRecord } from "../log/log-format.ts";
+import { intactPayloadAt, payloadZxid, RECORD_FRAME_BYTES, writeRecord } from "../log/log-format.ts";
 import { readLog } from "../log/log-reader.ts";
 import type { DataFiles } from "./log-hole.ts";
 
@@ -13,10 +12,10 @@ export interface FramedRecord {
 
 /** Returns the record that starts at offset `at`, if it is complete and intact. */
 export function framedRecordAt(bytes: Buffer, at: number): FramedRecord | undefined {
-  const size = at + RECORD_HEAD_BYTES <= bytes.length ? recordAt(bytes, at, bytes.length) : 0;
-  if (size === 0) return undefined;
-  const frame = bytes.subarray(at, at + size);
-  const zxid = payloadZxid(frame.subarray(RECORD_HEAD_BYTES));
+  const payload = intactPayloadAt(bytes, at);
+  if (payload === undefined) return undefined;
+  const zxid = payloadZxid(payload);
+  const frame = bytes.subarray(at, at + RECORD_FRAME_BYTES + payload.length);
   return zxid === undefined ? undefined : { zxid, frame };
 }
 

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { counterOf, epochOf, follows, nextZxid, type Zxid } from "../../protocol/zxid.ts";
 import { countRecords } from "../log/log-damage.ts";
-import { LOG_HEADER_BYTES, RECORD_HEAD_BYTES, writeLogHeader } from "../log/log-format.ts";
+import { CHECKSUM_AT, LOG_HEADER, RECORD_HEAD_BYTES, TIME_AT, ZXID_AT } from "../log/log-format.ts";
 import { DonorPositions } from "./donor-positions.ts";
 import { type FramedRecord, framedRecordAt } from "./framed-records.ts";
 import type { LogHole } from "./log-hole.ts";
@@ -14,9 +14,9 @@ export interface Filling {
 
 /** The places of the checksum, the zxid and the time in a record. */
 const IDENTIFYING_FIELDS = [
-  [4, 8],
-  [RECORD_HEAD_BYTES + 12, RECORD_HEAD_BYTES + 20],
-  [RECORD_HEAD_BYTES + 20, RECORD_HEAD_BYTES + 28],
+  [CHECKSUM_AT, CHECKSUM_AT + 4],
+  [RECORD_HEAD_BYTES + ZXID_AT, RECORD_HEAD_BYTES + ZXID_AT + 8],
+  [RECORD_HEAD_BYTES + TIME_AT, RECORD_HEAD_BYTES + TIME_AT + 8],
 ] as const;
 
 /** Garbage can end in zeros by chance, which makes a hole at the end of a file look up to this many bytes shorter. */
@@ -73,8 +73,7 @@ export class HoleFilling {
   /** Starts from the beginning each time, because a new copy may fit better than one that was chosen before. */
   #fill(): void {
     const { offset, remains, usedBytes } = this.hole;
-    const header = Buffer.alloc(offset === 0 ? LOG_HEADER_BYTES : 0);
-    if (offset === 0) writeLogHeader(header, 0);
+    const header = offset === 0 ? LOG_HEADER : Buffer.alloc(0);
     let { previous } = this.hole;
     let at = header.length;
     this.#chain = [];

@@ -4,9 +4,12 @@ import { JuteError } from "../../protocol/jute-reader.ts";
 import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
 import { adlerOf } from "../../storage/checksum.ts";
 import {
-  END_OF_RECORD,
+  checksumAt,
+  hasEndByteAt,
+  hasPaddingAt,
   LOG_HEADER_BYTES,
-  LOG_MAGIC,
+  lengthAt,
+  logVersionOf,
   RECORD_FRAME_BYTES,
   RECORD_HEAD_BYTES,
 } from "../../storage/log/log-format.ts";
@@ -54,7 +57,7 @@ export class RawLog {
       throw new ToolkitError(
         `${this.path} has ${header.length} bytes, which is too short for a transaction log`,
       );
-    if (header.readUInt32BE(0) !== LOG_MAGIC)
+    if (logVersionOf(header) === undefined)
       throw new ToolkitError(`Invalid magic number for ${basename(this.path)}`, 2);
     return header;
   }
@@ -64,8 +67,7 @@ export class RawLog {
     const { size } = fstatSync(this.#descriptor);
     for (;;) {
       const offset = this.#end;
-      const head = this.#read(offset, RECORD_HEAD_BYTES);
-      const length = head.length < RECORD_HEAD_BYTES ? 0 : head.readInt32BE(8);
+      const length = lengthAt(this.#read(offset, RECORD_HEAD_BYTES), 0);
       if (length <= 0 || offset + RECORD_HEAD_BYTES + length > size) return;
       const bytes = this.#read(offset, length + RECORD_FRAME_BYTES);
       const payload = bytes.subarray(RECORD_HEAD_BYTES, RECORD_HEAD_BYTES + length);
@@ -74,8 +76,8 @@ export class RawLog {
         offset,
         bytes,
         payload,
-        isChecksumRight: head.readUInt32BE(0) === 0 && head.readUInt32BE(4) === adlerOf(payload),
-        hasEndByte: bytes[RECORD_HEAD_BYTES + length] === END_OF_RECORD,
+        isChecksumRight: hasPaddingAt(bytes, 0) && checksumAt(bytes, 0) === adlerOf(payload),
+        hasEndByte: hasEndByteAt(bytes, 0),
       };
     }
   }
@@ -92,7 +94,7 @@ export class RawLog {
     // If the end has changed meanwhile, a running server has appended records, and that is no damage.
     this.#load(this.#end, RECORD_HEAD_BYTES);
     if (!this.#chunk.equals(head)) return undefined;
-    const length = head.length < RECORD_HEAD_BYTES ? 0 : head.readInt32BE(8);
+    const length = lengthAt(head, 0);
     return {
       message: `${this.path}: the record at byte ${this.#end} is cut off or has a wrong length; the rest was not read`,
       isLengthPlausible: length >= 0 && length <= USUAL_PAYLOAD_BYTES_MAX,

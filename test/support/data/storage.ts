@@ -10,10 +10,10 @@ import { decodeTxn, encodeTxn } from "../../../src/protocol/txn.ts";
 import { type Zxid, zxidToHex } from "../../../src/protocol/zxid.ts";
 import { type DataDirectory, openDataDirectory } from "../../../src/storage/directory/data-directory.ts";
 import {
+  LOG_HEADER,
   LOG_HEADER_BYTES,
   type LogEnd,
   type LogRecord,
-  writeLogHeader,
   writeRecord,
 } from "../../../src/storage/log/log-format.ts";
 import { LogScanner } from "../../../src/storage/log/log-scanner.ts";
@@ -61,7 +61,7 @@ export function logBytes(
 ): Buffer {
   const payloads = zxids.map((zxid) => payload(zxid));
   const out = Buffer.alloc(LOG_HEADER_BYTES + payloads.reduce((sum, bytes) => sum + bytes.length + 13, 0));
-  writeLogHeader(out, 0);
+  out.set(LOG_HEADER);
   let at = LOG_HEADER_BYTES;
   for (const bytes of payloads) at = writeRecord(out, at, bytes);
   return out;

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { LOG_HEADER_BYTES, writeLogHeader, writeRecord } from "../../../../src/storage/log/log-format.ts";
+import { LOG_HEADER, LOG_HEADER_BYTES, writeRecord } from "../../../../src/storage/log/log-format.ts";
 import { LogScanner } from "../../../../src/storage/log/log-scanner.ts";
 
 /** Further into the file than any torn write can reach. */
@@ -8,7 +8,7 @@ const FAR = 5_000_000;
 /** Returns a preallocated log file with a record at each of the given offsets. */
 function logWithRecordsAt(...offsets: number[]): Buffer {
   const file = Buffer.alloc(FAR + 4096);
-  writeLogHeader(file, 0);
+  file.set(LOG_HEADER);
   for (const [index, offset] of offsets.entries()) {
     const payload = Buffer.alloc(40, 1);
     payload.writeBigInt64BE(BigInt(index + 1), 12);
