@@ -6,7 +6,7 @@ import { follows, nextZxid, type Zxid, zxidText } from "../protocol/zxid.ts";
 import { EpochFiles } from "../storage/directory/epoch-files.ts";
 import { type LogName, logNames, pathIn } from "../storage/directory/file-names.ts";
 import { COMMITTED, recordedCommit } from "../storage/directory/safety-record.ts";
-import { filesFrom, LogFileReader } from "../storage/log/log-reader.ts";
+import { filesFrom, findRecord } from "../storage/log/log-reader.ts";
 import { type ReplayOptions, replayLog } from "../storage/recovery/log-replay.ts";
 import { loadNewestSnapshot, type SkippedSnapshot } from "../storage/recovery/snapshot-load.ts";
 import { StartRejectedError } from "../storage/start-rejected-error.ts";
@@ -114,26 +114,19 @@ async function replayDamage(
  * such a hole is filled on a second read. The txns before it include all that were logged when the backup began.
  */
 async function wasBeingWritten(
-  { disk, directory, files }: ReplayOptions,
+  options: ReplayOptions,
   path: string | undefined,
   offset = 0,
 ): Promise<boolean> {
-  if (path !== pathIn(directory, files.at(-1)!.name)) return false;
-  const file = await LogFileReader.open(disk, path, FIELD_BYTES_MAX);
+  if (path !== pathIn(options.directory, options.files.at(-1)!.name)) return false;
+  const { record } = await findRecord(options, path, (each) => each.offset >= offset);
+  if (record === undefined) return false;
   try {
-    do {
-      for (let record = file.next(); record !== undefined; record = file.next()) {
-        if (record.offset < offset) continue;
-        decodeTxn(record.bytes, FIELD_BYTES_MAX);
-        return true;
-      }
-    } while (await file.read());
-    return false;
+    decodeTxn(record.bytes, FIELD_BYTES_MAX);
+    return true;
   } catch (error) {
     if (error instanceof JuteError) return false;
     throw error;
-  } finally {
-    await file.close();
   }
 }
 

@@ -2,7 +2,7 @@ import type { Disk } from "../../base/ports.ts";
 import { follows, nextZxid, type Zxid } from "../../protocol/zxid.ts";
 import type { DataDirectory } from "../directory/data-directory.ts";
 import { type LogName, logNames, pathIn, snapshotNames } from "../directory/file-names.ts";
-import { filesFrom, LogFileReader, readLog } from "./log-reader.ts";
+import { filesFrom, findRecord, readLog } from "./log-reader.ts";
 
 export interface InspectOptions {
   readonly disk: Disk;
@@ -95,24 +95,18 @@ async function reachesAll(
 }
 
 async function findAround(options: InspectOptions, files: readonly LogName[]) {
-  const { disk, directory, zxid, through, recordBytesMax } = options;
+  const { directory, zxid, through } = options;
   let atOrBelow: Zxid | undefined;
   for (const holder of files) {
     if (holder.zxid > through) break;
-    const file = await LogFileReader.open(disk, pathIn(directory.logDir, holder.name), recordBytesMax);
-    try {
-      do {
-        for (let record = file.next(); record !== undefined; record = file.next()) {
-          if (record.zxid > through) return { atOrBelow, above: undefined, holder: undefined };
-          if (record.zxid > zxid) return { atOrBelow, above: record.zxid, holder };
-          atOrBelow = record.zxid;
-          // Stop at the last durable record, because a write may be in progress after it.
-          if (record.zxid === through) return { atOrBelow, above: undefined, holder: undefined };
-        }
-      } while (await file.read());
-    } finally {
-      await file.close();
-    }
+    const { record: reached } = await findRecord(options, pathIn(directory.logDir, holder.name), (record) => {
+      if (record.zxid <= zxid && record.zxid <= through) atOrBelow = record.zxid;
+      // Stop at the last durable record, because a write may be in progress after it.
+      return record.zxid > zxid || record.zxid >= through;
+    });
+    if (reached === undefined) continue;
+    if (reached.zxid > zxid && reached.zxid <= through) return { atOrBelow, above: reached.zxid, holder };
+    break;
   }
   return { atOrBelow, above: undefined, holder: undefined };
 }

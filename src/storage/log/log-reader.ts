@@ -1,54 +1,74 @@
-import type { Disk, DiskReader } from "../../base/ports.ts";
+import type { Disk } from "../../base/ports.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { type LogName, logNames, pathIn } from "../directory/file-names.ts";
-import type { LogEnd, LogRecord } from "./log-format.ts";
+import { isReadableToEnd, type LogEnd, type LogRecord } from "./log-format.ts";
 import { LogScanner } from "./log-scanner.ts";
 
 /** A file of at most this size does not need the scanner's large buffer. */
 const SMALL_FILE_BYTES = 64 * 1024;
 
-/** Reads the records of one log file sequentially, in large chunks. */
-export class LogFileReader {
-  readonly path: string;
-  readonly #reader: DiskReader;
-  readonly #scanner: LogScanner;
-  #position = 0;
+/** Where log files are read, and the size limit of their records. */
+export interface LogSource {
+  readonly disk: Disk;
+  readonly recordBytesMax?: number | undefined;
+}
 
-  private constructor(path: string, reader: DiskReader, recordBytesMax: number | undefined) {
-    this.path = path;
-    this.#reader = reader;
-    const buffer = reader.size <= SMALL_FILE_BYTES ? { bufferBytes: SMALL_FILE_BYTES } : {};
-    this.#scanner = new LogScanner(recordBytesMax === undefined ? buffer : { ...buffer, recordBytesMax });
+/** Feeds a file to a scanner in large chunks. After each one it yields the scanner, whose records the caller takes. */
+async function* scanChunks({ disk, recordBytesMax }: LogSource, path: string): AsyncGenerator<LogScanner> {
+  const reader = await disk.openRead(path);
+  try {
+    const bufferBytes = reader.size <= SMALL_FILE_BYTES ? SMALL_FILE_BYTES : undefined;
+    const scanner = new LogScanner({ recordBytesMax, bufferBytes });
+    for (let position = 0; scanner.end === undefined; ) {
+      const count = await reader.read(scanner.space(), position);
+      position += count;
+      if (count === 0) scanner.finish();
+      else scanner.filled(count);
+      yield scanner;
+    }
+  } finally {
+    await reader.close();
   }
+}
 
-  static async open(disk: Disk, path: string, recordBytesMax?: number): Promise<LogFileReader> {
-    return new LogFileReader(path, await disk.openRead(path), recordBytesMax);
+/**
+ * Calls `visit` with each record of a log file, and resolves with how the file ends. A record's bytes are valid until
+ * the call returns, or until its promise resolves.
+ */
+export async function visitRecords(
+  source: LogSource,
+  path: string,
+  visit: (record: LogRecord) => Promise<void> | void,
+): Promise<LogEnd> {
+  let end: LogEnd | undefined;
+  for await (const scanner of scanChunks(source, path)) {
+    for (let record = scanner.next(); record !== undefined; record = scanner.next()) {
+      const visited = visit(record);
+      if (visited instanceof Promise) await visited;
+    }
+    end = scanner.end;
   }
+  return end!;
+}
 
-  /** How the file ends, or undefined while there may be more records. */
-  get end(): LogEnd | undefined {
-    return this.#scanner.end;
-  }
+/** The record that a search has found, or else how the file ends. */
+type Search =
+  | { readonly record: LogRecord; readonly end?: undefined }
+  | { readonly record?: undefined; readonly end: LogEnd };
 
-  /** Returns the next buffered record. On undefined, call {@link read} and try again, until that returns false. */
-  next(): LogRecord | undefined {
-    return this.#scanner.next();
+/** Reads a log file only as far as the first record that `isWanted` accepts. */
+export async function findRecord(
+  source: LogSource,
+  path: string,
+  isWanted: (record: LogRecord) => boolean,
+): Promise<Search> {
+  let end: LogEnd | undefined;
+  for await (const scanner of scanChunks(source, path)) {
+    for (let record = scanner.next(); record !== undefined; record = scanner.next())
+      if (isWanted(record)) return { record };
+    end = scanner.end;
   }
-
-  /** Reads the next chunk, which invalidates earlier records' bytes. Returns false if there is nothing more to read. */
-  async read(): Promise<boolean> {
-    if (this.#scanner.end !== undefined) return false;
-    const space = this.#scanner.space();
-    const count = await this.#reader.read(space, this.#position);
-    this.#position += count;
-    if (count === 0) this.#scanner.finish();
-    else this.#scanner.filled(count);
-    return true;
-  }
-
-  close(): Promise<void> {
-    return this.#reader.close();
-  }
+  return { end: end! };
 }
 
 /** Selects the files that may hold zxids >= `from`: the last one that starts at or before it, and all later ones. */
@@ -58,15 +78,13 @@ export function filesFrom(files: readonly LogName[], from: Zxid): LogName[] {
   return files.slice(first);
 }
 
-export interface ReadLogOptions {
-  readonly disk: Disk;
+export interface ReadLogOptions extends LogSource {
   /** The directory of the log files (`DataDirectory.logDir`). */
   readonly directory: string;
   /** The first zxid to read. If it is missing, reading starts at the next higher one, so the caller must check. */
   readonly from: Zxid;
   /** The last zxid to read. While the log is being written, pass the last durable zxid. */
   readonly through: Zxid;
-  readonly recordBytesMax?: number | undefined;
 }
 
 /**
@@ -75,36 +93,28 @@ export interface ReadLogOptions {
  * damaged before `through`.
  */
 export async function* readLog(options: ReadLogOptions): AsyncGenerator<readonly LogRecord[], void, void> {
-  const { disk, directory, from, through, recordBytesMax } = options;
+  const { disk, directory, from, through } = options;
   const files = filesFrom(logNames(await disk.list(directory)), from);
   for (const { name, zxid } of files) {
     if (zxid > through) return;
-    const file = await LogFileReader.open(disk, pathIn(directory, name), recordBytesMax);
-    try {
-      do {
-        const records = take(file, from, through);
-        if (records.length > 0) yield records;
-        if (records.at(-1)?.zxid === through) return;
-      } while (await file.read());
-      requireReadable(file);
-    } finally {
-      await file.close();
+    const path = pathIn(directory, name);
+    for await (const scanner of scanChunks(options, path)) {
+      const records = take(scanner, from, through);
+      if (records.length > 0) yield records;
+      if (records.at(-1)?.zxid === through) return;
+      const { end } = scanner;
+      if (end !== undefined && !isReadableToEnd(end))
+        throw new Error(`${path} cannot be read beyond offset ${end.offset}: ${end.detail}`);
     }
   }
 }
 
-function take(file: LogFileReader, from: Zxid, through: Zxid): LogRecord[] {
+function take(scanner: LogScanner, from: Zxid, through: Zxid): LogRecord[] {
   const records: LogRecord[] = [];
-  for (let record = file.next(); record !== undefined; record = file.next()) {
+  for (let record = scanner.next(); record !== undefined; record = scanner.next()) {
     if (record.zxid > through) break;
     if (record.zxid >= from) records.push(record);
     if (record.zxid === through) break;
   }
   return records;
-}
-
-function requireReadable(file: LogFileReader): void {
-  const { kind, offset, detail } = file.end!;
-  if (kind === "clean" || kind === "torn" || kind === "unterminated") return;
-  throw new Error(`${file.path} cannot be read beyond offset ${offset}: ${detail}`);
 }

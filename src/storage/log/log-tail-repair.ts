@@ -4,10 +4,8 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import { pathIn } from "../directory/file-names.ts";
 import { END_OF_RECORD } from "./log-format.ts";
 
-/** Describes the end of the log after recovery, and the repairs that are needed before appending. */
-export interface LogTail {
-  /** Zxid of the last readable record, or of the snapshot when that is newer; -1 when there is neither. */
-  readonly lastZxid: Zxid;
+/** The repairs that the end of the log needs before anything is appended. */
+export interface TailRepairs {
   /** The files with a torn write, and the offsets at which to truncate them. */
   readonly torn: readonly { readonly name: string; readonly offset: number }[];
   /** The files whose last record lacks only its end byte, and the offsets at which to write it. */
@@ -16,11 +14,17 @@ export interface LogTail {
   readonly empty: readonly string[];
 }
 
+/** The end of the log after recovery. */
+export interface LogTail extends TailRepairs {
+  /** Zxid of the last readable record, or of the snapshot when that is newer; -1 when there is neither. */
+  readonly lastZxid: Zxid;
+}
+
 /**
  * Durably repairs the end of the log before anything is appended. This ensures that the next reader sees exactly the
  * records that we recovered, even if it is Apache, which stops or fails at such defects.
  */
-export async function clearLogTail(disk: Disk, directory: string, tail: LogTail): Promise<void> {
+export async function clearLogTail(disk: Disk, directory: string, tail: TailRepairs): Promise<void> {
   for (const { name, offset } of tail.unterminated) {
     await change(disk, pathIn(directory, name), async (file) => {
       await file.write(Buffer.of(END_OF_RECORD), offset);

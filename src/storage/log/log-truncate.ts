@@ -1,4 +1,4 @@
-import { ZXID_NONE, type Zxid, zxidText } from "../../protocol/zxid.ts";
+import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { settleNames } from "../directory/data-directory.ts";
 import {
   logName,
@@ -20,10 +20,10 @@ import {
   unlessMissing,
 } from "../set-aside/set-aside.ts";
 import { type SetFiles, setName } from "../set-aside/set-names.ts";
-import { LOG_HEADER, LOG_HEADER_BYTES } from "./log-format.ts";
-import { filesFrom, LogFileReader } from "./log-reader.ts";
+import { isReadableToEnd, LOG_HEADER, LOG_HEADER_BYTES } from "./log-format.ts";
+import { filesFrom, findRecord } from "./log-reader.ts";
 import { replaceLog } from "./log-replace.ts";
-import { clearLogTail, type LogTail } from "./log-tail-repair.ts";
+import { clearLogTail, type TailRepairs } from "./log-tail-repair.ts";
 
 /** How many snapshots at or below the cut a set keeps. The second one is there in case the first is damaged. */
 const BASE_SNAPSHOTS = 2;
@@ -55,7 +55,7 @@ interface Cut {
 }
 
 /** `empty` lists the files to delete, newest first. */
-type Plan = LogTail & { readonly cut?: Cut | undefined };
+type Plan = TailRepairs & { readonly cut?: Cut | undefined };
 
 /**
  * Durably removes every record above `zxid`, for a leader's TRUNC. Snapshots above it are removed too, because they may
@@ -217,60 +217,34 @@ async function keepRecords(
 }
 
 async function planCut(options: TruncateOptions): Promise<Plan> {
-  const { disk, directory, zxid, recordBytesMax } = options;
+  const { disk, directory, zxid } = options;
   const empty: string[] = [];
   for (const { name } of logNames(await disk.list(directory.logDir)).reverse()) {
-    const file = await LogFileReader.open(disk, pathIn(directory.logDir, name), recordBytesMax);
-    try {
-      const { lastZxid, next } = await findCut(file, zxid);
-      if (lastZxid === undefined) {
-        empty.push(name);
-        continue;
-      }
-      if (next !== undefined) {
-        const cut = { name, ...(await restOf(file, next)) };
-        return { lastZxid, torn: [{ name, offset: next.offset }], unterminated: [], empty, cut };
-      }
-      const { kind, offset } = file.end!;
-      const at = [{ name, offset }];
-      return {
-        lastZxid,
-        torn: kind === "torn" ? at : [],
-        unterminated: kind === "unterminated" ? at : [],
-        empty,
-      };
-    } finally {
-      await file.close();
+    const path = pathIn(directory.logDir, name);
+    const records: Cut["records"][number][] = [];
+    let keepsRecords = false;
+    const { end } = await findRecord(options, path, (record) => {
+      if (records.length === 0 && record.zxid <= zxid) keepsRecords = true;
+      else records.push({ zxid: record.zxid, offset: record.offset });
+      // A file that begins above the cut is not read any further.
+      return !keepsRecords;
+    });
+    if (end !== undefined && records.length === 0 && !isReadableToEnd(end)) {
+      throw new TruncationError(
+        `cannot truncate to ${zxidText(zxid)}: ${path} is not readable at offset ${end.offset}: ${end.detail}`,
+      );
     }
+    if (end === undefined || !keepsRecords) {
+      empty.push(name);
+      continue;
+    }
+    const { kind, offset } = end;
+    if (records.length > 0) {
+      const cut = { name, records, end: kind === "clean" ? offset : undefined };
+      return { torn: [{ name, offset: records[0]!.offset }], unterminated: [], empty, cut };
+    }
+    const at = [{ name, offset }];
+    return { torn: kind === "torn" ? at : [], unterminated: kind === "unterminated" ? at : [], empty };
   }
-  return { lastZxid: ZXID_NONE, torn: [], unterminated: [], empty };
-}
-
-/** The last record at or below `zxid`, and the first one above it, if there is one. */
-async function findCut(file: LogFileReader, zxid: Zxid) {
-  let lastZxid: Zxid | undefined;
-  do {
-    for (let record = file.next(); record !== undefined; record = file.next()) {
-      if (record.zxid > zxid) return { lastZxid, next: { zxid: record.zxid, offset: record.offset } };
-      lastZxid = record.zxid;
-    }
-  } while (await file.read());
-  const { kind, offset, detail } = file.end!;
-  if (kind === "clean" || kind === "torn" || kind === "unterminated") return { lastZxid, next: undefined };
-  throw new TruncationError(
-    `cannot truncate to ${zxidText(zxid)}: ${file.path} is not readable at offset ${offset}: ${detail}`,
-  );
-}
-
-/** The records from `first` on, and where the preallocated zeros begin if the file ends cleanly. */
-async function restOf(
-  file: LogFileReader,
-  first: Cut["records"][number],
-): Promise<Pick<Cut, "records" | "end">> {
-  const records = [first];
-  do {
-    for (let record = file.next(); record !== undefined; record = file.next())
-      records.push({ zxid: record.zxid, offset: record.offset });
-  } while (await file.read());
-  return { records, end: file.end!.kind === "clean" ? file.end!.offset : undefined };
+  return { torn: [], unterminated: [], empty };
 }

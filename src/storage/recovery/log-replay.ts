@@ -1,10 +1,8 @@
-import type { Disk } from "../../base/ports.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import { epochOf, follows, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { type LogName, pathIn } from "../directory/file-names.ts";
-import { hasIdenticalRecord } from "../log/identical-record.ts";
 import type { LogEnd, LogRecord } from "../log/log-format.ts";
-import { LogFileReader } from "../log/log-reader.ts";
+import { findRecord, type LogSource, visitRecords } from "../log/log-reader.ts";
 import type { LogTail } from "../log/log-tail-repair.ts";
 import type { DigestVerdict, RecoveryTarget } from "../snapshot/snapshot-port.ts";
 import type { StartRejectedError } from "../start-rejected-error.ts";
@@ -18,15 +16,13 @@ import {
 } from "./recovery-rejections.ts";
 import type { SkippedSnapshot } from "./snapshot-load.ts";
 
-export interface ReplayOptions {
-  readonly disk: Disk;
+export interface ReplayOptions extends LogSource {
   readonly directory: string;
   /** The log files that may hold records after the snapshot, oldest first. */
   readonly files: readonly LogName[];
   readonly target: RecoveryTarget;
   /** Zxid of the snapshot; 0 for an empty database. */
   readonly base: Zxid;
-  readonly recordBytesMax?: number | undefined;
   /** What recovery has found so far, for error messages. */
   readonly context: RejectionContext;
 }
@@ -90,21 +86,15 @@ class LogReplay {
   }
 
   async readFile({ name }: LogName): Promise<void> {
-    const { disk, directory, files, recordBytesMax } = this.#options;
-    const file = await LogFileReader.open(disk, pathIn(directory, name), recordBytesMax);
+    const { directory, files } = this.#options;
+    const path = pathIn(directory, name);
     let count = 0;
-    try {
-      do {
-        for (let record = file.next(); record !== undefined; record = file.next()) {
-          count++;
-          if (record.zxid > this.#lastZxid) this.#take(record, file.path);
-          else if (this.#records > 0) await this.#takeRepeated(record, file.path);
-        }
-      } while (await file.read());
-    } finally {
-      await file.close();
-    }
-    this.#closeFile(name, file.path, file.end!, count, name === files.at(-1)!.name);
+    const end = await visitRecords(this.#options, path, (record) => {
+      count++;
+      if (record.zxid > this.#lastZxid) return this.#take(record, path);
+      if (this.#records > 0) return this.#takeRepeated(record, path);
+    });
+    this.#closeFile(name, path, end, count, name === files.at(-1)!.name);
   }
 
   #take(record: LogRecord, path: string): void {
@@ -182,12 +172,25 @@ class LogReplay {
    * record is ignored. A different one stops the startup.
    */
   async #takeRepeated(record: LogRecord, path: string): Promise<void> {
-    if (!(await hasIdenticalRecord(this.#options, record, path))) {
+    if (!(await this.#hasEarlierCopy(record, path))) {
       throw rejectOrder(this.#options.context, this.#lastZxid, record, path);
     }
     this.#notices.push(
       `${path} holds txn ${zxidText(record.zxid)} a second time at offset ${record.offset}: ignored`,
     );
+  }
+
+  /** Whether the log has an earlier record with the same zxid, length and checksum. It is slow but rarely needed. */
+  async #hasEarlierCopy({ zxid, bytes, checksum, offset }: LogRecord, ownPath: string): Promise<boolean> {
+    const isCopy = (other: LogRecord): boolean =>
+      other.zxid === zxid && other.bytes.length === bytes.length && other.checksum === checksum;
+    for (const { name } of this.#options.files) {
+      const path = pathIn(this.#options.directory, name);
+      // The search ends at the record itself, if not before.
+      const { record: first } = await findRecord(this.#options, path, isCopy);
+      if (first !== undefined) return path !== ownPath || first.offset < offset;
+    }
+    return false;
   }
 
   #closeFile(name: string, path: string, end: LogEnd, count: number, isNewest: boolean): void {

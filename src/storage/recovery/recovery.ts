@@ -13,7 +13,7 @@ import {
   snapshotName,
 } from "../directory/file-names.ts";
 import type { LogRecord } from "../log/log-format.ts";
-import { filesFrom, LogFileReader } from "../log/log-reader.ts";
+import { filesFrom, findRecord } from "../log/log-reader.ts";
 import { settleLog } from "../log/log-settle.ts";
 import type { LogTail } from "../log/log-tail-repair.ts";
 import { SnapshotEncoder } from "../snapshot/snapshot-format.ts";
@@ -209,19 +209,12 @@ async function recoverWithoutSnapshot<T extends Target>(
  * applied to an empty tree.
  */
 async function classifyLogStart<T extends Target>(
-  { disk, directory, recordBytesMax, createTarget }: RecoverOptions<T>,
+  options: RecoverOptions<T>,
   logs: readonly LogName[],
 ): Promise<LogStart | undefined> {
   for (const { name } of logs) {
-    const file = await LogFileReader.open(disk, pathIn(directory.logDir, name), recordBytesMax);
-    try {
-      do {
-        const record = file.next();
-        if (record !== undefined) return classifyFirstRecord(record, createTarget());
-      } while (await file.read());
-    } finally {
-      await file.close();
-    }
+    const { record } = await findRecord(options, pathIn(options.directory.logDir, name), () => true);
+    if (record !== undefined) return classifyFirstRecord(record, options.createTarget());
   }
   return undefined;
 }

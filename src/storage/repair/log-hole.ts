@@ -7,7 +7,7 @@ import { fileChunks } from "../directory/file-chunks.ts";
 import { type LogName, logNames, pathIn, snapshotNames } from "../directory/file-names.ts";
 import { countRecords } from "../log/log-damage.ts";
 import type { LogEnd } from "../log/log-format.ts";
-import { LogFileReader } from "../log/log-reader.ts";
+import { visitRecords } from "../log/log-reader.ts";
 import type { Damage } from "./diagnosis.ts";
 
 /** How much of the file is held in memory. A larger hole is not filled; the server gets a snapshot instead. */
@@ -95,19 +95,14 @@ export async function findGap(
 
 /** Reads a log file as far as it is intact. `previous` is its last readable txn. */
 export async function readToEnd(
-  { disk, recordBytesMax }: DataFiles,
+  files: DataFiles,
   path: string,
 ): Promise<{ readonly previous: Zxid | undefined; readonly end: LogEnd }> {
-  const reader = await LogFileReader.open(disk, path, recordBytesMax);
   let previous: Zxid | undefined;
-  try {
-    do {
-      for (let record = reader.next(); record !== undefined; record = reader.next()) previous = record.zxid;
-    } while (await reader.read());
-    return { previous, end: reader.end! };
-  } finally {
-    await reader.close();
-  }
+  const end = await visitRecords(files, path, ({ zxid }) => {
+    previous = zxid;
+  });
+  return { previous, end };
 }
 
 /** Reads the part of a log file that follows its last readable record. */

@@ -3,7 +3,7 @@ import type { Disk } from "../../../base/ports.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import { epochOf, type Zxid } from "../../../protocol/zxid.ts";
 import type { LogEnd, LogRecord } from "../../../storage/log/log-format.ts";
-import { LogFileReader } from "../../../storage/log/log-reader.ts";
+import { visitRecords } from "../../../storage/log/log-reader.ts";
 import { HOUR_MS, MIB } from "../units.ts";
 
 /** Far above the usual jute.maxbuffer, so that a record that is merely too large is not mistaken for damage. */
@@ -62,17 +62,10 @@ export async function scanLog(disk: Disk, path: string, traffic: Pick<Traffic, "
 }
 
 async function scanOnce(disk: Disk, path: string, traffic: Pick<Traffic, "add">): Promise<LogScan> {
-  const file = await LogFileReader.open(disk, path, RECORD_BYTES_MAX);
   let firstZxid: Zxid | undefined;
-  try {
-    do {
-      for (let record = file.next(); record !== undefined; record = file.next()) {
-        firstZxid ??= record.zxid;
-        traffic.add(record);
-      }
-    } while (await file.read());
-    return { firstZxid, end: file.end! };
-  } finally {
-    await file.close();
-  }
+  const end = await visitRecords({ disk, recordBytesMax: RECORD_BYTES_MAX }, path, (record) => {
+    firstZxid ??= record.zxid;
+    traffic.add(record);
+  });
+  return { firstZxid, end };
 }
