@@ -1,6 +1,7 @@
 import { type Disk, DiskError, type DiskReader } from "../base/ports.ts";
 import type { MemoryClaim } from "../base/working-memory.ts";
 import { pathIn } from "../storage/directory/file-names.ts";
+import { isMissing } from "../storage/disk-errors.ts";
 import { HistoryUnavailableError } from "./history-errors.ts";
 
 /** The files from which history is read. */
@@ -40,7 +41,7 @@ export function listIfThere(disk: Disk, directory: string): Promise<string[]> {
 /** Opens a log file that was listed a moment ago. @throws HistoryUnavailableError if it has been purged since */
 export function openLog(disk: Disk, path: string): Promise<DiskReader> {
   return disk.openRead(path).catch((error) => {
-    if (!(error instanceof DiskError) || error.code !== "ENOENT") throw error;
+    if (!isMissing(error)) throw error;
     throw new HistoryUnavailableError(`${path} was removed while it was being read. Retry the query`);
   });
 }

@@ -5,7 +5,7 @@ import type { Config } from "../config/config.ts";
 import type { ClientEndpoint } from "../core/access/admission-policy.ts";
 import { zxidText } from "../protocol/zxid.ts";
 import { recordStandaloneStart } from "../storage/directory/safety-record.ts";
-import { diskAdvice } from "../storage/disk-advice.ts";
+import { diskAdvice } from "../storage/disk-errors.ts";
 import type { TlsAcceptor } from "../transport/tls/tls-acceptor.ts";
 import type { AssembledServer } from "./assembled-server.ts";
 import { BackgroundServices } from "./background-services.ts";

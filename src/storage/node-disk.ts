@@ -42,12 +42,8 @@ class NodeDisk implements Disk {
   }
 
   list(directory: string): Promise<string[]> {
-    return attempt("list", directory, async () => {
-      try {
-        return await fs.promises.readdir(directory);
-      } catch (error) {
-        throw explained(directory, error);
-      }
+    return fs.promises.readdir(directory).catch((error: unknown) => {
+      throw diskError("list", directory, explained(directory, error));
     });
   }
 
@@ -80,14 +76,7 @@ class NodeDisk implements Disk {
 
   async openRead(path: string): Promise<DiskReader> {
     const fd = await open(path, "r");
-    const size = await attempt(
-      "stat",
-      path,
-      () =>
-        new Promise<number>((resolve, reject) => {
-          fs.fstat(fd, (error, stats) => (error ? reject(error) : resolve(stats.size)));
-        }),
-    );
+    const { size } = await call<fs.Stats>("stat", path, (done) => fs.fstat(fd, done));
     return new NodeReader(fd, path, size);
   }
 
@@ -159,12 +148,7 @@ class NodeReader implements DiskReader {
   }
 
   read(into: Uint8Array, position: number): Promise<number> {
-    return new Promise((resolve, reject) => {
-      fs.read(this.#fd, into, 0, into.length, position, (error, count) => {
-        if (error === null) resolve(count);
-        else reject(diskError("read", this.#path, error));
-      });
-    });
+    return call("read", this.#path, (done) => fs.read(this.#fd, into, 0, into.length, position, done));
   }
 
   close(): Promise<void> {
@@ -218,20 +202,19 @@ class NodeFile implements DiskFile {
   }
 }
 
-function call(
+/** Calls a function of node:fs that takes a callback. */
+function call<T = void>(
   operation: string,
   path: string,
-  run: (done: (error: Error | null) => void) => void,
-): Promise<void> {
+  run: (done: (error: Error | null, result?: T) => void) => void,
+): Promise<T> {
   return new Promise((resolve, reject) => {
-    run((error) => (error ? reject(diskError(operation, path, error)) : resolve()));
+    run((error, result) => (error ? reject(diskError(operation, path, error)) : resolve(result as T)));
   });
 }
 
 function open(path: string, flags: string | number, mode = 0o644): Promise<number> {
-  return new Promise((resolve, reject) => {
-    fs.open(path, flags, mode, (error, fd) => (error ? reject(diskError("open", path, error)) : resolve(fd)));
-  });
+  return call("open", path, (done) => fs.open(path, flags, mode, done));
 }
 
 /** Returns the number of this process's open file descriptors and their limit, or null without /proc. */

@@ -1,10 +1,11 @@
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import * as fs from "node:fs";
-import { connect, createServer, type Server } from "node:net";
+import { connect, createServer } from "node:net";
 import { hostname, uptime } from "node:os";
-import { DiskError } from "../base/ports.ts";
 import { clearInterval, setInterval, sleep, wallMs } from "../base/real-time.ts";
 import { HEARTBEAT_MS, type LockSystem } from "./directory/directory-lock.ts";
+import { unlessMissing } from "./disk-errors.ts";
 import { attempt, codeOf } from "./node-errors.ts";
 
 const IS_WINDOWS = process.platform === "win32";
@@ -25,7 +26,7 @@ export function createNodeLockSystem(): LockSystem {
     // The suffix is random because two containers that start together can have the same pid and the same time.
     uniqueSuffix: () => randomBytes(8).toString("hex"),
     list: (directory) => attempt("list", directory, () => fs.promises.readdir(directory)),
-    read: (path) => unlessGone(attempt("read", path, () => fs.promises.readFile(path, "utf8"))),
+    read: (path) => attempt("read", path, () => fs.promises.readFile(path, "utf8")).catch(unlessMissing),
     publish: async (path, content) => {
       try {
         await attempt("create", path, () => fs.promises.writeFile(`${path}.tmp`, content));
@@ -36,9 +37,7 @@ export function createNodeLockSystem(): LockSystem {
         throw error;
       }
     },
-    remove: async (path) => {
-      await unlessGone(attempt("remove", path, () => fs.promises.unlink(path)));
-    },
+    remove,
     deviceOf: async (directory) =>
       String((await attempt("stat", directory, () => fs.promises.stat(directory))).dev),
     listen,
@@ -58,16 +57,25 @@ export function createNodeLockSystem(): LockSystem {
       return () => clearInterval(timer);
     },
     modifiedAt: async (path) =>
-      (await unlessGone(attempt("stat", path, () => fs.promises.stat(path))))?.mtimeMs,
+      (await attempt("stat", path, () => fs.promises.stat(path)).catch(unlessMissing))?.mtimeMs,
     sleep,
   };
+}
+
+function remove(path: string): Promise<void> {
+  return attempt("remove", path, () => fs.promises.unlink(path)).catch(unlessMissing);
 }
 
 async function listen(directory: string, name: string): Promise<(() => Promise<void>) | undefined> {
   // A successful connect is all the proof of life that is needed, so no data is exchanged.
   const server = createServer((socket) => socket.destroy());
+  // Accepting can fail when file descriptors run out, but the kernel still connects.
+  server.on("error", () => undefined);
   try {
-    await withSocketPath(directory, name, (path) => listening(server, path));
+    // Without `exclusive`, a node:cluster worker would listen through its primary, which can outlive it.
+    await withSocketPath(directory, name, (path) =>
+      once(server.listen({ path, exclusive: true }), "listening"),
+    );
   } catch {
     // Some file systems do not support sockets. If the directory is not writable, publishing the lock file reports it.
     return undefined;
@@ -75,21 +83,8 @@ async function listen(directory: string, name: string): Promise<(() => Promise<v
   server.unref();
   return async () => {
     await new Promise((resolve) => server.close(resolve));
-    const path = `${directory}/${name}`;
-    await unlessGone(attempt("remove", path, () => fs.promises.unlink(path)));
+    await remove(`${directory}/${name}`);
   };
-}
-
-function listening(server: Server, path: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once("error", reject);
-    // Without `exclusive`, a node:cluster worker would listen through its primary, which can outlive it.
-    server.listen({ path, exclusive: true }, () => {
-      // Ignore later errors. Accepting can fail when file descriptors run out, but the kernel still connects.
-      server.off("error", reject).on("error", () => undefined);
-      resolve();
-    });
-  });
 }
 
 async function isAnswered(directory: string, name: string): Promise<boolean | undefined> {
@@ -104,16 +99,10 @@ async function isAnswered(directory: string, name: string): Promise<boolean | un
   }
 }
 
-function connecting(path: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const socket = connect(path);
-    socket.once("error", reject);
-    socket.once("connect", () => {
-      socket.off("error", reject).on("error", () => undefined);
-      socket.destroy();
-      resolve();
-    });
-  });
+async function connecting(path: string): Promise<void> {
+  const socket = connect(path).on("error", () => undefined);
+  await once(socket, "connect");
+  socket.destroy();
 }
 
 /** A socket path length, in bytes, that every system supports. Node silently truncates paths that are too long. */
@@ -126,7 +115,7 @@ const SOCKET_PATH_MAX = 100;
 async function withSocketPath(
   directory: string,
   name: string,
-  use: (path: string) => Promise<void>,
+  use: (path: string) => Promise<unknown>,
 ): Promise<void> {
   if (IS_WINDOWS) {
     await use(`\\\\.\\pipe\\${name}`);
@@ -173,13 +162,4 @@ function procText(path: string, read: (path: string) => string): string {
 function processStat(stat: string): { readonly isDead: boolean; readonly startTicks: string } {
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return { isDead: fields[0] === "Z" || fields[0] === "X", startTicks: fields[19] ?? "" };
-}
-
-async function unlessGone<T>(result: Promise<T>): Promise<T | undefined> {
-  try {
-    return await result;
-  } catch (error) {
-    if (error instanceof DiskError && error.code === "ENOENT") return undefined;
-    throw error;
-  }
 }

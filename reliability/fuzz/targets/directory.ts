@@ -2,8 +2,7 @@
 import { deepStrictEqual, ok } from "node:assert";
 import { DiskError } from "../../../src/base/ports.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
-import { holderOf } from "../../../src/storage/directory/directory-holder.ts";
-import { type LockSystem, lockDirectory } from "../../../src/storage/directory/directory-lock.ts";
+import { holderOf, type LockSystem, lockDirectory } from "../../../src/storage/directory/directory-lock.ts";
 import { EpochFiles } from "../../../src/storage/directory/epoch-files.ts";
 import { openEpochs } from "../../../src/storage/directory/epoch-rules.ts";
 import { StartRejectedError } from "../../../src/storage/start-rejected-error.ts";

@@ -1,13 +1,14 @@
 // The files of a data directory.
+
 import { BackupError } from "../../../src/admin/backups.ts";
 import { Actors } from "../../../src/history/actors.ts";
 import { crcOf, findBlocks, HEAD_BYTES, summaryOf } from "../../../src/history/index/index-format.ts";
-import { readAt } from "../../../src/history/index/read-records.ts";
 import { scanSegment } from "../../../src/history/index/scan-segment.ts";
 import { JuteError } from "../../../src/protocol/jute-reader.ts";
 import { decodeTxn } from "../../../src/protocol/txn.ts";
 import { readBackup } from "../../../src/server/backup/read-backup.ts";
 import { adlerOf } from "../../../src/storage/checksum.ts";
+import { readAt } from "../../../src/storage/directory/file-chunks.ts";
 import { LOG_HEADER_BYTES } from "../../../src/storage/log/log-format.ts";
 import { recover } from "../../../src/storage/recovery/recovery.ts";
 import { diagnose } from "../../../src/storage/repair/diagnosis.ts";

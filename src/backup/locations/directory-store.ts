@@ -1,6 +1,7 @@
-import { type Disk, DiskError } from "../../base/ports.ts";
+import type { Disk } from "../../base/ports.ts";
 import { writeAtomically } from "../../storage/directory/atomic-file.ts";
 import { pathIn, TEMPORARY_SUFFIX } from "../../storage/directory/file-names.ts";
+import { isMissing, unlessMissing } from "../../storage/disk-errors.ts";
 import { damaged } from "../backup-rejected-error.ts";
 import { isPartName } from "../format/part-name.ts";
 import {
@@ -25,7 +26,7 @@ export function directoryStore(disk: Disk, directory: string): BackupStore {
     },
     async *read(name, bytesMax = Number.POSITIVE_INFINITY) {
       const reader = await disk.openRead(where(name)).catch((error) => {
-        throw isGone(error) ? damaged("missing", where(name), "another process has removed it") : error;
+        throw isMissing(error) ? damaged("missing", where(name), "another process has removed it") : error;
       });
       try {
         yield* readRange(reader, 0, bytesMax);
@@ -40,18 +41,10 @@ export function directoryStore(disk: Disk, directory: string): BackupStore {
       await removeLeftovers(disk, directory, (other) => isUnfinished(other) && other < name);
     },
     async remove(names) {
-      for (const name of names) {
-        await disk.remove(where(name)).catch((error) => {
-          if (!isGone(error)) throw error;
-        });
-      }
+      for (const name of names) await disk.remove(where(name)).catch(unlessMissing);
       await disk.syncDirectory(directory);
     },
   };
-}
-
-function isGone(error: unknown): boolean {
-  return error instanceof DiskError && error.code === "ENOENT";
 }
 
 function isUnfinished(name: string): boolean {

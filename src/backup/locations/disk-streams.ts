@@ -1,6 +1,7 @@
 import { dirname } from "node:path";
-import { type Disk, DiskError, type DiskFile, type DiskReader } from "../../base/ports.ts";
+import type { Disk, DiskFile, DiskReader } from "../../base/ports.ts";
 import { pathIn } from "../../storage/directory/file-names.ts";
+import { unlessMissing } from "../../storage/disk-errors.ts";
 import type { Chunks } from "../format/byte-stream.ts";
 
 /** A backup holds all data, whatever its ACLs say, so only its owner may read it. */
@@ -36,12 +37,7 @@ export async function writeChunks(file: DiskFile, chunks: Chunks): Promise<void>
 
 /** The names in a directory. One that does not exist has none. */
 export async function namesIn(disk: Disk, directory: string): Promise<string[]> {
-  try {
-    return await disk.list(directory);
-  } catch (error) {
-    if (error instanceof DiskError && error.code === "ENOENT") return [];
-    throw error;
-  }
+  return (await disk.list(directory).catch(unlessMissing)) ?? [];
 }
 
 /** Creates a directory and its missing parents so that they survive a power failure. */

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, readFileSync } from "node:fs";
 import type { Readable } from "node:stream";
-import { isOutOfSpace } from "../../storage/disk-advice.ts";
+import { isOutOfSpace } from "../../storage/disk-errors.ts";
 import { HANGUP_VARIABLE } from "../end-on-signal.ts";
 import { fileProblem } from "../file-problems.ts";
 import { openOutFile } from "../out-file.ts";

@@ -1,9 +1,9 @@
 import { Buffer } from "node:buffer";
 import { DiskError } from "../../base/ports.ts";
+import { readAt } from "../../storage/directory/file-chunks.ts";
 import { pathIn } from "../../storage/directory/file-names.ts";
 import { type HistoryFiles, historyDirectory, listIfThere } from "../history-files.ts";
 import { findBlocks, HEAD_BYTES, type ReadIndex } from "./index-format.ts";
-import { readAt } from "./read-records.ts";
 
 /** The most memory for indexes that are not on disk. Beyond it, a segment is scanned again when it is needed. */
 const UNSAVED_BYTES_MAX = 128 * 1024 * 1024;

@@ -1,6 +1,7 @@
-import { Buffer } from "node:buffer";
+import type { Buffer } from "node:buffer";
 import type { DiskReader } from "../../base/ports.ts";
 import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
+import { readAt } from "../../storage/directory/file-chunks.ts";
 import {
   checksumAt,
   type LogRecord,
@@ -15,18 +16,6 @@ import {
 const RECORD_BYTES_MAX = 128 * 1024 * 1024;
 /** Reading this much more than was requested usually completes the last record without a second read. */
 const SLACK_BYTES = 2048;
-
-/** Reads `length` bytes, or fewer if the file ends. */
-export async function readAt(reader: DiskReader, position: number, length: number): Promise<Buffer> {
-  const bytes = Buffer.allocUnsafe(Math.max(0, Math.min(length, reader.size - position)));
-  let filled = 0;
-  while (filled < bytes.length) {
-    const count = await reader.read(bytes.subarray(filled), position + filled);
-    if (count === 0) break;
-    filled += count;
-  }
-  return bytes.subarray(0, filled);
-}
 
 /**
  * Reads the records that begin at offsets in `[start, end)`. It may stop early, but it returns none only if the first

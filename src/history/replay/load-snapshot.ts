@@ -1,10 +1,10 @@
-import { DiskError } from "../../base/ports.ts";
 import { plantSystemZnodes } from "../../core/tree/system-znodes.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
 import { DIGEST_VERSION, type ZxidDigest } from "../../protocol/txn.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { SnapshotName } from "../../storage/directory/file-names.ts";
+import { isMissing } from "../../storage/disk-errors.ts";
 import { NewerSnapshotError } from "../../storage/snapshot/snapshot-decoder.ts";
 import type { SnapshotSink } from "../../storage/snapshot/snapshot-port.ts";
 import { readSnapshot } from "../../storage/snapshot/snapshot-reader.ts";
@@ -67,8 +67,8 @@ export async function loadSnapshot(
     const digest = hasDigest ? end?.treeDigest.key : undefined;
     return { tree, zxidMax, statesItsEnd: (lastZxid ?? end) !== undefined, digest };
   } catch (error) {
-    const isGone = error instanceof DiskError && error.code === "ENOENT";
-    if (isGone || error instanceof JuteError || error instanceof NewerSnapshotError) return undefined;
+    if (isMissing(error) || error instanceof JuteError || error instanceof NewerSnapshotError)
+      return undefined;
     throw error;
   }
 }

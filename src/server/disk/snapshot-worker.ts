@@ -1,6 +1,6 @@
 import type { Clock, Log, Timer } from "../../base/ports.ts";
 import { ZXID_ZERO, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
-import { isOutOfSpace } from "../../storage/disk-advice.ts";
+import { isOutOfSpace } from "../../storage/disk-errors.ts";
 import type { SnapshotSource } from "../../storage/snapshot/snapshot-port.ts";
 import type { SnapshotFile } from "../../storage/snapshot/snapshot-store.ts";
 import { NeededLogs } from "./needed-logs.ts";

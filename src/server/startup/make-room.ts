@@ -1,6 +1,6 @@
 import type { Config } from "../../config/config.ts";
 import { openDataDirectory } from "../../storage/directory/data-directory.ts";
-import { isOutOfSpace } from "../../storage/disk-advice.ts";
+import { isOutOfSpace } from "../../storage/disk-errors.ts";
 import { directoryOptionsOf } from "../disk/open-storage.ts";
 import { purgeNow, purges } from "../disk/purge-schedule.ts";
 import type { HostPorts } from "../host-ports.ts";

@@ -1,5 +1,5 @@
 import { type Disk, DiskError, type DiskLock } from "../../base/ports.ts";
-import { diskAdvice, isOutOfSpace } from "../disk-advice.ts";
+import { diskAdvice, isOutOfSpace } from "../disk-errors.ts";
 import { StartRejectedError } from "../start-rejected-error.ts";
 import { isLogFileName, isSnapshotFileName, pathIn } from "./file-names.ts";
 

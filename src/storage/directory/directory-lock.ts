@@ -1,5 +1,5 @@
 import { DiskError, type DiskLock, type Log } from "../../base/ports.ts";
-import { isOutOfSpace } from "../disk-advice.ts";
+import { isOutOfSpace } from "../disk-errors.ts";
 
 /**
  * A lock that keeps two servers from using the same directory. Apache has no such lock, so ours must not get in its way

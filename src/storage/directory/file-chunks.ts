@@ -1,7 +1,25 @@
 import { Buffer } from "node:buffer";
-import type { Disk } from "../../base/ports.ts";
+import type { Disk, DiskReader } from "../../base/ports.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
+
+/** Reads `length` bytes, or fewer if the file ends. */
+export async function readAt(reader: DiskReader, position: number, length: number): Promise<Buffer> {
+  const bytes = Buffer.allocUnsafe(Math.max(0, Math.min(length, reader.size - position)));
+  let filled = 0;
+  while (filled < bytes.length) {
+    const count = await reader.read(bytes.subarray(filled), position + filled);
+    if (count === 0) break;
+    filled += count;
+  }
+  return bytes.subarray(0, filled);
+}
+
+/** Like {@link readAt}, for a file that is not open. */
+export async function readPart(disk: Disk, path: string, position: number, length: number): Promise<Buffer> {
+  const reader = await disk.openRead(path);
+  return readAt(reader, position, length).finally(() => reader.close());
+}
 
 /** Reads a file from offset `from` to its end. The bytes of a chunk are valid until the next one is read. */
 export async function* fileChunks(

@@ -1,7 +1,9 @@
 import { Buffer } from "node:buffer";
-import type { Disk } from "../../base/ports.ts";
+import type { Disk, DiskFile } from "../../base/ports.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
+import { readPart } from "../directory/file-chunks.ts";
 import { pathIn } from "../directory/file-names.ts";
+import { TORN_BYTES_MAX } from "./log-damage.ts";
 import { END_OF_RECORD } from "./log-format.ts";
 
 /** The repairs that the end of the log needs before anything is appended. */
@@ -26,9 +28,7 @@ export interface LogTail extends TailRepairs {
  */
 export async function clearLogTail(disk: Disk, directory: string, tail: TailRepairs): Promise<void> {
   for (const { name, offset } of tail.unterminated) {
-    await change(disk, pathIn(directory, name), async (file) => {
-      await file.write(Buffer.of(END_OF_RECORD), offset);
-    });
+    await change(disk, pathIn(directory, name), (file) => file.write(Buffer.of(END_OF_RECORD), offset));
   }
   for (const { name, offset } of tail.torn) {
     await change(disk, pathIn(directory, name), (file) => file.truncate(offset));
@@ -37,11 +37,28 @@ export async function clearLogTail(disk: Disk, directory: string, tail: TailRepa
   if (tail.empty.length > 0) await disk.syncDirectory(directory);
 }
 
-async function change(
+/**
+ * Makes the recovered end of the log durable, up to `offset` in the file `name`.
+ *
+ * Readable data is not necessarily on disk. A process that was killed or ran out of space can leave its last write in
+ * the page cache, and after a failed fsync those pages are even marked clean. A server that trusted such records would
+ * vote with them and acknowledge them, and then lose them in a power failure. So the range that the last write could
+ * have covered is written again and flushed, along with the file's directory entry.
+ */
+export async function settleLog(
   disk: Disk,
-  path: string,
-  run: (file: Awaited<ReturnType<Disk["openWrite"]>>) => Promise<void>,
+  directory: string,
+  { name, offset }: { readonly name: string; readonly offset: number },
 ): Promise<void> {
+  const path = pathIn(directory, name);
+  const start = Math.max(0, offset - TORN_BYTES_MAX);
+  const bytes = await readPart(disk, path, start, offset - start);
+  await change(disk, path, (file) => file.write(bytes, start));
+  await disk.syncDirectory(directory);
+}
+
+/** Changes an existing file durably. */
+async function change(disk: Disk, path: string, run: (file: DiskFile) => Promise<void>): Promise<void> {
   const file = await disk.openWrite(path);
   try {
     await run(file);

@@ -8,16 +8,15 @@ import {
   snapshotNames,
   TEMPORARY_SUFFIX,
 } from "../directory/file-names.ts";
+import { isOutOfSpace, unlessMissing } from "../disk-errors.ts";
 import {
   copyBytes,
   type Drop,
   digestOf,
-  isDiskFull,
   listSets,
   type ServerFiles,
   SetAside,
   UNKNOWN_DROP,
-  unlessMissing,
 } from "../set-aside/set-aside.ts";
 import { type SetFiles, setName } from "../set-aside/set-names.ts";
 import { isReadableToEnd, LOG_HEADER, LOG_HEADER_BYTES } from "./log-format.ts";
@@ -95,7 +94,7 @@ export async function truncateLog(options: TruncateOptions): Promise<void> {
   const drafts = kept.filter((name) => name.endsWith(TEMPORARY_SUFFIX));
   if (drafts.length > 0) await set.remove(drafts);
   const giveUp = (error: unknown): undefined => {
-    if (!isDiskFull(error) || drop.state !== "uncommitted") throw error;
+    if (!isOutOfSpace(error) || drop.state !== "uncommitted") throw error;
     options.onDiskFull?.();
   };
   let rest: Cut | undefined;
@@ -103,7 +102,7 @@ export async function truncateLog(options: TruncateOptions): Promise<void> {
     rest = await keepHistory(options, set, drop, snapshots, { ...plan, cut }, kept).catch(
       async (error: unknown) => {
         // A marked set may already hold the only copy of some records.
-        const begun = isDiskFull(error)
+        const begun = isOutOfSpace(error)
           ? (await listSets(options)).find(({ name }) => name === set.name && resumed?.state === undefined)
           : undefined;
         if (begun !== undefined) await set.remove(begun.files);
@@ -211,7 +210,7 @@ async function keepRecords(
       });
       return before(records.length - count);
     } catch (error) {
-      if (!isDiskFull(error) || cut.isShared || count === 1) throw error;
+      if (!isOutOfSpace(error) || cut.isShared || count === 1) throw error;
     }
   }
 }

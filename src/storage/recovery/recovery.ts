@@ -14,8 +14,8 @@ import {
 } from "../directory/file-names.ts";
 import type { LogRecord } from "../log/log-format.ts";
 import { filesFrom, findRecord } from "../log/log-reader.ts";
-import { settleLog } from "../log/log-settle.ts";
 import type { LogTail } from "../log/log-tail-repair.ts";
+import { settleLog } from "../log/log-tail-repair.ts";
 import { SnapshotEncoder } from "../snapshot/snapshot-format.ts";
 import type { RecoveryTarget, SnapshotSource } from "../snapshot/snapshot-port.ts";
 import { StartRejectedError } from "../start-rejected-error.ts";

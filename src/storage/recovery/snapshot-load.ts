@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import { type Disk, DiskError } from "../../base/ports.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
+import { readAt } from "../directory/file-chunks.ts";
 import { pathIn, type SnapshotName, snapshotNames } from "../directory/file-names.ts";
 import { NewerSnapshotError } from "../snapshot/snapshot-decoder.ts";
 import type { RecoveryTarget } from "../snapshot/snapshot-port.ts";
@@ -87,9 +88,9 @@ async function looksComplete(disk: Disk, path: string, snapshot: SnapshotName): 
       if (reader.size < 10) return false;
       const isPlain = snapshot.compression === "";
       const expected = isPlain ? END_OF_SNAPSHOT : snapshot.compression === "gz" ? GZIP_START : SNAPPY_START;
-      const found = Buffer.alloc(expected.length);
-      const count = await reader.read(found, isPlain ? reader.size - expected.length : 0);
-      return count === expected.length && found.equals(expected);
+      return expected.equals(
+        await readAt(reader, isPlain ? reader.size - expected.length : 0, expected.length),
+      );
     } finally {
       await reader.close();
     }

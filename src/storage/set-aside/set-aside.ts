@@ -6,6 +6,7 @@ import { writeAtomically } from "../directory/atomic-file.ts";
 import { type DataDirectory, settleNames } from "../directory/data-directory.ts";
 import { fileChunks } from "../directory/file-chunks.ts";
 import { isLogFileName, pathIn } from "../directory/file-names.ts";
+import { isOutOfSpace, unlessMissing } from "../disk-errors.ts";
 import { type SetFiles, type SetState, setsIn } from "./set-names.ts";
 
 /** A server's files. */
@@ -111,7 +112,7 @@ export class SetAside {
       await file.sync();
     } catch (error) {
       // The name says all that is essential.
-      if (!isDiskFull(error)) throw error;
+      if (!isOutOfSpace(error)) throw error;
     } finally {
       await file.close();
     }
@@ -178,13 +179,4 @@ export async function copyBytes(
     if (position >= end) return;
     await to.write(bytes.subarray(0, Math.min(bytes.length, end - position)), at + position - start);
   }
-}
-
-export function isDiskFull(error: unknown): boolean {
-  return error instanceof DiskError && (error.code === "ENOSPC" || error.code === "EDQUOT");
-}
-
-/** Handles a rejection: a missing file gives undefined, and every other error is thrown again. */
-export function unlessMissing(error: unknown): undefined {
-  if (!(error instanceof DiskError && error.code === "ENOENT")) throw error;
 }

@@ -18,13 +18,8 @@ import {
   pathIn,
   snapshotNames,
 } from "../../storage/directory/file-names.ts";
-import {
-  listSets,
-  type ServerFiles,
-  SetAside,
-  UNKNOWN_DROP,
-  unlessMissing,
-} from "../../storage/set-aside/set-aside.ts";
+import { unlessMissing } from "../../storage/disk-errors.ts";
+import { listSets, type ServerFiles, SetAside, UNKNOWN_DROP } from "../../storage/set-aside/set-aside.ts";
 import { hasData, type SetFiles } from "../../storage/set-aside/set-names.ts";
 import { StartRejectedError } from "../../storage/start-rejected-error.ts";
 import { scanLog } from "../doctor/data/scan-log.ts";

@@ -3,8 +3,7 @@
 import { expect, test } from "vitest";
 import type { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
 import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
-import { settleLog } from "../../../src/storage/log/log-settle.ts";
-import { clearLogTail } from "../../../src/storage/log/log-tail-repair.ts";
+import { clearLogTail, settleLog } from "../../../src/storage/log/log-tail-repair.ts";
 import { truncateLog } from "../../../src/storage/log/log-truncate.ts";
 import { DamagedFiles } from "../../../src/storage/repair/damaged-files.ts";
 import type { LogHole } from "../../../src/storage/repair/log-hole.ts";

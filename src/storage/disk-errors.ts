@@ -1,3 +1,6 @@
+// Recognises the failures of a disk, and says what an operator can do about them.
+import { DiskError } from "../base/ports.ts";
+
 const NO_RIGHT =
   "The user of this process may not read or write there: run it as another user, or make this user the owner of the files";
 const NO_DIRECTORY = "Something in this path is a file, not a directory: correct the path";
@@ -27,4 +30,14 @@ export function isOutOfSpace(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   const { code } = error as NodeJS.ErrnoException;
   return code === "ENOSPC" || code === "EDQUOT" || isOutOfSpace(error.cause);
+}
+
+/** Whether an error says that a file or directory does not exist. */
+export function isMissing(error: unknown): boolean {
+  return error instanceof DiskError && error.code === "ENOENT";
+}
+
+/** Handles a rejection: a missing file gives undefined, and every other error is thrown again. */
+export function unlessMissing(error: unknown): undefined {
+  if (!isMissing(error)) throw error;
 }
