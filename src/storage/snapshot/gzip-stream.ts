@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { promisify } from "node:util";
 import { constants, crc32, createGunzip, deflateRaw } from "node:zlib";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import { TruncatedSnapshotError } from "./snapshot-format.ts";
@@ -9,6 +10,8 @@ const HEADER = Buffer.from("1f8b08000000000000ff", "hex");
 const LAST_BLOCK = Buffer.from("0300", "hex");
 /** The size of the chunks that decompression yields. */
 const CHUNK_BYTES = 256 * 1024;
+
+const deflate = promisify(deflateRaw);
 
 /**
  * Compresses a snapshot slice by slice into one gzip member. Each slice is deflated separately in the thread pool and
@@ -22,7 +25,7 @@ export class GzipEncoder {
   async encode(bytes: Uint8Array): Promise<Uint8Array> {
     this.#crc = crc32(bytes, this.#crc);
     this.#bytes += bytes.length;
-    const blocks = await deflate(bytes);
+    const blocks = await deflate(bytes, { finishFlush: constants.Z_SYNC_FLUSH });
     const isFirst = !this.#isStarted;
     this.#isStarted = true;
     return isFirst ? Buffer.concat([HEADER, blocks]) : blocks;
@@ -34,14 +37,6 @@ export class GzipEncoder {
     trailer.writeUInt32LE(this.#bytes % 0x1_0000_0000, 4);
     return Buffer.concat(this.#isStarted ? [LAST_BLOCK, trailer] : [HEADER, LAST_BLOCK, trailer]);
   }
-}
-
-function deflate(bytes: Uint8Array): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    deflateRaw(bytes, { finishFlush: constants.Z_SYNC_FLUSH }, (error, out) =>
-      error ? reject(error) : resolve(out),
-    );
-  });
 }
 
 /** Decompresses a gzip stream in chunks of bounded size. Throws a JuteError if it is corrupt. */

@@ -2,13 +2,13 @@ import { invariant } from "../../base/invariant.ts";
 import type { Disk, DiskFile, Timer } from "../../base/ports.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
+import { writeAtomically } from "../directory/atomic-file.ts";
 import {
   installName,
   isSnapshotLeftover,
   pathIn,
   type SnapshotCompression,
   snapshotName,
-  TEMPORARY_SUFFIX,
 } from "../directory/file-names.ts";
 import { SnapshotEncoder } from "./snapshot-format.ts";
 import type { SnapshotSource } from "./snapshot-port.ts";
@@ -96,21 +96,12 @@ export class SnapshotStore {
 
   async #write(source: SnapshotSource, nameOf: typeof snapshotName): Promise<SnapshotFile> {
     const { disk, directory, compression = "" } = this.#options;
-    const path = pathIn(directory, nameOf(source.zxid, compression));
-    const temporary = path + TEMPORARY_SUFFIX;
-    const file = await disk.create(temporary);
-    let bytes: number;
-    try {
+    const name = nameOf(source.zxid, compression);
+    let bytes = 0;
+    await writeAtomically(disk, directory, name, async (file) => {
       bytes = await this.#writeSlices(source, file, compression);
-    } catch (error) {
-      await file.close().catch(() => undefined);
-      await disk.remove(temporary).catch(() => undefined);
-      throw error;
-    }
-    await file.close();
-    await disk.rename(temporary, path);
-    await disk.syncDirectory(directory);
-    return { path, zxid: source.zxid, bytes };
+    });
+    return { path: pathIn(directory, name), zxid: source.zxid, bytes };
   }
 
   async #writeSlices(
@@ -189,10 +180,9 @@ class PacedFile {
     await this.#file.sync();
   }
 
-  /** Makes everything durable; returns the size of the file. */
+  /** Waits for the last write, and returns the size of the file. The caller has to sync its end. */
   async finish(): Promise<number> {
     await this.#writing;
-    await this.#file.sync();
     return this.#position;
   }
 }
