@@ -1,7 +1,8 @@
 import { Buffer } from "node:buffer";
 import type { Clock, Disk } from "../base/ports.ts";
 import { HistoryReader } from "../history/history-reader.ts";
-import { installNames, logNames, pathIn, snapshotNames } from "../storage/directory/file-names.ts";
+import { type ServerDirectories, versionDirectories } from "../storage/directory/data-directory.ts";
+import { installNames, logNames, snapshotNames } from "../storage/directory/file-names.ts";
 import { BackupRejectedError } from "./backup-rejected-error.ts";
 import { checkpointOf } from "./checkpoint.ts";
 import { loadDirectory, markedDamage } from "./load-directory.ts";
@@ -11,12 +12,6 @@ import { loggedTxns, type Source } from "./source.ts";
 
 /** The header of a part has a size limit, and a finding can list any number of files. */
 const DAMAGE_BYTES_MAX = 2000;
-
-/** The directories of a server, as in zoo.cfg. */
-export interface ServerDirectories {
-  readonly dataDir: string;
-  readonly dataLogDir?: string | undefined;
-}
 
 /**
  * Loads a data directory of Menagerie or of Apache ZooKeeper as a server would, but without locking or changing it.
@@ -30,7 +25,7 @@ export async function directorySource(
   { dataDir, dataLogDir }: ServerDirectories,
   warn: (text: string) => void = () => {},
 ): Promise<Source> {
-  const [snapDir, logDir] = [pathIn(dataDir, "version-2"), pathIn(dataLogDir ?? dataDir, "version-2")];
+  const { snapDir, logDir } = versionDirectories({ dataDir, dataLogDir });
   const names = await namesIn(disk, snapDir);
   const reject = (problem: string) => new BackupRejectedError("usage", `${snapDir} ${problem}`);
   if (installNames(names).length > 0)

@@ -3,6 +3,7 @@ import { Database } from "../core/tree/database.ts";
 import { JuteError } from "../protocol/jute-reader.ts";
 import { decodeTxn } from "../protocol/txn.ts";
 import { follows, nextZxid, type Zxid, zxidText } from "../protocol/zxid.ts";
+import type { VersionDirectories } from "../storage/directory/data-directory.ts";
 import { EpochFiles } from "../storage/directory/epoch-files.ts";
 import { type LogName, logNames, pathIn } from "../storage/directory/file-names.ts";
 import { COMMITTED, recordedCommit } from "../storage/directory/safety-record.ts";
@@ -30,7 +31,7 @@ export interface LoadedDirectory {
  */
 export async function loadDirectory(
   disk: Disk,
-  { snapDir, logDir }: { readonly snapDir: string; readonly logDir: string },
+  { snapDir, logDir }: VersionDirectories,
   warn: (text: string) => void,
 ): Promise<LoadedDirectory> {
   // This is read first, so that the files of a running server reach at least as far.

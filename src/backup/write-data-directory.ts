@@ -2,21 +2,21 @@ import type { Disk } from "../base/ports.ts";
 import { CONFIG_PATH } from "../core/tree/path.ts";
 import { counterOf, epochOf, makeZxid, ZXID_ZERO, type Zxid } from "../protocol/zxid.ts";
 import { writeAtomically } from "../storage/directory/atomic-file.ts";
-import { openDataDirectory } from "../storage/directory/data-directory.ts";
-import { isSnapshotLeftover, pathIn, snapshotName } from "../storage/directory/file-names.ts";
+import {
+  openDataDirectory,
+  type ServerDirectories,
+  versionDirectories,
+} from "../storage/directory/data-directory.ts";
+import { isSnapshotLeftover, snapshotName } from "../storage/directory/file-names.ts";
 import { BackupRejectedError } from "./backup-rejected-error.ts";
-import type { ServerDirectories } from "./directory-source.ts";
 import { makeDurableDirectory, namesIn, writeChunks } from "./locations/disk-streams.ts";
 import { counted, type Progress } from "./progress.ts";
 import type { RestoredData } from "./restore-backup.ts";
 import { encodeSnapshot, snapshotBytesOf } from "./snapshot-stream.ts";
 
 /** Rejects directories that hold data. What an interrupted restore has left does not count. */
-export async function requireNoData(
-  disk: Disk,
-  { dataDir, dataLogDir = dataDir }: ServerDirectories,
-): Promise<void> {
-  for (const directory of [dataDir, dataLogDir].map((path) => pathIn(path, "version-2"))) {
+export async function requireNoData(disk: Disk, directories: ServerDirectories): Promise<void> {
+  for (const directory of Object.values(versionDirectories(directories))) {
     if ((await namesIn(disk, directory)).every(isSnapshotLeftover)) continue;
     const advice = "Name a new directory, or stop its server and move version-2 aside";
     throw new BackupRejectedError(
@@ -40,7 +40,7 @@ export async function writeDataDirectory(
   { database, position, zxidMax }: RestoredData,
   progress?: Progress,
 ): Promise<Zxid> {
-  await makeDurableDirectory(disk, pathIn(directories.dataDir, "version-2"));
+  await makeDurableDirectory(disk, versionDirectories(directories).snapDir);
   const directory = await openDataDirectory({ disk, ...directories });
   try {
     await requireNoData(disk, directories);

@@ -1,6 +1,6 @@
 import { DiskError } from "../base/ports.ts";
 import { ConfigError } from "../config/config-error.ts";
-import { holderOf } from "../storage/directory/directory-holder.ts";
+import { holderOf } from "../storage/directory/directory-lock.ts";
 import { createNodeLockSystem } from "../storage/node-lock-system.ts";
 import { dataDirectoriesOf } from "./static-config.ts";
 

@@ -1,5 +1,6 @@
 import { type Disk, DiskError, type DiskReader } from "../base/ports.ts";
 import type { MemoryClaim } from "../base/working-memory.ts";
+import type { VersionDirectories } from "../storage/directory/data-directory.ts";
 import { pathIn } from "../storage/directory/file-names.ts";
 import { isMissing } from "../storage/disk-errors.ts";
 import { HistoryUnavailableError } from "./history-errors.ts";
@@ -7,8 +8,7 @@ import { HistoryUnavailableError } from "./history-errors.ts";
 /** The files from which history is read. */
 export interface HistoryFiles {
   readonly disk: Disk;
-  /** The two `version-2` directories. */
-  readonly directory: { readonly snapDir: string; readonly logDir: string };
+  readonly directory: VersionDirectories;
   /** Where the index is. The default is {@link historyDirectory}. */
   readonly indexDir?: string | undefined;
   /** Whether missing parts of the index are saved. By default nothing is ever written. */

@@ -1,9 +1,17 @@
+import { Buffer } from "node:buffer";
 import { type Disk, DiskError } from "../base/ports.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import type { DataDirectory } from "./directory/data-directory.ts";
-import { logNames, pathIn, type SnapshotName, snapshotNames } from "./directory/file-names.ts";
-import { type KeptHistory, oldestForHistory } from "./kept-history.ts";
+import { readPart } from "./directory/file-chunks.ts";
+import { type LogName, logNames, pathIn, type SnapshotName, snapshotNames } from "./directory/file-names.ts";
+import {
+  LOG_HEADER_BYTES,
+  PAYLOAD_BYTES_MIN,
+  payloadZxid,
+  RECORD_HEAD_BYTES,
+  timeOf,
+} from "./log/log-format.ts";
 import { filesFrom } from "./log/log-reader.ts";
+import type { ServerFiles } from "./set-aside/set-aside.ts";
 import { purgeSets } from "./set-aside/set-retention.ts";
 import { NewerSnapshotError } from "./snapshot/snapshot-decoder.ts";
 import { verifySnapshot } from "./snapshot/snapshot-reader.ts";
@@ -13,9 +21,14 @@ export const SNAP_RETAIN_COUNT_MIN = 3;
 /** How many bytes are verified before yielding. It is small because the server is serving clients meanwhile. */
 const VERIFY_CHUNK_BYTES = 128 * 1024;
 
-export interface PurgeOptions {
-  readonly disk: Disk;
-  readonly directory: DataDirectory;
+/** The limits of `history.keep` at the time of a purge. Null means no limit. */
+export interface KeptHistory {
+  readonly ageMs: number | null;
+  readonly bytes: number | null;
+  readonly nowMs: number;
+}
+
+export interface PurgeOptions extends ServerFiles {
   /** `autopurge.snapRetainCount`, at least 3. */
   readonly snapRetainCount: number;
   /** `history.keep`: what is kept beyond the needs of recovery. */
@@ -48,27 +61,15 @@ export async function purge(options: PurgeOptions): Promise<Purged> {
   const { oldest: needed, damaged } = await findOldestKept(options, snapshots, count);
   if (needed === undefined) return { removed: expired, damaged };
   const logs = logNames(await disk.list(logDir));
-  const files = {
-    disk,
-    directory,
-    snapshots,
-    logs,
-    isGood: (file: SnapshotName) => isGood(disk, snapDir, file),
-  };
-  const oldest =
-    options.history === undefined ? needed : await oldestForHistory(files, options.history, needed);
+  const oldest = await oldestForHistory(options, snapshots, logs, needed);
 
-  const snapshotsToDelete = snapshots.filter((snapshot) => snapshot.zxid < oldest);
+  const snapshotsToDelete = snapshots.filter((snapshot) => snapshot.zxid < oldest).reverse();
   const logsToDelete = logs.slice(0, logs.length - filesFrom(logs, oldest).length);
   // Delete snapshots before logs, oldest first, so that a crash never leaves a snapshot without its log.
   const removed = [
     ...expired,
-    ...(await removeAll(disk, snapDir, snapshotsToDelete.map(({ name }) => name).reverse())),
-    ...(await removeAll(
-      disk,
-      logDir,
-      logsToDelete.map(({ name }) => name),
-    )),
+    ...(await removeAll(disk, snapDir, snapshotsToDelete)),
+    ...(await removeAll(disk, logDir, logsToDelete)),
   ];
   return { removed, damaged };
 }
@@ -82,36 +83,76 @@ async function findOldestKept(
   snapshots: readonly SnapshotName[],
   count: number,
 ): Promise<{ readonly oldest: Zxid | undefined; readonly damaged: readonly string[] }> {
-  const { disk, directory } = options;
   const damaged: string[] = [];
-  const good: SnapshotName[] = [];
+  const intact: SnapshotName[] = [];
   for (const snapshot of snapshots) {
-    if (await isGood(disk, directory.snapDir, snapshot)) good.push(snapshot);
-    else damaged.push(pathIn(directory.snapDir, snapshot.name));
-    if (good.length === count) break;
+    if (await isIntact(options, snapshot)) intact.push(snapshot);
+    else damaged.push(pathIn(options.directory.snapDir, snapshot.name));
+    if (intact.length === count) break;
   }
-  const isEnough = good.length === count || damaged.length === 0;
-  return { oldest: isEnough ? good.at(-1)?.zxid : undefined, damaged };
+  const isEnough = intact.length === count || damaged.length === 0;
+  return { oldest: isEnough ? intact.at(-1)?.zxid : undefined, damaged };
 }
 
-async function isGood(disk: Disk, directory: string, snapshot: SnapshotName): Promise<boolean> {
+/**
+ * Finds the oldest snapshot to keep for history. It goes back from the one that recovery needs, until it has an intact
+ * snapshot from before the time limit, or all kept snapshots and logs together would exceed the size limit.
+ */
+async function oldestForHistory(
+  options: PurgeOptions,
+  snapshots: readonly SnapshotName[],
+  logs: readonly LogName[],
+  needed: Zxid,
+): Promise<Zxid> {
+  const { disk, directory, history: keep } = options;
+  if (keep === undefined) return needed;
+  const sizeOf = async (folder: string, name: string) => (await disk.size(pathIn(folder, name))) ?? 0;
+  let oldest = needed;
+  let bytes = 0;
+  let logsCounted = 0;
+  for (const snapshot of snapshots) {
+    const kept = filesFrom(logs, snapshot.zxid);
+    bytes += await sizeOf(directory.snapDir, snapshot.name);
+    for (const { name } of kept.slice(0, kept.length - logsCounted))
+      bytes += await sizeOf(directory.logDir, name);
+    logsCounted = kept.length;
+    if (keep.bytes !== null && bytes > keep.bytes) break;
+    if (snapshot.zxid > needed) continue;
+    oldest = snapshot.zxid;
+    const next = logs.find(({ zxid }) => zxid > snapshot.zxid);
+    // A snapshot is older than the first txn of the next log. File times are not used, because copying changes them.
+    const isOld =
+      keep.ageMs !== null && next !== undefined && (await beginsBy(options, next, keep.nowMs - keep.ageMs));
+    if (isOld && (await isIntact(options, snapshot))) break;
+  }
+  return oldest;
+}
+
+/** Whether the first txn of a log file is stamped `timeMs` or earlier. */
+async function beginsBy({ disk, directory }: ServerFiles, log: LogName, timeMs: number): Promise<boolean> {
+  const path = pathIn(directory.logDir, log.name);
+  const header = await readPart(disk, path, LOG_HEADER_BYTES + RECORD_HEAD_BYTES, PAYLOAD_BYTES_MIN);
+  const bytes = Buffer.concat([header], PAYLOAD_BYTES_MIN);
+  return payloadZxid(bytes) === log.zxid && timeOf({ bytes }) <= timeMs;
+}
+
+async function isIntact({ disk, directory }: ServerFiles, snapshot: SnapshotName): Promise<boolean> {
   try {
-    return (
-      (await verifySnapshot(snapshot, { disk, directory, chunkBytes: VERIFY_CHUNK_BYTES })) === undefined
-    );
+    const options = { disk, directory: directory.snapDir, chunkBytes: VERIFY_CHUNK_BYTES };
+    return (await verifySnapshot(snapshot, options)) === undefined;
   } catch (error) {
     if (error instanceof DiskError || error instanceof NewerSnapshotError) return false;
     throw error;
   }
 }
 
-async function removeAll(disk: Disk, directory: string, names: readonly string[]): Promise<string[]> {
-  const removed: string[] = [];
-  for (const name of names) {
-    const path = pathIn(directory, name);
-    await disk.remove(path);
-    removed.push(path);
-  }
-  if (names.length > 0) await disk.syncDirectory(directory);
-  return removed;
+async function removeAll(
+  disk: Disk,
+  directory: string,
+  files: readonly { name: string }[],
+): Promise<string[]> {
+  const paths = files.map(({ name }) => pathIn(directory, name));
+  for (const path of paths) await disk.remove(path);
+  if (paths.length > 0) await disk.syncDirectory(directory);
+  return paths;
 }

@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { VirtualClock } from "../../sim/virtual/virtual-clock.ts";
 import type { DiskOperation, InjectedFault, VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
 import { DiskError } from "../../src/base/ports.ts";
@@ -12,7 +12,6 @@ import { newDisk, payloadOf, range, recoverZxids, TURNS, traced, zx } from "../s
 
 async function start(disk: VirtualDisk, options: { isTraced?: boolean } = {}) {
   const recovered = await recoverZxids(disk);
-  const onFatal = vi.fn();
   const trace = traced(disk);
   const log = new TxnLog({
     disk: options.isTraced === true ? trace.disk : disk,
@@ -20,9 +19,8 @@ async function start(disk: VirtualDisk, options: { isTraced?: boolean } = {}) {
     directory: recovered.directory.logDir,
     after: recovered.logTail,
     preAllocBytes: 8192,
-    onFatal,
   });
-  return { ...recovered, log, onFatal, calls: trace.calls };
+  return { ...recovered, log, calls: trace.calls };
 }
 
 const append = (log: TxnLog, from: number, to: number) => {
@@ -59,10 +57,10 @@ describe("an I/O error in the log", () => {
   ];
 
   it.each(faults)(
-    "%s: nothing is acknowledged, the error is reported once, and nothing is retried",
+    "%s: nothing is acknowledged, every caller gets the first error, and nothing is retried",
     async (_name, fault, message) => {
       const disk = newDisk();
-      const { log, onFatal, calls } = await start(disk, { isTraced: true });
+      const { log, calls } = await start(disk, { isTraced: true });
       disk.inject({ ...fault, times: 1 });
       append(log, 1, 3);
       const commits = [log.commit(), log.commit()];
@@ -71,8 +69,7 @@ describe("an I/O error in the log", () => {
         expect(error).toBeInstanceOf(DiskError);
         expect(error.message).toMatch(message);
       }
-      expect(onFatal).toHaveBeenCalledTimes(1);
-      expect(onFatal).toHaveBeenCalledWith(errors[0]);
+      expect(errors[1]).toBe(errors[0]);
       expect(log.failure).toBe(errors[0]);
       expect(log.lastDurableZxid).toBe(0);
       calls.length = 0;
@@ -81,7 +78,7 @@ describe("an I/O error in the log", () => {
       expect((await failure(log.commit())).message).toMatch(message);
       expect((await failure(log.close())).message).toMatch(message);
       expect(calls.filter((call) => !call.startsWith("close"))).toEqual([]);
-      expect(onFatal).toHaveBeenCalledTimes(1);
+      expect(log.failure).toBe(errors[0]);
     },
   );
 

@@ -1,7 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { BackupRejectedError } from "../../backup/backup-rejected-error.ts";
 import { positionText } from "../../backup/checkpoint.ts";
-import type { ServerDirectories } from "../../backup/directory-source.ts";
 import { counted } from "../../backup/progress.ts";
 import { type RestoredData, restoreBackup } from "../../backup/restore-backup.ts";
 import { decodeSnapshot, encodeSnapshot, snapshotBytesOf } from "../../backup/snapshot-stream.ts";
@@ -10,6 +9,7 @@ import { requireNoData, writeDataDirectory } from "../../backup/write-data-direc
 import type { Database } from "../../core/tree/database.ts";
 import { type PointInTime, parsePointInTime } from "../../history/point-in-time.ts";
 import { zxidText } from "../../protocol/zxid.ts";
+import type { ServerDirectories } from "../../storage/directory/data-directory.ts";
 import { type BackupContext, EXIT_PARTIAL } from "./backup-context.ts";
 import { findLeader } from "./find-server.ts";
 

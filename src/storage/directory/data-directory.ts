@@ -17,10 +17,16 @@ export interface DataDirectory {
   release(): Promise<void>;
 }
 
-export interface DataDirectoryOptions {
-  readonly disk: Disk;
+export type VersionDirectories = Pick<DataDirectory, "snapDir" | "logDir">;
+
+/** The directories of a server, as in zoo.cfg. */
+export interface ServerDirectories {
   readonly dataDir: string;
   readonly dataLogDir?: string | undefined;
+}
+
+export interface DataDirectoryOptions extends ServerDirectories {
+  readonly disk: Disk;
   /** `zookeeper.datadir.autocreate` (default true): create missing version-2 directories instead of failing. */
   readonly isAutocreated?: boolean;
   /**
@@ -29,20 +35,21 @@ export interface DataDirectoryOptions {
   readonly isLockOptional?: boolean;
 }
 
-/** The subdirectory that holds the data files. Version 2 is the only storage format. */
-const VERSION_DIRECTORY = "version-2";
+/** The subdirectories that hold the data files. Version 2 is the only storage format. */
+export function versionDirectories({ dataDir, dataLogDir = dataDir }: ServerDirectories): VersionDirectories {
+  return { snapDir: pathIn(dataDir, "version-2"), logDir: pathIn(dataLogDir, "version-2") };
+}
 
 /**
  * Runs the read-only checks of {@link openDataDirectory} and throws StartRejectedError if one fails. It creates, changes and
  * locks nothing, so it is safe while another server is using the directories.
  */
 export async function inspectDataDirectory(options: DataDirectoryOptions): Promise<void> {
-  const { disk, dataDir, dataLogDir = dataDir, isAutocreated = true } = options;
-  const snapDir = pathIn(dataDir, VERSION_DIRECTORY);
-  const logDir = pathIn(dataLogDir, VERSION_DIRECTORY);
-  const hasSnapDir = await isThere(disk, snapDir, isAutocreated, "dataDir");
+  const { disk, isAutocreated = true } = options;
+  const { snapDir, logDir } = versionDirectories(options);
+  const hasSnapDir = await exists(disk, snapDir, isAutocreated, "dataDir");
   if (logDir === snapDir) return;
-  const hasLogDir = await isThere(disk, logDir, isAutocreated, "dataLogDir");
+  const hasLogDir = await exists(disk, logDir, isAutocreated, "dataLogDir");
   if (hasSnapDir && hasLogDir) await rejectMisplacedFiles(disk, snapDir, logDir);
 }
 
@@ -52,8 +59,7 @@ export async function inspectDataDirectory(options: DataDirectoryOptions): Promi
  */
 export async function openDataDirectory(options: DataDirectoryOptions): Promise<DataDirectory> {
   const { disk, dataDir, dataLogDir = dataDir, isAutocreated = true } = options;
-  const snapDir = pathIn(dataDir, VERSION_DIRECTORY);
-  const logDir = pathIn(dataLogDir, VERSION_DIRECTORY);
+  const { snapDir, logDir } = versionDirectories(options);
   const locks: DiskLock[] = [];
   const release = async (): Promise<void> => {
     for (const lock of locks.splice(0).reverse()) await lock.release();
@@ -95,14 +101,14 @@ async function requireDirectory(
   isAutocreated: boolean,
   key: string,
 ): Promise<void> {
-  if (await isThere(disk, directory, isAutocreated, key)) return;
+  if (await exists(disk, directory, isAutocreated, key)) return;
   await disk.makeDirectory(directory).catch((cause: unknown) => {
     throw inaccessible(directory, key, cause);
   });
 }
 
 /** Whether the directory exists. Throws StartRejectedError if it is inaccessible, or missing and may not be created. */
-async function isThere(disk: Disk, directory: string, isAutocreated: boolean, key: string): Promise<boolean> {
+async function exists(disk: Disk, directory: string, isAutocreated: boolean, key: string): Promise<boolean> {
   try {
     await disk.list(directory);
     return true;

@@ -119,6 +119,22 @@ export async function lockDirectory(
   return { release };
 }
 
+/**
+ * Returns the server that has locked `directory`, or undefined if no lock file's socket accepts a connection. It
+ * neither waits for heartbeats nor changes anything, so commands can use it to detect and report a running server.
+ */
+export async function holderOf(
+  system: Pick<LockSystem, "list" | "read" | "isAnswered">,
+  directory: string,
+): Promise<LockHolder | undefined> {
+  for (const name of (await system.list(directory)).filter(isLockFile)) {
+    if ((await system.isAnswered(directory, socketOf(name))) !== true) continue;
+    const holder = holderIn((await system.read(`${directory}/${name}`)) ?? "");
+    if (holder !== undefined) return holder;
+  }
+  return undefined;
+}
+
 /** Examines the lock files that compete with ours for a directory. */
 class Contenders {
   readonly #system: LockSystem;
@@ -255,7 +271,7 @@ export function isLockFile(name: string): boolean {
 }
 
 /** The file name of the socket that belongs to a lock file. */
-export function socketOf(lockFile: string): string {
+function socketOf(lockFile: string): string {
   return `${SOCKET_PREFIX}${lockFile.slice(PREFIX.length)}`;
 }
 
@@ -264,7 +280,7 @@ function describeHolder({ holder }: LockFile): string {
 }
 
 /** Parses a lock file. Returns undefined if it is malformed. */
-export function holderIn(text: string): LockFile["holder"] {
+function holderIn(text: string): LockFile["holder"] {
   try {
     const value = JSON.parse(text) as Partial<NonNullable<LockFile["holder"]>>;
     if (typeof value.pid !== "number") return undefined;

@@ -38,8 +38,6 @@ export interface TxnLogOptions {
   readonly onSlowSync?: (elapsedMs: number, bytes: number, file: string) => void;
   /** Called after each write reached the disk: for the fsync metric. */
   readonly onSync?: (elapsedMs: number, bytes: number) => void;
-  /** Called exactly once, with the first I/O error: from then on every append and commit fails with it. */
-  readonly onFatal?: (error: Error) => void;
 }
 
 interface Waiter {
@@ -161,7 +159,7 @@ export class TxnLog {
         this.#lastDurable = batch.lastZxid;
         batch.clear();
         if (this.#spares.length < SPARES_MAX) this.#spares.push(batch);
-        this.#answer();
+        this.#resolveWaiters();
       }
     } catch (error) {
       this.#fail(error as Error);
@@ -215,7 +213,7 @@ export class TxnLog {
   }
 
   /** Resolves the pending `commit` calls whose records are now durable. The waiters are in zxid order. */
-  #answer(): void {
+  #resolveWaiters(): void {
     let count = 0;
     while (count < this.#waiters.length && this.#waiters[count]!.zxid <= this.#lastDurable) count++;
     for (const waiter of this.#waiters.splice(0, count)) waiter.resolve(this.#lastDurable);
@@ -225,6 +223,5 @@ export class TxnLog {
     this.#failure = error;
     this.#waiting = [];
     for (const waiter of this.#waiters.splice(0)) waiter.reject(error);
-    this.#options.onFatal?.(error);
   }
 }

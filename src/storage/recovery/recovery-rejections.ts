@@ -19,9 +19,10 @@ const BEGIN_EMPTY =
   "A single server without a backup: move version-2 (in dataDir and dataLogDir) aside, and start. Then the server " +
   "begins empty: everything is lost permanently.";
 
-/** Formats a numbered list of fixes. Pass the one that loses the least data first. */
-function formatFixes(...fixes: readonly string[]): string {
-  return `${NOTHING_CHANGED} What can be done: ${fixes.map((way, at) => `(${at + 1}) ${way}`).join(" ")}`;
+/** Formats a numbered list of fixes: that for an ensemble, then those for a single server, the least loss first. */
+function formatFixes(...standalone: readonly string[]): string {
+  const fixes = [FROM_THE_LEADER, ...standalone].map((fix, at) => `(${at + 1}) ${fix}`);
+  return `${NOTHING_CHANGED} What can be done: ${fixes.join(" ")}`;
 }
 
 /** The position in the log beyond which recovery cannot continue. */
@@ -68,7 +69,6 @@ export function rejectDamage(
       file,
       offset,
       fixes: formatFixes(
-        FROM_THE_LEADER,
         "A single server: put this file back from a backup that has it intact.",
         continueWithout(context, place),
       ),
@@ -108,7 +108,6 @@ export function rejectGap(
       offset,
       lastZxid,
       fixes: formatFixes(
-        FROM_THE_LEADER,
         "A single server: the log must continue where the snapshot ends, even if they come from a backup. Look there, and wherever files " +
           `were moved to, for the log files with the txns from ${zxidText(nextZxid(lastZxid))} on, or for a newer snapshot, put them ` +
           "beside the others, and start again.",
@@ -135,7 +134,6 @@ export function rejectOrder(
       file,
       offset,
       fixes: formatFixes(
-        FROM_THE_LEADER,
         "A single server: decide which history is to stay, move the logs and snapshots of the other one out of version-2, and start again.",
         continueWithout(context, { file, offset, lastZxid }),
       ),
@@ -153,18 +151,18 @@ export function rejectNewer(file: string, end: LogEnd): StartRejectedError {
 
 /**
  * Whether a log is sufficient without a snapshot.
- * - `whole`: it starts with the very first txn.
+ * - `complete`: it starts with the very first txn.
  * - `late`: earlier txns are missing.
  * - `unknown`: it starts with the first txn of an epoch and has no digest to show whether any came before.
  */
-export type LogStart = "whole" | "late" | "unknown";
+export type LogStart = "complete" | "late" | "unknown";
 
 const TRUST_ONCE = "start once with zookeeper.snapshot.trust.empty=true";
 
 /** Describes the fix that is left when there is only the log and no snapshot. */
 function fromLogAlone(beginning: LogStart | undefined): string {
   switch (beginning) {
-    case "whole":
+    case "complete":
       return `A single server without a backup: the log begins with the first txn, so nothing is missing if it is replayed on an empty tree: ${TRUST_ONCE}.`;
     case "unknown":
       return (
@@ -183,7 +181,7 @@ export function rejectSnapshots(
   skipped: readonly SkippedSnapshot[],
   beginning: LogStart | undefined,
 ): StartRejectedError {
-  const isLogEnough = beginning === "whole" || beginning === "unknown";
+  const isLogEnough = beginning === "complete" || beginning === "unknown";
   const aside = isLogEnough ? ` Move the damaged snapshots out of ${directory} before that.` : "";
   return new StartRejectedError(
     "snapshots-unreadable",
@@ -191,7 +189,6 @@ export function rejectSnapshots(
     {
       file: skipped[0]!.file,
       fixes: formatFixes(
-        FROM_THE_LEADER,
         "A single server: put a snapshot from a backup there, and beside it all logs that were written since.",
         fromLogAlone(beginning) + aside,
       ),
@@ -215,7 +212,6 @@ export function rejectMissingSnapshot(
     {
       file: snapDir,
       fixes: formatFixes(
-        FROM_THE_LEADER,
         `A single server: put a snapshot from a backup into ${snapDir}; the log must reach back to it.`,
         fromLogAlone(beginning),
       ),

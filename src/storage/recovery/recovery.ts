@@ -28,8 +28,6 @@ import {
 } from "./recovery-rejections.ts";
 import { loadNewestSnapshot, type SkippedSnapshot, type SnapshotSearch } from "./snapshot-load.ts";
 
-export type { SkippedSnapshot } from "./snapshot-load.ts";
-
 export interface RecoverOptions<T> {
   readonly disk: Disk;
   readonly directory: DataDirectory;
@@ -99,7 +97,8 @@ async function recoverUnguarded<T extends Target>(options: RecoverOptions<T>): P
   const { snapDir, logDir } = directory;
   const search = await loadNewestSnapshot({ disk, directory: snapDir, createTarget, fieldBytesMax });
   const logs = logNames(await disk.list(logDir));
-  const hasMarker = (await disk.size(markerPath(directory))) !== undefined;
+  const marker = pathIn(directory.dataLogDir, INITIALIZE_MARKER);
+  const hasMarker = (await disk.size(marker)) !== undefined;
   const recovery =
     search.loaded === undefined
       ? recoverWithoutSnapshot(options, search, logs, hasMarker)
@@ -111,7 +110,7 @@ async function recoverUnguarded<T extends Target>(options: RecoverOptions<T>): P
     throw error;
   });
   if (hasMarker) {
-    await disk.remove(markerPath(directory));
+    await disk.remove(marker);
     await disk.syncDirectory(directory.dataLogDir);
   }
   if (recovered.origin === "disk" && (await isAwaitingLeader(options))) {
@@ -123,10 +122,6 @@ async function recoverUnguarded<T extends Target>(options: RecoverOptions<T>): P
 
 async function isAwaitingLeader<T>({ disk, directory }: RecoverOptions<T>): Promise<boolean> {
   return (await disk.size(pathIn(directory.snapDir, AWAITING_LEADER))) !== undefined;
-}
-
-function markerPath(directory: DataDirectory): string {
-  return pathIn(directory.dataLogDir, INITIALIZE_MARKER);
 }
 
 async function recoverFrom<T extends Target>(
@@ -221,7 +216,7 @@ async function classifyLogStart<T extends Target>(
 
 function classifyFirstRecord({ zxid, bytes }: LogRecord, empty: RecoveryTarget): LogStart {
   if (!follows(ZXID_ZERO, zxid)) return "late";
-  if (epochOf(zxid) === 0) return "whole";
+  if (epochOf(zxid) === 0) return "complete";
   try {
     empty.replay(bytes);
   } catch (error) {
@@ -229,7 +224,7 @@ function classifyFirstRecord({ zxid, bytes }: LogRecord, empty: RecoveryTarget):
     throw error;
   }
   const verdict = empty.validateLastTxn?.() ?? "unknown";
-  return verdict === "unknown" ? verdict : verdict === "agrees" ? "whole" : "late";
+  return verdict === "unknown" ? verdict : verdict === "agrees" ? "complete" : "late";
 }
 
 /** Writes a snapshot and returns its zxid. No clients are served yet, so the tree does not change meanwhile. */

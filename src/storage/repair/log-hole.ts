@@ -1,13 +1,13 @@
 import { Buffer } from "node:buffer";
 import type { Disk } from "../../base/ports.ts";
 import { epochOf, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
-import type { DataDirectory } from "../directory/data-directory.ts";
 import { EpochFiles } from "../directory/epoch-files.ts";
 import { fileChunks } from "../directory/file-chunks.ts";
 import { type LogName, logNames, pathIn, snapshotNames } from "../directory/file-names.ts";
 import { countRecords } from "../log/log-damage.ts";
 import type { LogEnd } from "../log/log-format.ts";
 import { visitRecords } from "../log/log-reader.ts";
+import type { ServerFiles } from "../set-aside/set-aside.ts";
 import type { Damage } from "./diagnosis.ts";
 
 /** How much of the file is held in memory. A larger hole is not filled; the server gets a snapshot instead. */
@@ -37,9 +37,7 @@ export interface LogHole {
 }
 
 /** The files of one server. */
-export interface DataFiles {
-  readonly disk: Disk;
-  readonly directory: DataDirectory;
+export interface DataFiles extends ServerFiles {
   readonly recordBytesMax: number;
 }
 

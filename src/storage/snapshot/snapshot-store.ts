@@ -13,7 +13,7 @@ import {
 import { SnapshotEncoder } from "./snapshot-format.ts";
 import type { SnapshotSource } from "./snapshot-port.ts";
 
-export type { SnapshotCompression } from "../directory/file-names.ts";
+export type { SnapshotCompression };
 
 /** The default slice size. Serializing this much takes a fraction of a millisecond. */
 const SLICE_BYTES = 64 * 1024;

@@ -8,7 +8,7 @@ import {
   inspectDataDirectory,
   openDataDirectory,
 } from "../../storage/directory/data-directory.ts";
-import { holderOf } from "../../storage/directory/directory-holder.ts";
+import { holderOf } from "../../storage/directory/directory-lock.ts";
 import { createNodeDisk } from "../../storage/node-disk.ts";
 import { createNodeLockSystem } from "../../storage/node-lock-system.ts";
 import { listSets, SetAside } from "../../storage/set-aside/set-aside.ts";

@@ -13,7 +13,7 @@ import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { DiskError } from "../../../src/base/ports.ts";
-import { holderOf } from "../../../src/storage/directory/directory-holder.ts";
+import { holderOf } from "../../../src/storage/directory/directory-lock.ts";
 import { TxnLog } from "../../../src/storage/log/txn-log.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { diskError } from "../../../src/storage/node-errors.ts";
