@@ -4,11 +4,11 @@ import { counterOf, type Zxid } from "../protocol/zxid.ts";
 import type { LogRecord } from "../storage/log/log-format.ts";
 import { HistoryUnavailableError } from "./history-errors.ts";
 import type { HistoryFiles } from "./history-files.ts";
-import type { HistoricalChange, HistoricalZnode, Scope } from "./history-types.ts";
+import type { HistoricalChange, Scope } from "./history-types.ts";
 import { keysOfScope } from "./index/keys.ts";
 import { LogIndex } from "./index/log-index.ts";
 import { Archive } from "./replay/archive.ts";
-import { completeSpan, replayAt, zxidAtTime } from "./replay/reach.ts";
+import { completeSpan, replayAt } from "./replay/reach.ts";
 import { heldFor } from "./replay/replay.ts";
 
 /** What a {@link HistoryReader} reads. */
@@ -57,12 +57,6 @@ export class HistoryReader {
     );
   }
 
-  /** The znodes of a scope just after the txn `at`, with parents before their children. */
-  async state(query: Scope & { readonly at: Zxid }): Promise<Map<string, HistoricalZnode>> {
-    const { tree } = await replayAt(await this.open(), heldFor(query, true), query.at, query.at);
-    return new Map(tree.walk(query));
-  }
-
   /** Yields all changes in a scope, as one array for each txn above `after` up to `through`. */
   async *changes(
     query: Scope & { readonly after: Zxid; readonly through: Zxid },
@@ -81,10 +75,5 @@ export class HistoryReader {
   async *txns(after: Zxid, through: Zxid): AsyncGenerator<readonly LogRecord[]> {
     const archive = await this.open();
     yield* archive.records(await completeSpan(archive, after, through), after);
-  }
-
-  /** The last zxid before the first txn that is stamped later than `timeMs`. */
-  async zxidAt(timeMs: number): Promise<Zxid> {
-    return zxidAtTime(await this.open(), timeMs);
   }
 }

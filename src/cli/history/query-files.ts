@@ -28,7 +28,7 @@ export function queryFiles(options: FileFlags): QueryHistory {
     const notes = new Set<string>();
     try {
       const [disk, directory, indexDir] = [blockingDisk(), directoryOf(options, notes), options.indexDir];
-      const machine = new HistoryReader({
+      const reader = new HistoryReader({
         disk,
         directory,
         indexDir,
@@ -42,7 +42,7 @@ export function queryFiles(options: FileFlags): QueryHistory {
       const findActor: typeof journaled = async (session, zxid) =>
         audited.of(session) ?? journaled(session, zxid);
       for await (const line of runQuery(query, {
-        machine,
+        reader,
         findActor,
         nowMs: Date.now(),
         nextTurn: setImmediate,

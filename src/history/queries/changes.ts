@@ -14,7 +14,7 @@ import { notAllowed, type QueryContext, znodeJson } from "./query-context.ts";
 
 /** Lists the changes in a scope, oldest first. It reports a gap in the log and continues at the next snapshot. */
 export class ChangeList {
-  readonly #queryContext: QueryContext;
+  readonly #context: QueryContext;
   readonly #findActor: FindActor;
   readonly #to: Zxid;
   /** The zxid after which the list begins. */
@@ -22,15 +22,15 @@ export class ChangeList {
   #hasHidden = false;
   #hasRedacted = false;
 
-  constructor(queryContext: QueryContext, findActor: FindActor, to: Zxid) {
-    this.#queryContext = queryContext;
+  constructor(context: QueryContext, findActor: FindActor, to: Zxid) {
+    this.#context = context;
     this.#findActor = findActor;
     this.#to = to;
   }
 
   /** The changes after `from`, or only the `last` of them, and then the range that they cover. */
   async *lines(from: Zxid, last: number | undefined): AsyncGenerator<HistoryLine> {
-    const { scope, access, archive } = this.#queryContext;
+    const { scope, access, archive } = this.#context;
     if (!access.mayRead(scope.path, null, (archive.present + 1) as Zxid)) throw notAllowed();
     yield* last === undefined ? this.#all(from) : this.#newest(from, last);
     if (this.#hasHidden)
@@ -55,7 +55,7 @@ export class ChangeList {
 
   /** Goes back through the index until it has passed enough blocks. Nearly every block has a change. */
   async #startOfNewest(from: Zxid, last: number): Promise<Zxid> {
-    const { archive, scope } = this.#queryContext;
+    const { archive, scope } = this.#context;
     if (isBeyondIndex(scope)) return from;
     let blocks = 0;
     for (const log of archive.logs.filter(({ zxid }) => zxid > from && zxid <= this.#to).reverse()) {
@@ -76,7 +76,7 @@ export class ChangeList {
 
   /** Yields the visible changes, and a sentence for each gap. */
   async *#changes(from: Zxid): AsyncGenerator<HistoricalChange | string> {
-    const { archive, scope } = this.#queryContext;
+    const { archive, scope } = this.#context;
     const [held, to] = [heldFor(scope, false), this.#to];
     let replay = (await Replay.before(archive, held, from, to)) ?? (await replayAfter(archive, held, -1, to));
     if (replay === undefined) throw await beforeReach(archive, held, to);
@@ -99,7 +99,7 @@ export class ChangeList {
   ): AsyncGenerator<HistoricalChange, HistoryUnavailableError | undefined> {
     try {
       await replay.skipTo(Math.min(from, replay.end) as Zxid);
-      for await (const changes of replay.changes(this.#queryContext.scope, replay.end))
+      for await (const changes of replay.changes(this.#context.scope, replay.end))
         yield* this.#visible(changes, replay.tree);
       return replay.end < this.#to ? gapAfter(replay.end) : undefined;
     } catch (error) {
@@ -110,7 +110,7 @@ export class ChangeList {
 
   /** A znode's ACL protects the names of its children, so all ancestors within the scope must be readable too. */
   #visible(changes: readonly HistoricalChange[], tree: PartialTree): HistoricalChange[] {
-    const { access, scope } = this.#queryContext;
+    const { access, scope } = this.#context;
     const hidden = new Set<string>();
     for (const { path, zxid, before, after } of changes) {
       if ([before, after].some((znode) => znode && !access.mayRead(path, znode.acl, zxid))) hidden.add(path);
@@ -148,14 +148,14 @@ export class ChangeList {
       ...what,
       session: String(session),
       ...(await this.#findActor(String(session), zxid)),
-      before: znodeJson(this.#queryContext, what.path, before),
-      after: znodeJson(this.#queryContext, what.path, after),
+      before: znodeJson(this.#context, what.path, before),
+      after: znodeJson(this.#context, what.path, after),
     };
   }
 
   async #range(): Promise<RangeLine> {
     const range: RangeLine = { type: "range", from: zxidText(this.#start!), to: zxidText(this.#to) };
-    const timeMs = await timeOfZxid(this.#queryContext.archive, this.#start!);
+    const timeMs = await timeOfZxid(this.#context.archive, this.#start!);
     return timeMs === undefined ? range : { ...range, fromTime: new Date(timeMs).toISOString() };
   }
 }

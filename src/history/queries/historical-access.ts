@@ -7,21 +7,18 @@ import { type HistoricalZnode, isInScope, type Scope } from "../history-types.ts
 import { aclChangesAfter } from "../replay/acl-changes.ts";
 import type { Archive } from "../replay/archive.ts";
 
-/** The caller of a query on a running server. */
-export type Viewer = ReadPolicy;
-
 /** Applies a viewer's {@link ReadPolicy} to one query, with the ACLs that the logs have for its scope. */
 export class HistoricalAccess {
-  readonly #viewer: Viewer | undefined;
+  readonly #viewer: ReadPolicy | undefined;
   readonly #later = new LastAcls();
 
-  private constructor(viewer: Viewer | undefined) {
+  private constructor(viewer: ReadPolicy | undefined) {
     this.#viewer = viewer;
   }
 
   /** Prepares for queries from `from` onwards. Without a viewer, everything may be read. */
   static async of(
-    viewer: Viewer | undefined,
+    viewer: ReadPolicy | undefined,
     archive: Archive,
     scope: Scope,
     from: Zxid,

@@ -1,15 +1,16 @@
 import { OpCode } from "../../protocol/opcode.ts";
 import { MARKER_CHECKS, MARKER_INTERVAL_MS, type OperationMarker } from "../../protocol/operation-marker.ts";
+import { parentOf } from "../../protocol/path.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
 import { ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogRecord } from "../../storage/log/log-format.ts";
 import { timeOf } from "../../storage/log/log-format.ts";
 import { HistoryUnavailableError } from "../history-errors.ts";
+import { isInScope } from "../history-types.ts";
 import type { Segment } from "../index/log-index.ts";
 import { txnIn } from "../index/read-records.ts";
 import type { Archive } from "../replay/archive.ts";
 import { recordOf } from "../replay/reach.ts";
-import { type Changed, isChangedBy } from "./changed-paths.ts";
 
 /** Txns of one session do not belong together across a longer pause, unless a marker says so. */
 const PAUSE_MS = 3 * MARKER_INTERVAL_MS;
@@ -28,6 +29,22 @@ export interface LoggedOperation {
   readonly txns: number;
   /** Undefined if its txn does not list its paths. */
   readonly changed: Changed | undefined;
+}
+
+/** The znodes that an operation has changed. */
+export interface Changed {
+  readonly paths: ReadonlySet<string>;
+  /** Whether each path stands for its whole subtree. */
+  readonly areSubtrees: boolean;
+}
+
+/** Whether a path is one of them. */
+export function isChangedBy({ paths, areSubtrees }: Changed, path: string): boolean {
+  if (!areSubtrees) return paths.has(path);
+  // The usual case, whose cost must not grow with the square of the depth.
+  if (paths.size === 1) return isInScope({ path: paths.values().next().value!, depth: Infinity }, path);
+  for (let at: string | undefined = path; at !== undefined; at = parentOf(at)) if (paths.has(at)) return true;
+  return false;
 }
 
 interface Txn {

@@ -1,4 +1,4 @@
-import { deniedByRule } from "../../core/access/read-policy.ts";
+import { deniedByRule, type ReadPolicy } from "../../core/access/read-policy.ts";
 import { HistoryError, type HistoryLine, type HistoryQuery } from "../../protocol/history.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
 import { epochOf, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
@@ -12,7 +12,7 @@ import { resolveClockJumps } from "../replay/clock-crossings.ts";
 import { rejectFuture, rejectUnused, zxidAtTime } from "../replay/reach.ts";
 import { ChangeList } from "./changes.ts";
 import { checkQuery } from "./check-query.ts";
-import { HistoricalAccess, type Viewer } from "./historical-access.ts";
+import { HistoricalAccess } from "./historical-access.ts";
 import { changedByOthers, operationOf } from "./operation.ts";
 import type { QueryContext } from "./query-context.ts";
 import { differenceLines, stateLines } from "./states.ts";
@@ -21,9 +21,9 @@ import { undoLines } from "./undo.ts";
 
 /** Where a query runs, and for whom. */
 export interface QueryOptions {
-  readonly machine: HistoryReader;
+  readonly reader: HistoryReader;
   /** Absent for a caller that reads the files directly, and so is not subject to ACLs. */
-  readonly viewer?: Viewer | undefined;
+  readonly viewer?: ReadPolicy | undefined;
   readonly findActor: FindActor;
   readonly nowMs: number;
   readonly nextTurn: () => Promise<void>;
@@ -43,10 +43,10 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
     dataBytesMax,
     depth = queryType === "diff" || queryType === "undo" ? -1 : 0,
   } = query;
-  const { machine, viewer, findActor, nowMs, nextTurn, bytesMax = Infinity } = options;
+  const { reader, viewer, findActor, nowMs, nextTurn, bytesMax = Infinity } = options;
   viewer?.countRequest("history", path);
   if (viewer?.rulesAllow(path) === false) throw new HistoryError("NOAUTH", deniedByRule(path));
-  const archive = await machine.open(Math.floor(bytesMax / COPIES[queryType]));
+  const archive = await reader.open(Math.floor(bytesMax / COPIES[queryType]));
   const notes: string[] = [];
   let { from, to } = await rangeOf(query, archive, nowMs, notes);
   const scope: Scope = { path, depth: depth < 0 ? Infinity : depth };
@@ -66,12 +66,12 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
     focus = changed && focusOn(scope, changed, changed.areSubtrees ? new Set() : shared);
   }
   const access = await HistoricalAccess.of(viewer, archive, scope, Math.min(from, to) as Zxid);
-  const queryContext: QueryContext = { archive, scope, access, dataBytesMax, nextTurn };
-  if (queryType === "changes") yield* new ChangeList(queryContext, findActor, to).lines(from, query.last);
+  const context: QueryContext = { archive, scope, access, dataBytesMax, nextTurn };
+  if (queryType === "changes") yield* new ChangeList(context, findActor, to).lines(from, query.last);
   else {
-    if (queryType === "state") yield* stateLines(queryContext, to);
-    else if (queryType === "diff") yield* differenceLines(queryContext, from, to);
-    else yield* withNotes(undoLines({ ...queryContext, focus }, from, to), planNotes);
+    if (queryType === "state") yield* stateLines(context, to);
+    else if (queryType === "diff") yield* differenceLines(context, from, to);
+    else yield* withNotes(undoLines({ ...context, focus }, from, to), planNotes);
     yield { type: "range", from: zxidText(from), to: zxidText(to) };
   }
   for (const text of notes) yield { type: "note", text };

@@ -21,11 +21,8 @@ export interface Compared {
 }
 
 /** Walks the scope at several points in time in lockstep, parents first. */
-export async function* walkZxids(
-  queryContext: QueryContext,
-  zxids: readonly Zxid[],
-): AsyncGenerator<Compared> {
-  const { archive, scope, focus, access, nextTurn } = queryContext;
+export async function* walkZxids(context: QueryContext, zxids: readonly Zxid[]): AsyncGenerator<Compared> {
+  const { archive, scope, focus, access, nextTurn } = context;
   const held = focus?.held ?? heldFor(scope, true);
   const trees: PartialTree[] = [];
   for (const zxid of zxids) {
@@ -49,12 +46,12 @@ export async function* walkZxids(
 }
 
 /** The znodes of the scope just after a txn. */
-export async function* stateLines(queryContext: QueryContext, at: Zxid): AsyncGenerator<HistoryLine> {
-  for await (const { path, znodes, isHidden } of walkZxids(queryContext, [at])) {
+export async function* stateLines(context: QueryContext, at: Zxid): AsyncGenerator<HistoryLine> {
+  for await (const { path, znodes, isHidden } of walkZxids(context, [at])) {
     const [znode] = znodes;
     if (isHidden) yield { type: "hidden", path };
     if (isHidden || znode === undefined) continue;
-    const json = znodeJson(queryContext, path, znode)!;
+    const json = znodeJson(context, path, znode)!;
     const { pzxid, cversion, numChildren } = znode.stat;
     yield {
       type: "znode",
@@ -67,19 +64,19 @@ export async function* stateLines(queryContext: QueryContext, at: Zxid): AsyncGe
 
 /** The znodes that differ between two points in time. The log between them may have gaps. */
 export async function* differenceLines(
-  queryContext: QueryContext,
+  context: QueryContext,
   from: Zxid,
   to: Zxid,
 ): AsyncGenerator<HistoryLine> {
-  for await (const { path, znodes, isHidden } of walkZxids(queryContext, [from, to])) {
+  for await (const { path, znodes, isHidden } of walkZxids(context, [from, to])) {
     const [before, after] = znodes;
     if (isHidden) yield { type: "hidden", path };
     else if (!isAlike(before, after)) {
       yield {
         type: "difference",
         path,
-        before: znodeJson(queryContext, path, before),
-        after: znodeJson(queryContext, path, after),
+        before: znodeJson(context, path, before),
+        after: znodeJson(context, path, after),
       };
     }
   }

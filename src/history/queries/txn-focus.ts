@@ -2,7 +2,7 @@ import { parentOf, QUOTA_PATH } from "../../protocol/path.ts";
 import { isInScope, type Scope } from "../history-types.ts";
 import type { Held } from "../replay/partial-tree.ts";
 import { heldFor } from "../replay/replay.ts";
-import { type Changed, isChangedBy } from "./changed-paths.ts";
+import { type Changed, isChangedBy } from "./operation.ts";
 
 /** The znodes that the undo of one operation has to look at, however large the tree is. */
 export interface TxnFocus {

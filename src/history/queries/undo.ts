@@ -41,39 +41,29 @@ interface Case {
  * Plans the operations that revert the changes after `from` up to `to`. Parents are created before their children and
  * deleted after them. A step whose result would reveal data or a name to a new reader is a conflict.
  */
-export async function* undoLines(
-  queryContext: QueryContext,
-  from: Zxid,
-  to: Zxid,
-): AsyncGenerator<HistoryLine> {
-  if (queryContext.focus?.isEmpty) {
+export async function* undoLines(context: QueryContext, from: Zxid, to: Zxid): AsyncGenerator<HistoryLine> {
+  if (context.focus?.isEmpty) {
     yield { type: "note", text: `The txn ${zxidText(to)} has changed no znode in this subtree` };
     return;
   }
-  const plan = new UndoPlan(queryContext, from);
+  const plan = new UndoPlan(context, from);
   const [deletions, postponed, ancestors]: [Case[], Case[], Case[]] = [[], [], []];
-  for await (const { path, znodes, isHidden } of walkZxids(queryContext, [
-    from,
-    to,
-    queryContext.archive.present,
-  ])) {
+  for await (const { path, znodes, isHidden } of walkZxids(context, [from, to, context.archive.present])) {
     const parentPath = parentOf(path);
     while (ancestors.length > 0 && ancestors.at(-1)!.path !== parentPath) ancestors.pop();
     const each = caseOf(path, znodes, ancestors.at(-1));
     ancestors.push(each);
     const { was, became, now } = each;
     // Between the txns of an operation, other clients may have changed the ancestors of its znodes.
-    const isOwn = queryContext.focus?.isChanged(path) ?? true;
+    const isOwn = context.focus?.isChanged(path) ?? true;
     const needsUndo = isOwn && isTouched(was, became) && !isAlike(was, became) && !isAlike(was, now);
     each.isPostponed ||= needsUndo && wouldOpen(each) && now!.stat.numChildren > 0;
     if (isHidden)
-      yield needsUndo || queryContext.focus
-        ? conflict(path, "you may not read it")
-        : { type: "hidden", path };
+      yield needsUndo || context.focus ? conflict(path, "you may not read it") : { type: "hidden", path };
     else if (!needsUndo) yield* await plan.counters(each);
     else if (isRedactionPath(path)) yield skipped(path, "a redaction cannot be undone");
     else if (isRulePath(path)) yield skipped(path, "rules are changed with `menagerie rule`");
-    else if (queryContext.focus?.shared.has(path)) yield conflict(path, SHARED);
+    else if (context.focus?.shared.has(path)) yield conflict(path, SHARED);
     else if (was === undefined) deletions.push(each);
     else if (each.isPostponed) postponed.push(each);
     else yield* await plan.restore(each, was);
@@ -113,12 +103,12 @@ function caseOf(
 }
 
 class UndoPlan {
-  readonly #queryContext: QueryContext;
+  readonly #context: QueryContext;
   readonly #from: Zxid;
   #outerParent: Case | undefined;
 
-  constructor(queryContext: QueryContext, from: Zxid) {
-    this.#queryContext = queryContext;
+  constructor(context: QueryContext, from: Zxid) {
+    this.#context = context;
     this.#from = from;
   }
 
@@ -195,7 +185,7 @@ class UndoPlan {
     if (exposes(parent.was!.acl, parent.acl)) return conflict(path, OLD_NAME_EXPOSED);
     each.acl = was.acl;
     const step = this.#step("create", each);
-    const { access, archive } = this.#queryContext;
+    const { access, archive } = this.#context;
     if (parent.now === undefined || !access.mayRead(parent.path, parent.now.acl, archive.present))
       return step;
     return {
@@ -227,20 +217,18 @@ class UndoPlan {
   }
 
   async #thenAndNow(held: Held): Promise<[PartialTree, PartialTree]> {
-    const { archive } = this.#queryContext;
+    const { archive } = this.#context;
     const treeAt = async (zxid: Zxid) =>
       (await replayAt(archive, { ...held, keepsData: () => false }, zxid, zxid)).tree;
     return [await treeAt(this.#from), await treeAt(archive.present)];
   }
 
   #isMasked(path: string, was: HistoricalZnode): boolean {
-    return (
-      !this.#queryContext.access.mayAdminister(path, was.acl) && !hasSameAcl(was, { acl: maskAcl(was.acl) })
-    );
+    return !this.#context.access.mayAdminister(path, was.acl) && !hasSameAcl(was, { acl: maskAcl(was.acl) });
   }
 
   #step(op: StepLine["op"], { path, was, now }: Case): StepLine {
-    const before = znodeJson(this.#queryContext, path, now);
+    const before = znodeJson(this.#context, path, now);
     // With the pzxid, the client can check that no child has appeared before it widens an ACL.
     const children = op === "setACL" && { pzxid: zxidText(now!.stat.pzxid) };
     return {
@@ -248,7 +236,7 @@ class UndoPlan {
       op,
       path,
       before: before && { ...before, stat: { ...before.stat, ...children } },
-      after: znodeJson(this.#queryContext, path, was),
+      after: znodeJson(this.#context, path, was),
     };
   }
 }

@@ -7,7 +7,7 @@ import { NO_CHANGE_SINK, NO_NODE } from "../../core/tree/tree-types.ts";
 import { HistoryError } from "../../protocol/history.ts";
 import { Int64 } from "../../protocol/int64.ts";
 import { OpCode } from "../../protocol/opcode.ts";
-import { CONFIG_PATH, childOf } from "../../protocol/path.ts";
+import { CONFIG_PATH } from "../../protocol/path.ts";
 import type { ACL, StatPersisted } from "../../protocol/records/data.ts";
 import type { TxnHeader } from "../../protocol/records/txn.ts";
 import type { LoggedTxn, TxnBody } from "../../protocol/txn.ts";
@@ -159,20 +159,6 @@ export class PartialTree {
   aclOf(path: string): readonly ACL[] | null {
     const row = this.#tree.lookup(path);
     return row === NO_NODE ? null : this.#tree.acl(row);
-  }
-
-  /** Yields the znodes of a scope depth first, with parents before their children and siblings sorted by name. */
-  *walk(scope: Scope): Generator<[string, HistoricalZnode]> {
-    const pending = [scope];
-    for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
-      const { path, depth } = next;
-      const znode = this.znode(path);
-      if (znode === undefined) continue;
-      yield [path, znode];
-      const names = depth > 0 ? [...this.childNames(path)] : [];
-      for (const name of names.sort().reverse())
-        pending.push({ path: childOf(path, name), depth: depth - 1 });
-    }
   }
 
   #holds(path: string): boolean {

@@ -127,7 +127,7 @@ export class HistoryService {
     // If the journal cannot be written, the result only lacks some names.
     await this.maintenance.saveWriters().catch(() => undefined);
     const lines = runQuery(query, {
-      machine: reader,
+      reader,
       viewer,
       findActor: await this.maintenance.journal.finder(),
       bytesMax: QUERY_BYTES_MAX,

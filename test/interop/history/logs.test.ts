@@ -4,7 +4,7 @@ import { createPrng } from "../../../src/base/prng.ts";
 import { type Client, connect, op } from "../../../src/client/index.ts";
 import { HistoryReader } from "../../../src/history/history-reader.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
-import { HistoryModel, txnsIn } from "../../support/history/history-model.ts";
+import { HistoryModel, txnsIn, znodeAt } from "../../support/history/history-model.ts";
 import { randomWrites } from "../../support/history/random-writes.ts";
 import { jsonLines, runHistoricalCommand } from "../../support/history/run-command.ts";
 import { freePort, type Subject, startSubject } from "../../support/servers/apache.ts";
@@ -70,9 +70,7 @@ describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("the files of 
     await zk.create("/config/lease", { data: null, mode: "persistent-ttl", ttlMs: 86_400_000 });
     const { stat } = await zk.get("/config");
     await zk.multi([op.delete("/config/lease"), op.delete("/config")]);
-    expect(
-      (await machine().state({ path: "/config", depth: 0, at: stat.pzxid })).get("/config")!.stat,
-    ).toEqual(stat);
+    expect((await znodeAt(machine(), "/config", stat.pzxid))!.stat).toEqual(stat);
     const deletion = async () =>
       jsonLines((await run(`history /config --json --audit-log ${server.logFile}`)).out)[1];
     await expect

@@ -17,7 +17,7 @@ export class HistoryFixture {
     release: async () => {},
   };
 
-  machine(options: Partial<HistoryReaderOptions> = {}): HistoryReader {
+  reader(options: Partial<HistoryReaderOptions> = {}): HistoryReader {
     return new HistoryReader({ disk: this.disk, directory: this.directory, savesIndex: true, ...options });
   }
 

@@ -5,10 +5,14 @@ import { dataOf } from "../../../src/actions/znode-values.ts";
 import type { Rng } from "../../../src/base/ports.ts";
 import { formatAcl } from "../../../src/client/index.ts";
 import type { HistoryReader } from "../../../src/history/history-reader.ts";
+import type { HistoricalZnode } from "../../../src/history/history-types.ts";
 import { runQuery } from "../../../src/history/queries/run-query.ts";
+import { replayAt } from "../../../src/history/replay/reach.ts";
+import { heldFor } from "../../../src/history/replay/replay.ts";
 import type { HistoricalZnodeJson, HistoryLine, HistoryQuery } from "../../../src/protocol/history.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { decodeTxn, type LoggedTxn } from "../../../src/protocol/txn.ts";
+import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { logNames } from "../../../src/storage/directory/file-names.ts";
 import { ReferenceTree } from "../data/reference-tree.ts";
 import { scanLog } from "../data/storage.ts";
@@ -25,11 +29,21 @@ interface Plain {
 type View = Record<string, Plain>;
 
 /** All lines of a query result, without ACL checks. */
-export async function linesOf(machine: HistoryReader, query: HistoryQuery): Promise<HistoryLine[]> {
+export async function linesOf(reader: HistoryReader, query: HistoryQuery): Promise<HistoryLine[]> {
   const lines: HistoryLine[] = [];
-  const options = { machine, findActor: async () => undefined, nowMs: 0, nextTurn: async () => {} };
+  const options = { reader, findActor: async () => undefined, nowMs: 0, nextTurn: async () => {} };
   for await (const line of runQuery(query, options)) lines.push(line);
   return lines;
+}
+
+/** A znode just after the txn `at`. */
+export async function znodeAt(
+  reader: HistoryReader,
+  path: string,
+  at: Zxid,
+): Promise<HistoricalZnode | undefined> {
+  const { tree } = await replayAt(await reader.open(), heldFor({ path, depth: 0 }, true), at, at);
+  return tree.znode(path);
 }
 
 /** All txns in a directory, read by the recovery scanner. */
@@ -77,30 +91,30 @@ export class HistoryModel {
 
   /** Compares random queries of every kind. Returns how many undo steps and conflicts it has seen. */
   async expectAnswers(
-    machine: HistoryReader,
+    reader: HistoryReader,
     rng: Rng,
     rounds: number,
   ): Promise<{ steps: number; conflicts: number }> {
     const paths = ["/", "/", "/a", "/ab", "/a/x", "/ab/ü", "/a/xy/1", "/zookeeper/quota"];
     const seen = { steps: 0, conflicts: 0 };
-    await this.expectChanges(machine, "/", -1, 0);
+    await this.expectChanges(reader, "/", -1, 0);
     for (let round = 0; round < rounds; round++) {
       const [path, depth] = [paths[round % paths.length]!, rng.below(3) - 1];
       const [from = 0, to = 0] = [0, 1]
         .map(() => this.zxids[rng.below(this.zxids.length)]!)
         .sort((a, b) => a - b);
-      await this.expectState(machine, path, depth, to);
-      await this.expectChanges(machine, path, depth, from);
-      await this.#expectDiff(machine, path, from, to);
-      const lines = await this.#expectUndo(machine, path, from, rng.below(2) === 0 ? to : this.zxids.at(-1)!);
+      await this.expectState(reader, path, depth, to);
+      await this.expectChanges(reader, path, depth, from);
+      await this.#expectDiff(reader, path, from, to);
+      const lines = await this.#expectUndo(reader, path, from, rng.below(2) === 0 ? to : this.zxids.at(-1)!);
       seen.steps += lines.filter(({ type }) => type === "step").length;
       seen.conflicts += lines.filter(({ type }) => type === "conflict").length;
     }
     return seen;
   }
 
-  async expectState(machine: HistoryReader, path: string, depth: number, at: number): Promise<void> {
-    const lines = await linesOf(machine, { queryType: "state", path, depth, at: String(at) });
+  async expectState(reader: HistoryReader, path: string, depth: number, at: number): Promise<void> {
+    const lines = await linesOf(reader, { queryType: "state", path, depth, at: String(at) });
     const found = lines.flatMap((line) =>
       line.type === "znode" && line.path !== CONFIG ? [[line.path, plainOf(line)]] : [],
     );
@@ -108,8 +122,8 @@ export class HistoryModel {
     expect(Object.fromEntries(found), `${path} at ${at}`).toEqual(Object.fromEntries(expected));
   }
 
-  async expectChanges(machine: HistoryReader, top: string, depth: number, from: number): Promise<void> {
-    const lines = await linesOf(machine, { queryType: "changes", path: top, depth, from: String(from) });
+  async expectChanges(reader: HistoryReader, top: string, depth: number, from: number): Promise<void> {
+    const lines = await linesOf(reader, { queryType: "changes", path: top, depth, from: String(from) });
     const found = lines.flatMap((line) => {
       if (line.type !== "change" || line.path === CONFIG) return [];
       const { zxid, time, session, path } = line;
@@ -122,8 +136,8 @@ export class HistoryModel {
     expect(sorted(found)).toEqual(sorted(expected));
   }
 
-  async #expectDiff(machine: HistoryReader, path: string, from: number, to: number): Promise<void> {
-    const lines = await linesOf(machine, { queryType: "diff", path, from: String(from), to: String(to) });
+  async #expectDiff(reader: HistoryReader, path: string, from: number, to: number): Promise<void> {
+    const lines = await linesOf(reader, { queryType: "diff", path, from: String(from), to: String(to) });
     const found = lines.flatMap((line) =>
       line.type === "difference" && line.path !== CONFIG ? [[line.path, contentsOf(line)]] : [],
     );
@@ -135,8 +149,8 @@ export class HistoryModel {
   }
 
   /** Every step must be valid and overwrite no later change, and every change must be reverted or reported. */
-  async #expectUndo(machine: HistoryReader, top: string, from: number, to: number): Promise<HistoryLine[]> {
-    const lines = await linesOf(machine, {
+  async #expectUndo(reader: HistoryReader, top: string, from: number, to: number): Promise<HistoryLine[]> {
+    const lines = await linesOf(reader, {
       queryType: "undo",
       path: top,
       from: String(from),

@@ -5,6 +5,7 @@ import { ActorJournal } from "../../../src/history/actor-journal.ts";
 import type { HistoryReader } from "../../../src/history/history-reader.ts";
 import { addKeysOfTxn } from "../../../src/history/index/keys.ts";
 import { parsePointInTime } from "../../../src/history/point-in-time.ts";
+import { zxidAtTime } from "../../../src/history/replay/reach.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { encodeTxn, type LoggedTxn, type TxnBody } from "../../../src/protocol/txn.ts";
@@ -13,7 +14,7 @@ import { purge } from "../../../src/storage/retention.ts";
 import { range, TURNS, zx } from "../../support/data/storage.ts";
 import { createBody } from "../../support/data/tree.ts";
 import { HistoryFixture } from "../../support/history/history-fixture.ts";
-import { linesOf } from "../../support/history/history-model.ts";
+import { linesOf, znodeAt } from "../../support/history/history-model.ts";
 
 const EPOCH = 2 ** 32;
 const MINUTE = 60_000;
@@ -46,15 +47,19 @@ function creates(from: number, to: number, prefix = "n"): LoggedTxn[] {
 }
 
 /** The zxids of the changes, and the notes between them. */
-async function listed(machine: HistoryReader, path = "/", last?: number): Promise<(number | string)[]> {
-  const lines = await linesOf(machine, { queryType: "changes", path, depth: -1, dataBytesMax: 0, last });
+async function listed(reader: HistoryReader, path = "/", last?: number): Promise<(number | string)[]> {
+  const lines = await linesOf(reader, { queryType: "changes", path, depth: -1, dataBytesMax: 0, last });
   return lines.flatMap<number | string>((line) =>
     line.type === "change" ? Number(line.zxid) : line.type === "note" ? line.text : [],
   );
 }
 
-function stateAt(files: HistoryFixture, at: number) {
-  return files.machine().state({ path: "/", depth: 0, at: zx(at) });
+function rootAt(files: HistoryFixture, at: number) {
+  return znodeAt(files.reader(), "/", zx(at));
+}
+
+async function zxidAt(reader: HistoryReader, timeMs: number) {
+  return zxidAtTime(await reader.open(), timeMs);
 }
 
 function flip(files: HistoryFixture, path: string, from: number, to: number): void {
@@ -68,17 +73,17 @@ describe("the index", () => {
   const INDEX = "/d/history/index.log.1.16";
   async function indexed() {
     const files = new HistoryFixture().log(creates(1, 10)).log(creates(11, 12));
-    const machine = files.machine();
-    const update = () => machine.index.update(async (work) => work());
+    const reader = files.reader();
+    const update = () => reader.index.update(async (work) => work());
     await update();
-    return { files, machine, update, index: Buffer.from(files.disk.get(INDEX)!) };
+    return { files, reader, update, index: Buffer.from(files.disk.get(INDEX)!) };
   }
 
   test("skips the blocks of other paths, but verifies what it reads", async () => {
     const { files } = await indexed();
     flip(files, "/d/log.1", 200, 201);
-    expect(await listed(files.machine(), "/n8")).toEqual([8]);
-    expect(await listed(files.machine(), "/n1")).toEqual([
+    expect(await listed(files.reader(), "/n8")).toEqual([8]);
+    expect(await listed(files.reader(), "/n1")).toEqual([
       "log.1 is damaged at offset 16. Later changes are unknown",
     ]);
   });
@@ -91,19 +96,19 @@ describe("the index", () => {
   ])("is rebuilt if its bytes from %i to %i are damaged", async (from, to) => {
     const { files, index } = await indexed();
     flip(files, INDEX, from, to);
-    expect(await listed(files.machine(), "/n8")).toEqual([8]);
+    expect(await listed(files.reader(), "/n8")).toEqual([8]);
     expect(index.equals(files.disk.get(INDEX)!)).toBe(true);
   });
 
   test("is not trusted after its log was replaced, truncated or appended to", async () => {
-    const { files, machine } = await indexed();
+    const { files, reader } = await indexed();
     files.log(creates(1, 10, "m"));
-    expect(await listed(files.machine({ savesIndex: false }), "/m8")).toEqual([8]);
-    expect(await listed(machine, "/m8")).toEqual([8]);
+    expect(await listed(files.reader({ savesIndex: false }), "/m8")).toEqual([8]);
+    expect(await listed(reader, "/m8")).toEqual([8]);
     await files.disk.remove("/d/log.b");
     for (const last of [4, 9]) {
       files.log(creates(1, last, "m"));
-      expect(await listed(machine)).toEqual(range(1, last));
+      expect(await listed(reader)).toEqual(range(1, last));
     }
   });
 
@@ -115,13 +120,13 @@ describe("the index", () => {
 
   test.each([15, 16, 17, 19])("finds the changes below a znode at level %i", async (level) => {
     const chain = range(1, 20).map((depth) => txn(depth, createBody("/d".repeat(depth))));
-    const machine = new HistoryFixture()
+    const reader = new HistoryFixture()
       .log(chain)
       .log(creates(21, 26, "d/".repeat(15)))
-      .machine();
+      .reader();
     const last = level === 15 ? 26 : 20;
-    expect(await listed(machine, "/d".repeat(level))).toEqual(range(level, last));
-    expect(await listed(machine, "/d".repeat(level), 1)).toEqual([last]);
+    expect(await listed(reader, "/d".repeat(level))).toEqual(range(level, last));
+    expect(await listed(reader, "/d".repeat(level), 1)).toEqual([last]);
   });
 
   test("is rebuilt when it is deleted, and is removed with its log", async () => {
@@ -139,7 +144,7 @@ describe("the index", () => {
   test("is not needed on a full disk", async () => {
     const files = new HistoryFixture().log(creates(1, 10)).log(creates(11, 12));
     files.disk.capacityBytes = files.disk.usedBytes;
-    expect(await listed(files.machine(), "/n8")).toEqual([8]);
+    expect(await listed(files.reader(), "/n8")).toEqual([8]);
   });
 
   test("takes less than 2 % of a busy server's time", async () => {
@@ -161,17 +166,17 @@ describe("the index", () => {
 describe("an incomplete log", () => {
   test("a gap is reported, and the list continues at the next snapshot", async () => {
     const files = new HistoryFixture().log(creates(1, 2)).snapshot(creates(1, 5)).log(creates(6, 7));
-    expect(await listed(files.machine())).toEqual([
+    expect(await listed(files.reader())).toEqual([
       1,
       2,
       expect.stringMatching(/after 0x2 are missing.* goes on after 0x5/),
       6,
       7,
     ]);
-    await expect(stateAt(files, 4)).rejects.toThrow("after 0x2 are missing");
-    await expect(files.machine().zxidAt(4 * MINUTE)).rejects.toThrow("after 0x2 are missing");
-    await expect(files.machine().txns(zx(1), zx(7)).next()).rejects.toThrow("after 0x2 are missing");
-    expect(await files.machine().zxidAt(6.5 * MINUTE)).toBe(6);
+    await expect(rootAt(files, 4)).rejects.toThrow("after 0x2 are missing");
+    await expect(zxidAt(files.reader(), 4 * MINUTE)).rejects.toThrow("after 0x2 are missing");
+    await expect(files.reader().txns(zx(1), zx(7)).next()).rejects.toThrow("after 0x2 are missing");
+    expect(await zxidAt(files.reader(), 6.5 * MINUTE)).toBe(6);
   });
 
   test("a gap before a new epoch is found by the digest, or by a snapshot in it", async () => {
@@ -179,9 +184,9 @@ describe("an incomplete log", () => {
       new HistoryFixture()
         .log(creates(1, 2))
         .log([txn(EPOCH + 1, { type: OpCode.createSession, timeOut: 1 }, digest)]);
-    expect((await stateAt(opening(2), EPOCH + 1)).get("/")!.stat.numChildren).toBe(3);
-    await expect(stateAt(opening(5), EPOCH + 1)).rejects.toThrow("after 0x2 are missing");
-    expect((await listed(opening().snapshot(creates(1, 5)).machine()))[2]).toMatch("after 0x2 are missing");
+    expect((await rootAt(opening(2), EPOCH + 1))!.stat.numChildren).toBe(3);
+    await expect(rootAt(opening(5), EPOCH + 1)).rejects.toThrow("after 0x2 are missing");
+    expect((await listed(opening().snapshot(creates(1, 5)).reader()))[2]).toMatch("after 0x2 are missing");
   });
 
   test("an inconsistent txn ends the list", async () => {
@@ -189,34 +194,34 @@ describe("an incomplete log", () => {
       ...creates(1, 1),
       txn(2, { type: OpCode.setData, path: "/n1", data: null, version: 5 }),
     ]);
-    expect(await listed(files.machine())).toEqual([1, expect.stringContaining("0x2 does not fit")]);
+    expect(await listed(files.reader())).toEqual([1, expect.stringContaining("0x2 does not fit")]);
   });
 
   test("a server shows no txn that is not committed", async () => {
-    const machine = new HistoryFixture()
+    const reader = new HistoryFixture()
       .log(creates(1, 5))
-      .machine({ server: { committed: () => zx(3), timer: TURNS } });
-    expect(await listed(machine)).toEqual([1, 2, 3]);
-    expect(await machine.zxidAt(9 * MINUTE)).toBe(3);
-    await expect(machine.state({ path: "/", depth: 0, at: zx(4) })).rejects.toThrow("History ends at 0x3");
+      .reader({ server: { committed: () => zx(3), timer: TURNS } });
+    expect(await listed(reader)).toEqual([1, 2, 3]);
+    expect(await zxidAt(reader, 9 * MINUTE)).toBe(3);
+    await expect(znodeAt(reader, "/", zx(4))).rejects.toThrow("History ends at 0x3");
   });
 
   test("a server forgets the txns that a new leader has truncated", async () => {
     const files = new HistoryFixture().log(creates(1, 2)).log(creates(3, 4)).log(creates(5, 6));
     let committed = 3;
-    const machine = files.machine({ server: { committed: () => zx(committed), timer: TURNS } });
-    expect(await listed(machine)).toEqual([1, 2, 3]);
+    const reader = files.reader({ server: { committed: () => zx(committed), timer: TURNS } });
+    expect(await listed(reader)).toEqual([1, 2, 3]);
     await files.disk.remove("/d/log.5");
     committed = EPOCH + 1;
     files.log(creates(3, 3)).log(creates(committed, committed));
-    expect((await listed(machine)).slice(0, 4)).toEqual([1, 2, 3, committed]);
+    expect((await listed(reader)).slice(0, 4)).toEqual([1, 2, 3, committed]);
   });
 
   test("txns that were logged twice count once, and a damaged tail is reported", async () => {
     const files = new HistoryFixture().log(creates(1, 3)).log(creates(2, 5));
-    expect(await listed(files.machine(), "/", 2)).toEqual([4, 5]);
+    expect(await listed(files.reader(), "/", 2)).toEqual([4, 5]);
     flip(files, "/d/log.2", 17_000, 17_001);
-    expect(await listed(files.machine())).toEqual([
+    expect(await listed(files.reader())).toEqual([
       1,
       2,
       3,
@@ -228,7 +233,7 @@ describe("an incomplete log", () => {
   test("a damaged snapshot is skipped", async () => {
     const files = new HistoryFixture().log(creates(1, 3)).snapshot(creates(1, 2));
     flip(files, "/d/snapshot.2", 900, 901);
-    expect((await stateAt(files, 3)).get("/")!.stat.numChildren).toBe(4);
+    expect((await rootAt(files, 3))!.stat.numChildren).toBe(4);
   });
 });
 
@@ -251,7 +256,7 @@ describe("history.keep", () => {
       snapRetainCount: 3,
       history: keep.ok ? { ...keep.value!, nowMs: 14 * MINUTE } : undefined,
     });
-    expect(await listed(files.machine())).toEqual(range(oldest + 1, 14));
+    expect(await listed(files.reader())).toEqual(range(oldest + 1, 14));
   });
 
   test.each(["30", "6months", "-1d", "1d,2d", "1,5GB", "forever"])("%s is rejected", (text) => {

@@ -46,7 +46,7 @@ async function sendQuery(
   bytesMax = Infinity,
 ): Promise<HistoryLine[]> {
   const nothing = async () => undefined;
-  const options = { machine: files.machine(), findActor: nothing, nextTurn: nothing, nowMs: 0, bytesMax };
+  const options = { reader: files.reader(), findActor: nothing, nextTurn: nothing, nowMs: 0, bytesMax };
   const lines: HistoryLine[] = [];
   for await (const line of runQuery(query, options)) if (line.type !== "note") lines.push(line);
   return lines;

@@ -45,22 +45,22 @@ test.each(["current", "old"])(
         .log(logged.slice(at + 1, at + 51))
         .snapshot(logged.slice(0, at), logged.slice(at, at + 50), format !== "old");
     }
-    const { steps, conflicts } = await model.expectAnswers(files.machine(), createPrng(2), WRITES / 20);
+    const { steps, conflicts } = await model.expectAnswers(files.reader(), createPrng(2), WRITES / 20);
     expect(Math.min(steps, conflicts)).toBeGreaterThan(0);
     for (const zxid of model.zxids.slice(100, 100 + WRITES / 8))
-      await model.expectState(files.machine(), "/", -1, zxid);
+      await model.expectState(files.reader(), "/", -1, zxid);
   },
 );
 
 test("history begins where the oldest snapshot stops being fuzzy, and reports that", async () => {
-  const machine = new HistoryFixture()
+  const reader = new HistoryFixture()
     .snapshot(txns.slice(0, 100), txns.slice(100, 110))
     .log(txns.slice(50))
-    .machine();
-  await expect(model.expectState(machine, "/", -1, 109)).rejects.toThrow("History reaches back to 0x6e (2");
-  await model.expectState(machine, "/", -1, 110);
-  await model.expectChanges(machine, "/", -1, 110);
-  expect(await linesOf(machine, { queryType: "changes", path: "/none" })).toMatchObject([
+    .reader();
+  await expect(model.expectState(reader, "/", -1, 109)).rejects.toThrow("History reaches back to 0x6e (2");
+  await model.expectState(reader, "/", -1, 110);
+  await model.expectChanges(reader, "/", -1, 110);
+  expect(await linesOf(reader, { queryType: "changes", path: "/none" })).toMatchObject([
     { type: "range", from: "0x6e" },
   ]);
 });

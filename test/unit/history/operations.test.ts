@@ -129,9 +129,9 @@ describe("a marked operation", () => {
       ...txn,
       header: { ...txn.header, time: txn.header.zxid < zxids[1]! ? 0 : 30_000 },
     }));
-    const machine = new HistoryFixture().log(txns).snapshot([]).machine();
+    const reader = new HistoryFixture().log(txns).snapshot([]).reader();
     const nothing = async () => undefined;
-    const options = { machine, findActor: nothing, nextTurn: nothing, nowMs: 0 };
+    const options = { reader, findActor: nothing, nextTurn: nothing, nowMs: 0 };
     for (const zxid of zxids) {
       const lines = await collect(runQuery({ queryType: "undo", path: "/", zxid: `${zxid}` }, options));
       expect(summaryOf(lines, root)).toEqual(["delete /b", "delete /a"]);
