@@ -22,6 +22,11 @@ export interface CertificateFields {
 /** `intrinsic` stands for EdDSA, which has no separate hash function. */
 export type SignatureHash = "sha1" | "sha224" | "sha256" | "sha384" | "sha512" | "intrinsic";
 
+/** The values of a certificate (RFC 5280, 4.1), not yet decoded. Any of them may be missing. */
+type CertificateParts = { readonly isVersion1: boolean } & Readonly<
+  Record<"serialNumber" | "issuer" | "subject" | "algorithm" | "extensions", Asn1 | undefined>
+>;
+
 const VERSION_TAG = 0xa0;
 const EXTENSIONS_TAG = 0xa3;
 const PSS_HASH_TAG = 0xa0;
@@ -47,30 +52,36 @@ export function childrenOf(value: Asn1 | undefined): Asn1[] {
 }
 
 /** @throws MalformedCertificateError */
-export function certificateFields({ raw }: X509Certificate): CertificateFields {
+export function certificateParts({ raw }: Pick<X509Certificate, "raw">): CertificateParts {
   const [signed, algorithm] = childrenOf(derValues(raw)[0]);
   const fields = childrenOf(signed);
   const isVersion1 = fields[0]?.tag !== VERSION_TAG;
-  const [serialNumber, , issuer] = fields.slice(isVersion1 ? 0 : 1);
-  const extensions = fields.find(({ tag }) => tag === EXTENSIONS_TAG);
+  const [serialNumber, , issuer, , subject] = fields.slice(isVersion1 ? 0 : 1);
+  const wrapped = fields.find(({ tag }) => tag === EXTENSIONS_TAG);
+  const extensions = wrapped && present(childrenOf(wrapped)[0]);
+  return { isVersion1, serialNumber, issuer, subject, algorithm, extensions };
+}
+
+/** @throws MalformedCertificateError */
+export function certificateFields(certificate: X509Certificate): CertificateFields {
+  const { isVersion1, serialNumber, issuer, algorithm, extensions } = certificateParts(certificate);
   return {
     isVersion1,
     serialNumber: present(serialNumber).content,
     issuer: present(issuer).bytes,
     signatureHash: signatureHashOf(algorithm),
-    extensions: extensions === undefined ? [] : extensionsIn(childrenOf(extensions)[0]),
+    extensions: extensionsIn(extensions),
   };
 }
 
-/** Reads a sequence of extensions. */
-export function extensionsIn(list: Asn1 | undefined): Extension[] {
-  return childrenOf(list).map((extension) => {
+/** Reads a sequence of extensions, which may be absent. With `only`, the others are not decoded. */
+export function extensionsIn(list: Asn1 | undefined, only?: string): Extension[] {
+  return (list === undefined ? [] : childrenOf(list)).flatMap((extension) => {
     const [type, ...rest] = childrenOf(extension);
-    return {
-      oid: oidText(present(type).content),
-      isCritical: rest.length > 1 && rest[0]!.content[0] !== 0,
-      value: present(childrenOf(rest.find(({ tag }) => tag === Tag.octetString))[0]),
-    };
+    const oid = oidText(present(type).content);
+    if (only !== undefined && oid !== only) return [];
+    const value = present(childrenOf(rest.find(({ tag }) => tag === Tag.octetString))[0]);
+    return { oid, isCritical: rest.length > 1 && rest[0]!.content[0] !== 0, value };
   });
 }
 

@@ -3,7 +3,7 @@ import { certificateFields, childrenOf } from "./certificate-fields.ts";
 import { keyWeakness, signatureWeakness } from "./certificate-strength.ts";
 import { certificateRejection, oneLine, type Rejection } from "./rejection.ts";
 import { type RevocationList, revocationCode } from "./revocation-status.ts";
-import type { Asn1 } from "./stores/asn1.ts";
+import { type Asn1, Tag } from "./stores/asn1.ts";
 
 /*
  * Validates a chain by Java's rules, which differ from OpenSSL's: a trust anchor is a name and a key without dates, and
@@ -44,7 +44,6 @@ const ROLES = {
   client: { usage: "1.3.6.1.5.5.7.3.2", netscapeBit: 0x80 },
 } as const;
 const KEY_BITS = { digitalSignature: 0x80, keyEncipherment: 0x20, cRLSign: 0x02 } as const;
-const INTEGER_TAG = 0x02;
 
 /**
  * Returns why a chain is rejected, or undefined if it is valid.
@@ -210,7 +209,7 @@ function allowsBit(certificate: X509Certificate, oid: string, bit: number): bool
 
 function pathLengthOf(issuer: X509Certificate): number {
   const constraints = extensionOf(issuer, BASIC_CONSTRAINTS);
-  const limit = constraints && childrenOf(constraints).find(({ tag }) => tag === INTEGER_TAG);
+  const limit = constraints && childrenOf(constraints).find(({ tag }) => tag === Tag.integer);
   return limit?.content.reduce((sum, byte) => sum * 256 + byte, 0) ?? Number.POSITIVE_INFINITY;
 }
 

@@ -31,7 +31,7 @@ export class RevocationList {
     this.fromMs = timeOf(present(from));
     this.toMs = to === undefined ? Number.POSITIVE_INFINITY : timeOf(to);
     this.isComplete = extensionLists
-      .flatMap((list) => (list === undefined ? [] : extensionsIn(list)))
+      .flatMap((list) => extensionsIn(list))
       .every(({ oid, isCritical }) => !isCritical && !PARTIAL_LIST.includes(oid));
     this.#issuer = Buffer.from(present(issuer).bytes);
     this.#serialNumbers = new Set(entries.map(([serialNumber]) => hexOf(present(serialNumber).content)));
