@@ -26,8 +26,9 @@ export class SharedReader {
   adopt(accepted: Socket, onBytes: OnBytes): Socket {
     const owner = accepted as Socket & { _handle?: object | null };
     const handle = owner._handle;
+    // The handles of encrypted sockets, and those of runtimes that imitate Node, cannot be moved.
     if (!IS_NODE || handle === null || handle === undefined || "encrypted" in accepted)
-      return listenForData(accepted, onBytes);
+      return accepted.on("data", onBytes).resume();
     // A unified port has read the first bytes already. The next tick comes before the next read.
     if (accepted.readableLength > 0) process.nextTick(onBytes, accepted.read());
     owner._handle = null;
@@ -83,9 +84,4 @@ class SharingSocket extends Socket {
     (this as { _handle?: { readStop(): void } | null })._handle?.readStop();
     CLOSES.add(() => super._destroy(error, done));
   }
-}
-
-/** The fallback for encrypted sockets, and for runtimes that imitate Node: their handles cannot be moved. */
-function listenForData(socket: Socket, onBytes: OnBytes): Socket {
-  return socket.on("data", onBytes).resume();
 }

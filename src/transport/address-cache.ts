@@ -13,7 +13,7 @@ export const LOOKUP_WAIT_MS = 50;
 const NAMES_MAX = 4096;
 
 interface Lookup {
-  readonly answer: Promise<readonly string[]>;
+  readonly result: Promise<readonly string[]>;
   /** Resolves when the lookup has ended, or has taken {@link LOOKUP_WAIT_MS}. */
   readonly waited: Promise<void>;
 }
@@ -38,13 +38,13 @@ export class AddressCache {
   /** Rejects with the system's error only if the name has no previous addresses. */
   readonly resolve: ResolveHost = async (name) => {
     if (isIP(name) !== 0) return [name];
-    const { answer, waited } = this.#lookupOf(name);
+    const { result, waited } = this.#lookupOf(name);
     await waited;
-    return this.#known.get(name) ?? (await answer);
+    return this.#known.get(name) ?? (await result);
   };
 
   /** Asks the name service and waits for it, so that the addresses are known when it fails later. */
-  readonly refresh: ResolveHost = async (name) => (isIP(name) === 0 ? this.#lookupOf(name).answer : [name]);
+  readonly refresh: ResolveHost = async (name) => (isIP(name) === 0 ? this.#lookupOf(name).result : [name]);
 
   /** The last addresses of a name, without a lookup. */
   known(name: string): readonly string[] | undefined {
@@ -54,7 +54,7 @@ export class AddressCache {
   #lookupOf(name: string): Lookup {
     const running = this.#running.get(name);
     if (running !== undefined) return running;
-    const answer = this.#lookUp(name)
+    const result = this.#lookUp(name)
       .then((addresses) => this.#remember(name, addresses))
       .finally(() => this.#running.delete(name));
     const waited = new Promise<void>((resolve) => {
@@ -63,10 +63,10 @@ export class AddressCache {
         cancel();
         resolve();
       };
-      answer.then(end, end);
+      result.then(end, end);
     });
-    this.#running.set(name, { answer, waited });
-    return { answer, waited };
+    this.#running.set(name, { result, waited });
+    return { result, waited };
   }
 
   #remember(name: string, addresses: readonly string[]): readonly string[] {

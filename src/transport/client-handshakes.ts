@@ -32,14 +32,14 @@ export interface ClientOutcome {
   /** `encryption` is undefined for a plain connection to a unified port. */
   readonly opened: (socket: Socket, encryption?: Encryption) => void;
   /** `isRoutine` marks what is not worth a warning, such as a health check that only opens the port. */
-  readonly refused: (reason: string, isRoutine: boolean) => void;
+  readonly rejected: (reason: string, isRoutine: boolean) => void;
 }
 
 const NOT_SERVING: Rejection = { code: "NOT_SERVING", reason: "the server is not currently serving" };
 const TOO_MANY = "TOO_MANY";
 
 /** Does the handshake of one client within the port's limits, and counts it. */
-export function runHandshake(socket: Socket, tls: ClientPortTls, { opened, refused }: ClientOutcome): void {
+export function runHandshake(socket: Socket, tls: ClientPortTls, { opened, rejected }: ClientOutcome): void {
   const { counts } = tls;
   let isOutstanding = false;
   tls.acceptor.accept(socket, {
@@ -61,7 +61,7 @@ export function runHandshake(socket: Socket, tls: ClientPortTls, { opened, refus
       if (code === TOO_MANY) counts.exceeded++;
       else if (code === NOT_SERVING.code) counts.droppedEarly++;
       else if (code !== "NO_BYTES") counts.failed++;
-      refused(reason, code === "NO_BYTES" || code === NOT_SERVING.code);
+      rejected(reason, code === "NO_BYTES" || code === NOT_SERVING.code);
     },
   });
 }

@@ -3,6 +3,7 @@ import { AcceptBurst } from "./accept-burst.ts";
 import { SharedReader } from "./accepted-socket.ts";
 import {
   ClientConnection,
+  type ClientHandler,
   type Encryption,
   type ListenerContext,
   OUTPUT_BYTES_MAX,
@@ -60,8 +61,9 @@ export interface ClientListener {
  */
 export async function listenForClients(options: ClientListenerOptions): Promise<ClientListener> {
   const counts = new ConnectionCounts(options);
-  const context = contextOf(options, counts);
-  const { host, port, backlog, hasTcpKeepAlive, failed } = options;
+  const { host, port, backlog, hasTcpKeepAlive, failed, outputBytesMax = OUTPUT_BYTES_MAX } = options;
+  const handler = releasingOnClose(options.handler, counts);
+  const context = { ...options, handler, reader: new SharedReader(), outputBytesMax };
   const socketOptions = {
     pauseOnConnect: true,
     allowHalfOpen: true,
@@ -95,26 +97,15 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
   };
 }
 
-function contextOf(options: ClientListenerOptions, counts: ConnectionCounts): ListenerContext {
-  const { handler } = options;
+function releasingOnClose(handler: ClientHandler, counts: ConnectionCounts): ClientHandler {
   return {
-    handler: {
-      opened: (connection) => handler.opened(connection),
-      frame: (connection, bytes) => handler.frame(connection, bytes),
-      command: (connection, word, argument) => handler.command(connection, word, argument),
-      closed(connection) {
-        counts.release(connection.peerAddress);
-        handler.closed(connection);
-      },
+    opened: (connection) => handler.opened(connection),
+    frame: (connection, bytes) => handler.frame(connection, bytes),
+    command: (connection, word, argument) => handler.command(connection, word, argument),
+    closed(connection) {
+      counts.release(connection.peerAddress);
+      handler.closed(connection);
     },
-    reader: new SharedReader(),
-    timer: options.timer,
-    log: options.log,
-    frameBytesMax: options.frameBytesMax,
-    words: options.words,
-    backlogs: options.backlogs,
-    oversize: options.oversize,
-    outputBytesMax: options.outputBytesMax ?? OUTPUT_BYTES_MAX,
   };
 }
 
@@ -154,7 +145,7 @@ function accept(
   const peer = `${peerAddress}:${socket.remotePort}`;
   runHandshake(socket, options.tls, {
     opened: open,
-    refused(reason, isRoutine) {
+    rejected(reason, isRoutine) {
       counts.release(peerAddress);
       options.log[isRoutine ? "debug" : "warn"]({ peer }, `refused a TLS connection: ${reason}`);
     },

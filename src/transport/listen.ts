@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import type { Server } from "node:net";
 import { hostAndPort } from "../base/hosts.ts";
 import { SERVER_ADDRESSES, usableAddresses } from "./address-cache.ts";
@@ -58,7 +59,7 @@ async function bindEach(
   for (const address of addresses) {
     const server = create();
     try {
-      await bind(server, { host: address, port, backlog });
+      await once(server.listen({ host: address, port, backlog }), "listening");
       server.on("error", failed);
       servers.push(server);
       port = addressOf(server).port;
@@ -76,19 +77,6 @@ async function bindEach(
   return { bound: { host, port, unbound, close }, errors };
 }
 
-function bind(
-  server: Server,
-  options: { host: string | undefined; port: number; backlog: number | undefined },
-): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(options, () => {
-      server.off("error", reject);
-      resolve();
-    });
-  });
-}
-
 function addressOf(server: Server): { readonly address: string; readonly port: number } {
   return server.address() as { address: string; port: number };
 }
@@ -97,23 +85,15 @@ function isEvery(host: string): boolean {
   return host === "0.0.0.0" || host === "::" || host === "0:0:0:0:0:0:0:0";
 }
 
+const BIND_PROBLEMS: Readonly<Record<string, string>> = {
+  EADDRINUSE: "the port is in use",
+  EACCES: "the port needs privileges",
+  EADDRNOTAVAIL: "it is not an address of this machine",
+  ENOTFOUND: "the name cannot be resolved",
+  EAI_AGAIN: "the name cannot be resolved",
+};
+
 /** The message for a port that cannot be opened. */
 export function cannotListen(host: string, port: number, error: NodeJS.ErrnoException): string {
-  return `cannot listen on ${hostAndPort(host, port)}: ${bindProblem(error)}`;
-}
-
-function bindProblem({ code, message }: NodeJS.ErrnoException): string {
-  switch (code) {
-    case "EADDRINUSE":
-      return "the port is in use";
-    case "EACCES":
-      return "the port needs privileges";
-    case "EADDRNOTAVAIL":
-      return "it is not an address of this machine";
-    case "ENOTFOUND":
-    case "EAI_AGAIN":
-      return "the name cannot be resolved";
-    default:
-      return message;
-  }
+  return `cannot listen on ${hostAndPort(host, port)}: ${BIND_PROBLEMS[error.code ?? ""] ?? error.message}`;
 }

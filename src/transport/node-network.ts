@@ -16,6 +16,7 @@ import type { LinkEncryption, SocketReady } from "./link-encryption.ts";
 import { cannotListen, listenAt } from "./listen.ts";
 import { NodeLink } from "./node-link.ts";
 import { peerAddressText } from "./peer-address.ts";
+import { dialErrorCode } from "./socket-link.ts";
 
 /** The size of the read buffer. All dialed plain links share one, since reads never overlap. */
 const READ_BYTES = 64 * 1024;
@@ -162,13 +163,9 @@ function connectWithin(
   return () => abandon();
 }
 
-/** Explains why a dial failed. If several addresses were tried, it uses the first error. */
-function explain(
-  error: (NodeJS.ErrnoException & { readonly errors?: readonly NodeJS.ErrnoException[] }) | undefined,
-  where: string,
-): string {
-  const code = error?.code ?? error?.errors?.[0]?.code;
-  switch (code) {
+/** Explains why a dial failed. */
+function explain(error: Error | undefined, where: string): string {
+  switch (error && dialErrorCode(error)) {
     case "ECONNREFUSED":
       return `${where} refuses connections`;
     case "ENOTFOUND":

@@ -144,7 +144,7 @@ function explain(error: NodeJS.ErrnoException | undefined, wasOpen: boolean, isT
     if (isTls && !wasOpen) return { kind: "tls", message: TLS_HINT };
     return { kind: "lost", message: "closed the connection" };
   }
-  const known = wasOpen ? undefined : KINDS[codeOf(error)];
+  const known = wasOpen ? undefined : KINDS[dialErrorCode(error)];
   if (known !== undefined) return { kind: known[0], message: known[1], cause: error };
   return {
     kind: wasOpen ? "lost" : "unreachable",
@@ -156,7 +156,7 @@ function explain(error: NodeJS.ErrnoException | undefined, wasOpen: boolean, isT
 const TLS_HINT = "closed the connection during the TLS handshake. Is it the secure port?";
 
 /** If several addresses were tried, the first error is reported. */
-function codeOf(
+export function dialErrorCode(
   error: NodeJS.ErrnoException & { readonly errors?: readonly NodeJS.ErrnoException[] },
 ): string {
   return error.code ?? error.errors?.[0]?.code ?? "";

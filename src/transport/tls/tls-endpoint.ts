@@ -65,7 +65,7 @@ export class TlsEndpoint implements TlsAcceptor {
     };
     const start = (): void => {
       putBack();
-      if (!socket.destroyed) this.#answer(socket, handshake, observer);
+      if (!socket.destroyed) this.#acceptTls(socket, handshake, observer);
     };
     const putBack = holdFirstBytes(socket, (isTls) => {
       if (!isTls) return withoutTls(NOT_TLS, observer.closingBytes ?? observer.farewell);
@@ -124,7 +124,7 @@ export class TlsEndpoint implements TlsAcceptor {
     return handshake;
   }
 
-  #answer(socket: Socket, handshake: TlsHandshake, observer: AcceptObserver): void {
+  #acceptTls(socket: Socket, handshake: TlsHandshake, observer: AcceptObserver): void {
     const { clientAuth, verifiesServerName, verifiesClientName } = this.#options.settings;
     const needsCertificate = clientAuth === "need";
     const expected =
