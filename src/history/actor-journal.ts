@@ -4,7 +4,7 @@ import { type Zxid, zxidFromHex, zxidToHex } from "../protocol/zxid.ts";
 import { type LogName, pathIn } from "../storage/directory/file-names.ts";
 import { filesFrom } from "../storage/log/log-reader.ts";
 import { type Actor, Actors } from "./actors.ts";
-import { historyDirectory, listIfThere } from "./history-files.ts";
+import { historyDirectory, listOrEmpty } from "./history-files.ts";
 
 const PREFIX = "sessions.";
 const FILE_BYTES = 1024 * 1024;
@@ -77,7 +77,7 @@ export class ActorJournal {
   }
 
   async #files(): Promise<LogName[]> {
-    const files = (await listIfThere(this.#disk, this.#directory)).flatMap((name) => {
+    const files = (await listOrEmpty(this.#disk, this.#directory)).flatMap((name) => {
       const zxid = name.startsWith(PREFIX) ? zxidFromHex(name.slice(PREFIX.length)) : undefined;
       return zxid === undefined ? [] : [{ name, zxid }];
     });

@@ -31,7 +31,7 @@ export function historyDirectory(logDir: string): string {
 }
 
 /** Lists a directory that need not exist. */
-export function listIfThere(disk: Disk, directory: string): Promise<string[]> {
+export function listOrEmpty(disk: Disk, directory: string): Promise<string[]> {
   return disk.list(directory).catch((error) => {
     if (error instanceof DiskError) return [];
     throw error;

@@ -41,7 +41,7 @@ export function createNodeLockSystem(): LockSystem {
     deviceOf: async (directory) =>
       String((await attempt("stat", directory, () => fs.promises.stat(directory))).dev),
     listen,
-    isAnswered,
+    isListening,
     startTicksOf: async (pid) => {
       const stat = procText(`/proc/${pid}/stat`, readText);
       const { isDead, startTicks } = processStat(stat);
@@ -87,7 +87,7 @@ async function listen(directory: string, name: string): Promise<(() => Promise<v
   };
 }
 
-async function isAnswered(directory: string, name: string): Promise<boolean | undefined> {
+async function isListening(directory: string, name: string): Promise<boolean | undefined> {
   try {
     await withSocketPath(directory, name, connecting);
     return true;

@@ -33,7 +33,7 @@ export function epochFiles(): Target {
 const SELF = { pid: 1, startTicks: "10", scope: "boot pids", host: "here", kernel: "boot" };
 
 /** A system with one lock held by another process, without a heartbeat. No process is looked up, and no time passes. */
-function systemWith(lockFile: string, isAnswered: boolean | undefined): LockSystem {
+function systemWith(lockFile: string, isListening: boolean | undefined): LockSystem {
   return {
     self: SELF,
     uniqueSuffix: () => "own",
@@ -43,7 +43,7 @@ function systemWith(lockFile: string, isAnswered: boolean | undefined): LockSyst
     async remove() {},
     deviceOf: async () => "5",
     listen: async () => undefined,
-    isAnswered: async () => isAnswered,
+    isListening: async () => isListening,
     startTicksOf: async (pid) => (pid === SELF.pid ? SELF.startTicks : undefined),
     heartbeat: () => () => {},
     modifiedAt: async () => 0,
@@ -59,12 +59,12 @@ export function lockFiles(): Target {
   return {
     seeds: texts(JSON.stringify(other), JSON.stringify({ pid: 3, host: "there" })),
     async read(input) {
-      for (const isAnswered of [true, false, undefined]) {
-        const system = systemWith(input.toString(), isAnswered);
+      for (const isListening of [true, false, undefined]) {
+        const system = systemWith(input.toString(), isListening);
         await holderOf(system, "/data");
         try {
           await lockDirectory(system, "/data", { info() {} });
-          ok(isAnswered !== true, "the directory was taken from a live process");
+          ok(isListening !== true, "the directory was taken from a live process");
         } catch (error) {
           if (!(error instanceof DiskError && error.code === "EBUSY")) throw error;
         }

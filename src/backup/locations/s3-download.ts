@@ -29,18 +29,18 @@ export async function* download({ where, get, signal }: Download, bytesMax = Inf
   let position = 0;
   for (let stalledAttempts = 0; ; ) {
     const range = `bytes=${position}-${bytesMax === Infinity ? "" : bytesMax - 1}`;
-    const answer = await get({
+    const response = await get({
       ...(range !== "bytes=0-" && { Range: range }),
       ...(first?.etag !== undefined && { IfMatch: first.etag }),
     });
-    const [extent, before] = [extentOf(answer), position];
+    const [extent, before] = [extentOf(response), position];
     first ??= extent;
     const end = Math.min(bytesMax, first.objectBytes ?? Infinity);
     let problem = "the answer ended early";
     try {
       requireContinuation(first, extent, position, where);
       let offset = extent.start;
-      for await (const chunk of chunksOf(answer.Body, signal)) {
+      for await (const chunk of chunksOf(response.Body, signal)) {
         // A store that ignores Range sends the whole object again.
         const fresh = chunk.subarray(position - offset, Math.min(chunk.length, end - offset));
         offset += chunk.length;
@@ -53,7 +53,7 @@ export async function* download({ where, get, signal }: Download, bytesMax = Inf
       if (error instanceof BackupRejectedError) throw error;
       problem = (error as Error).message;
     } finally {
-      answer.Body.destroy();
+      response.Body.destroy();
     }
     if (position >= end) return;
     stalledAttempts = position > before ? 0 : stalledAttempts + 1;

@@ -13,21 +13,21 @@ interface S3Error extends NodeJS.ErrnoException {
 export function s3Failure(where: string, call: string, error: unknown): BackupRejectedError {
   const { name, message, code, $metadata } = error as S3Error;
   const status = $metadata?.httpStatusCode ?? 0;
-  const answer = `${name}: ${message || code}`;
+  const detail = `${name}: ${message || code}`;
   if (call === "getObject" && name === "NoSuchKey")
     return damaged("missing", where, "another process or a lifecycle rule has removed it");
   if (call === "getObject" && name === "InvalidObjectState") {
     const advice = "To use it, restore it from its storage class first";
-    return new BackupRejectedError("archived", `${where} is archived (${answer}). ${advice}`);
+    return new BackupRejectedError("archived", `${where} is archived (${detail}). ${advice}`);
   }
   if (call === "getObject" && status === 412) return objectReplaced(where);
   // Stores disagree on the status and the name with which they protect an object.
   if (call === "deleteObject" && [400, 403, 405, 409].includes(status)) {
     const advice = "Check Object Lock and the permission s3:DeleteObject";
-    return new BackupRejectedError("denied", `${where} may not be removed (${answer}). ${advice}`);
+    return new BackupRejectedError("denied", `${where} may not be removed (${detail}). ${advice}`);
   }
   const advice = "Check the bucket, the endpoint, AWS_REGION and the credentials";
-  return new BackupRejectedError("unreachable", `${where}: ${call} failed (${answer}). ${advice}`);
+  return new BackupRejectedError("unreachable", `${where}: ${call} failed (${detail}). ${advice}`);
 }
 
 /** The error for a download that cannot be resumed, because the key now names another object. */

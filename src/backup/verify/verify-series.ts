@@ -65,13 +65,8 @@ export async function verifySeries(
 }
 
 /** The totals at the end of one part, as far as the shards have added to them. */
-interface Sums {
-  zxid: number;
-  sessions: number;
-  znodes: number;
-  digest: bigint;
-  hasOrphan: boolean;
-}
+const NO_SUMS = { zxid: 0, sessions: 0, znodes: 0, digest: 0n, hasOrphan: false };
+type Sums = typeof NO_SUMS;
 
 class SeriesVerifier {
   readonly #archive: BackupArchive;
@@ -144,13 +139,7 @@ class SeriesVerifier {
   async #replayAll(sharding: Sharding): Promise<VerifiedSeries | undefined> {
     const { version } = sharding.changed;
     const chain = this.#chain;
-    const sums = Array.from({ length: chain.length + 1 }, () => ({
-      zxid: 0,
-      sessions: 0,
-      znodes: 0,
-      digest: 0n,
-      hasOrphan: false,
-    }));
+    const sums = Array.from({ length: chain.length + 1 }, () => ({ ...NO_SUMS }));
     const digests = new DigestComparison(sharding.shards);
     let hasSought = false;
     for (let index = 0; index < sharding.shards; index++) {

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { DiskError } from "../../base/ports.ts";
 import { readAt } from "../../storage/directory/file-chunks.ts";
 import { pathIn } from "../../storage/directory/file-names.ts";
-import { type HistoryFiles, historyDirectory, listIfThere } from "../history-files.ts";
+import { type HistoryFiles, historyDirectory, listOrEmpty } from "../history-files.ts";
 import { findBlocks, HEAD_BYTES, type ReadIndex } from "./index-format.ts";
 
 /** The most memory for indexes that are not on disk. Beyond it, a segment is scanned again when it is needed. */
@@ -69,7 +69,7 @@ export class IndexStore {
   /** Drops the indexes of log files that no longer exist, and forgets indexes whose files were deleted. */
   async prune(logs: ReadonlySet<string>): Promise<void> {
     const { disk, savesIndex } = this.#files;
-    const saved = new Set(await listIfThere(disk, this.#directory));
+    const saved = new Set(await listOrEmpty(disk, this.#directory));
     for (const name of new Set([...saved, ...this.#heads.keys()])) {
       const log = /^index\.(log\.\w+)\.\d+$/.exec(name)?.[1];
       if (log === undefined || (logs.has(log) && (saved.has(name) || this.#unsaved.has(name)))) continue;

@@ -41,7 +41,7 @@ export interface LockSystem {
   /** Listens on a new socket until the returned function is called. Undefined if sockets are not supported there. */
   listen(directory: string, name: string): Promise<(() => Promise<void>) | undefined>;
   /** Whether a process on this kernel is listening on the socket, or undefined if that cannot be determined. */
-  isAnswered(directory: string, name: string): Promise<boolean | undefined>;
+  isListening(directory: string, name: string): Promise<boolean | undefined>;
   /** Returns the start time of process `pid` in our own scope, or undefined if there is no such process. */
   startTicksOf(pid: number): Promise<string | undefined>;
   /** Starts a heartbeat that updates the file's mtime every {@link HEARTBEAT_MS}. The returned function stops it. */
@@ -124,11 +124,11 @@ export async function lockDirectory(
  * neither waits for heartbeats nor changes anything, so commands can use it to detect and report a running server.
  */
 export async function holderOf(
-  system: Pick<LockSystem, "list" | "read" | "isAnswered">,
+  system: Pick<LockSystem, "list" | "read" | "isListening">,
   directory: string,
 ): Promise<LockHolder | undefined> {
   for (const name of (await system.list(directory)).filter(isLockFile)) {
-    if ((await system.isAnswered(directory, socketOf(name))) !== true) continue;
+    if ((await system.isListening(directory, socketOf(name))) !== true) continue;
     const holder = holderIn((await system.read(`${directory}/${name}`)) ?? "");
     if (holder !== undefined) return holder;
   }
@@ -195,9 +195,9 @@ class Contenders {
   async #isAlive(lockFile: LockFile): Promise<boolean> {
     const { holder } = lockFile;
     const { self } = this.#system;
-    const isAnswered = await this.#system.isAnswered(this.#directory, socketOf(lockFile.name));
-    if (isAnswered === true) return true;
-    if (isAnswered === false && holder !== undefined && (await this.#isWithinReach(holder))) return false;
+    const isListening = await this.#system.isListening(this.#directory, socketOf(lockFile.name));
+    if (isListening === true) return true;
+    if (isListening === false && holder !== undefined && (await this.#isWithinReach(holder))) return false;
     if (holder !== undefined && holder.scope !== "" && holder.scope === self.scope) {
       return (await this.#system.startTicksOf(holder.pid)) === holder.startTicks;
     }
@@ -238,7 +238,7 @@ class Contenders {
     for (const name of names) {
       if (!name.startsWith(SOCKET_PREFIX) || locked.has(name)) continue;
       // Keep a socket that accepts connections, because its process is about to publish its lock file.
-      if ((await this.#system.isAnswered(this.#directory, name)) === false) {
+      if ((await this.#system.isListening(this.#directory, name)) === false) {
         await this.#system.remove(this.#path(name));
       }
     }

@@ -40,7 +40,7 @@ const ZEROS_BEFORE_MAX = 15;
  * How far a run of zeros may continue after an unwritten sector. An internal txn's header starts with up to 19 zeros
  * (clientId, cxid and a zxid of epoch 0), and the last byte of its length field can be zero too.
  */
-const ZEROS_BEHIND_MAX = 20;
+const ZEROS_AFTER_MAX = 20;
 /** A record always starts with four zero bytes, so it takes at least five to indicate an unwritten sector. */
 const START_ZEROS_MIN = 5;
 
@@ -91,7 +91,7 @@ function classifyLast(tail: Tail): LogEnd {
   const isInFile = tail.fileBytes - tail.offset >= payloadEnd;
   if (isInFile && unterminatedRecord(tail) !== undefined) {
     const detail = "the end byte of the last record is missing";
-    return { kind: "unterminated", offset: tail.offset + payloadEnd, detail, recordsBehind: 0 };
+    return { kind: "unterminated", offset: tail.offset + payloadEnd, detail, recordsAfter: 0 };
   }
   if (countRecords(tail.bytes, tail.recordBytesMax) > 0) {
     return damaged(tail, `whole records inside a record of ${length} bytes: a damaged length`);
@@ -121,12 +121,12 @@ function lacksFirstByte({ bytes, offset }: Tail, payload: Buffer): boolean {
   return isAtEnd && checksum >>> 24 === 0 && (adlerOf(payload) & 0xff_ffff) === checksum;
 }
 
-function torn(tail: Tail, detail: string, recordsBehind = 0): LogEnd {
-  return { kind: "torn", offset: tail.offset, detail, recordsBehind };
+function torn(tail: Tail, detail: string, recordsAfter = 0): LogEnd {
+  return { kind: "torn", offset: tail.offset, detail, recordsAfter };
 }
 
 function damaged(tail: Tail, detail: string): LogEnd {
-  return { kind: "corrupt", offset: tail.offset, detail, recordsBehind: 0 };
+  return { kind: "corrupt", offset: tail.offset, detail, recordsAfter: 0 };
 }
 
 function tornInsideOrDamaged(tail: Tail, detail: string): LogEnd {
@@ -216,7 +216,7 @@ function isHeaderLost(recordStart: number, from: number, to: number): boolean {
  */
 export function isLostWrite(recordStart: number, from: number, to: number): boolean {
   const sectorEnd = Math.floor(to / SECTOR_BYTES) * SECTOR_BYTES;
-  if (to - sectorEnd > ZEROS_BEHIND_MAX || sectorEnd <= from) return false;
+  if (to - sectorEnd > ZEROS_AFTER_MAX || sectorEnd <= from) return false;
   if (from === recordStart) return sectorEnd - from >= START_ZEROS_MIN;
   const sectorStart = Math.ceil(from / SECTOR_BYTES) * SECTOR_BYTES;
   return sectorStart - from <= ZEROS_BEFORE_MAX && sectorEnd > sectorStart;

@@ -76,7 +76,7 @@ export class LogFile {
       await this.#file.truncate(Math.max(size, start));
       this.#size = size;
     }
-    await this.#file.write(batch.encode(batch.bytes < LARGE_BATCH_BYTES ? this.#zerosBehind(end) : 0), start);
+    await this.#file.write(batch.encode(batch.bytes < LARGE_BATCH_BYTES ? this.#zerosAfter(end) : 0), start);
     this.#position = end;
     if (this.#options.isSynced && !this.#isNameDurable) {
       await this.#options.disk.syncDirectory(this.#options.directory);
@@ -85,7 +85,7 @@ export class LogFile {
   }
 
   /** Returns how many zeros to write after records that end at offset `end`. */
-  #zerosBehind(end: number): number {
+  #zerosAfter(end: number): number {
     if (end <= this.#zeroedTo || end >= this.#size) return 0;
     this.#zeroedTo = Math.min(this.#size, end + ZERO_AHEAD_BYTES);
     return this.#zeroedTo - end;

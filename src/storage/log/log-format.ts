@@ -141,7 +141,7 @@ export interface LogEnd {
   /** A human-readable description of what was found. */
   readonly detail: string;
   /** The number of intact records after a torn one, all from the same unacknowledged write. 0 for other kinds. */
-  readonly recordsBehind: number;
+  readonly recordsAfter: number;
 }
 
 /** Whether a file ends in a way that a crash can explain, so that all its records have been read. */

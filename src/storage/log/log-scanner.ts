@@ -112,7 +112,7 @@ export class LogScanner {
         kind: "newer",
         offset: 4,
         detail: `format version ${version}, but this server supports ${LOG_VERSION}`,
-        recordsBehind: 0,
+        recordsAfter: 0,
       };
     } else {
       this.#beginTail();
@@ -123,11 +123,11 @@ export class LogScanner {
   /** Returns the next record, or undefined if it is incomplete or invalid. An invalid record starts the tail. */
   #readRecord(): LogRecord | undefined {
     const at = this.#from;
-    const there = this.#to - at;
-    if (there < RECORD_HEAD_BYTES) return this.#wait();
+    const available = this.#to - at;
+    if (available < RECORD_HEAD_BYTES) return this.#wait();
     const length = lengthAt(this.#buffer, at);
     if (length < PAYLOAD_BYTES_MIN || length > this.#recordBytesMax) return this.#beginTail();
-    if (there < length + RECORD_FRAME_BYTES) return this.#wait();
+    if (available < length + RECORD_FRAME_BYTES) return this.#wait();
     const bytes = intactPayloadAt(this.#buffer, at);
     if (bytes === undefined) return this.#beginTail();
     const zxid = payloadZxid(bytes);
@@ -143,7 +143,7 @@ export class LogScanner {
 
   #rejectZxid(bytes: Buffer): undefined {
     const detail = `a zxid of 0x${bytes.toString("hex", ZXID_AT, ZXID_AT + 8)}: its epoch is above 0x1fffff`;
-    this.#end = { kind: "newer", offset: this.#base + this.#from, detail, recordsBehind: 0 };
+    this.#end = { kind: "newer", offset: this.#base + this.#from, detail, recordsAfter: 0 };
     return undefined;
   }
 

@@ -80,7 +80,7 @@ export class LogTailGatherer {
   /** Classifies how the file ends. Call it after adding the file's last byte. */
   classify(): LogEnd {
     if (this.#length > 0) return classifyTail(this.#tail);
-    return { kind: "clean", offset: this.#offset, detail: "end of the records", recordsBehind: 0 };
+    return { kind: "clean", offset: this.#offset, detail: "end of the records", recordsAfter: 0 };
   }
 
   /** Returns the record that {@link classify} found to be unterminated: its checksum is valid but it has no end byte. */
@@ -94,14 +94,14 @@ export class LogTailGatherer {
   classifyHeader(): LogEnd {
     const { bytes, isCutShort, recordBytesMax } = this.#tail;
     const start = bytes.subarray(0, LOG_START.length);
-    const end = { kind: "torn", offset: 0, recordsBehind: 0 } as const;
+    const end = { kind: "torn", offset: 0, recordsAfter: 0 } as const;
     if (bytes.length < LOG_HEADER_BYTES && start.equals(LOG_START.subarray(0, start.length)))
       return { ...end, detail: "the file was created, but its header never written" };
     let zeros = 0;
     while (bytes[zeros] === 0) zeros++;
     if (zeros > 0 && !isCutShort && isLostWrite(0, 0, zeros)) {
-      const recordsBehind = countRecords(bytes, recordBytesMax);
-      return { ...end, detail: "the first sectors of a new file never reached the disk", recordsBehind };
+      const recordsAfter = countRecords(bytes, recordBytesMax);
+      return { ...end, detail: "the first sectors of a new file never reached the disk", recordsAfter };
     }
     const detail = `it starts with 0x${start.toString("hex")}, a log starts with 0x${LOG_START.toString("hex")}`;
     return { ...end, kind: "foreign", detail };

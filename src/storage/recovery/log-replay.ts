@@ -222,11 +222,11 @@ class LogReplay {
     if (isHeaderTorn) this.#empty.push(name);
     else this.#torn.push({ name, offset: end.offset });
     if (!isNewest) this.#tornBefore = { path, end };
-    if (end.recordsBehind > 0) this.#zeroed ??= { path, offset: end.offset, after: this.#lastZxid };
-    const behind = end.recordsBehind > 0 ? `, with ${end.recordsBehind} later records of the same write` : "";
+    if (end.recordsAfter > 0) this.#zeroed ??= { path, offset: end.offset, after: this.#lastZxid };
+    const later = end.recordsAfter > 0 ? `, with ${end.recordsAfter} later records of the same write` : "";
     this.#notices.push(
       `${path} ends with an incomplete write at offset ${end.offset} (${end.detail}); it was never acknowledged and is ` +
-        `dropped${behind}. The last txn is ${zxidText(this.#lastZxid)}`,
+        `dropped${later}. The last txn is ${zxidText(this.#lastZxid)}`,
     );
   }
 }

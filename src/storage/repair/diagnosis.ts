@@ -36,13 +36,13 @@ export async function diagnose<T>(recovery: Promise<Recovered<T>>): Promise<Diag
     };
   } catch (rejection) {
     if (!(rejection instanceof StartRejectedError)) throw rejection;
-    const damage = damageBehind(rejection);
+    const damage = damageOf(rejection);
     if (damage === undefined) throw rejection;
     return { recovered: undefined, damage, rejection };
   }
 }
 
-function damageBehind(rejection: StartRejectedError): Damage | undefined {
+function damageOf(rejection: StartRejectedError): Damage | undefined {
   const { reason, file, cause } = rejection;
   if (cause instanceof DiskError) return undefined;
   const finding = rejection.finding;

@@ -104,20 +104,20 @@ export class HoleFilling {
   #fits(last: Zxid | undefined, end: number): boolean {
     const { remains, usedBytes, file } = this.hole;
     if (end === 0 || end > remains.length || countRecords(remains.subarray(0, end), end) > 0) return false;
-    const behind = framedRecordAt(remains, end);
-    if (behind === undefined)
+    const following = framedRecordAt(remains, end);
+    if (following === undefined)
       return this.#chain.length > 0 && end >= usedBytes && end - usedBytes <= ZEROS_AT_END_MAX;
-    return last === undefined ? behind.zxid === file.zxid : follows(last, behind.zxid);
+    return last === undefined ? following.zxid === file.zxid : follows(last, following.zxid);
   }
 
-  /** @param behind the intact record after the hole, if there is one */
-  #isProven(behind: Zxid | undefined): boolean {
+  /** @param following the intact record after the hole, if there is one */
+  #isProven(following: Zxid | undefined): boolean {
     const { previous, file, isInLastEpoch } = this.hole;
     return this.#chain.every(({ zxid, frame, at }, index) => {
       if (this.#resembles(frame, at)) return true;
       // Every standalone server counts in epoch 0, so such a zxid does not identify a txn.
       if (epochOf(zxid) === 0) return false;
-      if (zxid === file.zxid || (this.#chain[index + 1]?.zxid ?? behind) === nextZxid(zxid)) return true;
+      if (zxid === file.zxid || (this.#chain[index + 1]?.zxid ?? following) === nextZxid(zxid)) return true;
       return isInLastEpoch && epochOf(zxid) === epochOf(previous ?? file.zxid);
     });
   }

@@ -20,7 +20,7 @@ export async function findExtent(files: DataFiles, acceptedEpoch: number): Promi
     const path = pathIn(directory.logDir, name);
     const { previous, end } = await readToEnd(files, path);
     let last = previous;
-    const isTornEnd = end.kind === "torn" && end.recordsBehind === 0;
+    const isTornEnd = end.kind === "torn" && end.recordsAfter === 0;
     if (end.kind !== "clean" && end.kind !== "unterminated" && !isTornEnd) {
       isExact = false;
       const { remains, usedBytes } = await readRemains(disk, path, end.offset);

@@ -64,7 +64,8 @@ export class SnapshotDecoder {
   readonly #reader: JuteReader;
   /** The start of an incomplete item, left over from the previous chunk. */
   #rest: Buffer = EMPTY;
-  #idleMemory: Buffer = this.#rest;
+  /** The memory of `#rest`, with room to grow. */
+  #restMemory: Buffer = this.#rest;
   /** The size that `#rest` must reach before decoding is worth retrying, or 0 if unknown. */
   #restNeeded = 0;
   /** The buffer currently being decoded. */
@@ -118,18 +119,18 @@ export class SnapshotDecoder {
   #keep(left: Buffer): void {
     const before = this.#rest.length;
     const length = before + left.length;
-    if (length > this.#idleMemory.length || before === 0) {
+    if (length > this.#restMemory.length || before === 0) {
       const memory = Buffer.allocUnsafe(before === 0 ? length : length * 2);
       this.#rest.copy(memory);
-      this.#idleMemory = memory;
+      this.#restMemory = memory;
     }
-    left.copy(this.#idleMemory, before);
-    this.#rest = this.#idleMemory.subarray(0, length);
+    left.copy(this.#restMemory, before);
+    this.#rest = this.#restMemory.subarray(0, length);
   }
 
   /**
-   * Completes the item left over from the previous chunk, copying as little of `portion` as possible. Returns the
-   * offset in `portion` at which to continue, or its length if the item is still incomplete.
+   * Completes the item left over from the previous chunk, copying as little of `chunk` as possible. Returns the
+   * offset in `chunk` at which to continue, or its length if the item is still incomplete.
    */
   #finishRest(chunk: Buffer): number {
     const rest = this.#rest;
@@ -142,7 +143,7 @@ export class SnapshotDecoder {
       const joined = Buffer.concat([rest, chunk.subarray(0, take)]);
       const used = this.#consume(joined);
       const isDone = used >= rest.length;
-      this.#rest = this.#idleMemory = isDone ? EMPTY : joined.subarray(used);
+      this.#rest = this.#restMemory = isDone ? EMPTY : joined.subarray(used);
       if (isDone) return used - rest.length;
       if (take >= chunk.length) return chunk.length;
     }
@@ -258,7 +259,7 @@ export class SnapshotDecoder {
   #readNodes(): boolean {
     const reader = this.#reader;
     const sink = this.#sink;
-    while (this.#isNodeThere()) {
+    while (this.#isNodeComplete()) {
       const path = reader.readString()!;
       if (path === END_MARK) return true;
       const data = reader.readBuffer();
@@ -271,7 +272,7 @@ export class SnapshotDecoder {
   }
 
   /** Whether the next node, or the end marker, is fully buffered. Throws if a length exceeds the limit. */
-  #isNodeThere(): boolean {
+  #isNodeComplete(): boolean {
     const { position, remaining } = this.#reader;
     this.#restNeeded = 0;
     if (remaining < 5) return false;

@@ -112,12 +112,12 @@ class Comparison {
       const input = await this.#terminal.readLine();
       if (input === undefined) throw new ToolkitError("The input ended before all layers were compared.");
       this.#printThresholds();
-      this.#answer(input);
+      this.#runCommand(input);
       this.#terminal.out("\n");
     }
   }
 
-  #answer(input: string): void {
+  #runCommand(input: string): void {
     const { out } = this.#terminal;
     const range = `Depth must be in range [0, ${this.#deepest}]`;
     const depth = int32Of(input);

@@ -240,7 +240,7 @@ it("the holder of a directory is the process that responds, and not the one that
   const system = createNodeLockSystem();
   const lock = await disk.lock(dir);
   const holder = await holderOf(system, dir);
-  const silent = await holderOf({ ...system, isAnswered: async () => false }, dir);
+  const silent = await holderOf({ ...system, isListening: async () => false }, dir);
   await lock.release();
   expect([holder?.pid, silent]).toEqual([process.pid, undefined]);
 });
@@ -248,6 +248,6 @@ it("the holder of a directory is the process that responds, and not the one that
 it("a socket that refuses connections proves that its process is gone, and a missing one proves nothing", async () => {
   const system = createNodeLockSystem();
   writeFileSync(join(dir, "left"), "");
-  expect(await system.isAnswered(dir, "left")).toBe(false);
-  expect(await system.isAnswered(dir, "missing")).toBeUndefined();
+  expect(await system.isListening(dir, "left")).toBe(false);
+  expect(await system.isListening(dir, "missing")).toBeUndefined();
 });

@@ -45,7 +45,7 @@ class World {
         this.#sockets.set(path, { owner: key(self.pid, self.startTicks), reach });
         return async () => void this.files.delete(path);
       },
-      isAnswered: async (directory, name) => {
+      isListening: async (directory, name) => {
         const path = `${directory}/${name}`;
         const socket = this.#sockets.get(path);
         if (!this.files.has(path) || socket === undefined) return undefined;

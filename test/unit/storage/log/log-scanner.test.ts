@@ -93,7 +93,7 @@ describe("a file truncated at any byte", () => {
       expect(scanned.end.kind).toBe(
         isUnterminated ? "unterminated" : isBoundary || isInvisible ? "clean" : "torn",
       );
-      expect(scanned.end.recordsBehind).toBe(0);
+      expect(scanned.end.recordsAfter).toBe(0);
       if (isUnterminated) expect(scanned.end.offset).toBe(cut);
     }
   });
@@ -276,7 +276,7 @@ describe("a write with missing sectors", () => {
     const { records: seen, end } = scanLog(bytes);
     expect(end.kind).toBe("torn");
     expect(seen.length).toBeLessThan(25);
-    expect(end.recordsBehind).toBeGreaterThan(10);
+    expect(end.recordsAfter).toBeGreaterThan(10);
   });
 
   it("is damage when more data follows than one write can contain", () => {
@@ -293,7 +293,7 @@ describe("a write with missing sectors", () => {
       payloadOf(zxid, createPrng(zxid).bytes(zxid === 2 ? length : 30)),
     );
     bytes.fill(0, 51_200, 102_400);
-    expect(scanLog(bytes, 65536, 2 * length).end).toMatchObject({ kind: "torn", recordsBehind: 0 });
+    expect(scanLog(bytes, 65536, 2 * length).end).toMatchObject({ kind: "torn", recordsAfter: 0 });
   });
 
   it("may have lost a record's header among data that is all zeros", () => {
