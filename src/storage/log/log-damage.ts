@@ -226,9 +226,10 @@ export function isLostWrite(recordStart: number, from: number, to: number): bool
 export function countRecords(bytes: Buffer, recordBytesMax: number): number {
   let count = 0;
   for (let at = 1; at + RECORD_FRAME_BYTES + PAYLOAD_BYTES_MIN <= bytes.length; ) {
-    const payload = intactPayloadAt(bytes, at, recordBytesMax);
-    if (payload !== undefined) count++;
-    at += payload === undefined ? 1 : RECORD_FRAME_BYTES + payload.length;
+    const length = lengthAt(bytes, at);
+    const isIntact = length <= recordBytesMax && intactPayloadAt(bytes, at, length) !== undefined;
+    if (isIntact) count++;
+    at += isIntact ? RECORD_FRAME_BYTES + length : 1;
   }
   return count;
 }

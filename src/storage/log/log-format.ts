@@ -61,41 +61,48 @@ export function writeRecord(
   return end + 1;
 }
 
+/** Reads a big-endian int without the bounds checks of Buffer, because a startup reads millions of them. */
+function intAt(bytes: Buffer, at: number): number {
+  return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
+}
+
 /** The payload length that the record at offset `at` states, or 0 if its head is incomplete. */
 export function lengthAt(bytes: Buffer, at: number): number {
-  return at + RECORD_HEAD_BYTES <= bytes.length ? bytes.readInt32BE(at + LENGTH_AT) : 0;
+  return at + RECORD_HEAD_BYTES <= bytes.length ? intAt(bytes, at + LENGTH_AT) : 0;
 }
 
 /** The checksum that the record at offset `at` states. */
 export function checksumAt(bytes: Buffer, at: number): number {
-  return bytes.readUInt32BE(at + CHECKSUM_AT);
+  return intAt(bytes, at + CHECKSUM_AT) >>> 0;
 }
 
 /** Whether the record at offset `at` starts with the four zero bytes that pad its checksum to a long. */
 export function hasPaddingAt(bytes: Buffer, at: number): boolean {
-  return bytes.readInt32BE(at) === 0;
+  return intAt(bytes, at) === 0;
 }
 
-/** Whether the record at offset `at` has its end byte where its length says. */
-export function hasEndByteAt(bytes: Buffer, at: number): boolean {
-  return bytes[at + RECORD_HEAD_BYTES + lengthAt(bytes, at)] === END_OF_RECORD;
+/** Whether the record at offset `at`, with a payload of `length` bytes, has its end byte. */
+export function hasEndByteAt(bytes: Buffer, at: number, length: number): boolean {
+  return bytes[at + RECORD_HEAD_BYTES + length] === END_OF_RECORD;
 }
 
 /** The payload of the record at offset `at`, if it is complete and has its checksum. The rest of the frame is ignored. */
-export function verifiedPayloadAt(bytes: Buffer, at: number): Buffer | undefined {
+export function verifiedPayloadAt(
+  bytes: Buffer,
+  at: number,
+  length = lengthAt(bytes, at),
+): Buffer | undefined {
   const start = at + RECORD_HEAD_BYTES;
-  const end = start + lengthAt(bytes, at);
-  if (end - start < PAYLOAD_BYTES_MIN || end > bytes.length) return undefined;
-  const payload = bytes.subarray(start, end);
+  if (length < PAYLOAD_BYTES_MIN || start + length > bytes.length) return undefined;
+  const payload = bytes.subarray(start, start + length);
   return adlerOf(payload) === checksumAt(bytes, at) ? payload : undefined;
 }
 
 /** The payload of the record at offset `at`, if every byte of the record is intact. */
-export function intactPayloadAt(bytes: Buffer, at: number, lengthMax = bytes.length): Buffer | undefined {
-  const length = lengthAt(bytes, at);
-  if (length < PAYLOAD_BYTES_MIN || length > lengthMax) return undefined;
+export function intactPayloadAt(bytes: Buffer, at: number, length = lengthAt(bytes, at)): Buffer | undefined {
   // The checksum comes last, because a search for records tries every offset.
-  return hasPaddingAt(bytes, at) && hasEndByteAt(bytes, at) ? verifiedPayloadAt(bytes, at) : undefined;
+  const isFramed = length > 0 && hasPaddingAt(bytes, at) && hasEndByteAt(bytes, at, length);
+  return isFramed ? verifiedPayloadAt(bytes, at, length) : undefined;
 }
 
 /** Reads the zxid from a payload of at least {@link PAYLOAD_BYTES_MIN} bytes. Undefined if its epoch is too large. */

@@ -128,7 +128,7 @@ export class LogScanner {
     const length = lengthAt(this.#buffer, at);
     if (length < PAYLOAD_BYTES_MIN || length > this.#recordBytesMax) return this.#beginTail();
     if (available < length + RECORD_FRAME_BYTES) return this.#wait();
-    const bytes = intactPayloadAt(this.#buffer, at);
+    const bytes = intactPayloadAt(this.#buffer, at, length);
     if (bytes === undefined) return this.#beginTail();
     const zxid = payloadZxid(bytes);
     if (zxid === undefined) return this.#rejectZxid(bytes);

@@ -77,7 +77,7 @@ export class RawLog {
         bytes,
         payload,
         isChecksumRight: hasPaddingAt(bytes, 0) && checksumAt(bytes, 0) === adlerOf(payload),
-        hasEndByte: hasEndByteAt(bytes, 0),
+        hasEndByte: hasEndByteAt(bytes, 0, length),
       };
     }
   }
