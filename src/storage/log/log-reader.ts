@@ -99,22 +99,17 @@ export async function* readLog(options: ReadLogOptions): AsyncGenerator<readonly
     if (zxid > through) return;
     const path = pathIn(directory, name);
     for await (const scanner of scanChunks(options, path)) {
-      const records = take(scanner, from, through);
+      const records: LogRecord[] = [];
+      let record = scanner.next();
+      for (; record !== undefined; record = scanner.next()) {
+        if (record.zxid >= from && record.zxid <= through) records.push(record);
+        if (record.zxid >= through) break;
+      }
       if (records.length > 0) yield records;
-      if (records.at(-1)?.zxid === through) return;
+      if (record !== undefined) return;
       const { end } = scanner;
       if (end !== undefined && !isReadableToEnd(end))
         throw new Error(`${path} cannot be read beyond offset ${end.offset}: ${end.detail}`);
     }
   }
-}
-
-function take(scanner: LogScanner, from: Zxid, through: Zxid): LogRecord[] {
-  const records: LogRecord[] = [];
-  for (let record = scanner.next(); record !== undefined; record = scanner.next()) {
-    if (record.zxid > through) break;
-    if (record.zxid >= from) records.push(record);
-    if (record.zxid === through) break;
-  }
-  return records;
 }

@@ -106,6 +106,13 @@ describe("readLog", () => {
     );
   });
 
+  it("stops at the first later record if the last wanted zxid is not in the log", async () => {
+    const epoch = 2 ** 32;
+    const bytes = logBytes([1, 2, ...range(epoch + 1, epoch + 9)]);
+    bytes[bytes.length - 2]! ^= 1;
+    expect(await read(diskWith({ "log.1": bytes }), 1, epoch)).toEqual([1, 2]);
+  });
+
   it("closes the file when the reader stops early", async () => {
     const disk = diskWith(logs);
     for await (const records of readLog({ disk, directory: DIR, from: zx(1), through: zx(40) })) {
