@@ -22,7 +22,7 @@ const MEASURES = [
 ] as const;
 
 /**
- * Compares an import with the hard quotas. A trial cannot, because the server checks each write of a multi on its own.
+ * Compares writes with the hard quotas. A trial cannot, because the server checks each write of a multi on its own.
  * @param growths in the order of the writes
  * @throws {@link ImportError} if the usage would exceed a hard limit at any point
  */
@@ -33,15 +33,19 @@ export async function checkQuotas(
 ): Promise<void> {
   const quotas = await quotasAbove(target, growths, signal);
   if (quotas.size === 0) return;
-  // A write counts only towards the deepest quota.
-  const owners = growths.map(({ path }) => [...lineage(path)].find((each) => quotas.has(each)));
+  // A write counts only towards the deepest quota. Cutting the paths keeps the search short in a deep tree.
+  const lengthMax = [...quotas.keys()].reduce((most, { length }) => Math.max(most, length), 0);
+  const owned = new Map([...quotas.keys()].map((path): [string, Growth[]] => [path, []]));
+  for (const growth of growths) {
+    const owner = [...lineage(growth.path.slice(0, lengthMax + 1))].find((each) => quotas.has(each));
+    if (owner !== undefined) owned.get(owner)!.push(growth);
+  }
   for (const [path, { limits, stats }] of quotas) {
-    const own = growths.filter((_, index) => owners[index] === path);
     for (const { measure, limitKey, unit } of MEASURES) {
       const [limit, used] = [numberIn(limits, limitKey), numberIn(stats, measure)];
       if (limit < 0 || used < 0) continue;
       let [total, peak] = [used, 0];
-      for (const growth of own) {
+      for (const growth of owned.get(path)!) {
         total += growth[measure];
         if (growth[measure] > 0) peak = Math.max(peak, total);
       }
