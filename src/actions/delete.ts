@@ -1,6 +1,8 @@
 import { setMaxListeners } from "node:events";
 import type { Client } from "../client/index.ts";
 import { type ActionOptions, trackWrites } from "./operation.ts";
+import { checkRules } from "./permissions.ts";
+import { absence, pacedWalk } from "./walk/paced-walk.ts";
 
 export interface DeleteOptions extends ActionOptions {
   /** Only checks and counts. */
@@ -20,6 +22,7 @@ export async function deleteSubtree(client: Client, path: string, options: Delet
   const { signal, dryRun = false, batchSize, onProgress } = options;
   // Each concurrent request listens to the signal, and Node would warn of a leak at the eleventh.
   setMaxListeners(0, signal);
+  await checkRules(client, "delete", () => parentsIn(client, path, signal));
   const remove = (report: (done: number, total: number) => void): Promise<void> =>
     client.deleteAll(path, {
       signal,
@@ -35,4 +38,18 @@ export async function deleteSubtree(client: Client, path: string, options: Delet
     onProgress?.(done, total);
   });
   return size;
+}
+
+async function parentsIn(client: Client, root: string, signal: AbortSignal): Promise<string[]> {
+  const parents: string[] = [];
+  try {
+    for await (const { found } of pacedWalk(client, root)) {
+      signal.throwIfAborted();
+      for (const { path, stat } of found) if (stat.numChildren > 0) parents.push(path);
+    }
+  } catch (error) {
+    // The deletion decides what a missing or unreadable root means.
+    absence(error);
+  }
+  return parents;
 }

@@ -50,15 +50,22 @@ export async function currentZxid(client: Client): Promise<string> {
   return zxidText(client.lastZxid);
 }
 
-/** Marks the txns that `write` makes at or below `path` as one operation, so that an undo reverts them together. */
-export async function asOneOperation<T>(client: Client, path: string, write: () => Promise<T>): Promise<T> {
+/**
+ * Marks the txns that `write` makes at or below `path` as one operation, so that an undo reverts them together.
+ * @param write gets the znode that must stay readable for the markers
+ */
+export async function asOneOperation<T>(
+  client: Client,
+  path: string,
+  write: (anchor?: string) => Promise<T>,
+): Promise<T> {
   const anchor = await readableAncestor(client, path);
   if (anchor === undefined) return write();
   await mark(client, anchor, "begin");
   // A lost marker must not fail the writes. An operation without its end is over 15 seconds after its last marker.
   const timer = setInterval(() => mark(client, anchor, "progress").catch(() => {}), MARKER_INTERVAL_MS);
   try {
-    return await write();
+    return await write(anchor);
   } finally {
     clearInterval(timer);
     const end = mark(client, anchor, "end").catch(() => {});

@@ -2,18 +2,23 @@
 
 import { type Client, KeeperError, type Stat, type WriteOp } from "../client/index.ts";
 import { counterMarker, counterOf } from "../protocol/counter-marker.ts";
-
-/** The calls that raising a counter needs. */
-export interface CounterClient extends Pick<Client, "exists"> {
-  batches(operations: readonly WriteOp[], options: { operationsMax: number }): Iterable<WriteOp[]>;
-  multi(operations: readonly WriteOp[]): Promise<unknown>;
-}
+import { isCode } from "../protocol/is-code.ts";
 
 /** How far a counter is advanced one create at a time, with and without sequential children that depend on it. */
 export const ADVANCE_MAX = { essential: 1_000_000, other: 10_000 };
 const PAIRS_PER_MULTI = 500;
 /** Nobody may read a marker, so that it reveals no path and reaches no feed. */
 const MARKER_ACL = [{ perms: 0, id: { scheme: "world", id: "anyone" } }];
+
+/** Like `exists`, but ADMIN is enough, because a restored or imported ACL may lack READ. */
+export async function statOf(client: Client, path: string): Promise<Stat | null> {
+  try {
+    return await client.exists(path);
+  } catch (error) {
+    if (!isCode(error, "NOAUTH")) throw error;
+    return (await client.getAcl(path)).stat;
+  }
+}
 
 /** Creates and deletes the marker for a counter. On a server that does not know markers, the counter grows by one. */
 export function markerOperations(path: string, counter: number): [WriteOp, WriteOp] {
@@ -29,7 +34,7 @@ export function markerOperations(path: string, counter: number): [WriteOp, Write
  * @returns the znode's last stat, whose counter is still too low if more than `advanceMax` numbers were missing
  */
 export async function advanceCounter(
-  client: CounterClient,
+  client: Client,
   { path, counter }: { readonly path: string; readonly counter: number },
   advanceMax: number,
   signal?: AbortSignal,
@@ -37,7 +42,7 @@ export async function advanceCounter(
   const pair = markerOperations(path, 0);
   for (;;) {
     signal?.throwIfAborted();
-    const stat = await client.exists(path);
+    const stat = await statOf(client, path);
     const missing = stat === null ? 0 : counter - counterOf(stat);
     if (missing <= 0 || missing > advanceMax) return stat;
     const operations = Array.from({ length: Math.min(missing, PAIRS_PER_MULTI) }, () => pair).flat();
@@ -51,7 +56,7 @@ export async function advanceCounter(
  * @param allowance how many single creates may still be spent on counters. It is reduced by those that this one takes.
  */
 export async function raiseCounter(
-  client: CounterClient,
+  client: Client,
   raise: { readonly path: string; readonly counter: number },
   allowance: { creates: number },
   signal?: AbortSignal,
@@ -59,9 +64,9 @@ export async function raiseCounter(
   const { path, counter } = raise;
   const missing = (stat: Stat | null): number => (stat === null ? Infinity : counter - counterOf(stat));
   try {
-    if (missing(await client.exists(path)) <= 0) return true;
+    if (missing(await statOf(client, path)) <= 0) return true;
     await client.multi(markerOperations(path, counter));
-    const creates = missing(await client.exists(path));
+    const creates = missing(await statOf(client, path));
     if (creates > allowance.creates) return false;
     allowance.creates -= Math.max(0, creates);
     return missing(await advanceCounter(client, raise, creates, signal)) <= 0;

@@ -1,11 +1,10 @@
 import { inParallel } from "../base/concurrency.ts";
-import { type ACL, type Client, KeeperError, Perms } from "../client/index.ts";
-import { isMasked } from "./acl-entry.ts";
+import { type ACL, type Client, KeeperError } from "../client/index.ts";
 import { ActionError } from "./action-error.ts";
 import { isExported } from "./export/export.ts";
 import { type ActionOptions, asOneOperation, trackWrites } from "./operation.ts";
-import { pacedWalk, type Visited, type WidthLimit } from "./walk/paced-walk.ts";
-import { aclToEntries } from "./znode-values.ts";
+import { checkRules, Permissions } from "./permissions.ts";
+import { pacedWalk, type WidthLimit } from "./walk/paced-walk.ts";
 
 const WRITES_AT_ONCE = 200;
 
@@ -38,44 +37,24 @@ export async function planAclChange(
   { signal, onProgress, partial, width }: AclPlanOptions,
 ): Promise<AclTarget[]> {
   const targets: AclTarget[] = [];
-  const allowedAcls = new Set<string>();
+  const parents: string[] = [];
+  const permissions = new Permissions(client);
   const onDenied = (path: string): void => {
     if (isExported(root, path))
       throw new ActionError(`You may not read ${path}. Nothing was changed.`, "NOAUTH");
   };
   for await (const { found } of pacedWalk(client, root, { ...width, onDenied })) {
     signal.throwIfAborted();
-    for (const znode of found.filter(({ path }) => isExported(root, path))) {
-      if (!partial) await requireAdmin(client, znode, allowedAcls);
-      targets.push({ path: znode.path, aversion: znode.stat.aversion });
+    for (const { path, acl, stat } of found.filter(({ path }) => isExported(root, path))) {
+      if (!partial && !(await permissions.allowsSetAcl(path, acl, stat.aversion)))
+        throw new ActionError(`You may not change the ACL of ${path}. Nothing was changed.`, "NOAUTH");
+      targets.push({ path, aversion: stat.aversion });
+      if (stat.numChildren > 0) parents.push(path);
     }
     onProgress?.(0, targets.length);
   }
+  if (!partial) await checkRules(client, "setACL", () => parents);
   return targets;
-}
-
-/** Only the server knows its schemes and super users, so it is probed with a wrong version, once per ACL. */
-async function requireAdmin(
-  client: Client,
-  { path, acl, stat }: Visited,
-  allowedAcls: Set<string>,
-): Promise<void> {
-  if (acl.some(({ id, perms }) => id.scheme === "world" && perms & Perms.admin)) return;
-  const entries = aclToEntries(acl);
-  if (allowedAcls.has(entries.join())) return;
-  // The server hides password hashes only from those who lack the permission.
-  const isDenied =
-    entries.some(isMasked) ||
-    (await client.setAcl(path, acl, { aversion: (stat.aversion ^ 0x4000_0000) & 0x7fff_ffff }).then(
-      () => false,
-      (error: unknown) => {
-        if (error instanceof KeeperError) return error.code === "NOAUTH";
-        throw error;
-      },
-    ));
-  if (isDenied)
-    throw new ActionError(`You may not change the ACL of ${path}. Nothing was changed.`, "NOAUTH");
-  allowedAcls.add(entries.join());
 }
 
 /**
@@ -91,7 +70,7 @@ export async function writeAcls(
   const root = targets[0]!.path;
   const codes = new Map<string, string>();
   let changed = 0;
-  const writeAll = () =>
+  const writeAll = (anchor?: string) =>
     trackWrites(client, { path: root, verb: "given the new ACL", onProgress }, async (report) => {
       const failures: unknown[] = [];
       const write = async ({ path, aversion }: AclTarget): Promise<void> => {
@@ -106,8 +85,10 @@ export async function writeAcls(
         }
       };
       report(0, targets.length);
+      // The markers need READ on their anchor, which the new ACL may take away.
+      const ordered = anchor === root ? [...targets.slice(1), targets[0]!] : targets;
       // The writes in flight end before a failure is reported, so that its count includes them.
-      await inParallel(targets, write, WRITES_AT_ONCE);
+      await inParallel(ordered, write, WRITES_AT_ONCE);
       if (failures.length > 0) throw failures.at(-1);
     });
   const { since } = await (targets.length > 1 ? asOneOperation(client, root, writeAll) : writeAll());

@@ -1,18 +1,15 @@
 import { inParallel } from "../../base/concurrency.ts";
-import { type ACL, type Client, KeeperError, MisuseError, OPEN_ACL, op } from "../../client/index.ts";
+import { type ACL, type Client, MisuseError, OPEN_ACL, op, type WriteOp } from "../../client/index.ts";
 import { QUOTA_PATH } from "../../protocol/path.ts";
 import { isMasked } from "../acl-entry.ts";
 import type { ExportedZnode } from "../export/export-format.ts";
-import { type CounterClient, raiseCounter } from "../sequence-counter.ts";
+import { trial } from "../permissions.ts";
+import { raiseCounter } from "../sequence-counter.ts";
+import { absence } from "../walk/paced-walk.ts";
 import { aclFromEntries, aclToEntries, dataOf, isSameData } from "../znode-values.ts";
-import type { Existing, ImportTarget, ImportWrite, RejectedWrite } from "./import-target.ts";
+import type { Existing, ImportTarget, ImportWrite } from "./import-target.ts";
 
-/** The calls that an import needs. */
-export type ImportClient = Pick<Client, "get" | "getAcl" | "create" | "set"> & CounterClient;
-
-/** No znode has two versions, so a multi that ends with these checks is always rolled back. */
-const ROLLBACK = [op.check("/", { version: 0 }), op.check("/", { version: 1 })];
-/** What the checks, the end marker and the header of the tried operation add to a multi. */
+/** What the two checks of a trial, the end marker and the header of the tried operation add to a multi. */
 const TRIAL_OVERHEAD_BYTES = 2 * 18 + 9 + 9;
 const LARGE_DATA_BYTES = 128 * 1024;
 /** Existing data is fetched for this many znodes at a time, because each reply may be a megabyte. */
@@ -25,11 +22,11 @@ const ADVANCE_ALLOWANCE = { base: 10_000, perWrite: 10 };
  * Imports through a client. It uses only requests that Apache's servers know too.
  * @param onWritten called for each znode that the server has confirmed
  */
-export function clientTarget(client: ImportClient, onWritten?: () => void): ImportTarget {
+export function clientTarget(client: Client, onWritten?: () => void): ImportTarget {
   const allowance = { creates: ADVANCE_ALLOWANCE.base };
   return {
     inspect: (znodes) => inParallel(znodes, (znode) => inspect(client, znode), READS_IN_FLIGHT),
-    trial: (writes) => trial(client, writes),
+    trial: async (writes) => trial(client, withRoomForTrial(writes.map(decode)).map(operationOf)),
     async write(writes, signal) {
       const decoded = writes.filter(({ counter }) => counter === undefined).map(decode);
       // Wait for all, so that no write is still under way when the failure is reported.
@@ -52,7 +49,7 @@ export function clientTarget(client: ImportClient, onWritten?: () => void): Impo
   };
 }
 
-async function inspect(client: ImportClient, znode: ExportedZnode): Promise<Existing> {
+async function inspect(client: Client, znode: ExportedZnode): Promise<Existing> {
   const wanted = dataOf(znode);
   try {
     const [{ data, stat }, { acl }] = await Promise.all([client.get(znode.path), client.getAcl(znode.path)]);
@@ -62,9 +59,7 @@ async function inspect(client: ImportClient, znode: ExportedZnode): Promise<Exis
       : undefined;
     return { version, hasSameData: isSameData(data, wanted), acl: aclToEntries(acl), dataLength, quotaText };
   } catch (error) {
-    if (error instanceof KeeperError && error.code === "NONODE") return "missing";
-    if (error instanceof KeeperError && error.code === "NOAUTH") return "unreadable";
-    throw error;
+    return absence(error) === "NONODE" ? "missing" : "unreadable";
   }
 }
 
@@ -82,20 +77,8 @@ function decode(write: ImportWrite): DecodedWrite {
   return { path, data: dataOf(write), acl: acl === undefined ? OPEN_ACL : aclFromEntries(acl), version };
 }
 
-/** Only the server knows its schemes, super users and quotas, so it is probed with a multi that cannot succeed. */
-async function trial(client: ImportClient, writes: readonly ImportWrite[]): Promise<RejectedWrite | null> {
-  const operations = withRoomForTrial(writes.map(decode)).map(({ path, data, acl, version }) =>
-    version === undefined ? op.create(path, { data, acl }) : op.set(path, data, { version }),
-  );
-  try {
-    await client.multi([...operations, ...ROLLBACK]);
-  } catch (error) {
-    // A read-only server cannot check writes, but it rejects the first real one too.
-    if (error instanceof KeeperError && error.code === "NOTREADONLY") return null;
-    if (!(error instanceof KeeperError) || error.index === undefined) throw error;
-    return error.index < writes.length ? { index: error.index, code: error.code } : null;
-  }
-  throw new Error("the server applied a multi whose checks contradict each other");
+function operationOf({ path, data, acl, version }: DecodedWrite): WriteOp {
+  return version === undefined ? op.create(path, { data, acl }) : op.set(path, data, { version });
 }
 
 /**

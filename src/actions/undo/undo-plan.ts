@@ -2,10 +2,7 @@ import { inParallel } from "../../base/concurrency.ts";
 import type { Client } from "../../client/index.ts";
 import { counterOf } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, RangeLine, StepLine } from "../../protocol/history.ts";
-import type { ImportClient } from "../import/client-target.ts";
-
-/** The calls that an undo needs. */
-export type UndoClient = ImportClient & Pick<Client, "setAcl"> & { sync(path: string): Promise<unknown> };
+import { statOf } from "../sequence-counter.ts";
 
 /** The result of an undo query, collected for the CLI or the dashboard to apply. */
 export interface UndoPlan {
@@ -32,11 +29,11 @@ export function addToPlan(plan: UndoPlan, line: HistoryLine): void {
 }
 
 /** Keeps only the counters that are lower on the server. */
-export async function dropReachedCounters({ steps, counters }: UndoPlan, client: UndoClient): Promise<void> {
+export async function dropReachedCounters({ steps, counters }: UndoPlan, client: Client): Promise<void> {
   const created = new Set(steps.filter(({ op }) => op === "create").map(({ path }) => path));
   const existing = [...counters].filter(([path]) => !created.has(path));
   await inParallel(existing, async ([path, counter]) => {
-    const stat = await client.exists(path);
+    const stat = await statOf(client, path);
     if (stat === null || counterOf(stat) >= counter) counters.delete(path);
   });
 }

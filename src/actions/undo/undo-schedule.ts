@@ -33,6 +33,9 @@ export interface UndoAclStep {
   readonly opens: boolean;
 }
 
+/** A txn of an undo: a multi, or an ACL change. */
+export type UndoTxn = readonly Write[] | UndoAclStep;
+
 /** The four phases of an undo, in their order. */
 export interface Schedule {
   /** Removes what the old ACLs must not reveal, and restores what the present ones protect well enough. */

@@ -1,11 +1,12 @@
 import { inParallel } from "../../base/concurrency.ts";
+import type { Client } from "../../client/index.ts";
 import { counterOf } from "../../protocol/counter-marker.ts";
 import type { StepLine } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
 import type { Stat } from "../../protocol/records/data.ts";
-import { ADVANCE_MAX, advanceCounter, isDenied } from "../sequence-counter.ts";
-import type { UndoClient } from "./undo-plan.ts";
-import { opens, type Raise, type Schedule, type UndoAclStep, type Write } from "./undo-schedule.ts";
+import { asOneOperation } from "../operation.ts";
+import { ADVANCE_MAX, advanceCounter, isDenied, statOf } from "../sequence-counter.ts";
+import { opens, type Raise, type UndoAclStep, type UndoTxn, type Write } from "./undo-schedule.ts";
 
 /** The most operations in one batch of a phase that does not fit into one multi. */
 const BATCH_OPERATIONS = 1000;
@@ -28,17 +29,8 @@ interface Expected {
   counter?: number;
 }
 
-/** The multis of a schedule's two phases, and the number of all its txns. */
-export function txnsOf(
-  schedule: Schedule,
-  client: UndoClient,
-): { early: Write[][]; late: Write[][]; txns: number } {
-  const [early, late] = [batchesOf(schedule.early, client), batchesOf(schedule.late, client)];
-  return { early, late, txns: early.length + late.length + schedule.acls.length + schedule.finalAcls.length };
-}
-
 /** Splits writes into multis. They stay together if they fit into one, so that a small undo is atomic. */
-export function batchesOf(writes: readonly Write[], client: UndoClient): Write[][] {
+export function batchesOf(writes: readonly Write[], client: Client): Write[][] {
   const countFitting = (some: readonly Write[]): number => {
     const operations = some.map(({ operation }) => operation);
     const [first] = client.batches(operations, { operationsMax: some.length });
@@ -65,12 +57,12 @@ export class UndoWriter {
   hasWritten = false;
   /** The counters that could not be restored. */
   readonly failedRaises: Raise[] = [];
-  readonly #client: UndoClient;
+  readonly #client: Client;
   readonly #signal: AbortSignal;
   readonly #onProgress: (applied: number) => void;
   readonly #expected = new Map<string, Expected>();
 
-  constructor(client: UndoClient, signal: AbortSignal, onProgress: (applied: number) => void) {
+  constructor(client: Client, signal: AbortSignal, onProgress: (applied: number) => void) {
     this.#client = client;
     this.#signal = signal;
     this.#onProgress = onProgress;
@@ -101,16 +93,17 @@ export class UndoWriter {
     });
   }
 
-  async run(early: Write[][], late: Write[][], { acls, finalAcls }: Schedule): Promise<void> {
-    for (const batch of early) await this.#write(batch);
-    for (const change of acls) await this.#setAcl(change);
-    for (const batch of late) await this.#write(batch);
-    for (const change of finalAcls) await this.#setAcl(change);
+  /** Writes the txns. Several are marked as one operation on the subtree at `root`. */
+  async run(root: string, txns: readonly UndoTxn[]): Promise<void> {
+    const write = async (): Promise<void> => {
+      for (const txn of txns) await ("acl" in txn ? this.#setAcl(txn) : this.#write(txn));
+    };
+    await (txns.length > 1 ? asOneOperation(this.#client, root, write) : write());
   }
 
   /** A multi checks neither ACL versions nor whether a znode was replaced, so that is done just before it. */
   async #check(path: string): Promise<Stat> {
-    const stat = await this.#client.exists(path);
+    const stat = await statOf(this.#client, path);
     const { czxid, aversion, version } = this.#expected.get(path)!;
     if (
       stat === null ||
@@ -169,7 +162,15 @@ export class UndoWriter {
 
   async #finishRaise(raise: Raise): Promise<void> {
     const advanceMax = ADVANCE_MAX[raise.isEssential ? "essential" : "other"];
-    const stat = await advanceCounter(this.#client, raise, advanceMax, this.#signal);
+    let stat: Stat | null;
+    try {
+      stat = await advanceCounter(this.#client, raise, advanceMax, this.#signal);
+    } catch (error) {
+      // The restored ACL may hide the counter.
+      if (!isDenied(error)) throw error;
+      this.failedRaises.push(raise);
+      return;
+    }
     if (stat === null) throw new StalePlanError(raise.path);
     const expected = this.#expected.get(raise.path);
     if (expected?.counter !== undefined) expected.counter = counterOf(stat);

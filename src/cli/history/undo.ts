@@ -1,8 +1,8 @@
-import { asOneOperation } from "../../actions/operation.ts";
 import { checkParents } from "../../actions/undo/check-parents.ts";
+import { checkUndo } from "../../actions/undo/check-undo.ts";
 import { addToPlan, dropReachedCounters, emptyPlan, type UndoPlan } from "../../actions/undo/undo-plan.ts";
 import { type Raise, scheduleUndo } from "../../actions/undo/undo-schedule.ts";
-import { StalePlanError, txnsOf, UndoWriter } from "../../actions/undo/undo-writer.ts";
+import { StalePlanError, UndoWriter } from "../../actions/undo/undo-writer.ts";
 import { counted } from "../../base/text.ts";
 import { KeeperError } from "../../client/errors.ts";
 import { trailingSequence } from "../../protocol/counter-marker.ts";
@@ -53,18 +53,21 @@ export async function undo(
     if (options.yes) throw new CliError(text);
     return finish(0, text);
   }
-  const { early, late, txns } = txnsOf(schedule, client);
+  const txns = await checkUndo(client, schedule, context.signal);
   const resume = resumeAdvice(query, plan);
-  if (txns > 1)
-    printLine({ type: "note", text: `This takes ${txns} txns. If it is interrupted, ${resume}` }, context);
+  if (txns.length > 1)
+    printLine(
+      { type: "note", text: `This takes ${txns.length} txns. If it is interrupted, ${resume}` },
+      context,
+    );
   if (!options.yes) await confirm(count, context);
-  const isLong = early.length > 1 || late.length > 1 || txns > LINES_MAX;
+  const isLong =
+    txns.length > LINES_MAX || txns.some((txn, at) => Array.isArray(txn) && Array.isArray(txns[at + 1]));
   const progress = await progressOf(isLong, steps.length, context);
   const writer = new UndoWriter(client, context.signal, progress.update);
   try {
     await writer.verify(steps);
-    const write = () => writer.run(early, late, schedule);
-    await (txns > 1 ? asOneOperation(client, query.path, write) : write());
+    await writer.run(query.path, txns);
   } catch (error) {
     throw failureOf(error, writer, steps.length, resume);
   } finally {

@@ -1,12 +1,12 @@
 // Restores a znode or a subtree with the plan, the schedule and the writer of `menagerie undo`.
 
 import { createHash } from "node:crypto";
-import { asOneOperation } from "../../actions/operation.ts";
 import { checkParents } from "../../actions/undo/check-parents.ts";
+import { checkUndo } from "../../actions/undo/check-undo.ts";
 import { lastDeletion } from "../../actions/undo/last-deletion.ts";
 import { addToPlan, dropReachedCounters, emptyPlan, type UndoPlan } from "../../actions/undo/undo-plan.ts";
 import { scheduleUndo } from "../../actions/undo/undo-schedule.ts";
-import { StalePlanError, txnsOf, UndoWriter } from "../../actions/undo/undo-writer.ts";
+import { StalePlanError, UndoWriter } from "../../actions/undo/undo-writer.ts";
 import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
 import type { Client } from "../../client/index.ts";
 import type { StepLine } from "../../protocol/history.ts";
@@ -62,21 +62,21 @@ export async function* restore(
   const schedule = scheduleUndo(plan.steps, plan.counters);
   let writer: UndoWriter | undefined;
   const progress = withProgress(0, async (onProgress, signal) => {
+    const txns = await checkUndo(client, schedule, signal);
     writer = new UndoWriter(client, signal, onProgress);
     await writer.verify(plan.steps);
-    const { early, late, txns } = txnsOf(schedule, client);
-    const write = () => writer!.run(early, late, schedule);
-    await (txns > 1 ? asOneOperation(client, request.path, write) : write());
+    await writer.run(request.path, txns);
   });
   try {
     for await (const applied of progress) yield { applied, warnings: [] };
   } catch (error) {
+    if (writer === undefined) throw error;
     const failure =
       error instanceof StalePlanError
         ? { code: "CONFLICT", message: `The restore stopped, because ${error.message}.` }
         : failureOf(error);
     if (failure === undefined) throw error;
-    const made = `${writer!.applied} of ${plan.steps.length} changes are confirmed. Repeat the restore to finish it.`;
+    const made = `${writer.applied} of ${plan.steps.length} changes are confirmed. Repeat the restore to finish it.`;
     throw new CallRejectedError(failure.code, `${failure.message} ${made}`);
   }
   const warnings = writer!.failedRaises

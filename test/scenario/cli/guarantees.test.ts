@@ -5,11 +5,15 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { deleteSubtree } from "../../../src/actions/delete.ts";
 import { type MoveProgress, moveSubtree } from "../../../src/actions/move.ts";
+import { createQuota } from "../../../src/actions/quota.ts";
+import { addRule } from "../../../src/actions/rules.ts";
 import { cliErrorOf } from "../../../src/cli/session/failure.ts";
 import { MENAGERIE_WORDING } from "../../../src/cli/znodes/wording.ts";
 import { Client } from "../../../src/client/client.ts";
 import { ConnectionError, formatAcl, OPEN_ACL, op, parseAcl } from "../../../src/client/index.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
+import { SILENT_LOG } from "../../../src/server/start-server.ts";
+import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import {
   ACL_CHANGES,
   DELETES,
@@ -46,6 +50,15 @@ async function newTree(branches: number): Promise<string> {
   const paths = tops.flatMap((top) => [top, ...Array.from({ length: 10 }, (_, at) => `${top}/n${at}`)]);
   await zk.multi([root, ...paths].map((path) => op.create(path, { data: path })));
   return root;
+}
+
+/** Overwrites two values that do not fit into one txn, and returns the zxid before that. */
+async function overwriteLarge(root: string): Promise<string> {
+  await zk.set(root, "x".repeat(600_000));
+  await zk.create(`${root}/a`, { data: "x".repeat(600_000) });
+  const from = zxidText(zk.lastZxid);
+  await zk.multi([root, `${root}/a`].map((path) => op.set(path, "new")));
+  return from;
 }
 
 async function zxidsOf(path: string): Promise<string[]> {
@@ -172,7 +185,7 @@ describe.each(rowsOf({ library, ...DELETES }))("a recursive delete through the %
   });
 });
 
-describe.each(rowsOf(UNDOS))("an undo through the %s", (_name, undo) => {
+describe.each(rowsOf(UNDOS))("an undo through the %s", (name, undo) => {
   test.each(["path", "zxid"])(
     "restores a subtree that was deleted znode by znode, given its %s",
     async (kind) => {
@@ -208,11 +221,101 @@ describe.each(rowsOf(UNDOS))("an undo through the %s", (_name, undo) => {
     for (const name of ["n0", "n1"]) expect(await aclOf(`${root}/b0/${name}`)).toBe("world:anyone:cdra");
   });
 
+  test.each<[string, string, (root: string) => Promise<unknown>]>([
+    ["write a znode", "cdra", (root) => zk.set(`${root}/b0`, "new")],
+    ["delete a child", "crwa", (root) => zk.create(`${root}/b0/new`)],
+    ["change an ACL", "cdrwa", (root) => zk.setAcl(`${root}/b0`, parseAcl("world:anyone:cdrw"))],
+  ])("of several txns changes nothing if you may not %s", async (_case, perms, change) => {
+    const root = await newTree(1);
+    if (perms !== "cdrwa") await protect(`${root}/b0`, perms);
+    const from = await overwriteLarge(root);
+    await change(root);
+    expect(await UNDOS[name]!(at, root, { from })).toMatch(/You may not .*\/b0.* Nothing was changed/);
+    expect((await zk.getText(root)).value).toBe("new");
+  });
+
+  test("of several txns changes nothing if it would exceed a hard quota", async () => {
+    const root = await newTree(1);
+    const from = await overwriteLarge(root);
+    await createQuota(zk, root, { count: -1, bytes: -1, countHardLimit: -1, byteHardLimit: 1_000_000 });
+    expect(await UNDOS[name]!(at, root, { from })).toMatch(/hard quota is 1000000.* Nothing was changed/);
+    expect((await zk.getText(root)).value).toBe("new");
+  });
+
   test("reverts only one of the creates of an ordinary client", async () => {
     const root = `/tree${roots++}`;
     for (const path of [root, `${root}/a`, `${root}/b`]) await anyone.create(path);
     expect([await undo(root, { zxid: (await zxidsOf(root))[1] }), await size(root)]).toEqual([true, 2]);
   });
+});
+
+describe("an undo from the files, to an ACL that does not let you read,", () => {
+  let onDisk: FrontEnds;
+  let zk: Client;
+  const undo = (...args: string[]) =>
+    onDisk.menagerie("undo", ...args, "--yes", "--data-dir", join(at.directory, "data"));
+  const newZnode = async () => (await zk.create(`/tree${roots++}`, { data: "old" })).path;
+
+  beforeAll(async () => {
+    onDisk = await startFrontEnds(
+      { dataDir: join(at.directory, "data"), forceSync: "no" },
+      { disk: createNodeDisk(SILENT_LOG) },
+    );
+    zk = onDisk.zk;
+  });
+  afterAll(() => onDisk.close());
+
+  test.each([
+    ["cdwa", 0, "old"],
+    ["cdw", 1, "new"],
+  ])("with the permissions %s has the exit code %i, and leaves the %s value", async (perms, code, value) => {
+    const root = await newZnode();
+    await zk.setAcl(root, parseAcl(`auth::cdrwa,world:anyone:${perms}`));
+    const from = zxidText(zk.lastZxid);
+    await zk.setAcl(root, OPEN_ACL);
+    await zk.set(root, "new");
+    expect([(await undo("--from", from, root)).code, await zk.getText(root)]).toMatchObject([
+      code,
+      { value, stat: { aversion: 3 - code } },
+    ]);
+  });
+
+  test.each([
+    ["cdwa", "Undone with 3 changes"],
+    ["cdw", "The undo made 3 changes, but new sequential children"],
+  ])("with the permissions %s restores sequential children", async (perms, result) => {
+    const root = await newZnode();
+    for (const _ of [1, 2, 3]) await zk.create(`${root}/n-`, { mode: "persistent-sequential" });
+    await zk.delete(`${root}/n-0000000000`);
+    await zk.setAcl(root, parseAcl(`auth::cdrwa,world:anyone:${perms}`));
+    await zk.deleteAll(root);
+    const { out, err } = await undo(root);
+    expect([out + err, await zk.countDescendants(root)]).toEqual([expect.stringContaining(result), 2]);
+  });
+});
+
+test("an action changes nothing if a rule restricts a part of its subtree", async () => {
+  const ruled = await startFrontEnds();
+  onTestFinished(ruled.close);
+  const { zk } = ruled;
+  await zk.setAcl("/", parseAcl("auth::cdrwa,world:anyone:cdr"));
+  const leaves = Array.from({ length: 1000 }, (_, index) => `/t/a/b/${index}`);
+  await zk.multi(["/t", "/t/a", "/t/a/b", "/t/z", "/t/z/n", ...leaves].map((path) => op.create(path)));
+  for (const path of ["/t/a", "/t/z/n"]) await zk.set(path, "x".repeat(600_000));
+  const from = zxidText(zk.lastZxid);
+  for (const path of ["/t/a", "/t/z/n"]) await zk.set(path, "new");
+  await addRule(zk, { rule: "subtree /t/z write=nobody" });
+  const failures = [
+    ...Object.values(DELETES).map((remove) => () => remove(ruled, "/t")),
+    ...Object.values(MOVES).map((move) => () => move(ruled, "/t", "/u")),
+    ...Object.values(UNDOS).map((undo) => () => undo(ruled, "/t", { from })),
+    ...["menagerie", "dashboard"].map((name) => () => ACL_CHANGES[name]!(ruled, "/t", "world:anyone:cdra")),
+  ];
+  const state = async () => [await zk.exists("/t/a"), await zk.countDescendants("/")];
+  const before = await state();
+  for (const [index, fail] of failures.entries())
+    expect([await fail(), await state()], `action ${index}`).toEqual([expect.any(String), before]);
+  expect(await DELETES.menagerie!(ruled, "/t/a")).toBeUndefined();
 });
 
 describe.each(rowsOf(ACL_CHANGES))("a recursive ACL change through the %s", (name, setAcl) => {
@@ -399,7 +502,7 @@ test.each([
 
 test("a dry run that loses its connection does not claim to have deleted", async () => {
   const lost = Object.assign(new Error("lost"), { outcome: "unknown" });
-  const client = { sync: async () => {}, lastZxid: 1, deleteAll: () => Promise.reject(lost) };
+  const client = { exists: async () => null, deleteAll: () => Promise.reject(lost) };
   const options = { signal: new AbortController().signal, dryRun: true };
   await expect(deleteSubtree(client as unknown as Client, "/any", options)).rejects.toBe(lost);
 });

@@ -2,8 +2,9 @@
 import { describe, expect, test, vi } from "vitest";
 import { clientTarget } from "../../../src/actions/import/client-target.ts";
 import { advanceCounter, raiseCounter } from "../../../src/actions/sequence-counter.ts";
+import { checkUndo } from "../../../src/actions/undo/check-undo.ts";
 import { scheduleUndo } from "../../../src/actions/undo/undo-schedule.ts";
-import { batchesOf, StalePlanError, UndoWriter } from "../../../src/actions/undo/undo-writer.ts";
+import { StalePlanError, UndoWriter } from "../../../src/actions/undo/undo-writer.ts";
 import { aclToEntries } from "../../../src/actions/znode-values.ts";
 import type { Client } from "../../../src/client/index.ts";
 import { COUNTER_MAX, counterOf } from "../../../src/protocol/counter-marker.ts";
@@ -83,7 +84,7 @@ describe("an undo", () => {
     const schedule = scheduleUndo(steps, new Map(Object.entries(counters)));
     const writer = new UndoWriter(client, NEVER_ABORTED, () => {});
     await writer.verify(steps);
-    await writer.run(batchesOf(schedule.early, client), batchesOf(schedule.late, client), schedule);
+    await writer.run("/", await checkUndo(client, schedule, NEVER_ABORTED));
     return { applied: writer.applied, failed: writer.failedRaises.map(({ counter }) => counter) };
   }
 
@@ -154,7 +155,9 @@ describe("an undo", () => {
     const [multis, setAcls] = [vi.fn(), vi.fn()];
     const client = intercept(intercept(world.zk, "multi", multis), "setAcl", setAcls);
     expect(await undo(client, steps)).toEqual({ applied: 2, failed: [] });
-    expect(multis.mock.calls).toMatchObject([[[{ mode: "persistent-ttl", ttlMs: 60_000_000 }]]]);
+    expect(multis).toHaveBeenCalledWith([
+      expect.objectContaining({ mode: "persistent-ttl", ttlMs: 60_000_000 }),
+    ]);
     expect(setAcls.mock.calls.map(([, , options]) => options)).toEqual([{ aversion: 0 }, { aversion: 1 }]);
     expect(aclToEntries((await world.zk.getAcl(root)).acl)).toEqual(["ip:127.0.0.1:ra"]);
   });

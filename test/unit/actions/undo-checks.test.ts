@@ -74,9 +74,8 @@ test("an undo catches up with the leader before each check, and checks the paren
   const writer = new UndoWriter(intercept(world.zk, "sync", syncs), NEVER_ABORTED, () => {});
   await writer.verify(steps);
   await writer.run(
+    root,
     schedule.early.map((write) => [write]),
-    [],
-    schedule,
   );
   expect([syncs.mock.calls.length, await world.size(root)]).toEqual([3, 3]);
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test, vi } from "vitest";
+import { checkUndo } from "../../../src/actions/undo/check-undo.ts";
 import { addToPlan, dropReachedCounters, emptyPlan } from "../../../src/actions/undo/undo-plan.ts";
 import { scheduleUndo, type Write } from "../../../src/actions/undo/undo-schedule.ts";
 import { batchesOf, StalePlanError, UndoWriter } from "../../../src/actions/undo/undo-writer.ts";
@@ -31,8 +32,7 @@ async function prepared(steps: StepLine[], signal = NEVER_ABORTED) {
   const [schedule, onProgress] = [scheduleUndo(steps, new Map()), vi.fn()];
   const writer = new UndoWriter(world.ann, signal, onProgress);
   await writer.verify(steps);
-  const run = () =>
-    writer.run(batchesOf(schedule.early, world.ann), batchesOf(schedule.late, world.ann), schedule);
+  const run = async () => writer.run("/", await checkUndo(world.ann, schedule, signal));
   return { writer, run, onProgress };
 }
 
@@ -85,6 +85,19 @@ test("an undo reports each batch and each ACL, and does neither after an interru
   const batch = await prepared([steps[1]!]);
   await batch.run();
   expect([batch.writer.hasWritten, batch.onProgress.mock.calls]).toEqual([true, [[1]]]);
+});
+
+test.each([
+  ["ip:127.0.0.1:rw", undefined],
+  ["ip:127.0.0.1:r", "would not let you write"],
+  ["ip:127.0.0.1:w", "would not let you read it"],
+])("an undo to an ACL that leaves its caller %s is checked before the first write", async (entry, reason) => {
+  const root = await world.plant();
+  const old = stateOf({ acl: ["ip:192.0.2.1:cdrwa", entry] });
+  const { run } = await prepared([await changing("setData", root, old), await changing("setACL", root, old)]);
+  const failure = await run().catch(({ message }: Error) => message);
+  expect(failure).toEqual(reason && expect.stringContaining(reason));
+  expect(await world.ann.exists(root)).toMatchObject(reason ? { aversion: 0 } : { aversion: 1, version: 1 });
 });
 
 test("batches that must be split never separate writes that belong together", () => {

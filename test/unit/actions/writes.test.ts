@@ -11,7 +11,7 @@ import {
   statsPath,
 } from "../../../src/actions/quota.ts";
 import { planAclChange, writeAcls } from "../../../src/actions/set-acl.ts";
-import { READ_ACL } from "../../../src/client/index.ts";
+import { connect, READ_ACL } from "../../../src/client/index.ts";
 import { MARKER_INTERVAL_MS } from "../../../src/protocol/operation-marker.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import {
@@ -111,6 +111,15 @@ describe("a recursive ACL change", () => {
       [0, 3],
       [1, 3],
     ]);
+  });
+
+  test("changes the anchor of its markers last, because the new ACL may hide it", async () => {
+    const client = await connect(world.server.connectString + (await world.plant("/a")));
+    onTestFinished(() => client.close());
+    const writes = vi.fn();
+    const targets = await planAclChange(client, "/", { signal });
+    await writeAcls(intercept(client, "setAcl", writes), targets, READ_ACL, { signal });
+    expect(writes.mock.calls.map(([path]) => path)).toEqual(["/a", "/"]);
   });
 
   test("of one znode is one txn", async () => {

@@ -1,0 +1,89 @@
+import { type ACL, type Client, Perms } from "../../client/index.ts";
+import type { StepLine } from "../../protocol/history.ts";
+import { parentOf } from "../../protocol/path.ts";
+import { ActionError } from "../action-error.ts";
+import { clientTarget } from "../import/client-target.ts";
+import { checkQuotas, type Growth } from "../import/import-quotas.ts";
+import { checkRules, guardOf, Permissions } from "../permissions.ts";
+import { aclFromEntries } from "../znode-values.ts";
+import type { Schedule, UndoTxn } from "./undo-schedule.ts";
+import { batchesOf } from "./undo-writer.ts";
+
+const VERBS = { create: "create", delete: "delete", set: "write" } as const;
+
+/**
+ * Splits a schedule into txns. Unless it is one atomic txn, the ACLs, rules and hard quotas must allow all of them.
+ * @throws {@link ActionError} or KeeperError if the undo would stop midway
+ */
+export async function checkUndo(
+  client: Client,
+  { early, acls, late, finalAcls }: Schedule,
+  signal: AbortSignal,
+): Promise<UndoTxn[]> {
+  const txns = [...batchesOf(early, client), ...acls, ...batchesOf(late, client), ...finalAcls];
+  if (txns.length <= 1) return txns;
+  const steps = [...early, ...acls, ...late, ...finalAcls].flatMap(({ step }) => step ?? []);
+  await checkRules(client, "undo", () => steps.flatMap(({ path }) => parentOf(path) ?? []));
+  await checkAcls(client, txns, steps, signal);
+  await checkQuotas(clientTarget(client), steps.map(growthOf), signal).catch((error: unknown) => {
+    throw error instanceof ActionError ? rejected(error.message, error.code) : error;
+  });
+  return txns;
+}
+
+/** Follows the ACLs through the txns, because a restored ACL can take away a permission that a later txn needs. */
+async function checkAcls(
+  client: Client,
+  txns: readonly UndoTxn[],
+  steps: readonly StepLine[],
+  signal: AbortSignal,
+): Promise<void> {
+  const permissions = new Permissions(client);
+  const present = new Map(steps.flatMap(({ path, before }) => (before === null ? [] : [[path, before]])));
+  /** `near` is the nearest znode that exists before the undo. */
+  const restored = new Map<string, { readonly acl: readonly ACL[]; readonly near: string }>();
+  const requireRestored = async (path: string, perms: number, verb: string): Promise<void> => {
+    const { acl, near } = restored.get(path)!;
+    if (!(await permissions.wouldGrant(acl, perms, near)))
+      throw rejected(`The old ACL of ${path} would not let you ${verb}`, "NOAUTH");
+  };
+  for (const txn of txns) {
+    signal.throwIfAborted();
+    if ("acl" in txn) {
+      const { path, acl } = txn;
+      const before = present.get(path)!;
+      if (restored.has(path)) await requireRestored(path, Perms.admin, "change its ACL");
+      else if (!(await permissions.allowsSetAcl(path, aclFromEntries(before.acl), before.stat.aversion)))
+        throw rejected(`You may not change the ACL of ${path}`, "NOAUTH");
+      restored.set(path, { acl, near: path });
+      continue;
+    }
+    // Before each multi the writer checks that nobody else has changed these znodes.
+    for (const path of new Set(txn.map(({ operation }) => guardOf(operation).path)))
+      if (restored.has(path))
+        await requireRestored(path, Perms.read | Perms.admin, "read it between the txns of this undo");
+    for (const { operation, raise } of txn) {
+      // A rejected marker only leaves a counter too low, which the writer reports.
+      if (raise !== undefined || operation.type === "check") continue;
+      const [guard, verb] = [guardOf(operation), `${VERBS[operation.type]} ${operation.path}`];
+      const before = present.get(guard.path);
+      if (restored.has(guard.path)) await requireRestored(guard.path, guard.perms, verb);
+      else if (!(await permissions.allows(operation, before && aclFromEntries(before.acl))))
+        throw rejected(`You may not ${verb}`, "NOAUTH");
+      if (operation.type === "create")
+        restored.set(operation.path, {
+          acl: operation.acl!,
+          near: restored.get(guard.path)?.near ?? guard.path,
+        });
+    }
+  }
+}
+
+function growthOf({ op, path, before, after }: StepLine): Growth {
+  const bytes = op === "setACL" ? 0 : (after?.stat.dataLength ?? 0) - (before?.stat.dataLength ?? 0);
+  return { path, count: Number(op === "create") - Number(op === "delete"), bytes };
+}
+
+function rejected(reason: string, code: string | undefined): ActionError {
+  return new ActionError(`${reason}. Nothing was changed.`, code);
+}
