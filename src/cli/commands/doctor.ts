@@ -19,9 +19,9 @@ import { type HostMachine, THIS_MACHINE } from "../../tools/doctor/machine.ts";
 import { MIGRATION_CHECKS } from "../../tools/doctor/migration-checks.ts";
 import { type ReportOptions, reportOf } from "../../tools/doctor/report.ts";
 import type { Output } from "../output.ts";
+import { stepProgress } from "../print/step-progress.ts";
 import type { Variables } from "../script-environment.ts";
 import { type AccessOptions, accessEnsemble, reportBadInput } from "../server-access.ts";
-import { stepProgress } from "../step-progress.ts";
 
 /** The options of `menagerie doctor`. */
 export interface DoctorOptions extends AccessOptions, ReportOptions {

@@ -3,7 +3,7 @@ import { dataOf } from "../../actions/znode-values.ts";
 import { hbaseFields } from "../../monitor/applications/hbase-values.ts";
 import type { BeforeAndAfter, ChangeLine, HistoricalZnodeJson, HistoryLine } from "../../protocol/history.ts";
 import { printableData } from "../../tools/printable.ts";
-import { hexDump } from "../print/hex-dump.ts";
+import { hexRows } from "../print/hex-dump.ts";
 import type { Painter } from "../print/painter.ts";
 import type { HistoricalContext } from "./historical-context.ts";
 
@@ -180,12 +180,11 @@ function dataLines(
   other: HistoricalZnodeJson | null,
 ): string[] {
   if (znode === null) return [];
-  const fields = "dataBase64" in znode ? hbaseFields(path, dataOf({ path, ...znode })!) : undefined;
-  if (fields?.length) return fields.map(([name, value]) => `${name}: ${value}`);
-  if ("dataBase64" in znode)
-    return hexDump(dataOf({ path, ...znode })!)
-      .split("\n")
-      .filter((line) => /^\|[\da-f]{8}/.test(line));
+  if ("dataBase64" in znode) {
+    const data = dataOf({ path, ...znode })!;
+    const fields = hbaseFields(path, data);
+    return fields?.length ? fields.map(([name, value]) => `${name}: ${value}`) : hexRows(data);
+  }
   if (znode.data) return znode.data.split("\n");
   return other === null ? [] : [znode.data === null ? "(null)" : "(empty)"];
 }

@@ -9,7 +9,7 @@ import { HistoryReader } from "../../history/history-reader.ts";
 import { runQuery } from "../../history/queries/run-query.ts";
 import { logNames, snapshotNames } from "../../storage/directory/file-names.ts";
 import { CliError } from "../frame/cli-error.ts";
-import { stepProgress } from "../step-progress.ts";
+import { stepProgress } from "../print/step-progress.ts";
 import { blockingDisk } from "./blocking-disk.ts";
 import type { QueryHistory } from "./historical-context.ts";
 

@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
-import { stepProgress } from "../step-progress.ts";
+import { stepProgress } from "../print/step-progress.ts";
 import type { QueryHistory } from "./historical-context.ts";
 
 /**

@@ -9,7 +9,7 @@ import { trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, HistoryQuery } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
-import { stepProgress } from "../step-progress.ts";
+import { stepProgress } from "../print/step-progress.ts";
 import { applyRedactions } from "./apply-redactions.ts";
 import type { HistoricalOptions } from "./historical-args.ts";
 import type { HistoricalContext } from "./historical-context.ts";

@@ -12,7 +12,3 @@ export function dataText(data: Uint8Array | null): string {
 export function terminalSafeText(data: Uint8Array | null, { isTerminal }: Painter): string {
   return isTerminal ? dataText(data).split(/\r?\n/).map(printableData).join("\n") : dataText(data);
 }
-
-export function base64(data: Uint8Array): string {
-  return Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString("base64");
-}

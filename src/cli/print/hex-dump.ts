@@ -5,10 +5,18 @@ const BORDER = `+--------+${"-".repeat(49)}+----------------+`;
 export function hexDump(data: Uint8Array): string {
   if (data.length === 0) return "";
   const columns = Array.from({ length: BYTES_PER_ROW }, (_, at) => `  ${at.toString(16)}`).join("");
-  const lines = [`         +${"-".repeat(49)}+`, `         |${columns} |`, BORDER];
-  for (let at = 0; at < data.length; at += BYTES_PER_ROW)
-    lines.push(row(at, data.subarray(at, at + BYTES_PER_ROW)));
-  return [...lines, BORDER].join("\n");
+  return [`         +${"-".repeat(49)}+`, `         |${columns} |`, BORDER, ...hexRows(data), BORDER].join(
+    "\n",
+  );
+}
+
+/** The rows of that table, without its heading and borders. */
+export function hexRows(data: Uint8Array): string[] {
+  const offsets = Array.from(
+    { length: Math.ceil(data.length / BYTES_PER_ROW) },
+    (_, at) => at * BYTES_PER_ROW,
+  );
+  return offsets.map((at) => row(at, data.subarray(at, at + BYTES_PER_ROW)));
 }
 
 function row(offset: number, bytes: Uint8Array): string {

@@ -1,6 +1,6 @@
 import { dataJson } from "../../actions/znode-values.ts";
 import type { GapEvent, WatchEvent } from "../../client/types.ts";
-import { zxidToHex } from "../../protocol/zxid.ts";
+import { zxidText } from "../../protocol/zxid.ts";
 import { CliError } from "../frame/cli-error.ts";
 import { terminalSafeText } from "../print/data-text.ts";
 import type { ViewContext } from "./view-context.ts";
@@ -43,20 +43,15 @@ async function show(event: WatchEvent | GapEvent, withData: boolean, context: Vi
     context.emit({ time: at.toISOString(), type: "gap", path: event.path, reason: event.reason });
     return;
   }
-  const { type, path, zxid } = event;
+  const { type, path } = event;
+  const zxid = event.zxid === undefined ? undefined : zxidText(event.zxid);
   const data = withData && type !== "deleted" ? await readData(context, path) : undefined;
   const paint = type === "created" ? green : type === "deleted" ? red : yellow;
-  const suffix = `${zxid === undefined ? "" : dim(` zxid 0x${zxidToHex(zxid)}`)}`;
+  const suffix = zxid === undefined ? "" : dim(` zxid ${zxid}`);
   context.out(
     `${time} ${paint(type.padEnd(16))} ${path}${data === undefined ? "" : ` ${terminalSafeText(data, context.paint)}`}${suffix}`,
   );
-  context.emit({
-    time: at.toISOString(),
-    type,
-    path,
-    ...(zxid === undefined ? {} : { zxid: `0x${zxidToHex(zxid)}` }),
-    ...(data === undefined ? {} : dataJson(data)),
-  });
+  context.emit({ time: at.toISOString(), type, path, zxid, ...(data !== undefined && dataJson(data)) });
 }
 
 /** Reads a znode's data. Resolves with undefined if that fails, for example because it was deleted or is protected. */

@@ -1,7 +1,8 @@
 import { isUtf8 } from "node:buffer";
 import { dataJson } from "../../actions/znode-values.ts";
+import { bufferOf } from "../../base/decode-text.ts";
 import type { WatchableOptions } from "../../client/call-options.ts";
-import { base64, terminalSafeText } from "../print/data-text.ts";
+import { terminalSafeText } from "../print/data-text.ts";
 import { hexDump } from "../print/hex-dump.ts";
 import { statJson, statLines } from "../print/stat-text.ts";
 import { CallFailure } from "../session/failure.ts";
@@ -38,6 +39,10 @@ export async function showStat(
   if (stat === null) throw new CallFailure("NONODE", path);
   for (const line of statLines(stat)) out(line);
   return { path, stat: statJson(stat) };
+}
+
+function base64(data: Uint8Array): string {
+  return bufferOf(data).toString("base64");
 }
 
 /** Short binary values are often valid UTF-8, but then they have control characters that no text has. */

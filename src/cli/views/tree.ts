@@ -1,9 +1,9 @@
 import { type WalkEntry, walk } from "../../actions/walk/walk.ts";
 import { inParallel } from "../../base/concurrency.ts";
+import { counted } from "../../base/text.ts";
 import { childOf } from "../../protocol/path.ts";
 import { byteCount } from "../print/byte-count.ts";
-import type { ViewContext } from "./view-context.ts";
-import { JsonText } from "./view-context.ts";
+import { JsonText, type ViewContext } from "./view-context.ts";
 
 /** Draws a subtree. `stat` adds each znode's size and version. */
 export async function showTree(
@@ -33,7 +33,7 @@ export async function showTree(
   context.out(bold(root) + note(root));
   for (const { prefix, name, path } of branches(visited, root))
     context.out(`${dim(prefix)}${name}${note(path)}`);
-  context.out(`\n${visited.size - 1} ${visited.size === 2 ? "znode" : "znodes"} below ${root}`);
+  context.out(`\n${counted(visited.size - 1, "znode")} below ${root}`);
   return {};
 }
 

@@ -9,8 +9,9 @@ export interface StepProgress {
   end(): void;
 }
 
-/** Creates a bar that appears once the work has taken a second. It does nothing unless `stream` is a terminal. */
-export async function stepProgress(stream: NodeJS.WriteStream = process.stderr): Promise<StepProgress> {
+/** Creates a bar that appears once the work has taken a second. It does nothing unless standard error is a terminal. */
+export async function stepProgress(): Promise<StepProgress> {
+  const stream = process.stderr;
   if (stream.isTTY !== true) return { update() {}, end() {} };
   const { default: progress } = await import("cli-progress");
   let now = { step: "", done: 0, total: 0 };
