@@ -48,3 +48,23 @@ function write(descriptor: number, text: string | Uint8Array): boolean {
 export function pause(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
+
+/** Output in lines. The interactive shell prints them above its prompt. */
+export interface Console {
+  out(line: string): void;
+  err(line: string): void;
+}
+
+/** Returns a Console that writes lines straight to an {@link Output}. */
+export function plainConsole(output: Output): Console {
+  return { out: (line) => output.out(`${line}\n`), err: (line) => output.err(`${line}\n`) };
+}
+
+/** Prints a command's result: `json` with `--json`, and otherwise the lines. */
+export function printResult(
+  { flags, output }: { readonly flags: { readonly json?: boolean }; readonly output: Output },
+  json: object,
+  lines: readonly string[],
+): void {
+  output.out((flags.json ? [JSON.stringify(json)] : lines).map((line) => `${line}\n`).join(""));
+}

@@ -1,4 +1,5 @@
 import { closeSync, writeSync } from "node:fs";
+import type { Variables } from "./script-environment.ts";
 
 /** The descriptor on which a server that `start` has launched says that it is ready. */
 export const READY_DESCRIPTOR = 3;
@@ -7,7 +8,7 @@ export const READY_DESCRIPTOR = 3;
 export const READY_DESCRIPTOR_VARIABLE = "MENAGERIE_READY_FD";
 
 /** Notifies the `start` command that the server is ready. Does nothing if the server was launched another way. */
-export function announceReady(variables: Readonly<Record<string, string | undefined>>): void {
+export function announceReady(variables: Variables): void {
   if (variables[READY_DESCRIPTOR_VARIABLE] !== String(READY_DESCRIPTOR)) return;
   try {
     writeSync(READY_DESCRIPTOR, "ready\n");

@@ -16,15 +16,10 @@ import { CliError, CliExit } from "../frame/cli-error.ts";
 import { serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { AdminFlags } from "../frame/flags.ts";
+import { printResult } from "../output.ts";
 import { accessEnsemble } from "../server-access.ts";
-import { withPlainErrors } from "../znodes/session.ts";
 
-/** The flags of `menagerie sessions`. */
-export interface SessionsFlags extends AdminFlags {
-  readonly json?: boolean;
-}
-
-type SessionsInvocation = Invocation<SessionsFlags>;
+type SessionsInvocation = Invocation<AdminFlags>;
 
 interface Sources {
   readonly directory: SessionDirectory;
@@ -79,15 +74,13 @@ export function showSession(invocation: SessionsInvocation): Promise<number> {
       const problem = [`No member lists the session ${id}. menagerie sessions lists the ids.`, ...notes];
       throw new CliError(problem.map(printable).join("\n"), CliExit.failed, "NOSESSION");
     }
-    invocation.output.out(
-      `${invocation.flags.json ? JSON.stringify(detail) : detailLines(detail).join("\n")}\n`,
-    );
+    printResult(invocation, detail, detailLines(detail));
   });
 }
 
 /** `menagerie sessions end ID` */
 export function endSession(invocation: SessionsInvocation): Promise<number> {
-  const { args, flags, variables, output } = invocation;
+  const { args, flags, variables } = invocation;
   const id = sessionIdOf(args[0]!);
   return withSources(invocation, async ({ serving }) => {
     // A local session is known only to its own server.
@@ -105,63 +98,61 @@ export function endSession(invocation: SessionsInvocation): Promise<number> {
         onUnknown: "Check whether the session still exists.",
       },
     );
-    output.out(`${flags.json ? JSON.stringify({ session: id, ended: true }) : `Ended the session ${id}.`}\n`);
+    printResult(invocation, { session: id, ended: true }, [`Ended the session ${id}.`]);
   });
 }
 
-function withSources(
+async function withSources(
   { flags, variables }: SessionsInvocation,
   work: (sources: Sources) => Promise<void>,
 ): Promise<number> {
-  return withPlainErrors(async () => {
-    const search = { opensSession: true, logsIn: true };
-    const { ensemble, client: options } = await accessEnsemble(
-      serverOf(flags, variables),
-      flags,
-      variables,
-      search,
-    ).catch((error) =>
-      Promise.reject(
-        error instanceof BadInputError
-          ? new CliError(error.message, (error.cause as CliError).exitCode)
-          : error,
-      ),
+  const search = { opensSession: true, logsIn: true };
+  const { ensemble, client: options } = await accessEnsemble(
+    serverOf(flags, variables),
+    flags,
+    variables,
+    search,
+  ).catch((error) =>
+    Promise.reject(
+      error instanceof BadInputError
+        ? new CliError(error.message, (error.cause as CliError).exitCode)
+        : error,
+    ),
+  );
+  const monitor = new EnsembleMonitor({ members: () => ensemble.all() });
+  const monitors = await monitor.monitors();
+  await Promise.all(monitors.map((each) => each.refresh()));
+  const serving = monitors.filter(({ status }) => isServing(status) || status.role === "read-only");
+  if (serving.length === 0) {
+    const states = monitors.map(({ status }) =>
+      printable(`${status.address}: ${status.problem ?? "no quorum"}`),
     );
-    const monitor = new EnsembleMonitor({ members: () => ensemble.all() });
-    const monitors = await monitor.monitors();
-    await Promise.all(monitors.map((each) => each.refresh()));
-    const serving = monitors.filter(({ status }) => isServing(status) || status.role === "read-only");
-    if (serving.length === 0) {
-      const states = monitors.map(({ status }) =>
-        printable(`${status.address}: ${status.problem ?? "no quorum"}`),
-      );
-      throw new CliError(
-        ["No server is serving clients.", ...states].join("\n"),
-        CliExit.failed,
-        "UNREACHABLE",
-      );
-    }
-    let client: Promise<Client> | undefined;
-    const isReadable: ReadableFilter = async (paths) => {
-      if (paths.length === 0) return new Set();
-      const servers = serving.map(({ member }) => member.address).join(",");
-      client ??= connect(servers, {
-        ...options,
-        connectDeadlineMs: DEADLINE_MS,
-        requestDeadlineMs: DEADLINE_MS,
-      });
-      return readable(await client, paths);
-    };
-    try {
-      await work({ directory: new SessionDirectory(monitor, () => new Set()), serving, isReadable });
-      return CliExit.ok;
-    } finally {
-      await client?.then(
-        (open) => open.close(),
-        () => undefined,
-      );
-    }
-  });
+    throw new CliError(
+      ["No server is serving clients.", ...states].join("\n"),
+      CliExit.failed,
+      "UNREACHABLE",
+    );
+  }
+  let client: Promise<Client> | undefined;
+  const isReadable: ReadableFilter = async (paths) => {
+    if (paths.length === 0) return new Set();
+    const servers = serving.map(({ member }) => member.address).join(",");
+    client ??= connect(servers, {
+      ...options,
+      connectDeadlineMs: DEADLINE_MS,
+      requestDeadlineMs: DEADLINE_MS,
+    });
+    return readable(await client, paths);
+  };
+  try {
+    await work({ directory: new SessionDirectory(monitor, () => new Set()), serving, isReadable });
+    return CliExit.ok;
+  } finally {
+    await client?.then(
+      (open) => open.close(),
+      () => undefined,
+    );
+  }
 }
 
 /** Accepts the decimal ids of the admin commands too. */

@@ -5,10 +5,11 @@ import type { Hold } from "../../recipes/hold.ts";
 import { Lock } from "../../recipes/lock.ts";
 import { printable } from "../../tools/printable.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
-import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
+import type { SessionFlags } from "../frame/flags.ts";
 import { checkPath } from "../frame/path-check.ts";
-import { openConnection, type SessionFlags, withPlainErrors } from "../znodes/session.ts";
+import { printResult } from "../output.ts";
+import { withConnection } from "../znodes/session.ts";
 import { exitCodeOfSignal, FORWARDED_SIGNALS, SupervisedCommand } from "./supervised-command.ts";
 
 /** The flags of `lock` and `elect`. Times are in seconds. */
@@ -32,38 +33,27 @@ export function lock(invocation: Invocation<HoldFlags>): Promise<number> {
 
 /** `menagerie elect`. An election has the znodes of a lock, as in `LeaderSelector`, so programs can take part too. */
 export function elect(invocation: Invocation<HoldFlags>): Promise<number> {
-  const { flags, trailing, output } = invocation;
+  const { flags, trailing } = invocation;
   if (!flags.list) return contend(invocation, "the leadership of");
   if (trailing.length > 0) throw new CliError("--list takes no command.");
   return withLock(invocation, async (election) => {
     const candidates = await election.contenders();
-    const lines = flags.json
-      ? [JSON.stringify({ leader: candidates[0] ?? null, candidates })]
-      : candidates.map(printable);
-    for (const line of lines) output.out(`${line}\n`);
+    printResult(invocation, { leader: candidates[0] ?? null, candidates }, candidates.map(printable));
     return candidates.length > 0 ? CliExit.ok : CliExit.failed;
   });
 }
 
 function withLock(
-  { args, flags, variables }: Invocation<HoldFlags>,
+  invocation: Invocation<HoldFlags>,
   work: (lock: Lock, client: Client) => Promise<number>,
 ): Promise<number> {
-  return withPlainErrors(async () => {
-    const path = checkPath(args[0]!);
-    const sessionTimeoutMs = Math.round(flags.sessionTimeout * 1000);
-    const connection = openConnection(serverOf(flags, variables), {
-      ...connectOptionsOf(flags, variables),
-      sessionTimeoutMs,
-    });
-    try {
-      await connection.ready(sessionTimeoutMs);
-      const client = connection.client;
-      return await work(new Lock(client, path, { data: idOf(flags) }), client);
-    } finally {
-      // This also releases the lock. Without a connection it does not wait, and the session expires instead.
-      await connection.close();
-    }
+  const { args, flags } = invocation;
+  const path = checkPath(args[0]!);
+  const sessionTimeoutMs = Math.round(flags.sessionTimeout * 1000);
+  // Closing the session releases the lock. Without a connection that does not wait, and the session expires instead.
+  return withConnection(invocation, { sessionTimeoutMs }, async (connection) => {
+    await connection.ready(sessionTimeoutMs);
+    return work(new Lock(connection.client, path, { data: idOf(flags) }), connection.client);
   });
 }
 
@@ -72,12 +62,12 @@ function idOf({ id }: HoldFlags): string {
 }
 
 function contend(invocation: Invocation<HoldFlags>, what: string): Promise<number> {
-  const { flags, trailing, variables, output } = invocation;
+  const { flags, trailing, variables } = invocation;
   return withLock(invocation, async (lock, client) => {
     const interrupt = new AbortController();
     let command: SupervisedCommand | undefined;
     const onSignal = (signal: NodeJS.Signals): void =>
-      command ? command.signal(signal) : interrupt.abort(signal);
+      void (command ? command.signal(signal) : interrupt.abort(signal));
     for (const signal of FORWARDED_SIGNALS) process.on(signal, onSignal);
     // Ctrl-Z would suspend only this process, and the command would outlive the session.
     const ignore = (): void => {};
@@ -94,7 +84,7 @@ function contend(invocation: Invocation<HoldFlags>, what: string): Promise<numbe
       const lost = abortOf(hold.signal);
       const fencingToken = String(hold.fencingToken);
       if (trailing.length === 0) {
-        output.out(`${flags.json ? JSON.stringify({ leader: idOf(flags), fencingToken }) : idOf(flags)}\n`);
+        printResult(invocation, { leader: idOf(flags), fencingToken }, [idOf(flags)]);
         await Promise.race([lost, abortOf(interrupt.signal)]);
         if (hold.isHeld) return CliExit.ok;
       } else if (hold.isHeld) {

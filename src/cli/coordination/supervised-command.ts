@@ -55,22 +55,17 @@ export class SupervisedCommand {
     });
   }
 
-  /** Sends a signal to all its processes. */
-  signal(signal: NodeJS.Signals): void {
-    this.#send(signal);
-  }
-
   /** Sends SIGTERM, and SIGKILL to whatever is left after `graceMs`. Resolves when the command has exited. */
   async stop(graceMs: number): Promise<void> {
     const deadline = performance.now() + graceMs;
-    this.#send("SIGTERM");
-    while (this.#send(0) && performance.now() < deadline) await sleep(POLL_MS);
-    this.#send("SIGKILL");
+    this.signal("SIGTERM");
+    while (this.signal(0) && performance.now() < deadline) await sleep(POLL_MS);
+    this.signal("SIGKILL");
     await this.exitCode;
   }
 
-  /** Returns whether a process was there to receive the signal. */
-  #send(signal: NodeJS.Signals | 0): boolean {
+  /** Sends a signal to all its processes, and returns whether one was there to receive it. */
+  signal(signal: NodeJS.Signals | 0): boolean {
     const { pid, exitCode } = this.#child;
     if (pid === undefined) return false;
     if (IS_WINDOWS) {

@@ -1,6 +1,6 @@
 import type { HoldFlags } from "../coordination/hold-commands.ts";
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
-import { CONNECTION_FLAGS, JSON_FLAG } from "../frame/flags.ts";
+import { CONNECTION_FLAGS, SESSION_FLAGS } from "../frame/flags.ts";
 import { seconds } from "../frame/values.ts";
 
 const COMMAND: ArgumentDefinition = {
@@ -68,8 +68,7 @@ const elect = defineCommand<HoldFlags>({
       description: "only print the candidates, the leader first; exit with 1 if there are none",
     },
     ...HOLD_FLAGS,
-    JSON_FLAG,
-    ...CONNECTION_FLAGS,
+    ...SESSION_FLAGS,
   ],
   examples: [
     "menagerie elect /leaders/scheduler --id web1 -- ./scheduler",

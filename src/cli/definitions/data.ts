@@ -1,9 +1,8 @@
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
-import { CONNECTION_FLAGS, POINT_IN_TIME } from "../frame/flags.ts";
+import { CONNECTION_FLAGS, POINT_IN_TIME, SESSION_FLAGS, type SessionFlags } from "../frame/flags.ts";
 import { wholeNumber } from "../frame/values.ts";
-import type { SessionFlags } from "../znodes/session.ts";
 import { historyCommand } from "./history.ts";
-import { acl, copy, create, edit, importTree, move, PATH, remove, SESSION_FLAGS, set } from "./writes.ts";
+import { acl, copy, create, edit, importTree, move, PATH, remove, set } from "./writes.ts";
 
 const ROOT: ArgumentDefinition = {
   syntax: "[path]",

@@ -1,11 +1,10 @@
 import { type CommandDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import {
-  CONNECTION_FLAGS,
   DATA_DIR_FLAG,
   DATA_LOG_DIR_FLAG,
   DRY_RUN_FLAG,
-  JSON_FLAG,
   POINT_IN_TIME,
+  SESSION_FLAGS,
   YES_FLAG,
 } from "../frame/flags.ts";
 import { nonEmpty, repeated, wholeNumber } from "../frame/values.ts";
@@ -38,7 +37,7 @@ export function historyCommand(
   return defineCommand<HistoryFlags>({
     ...own,
     name,
-    flags: [...(own.flags ?? []), JSON_FLAG, ...CONNECTION_FLAGS, ...HISTORY_FILE_FLAGS],
+    flags: [...(own.flags ?? []), ...SESSION_FLAGS, ...HISTORY_FILE_FLAGS],
     async run(invocation) {
       const { runHistoryCommand } = await import("../history/run-history-command.ts");
       const args = invocation.args.length === 0 && /^(ls|tree)$/.test(name) ? ["/"] : invocation.args;

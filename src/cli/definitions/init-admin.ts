@@ -1,7 +1,6 @@
 import { CliError } from "../frame/cli-error.ts";
 import { defineCommand } from "../frame/definition.ts";
-import { JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
-import type { SessionFlags } from "../znodes/session.ts";
+import { JSON_FLAG, SERVER_FLAGS, type SessionFlags } from "../frame/flags.ts";
 
 const CONNECT_TIMEOUT_MS = 30_000;
 

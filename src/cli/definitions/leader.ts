@@ -1,7 +1,7 @@
 import { defineCommand } from "../frame/definition.ts";
 import { ADMIN_FLAGS, type AdminFlags, JSON_FLAG } from "../frame/flags.ts";
 
-const transfer = defineCommand<AdminFlags & { readonly json?: boolean }>({
+const transfer = defineCommand<AdminFlags>({
   name: "transfer",
   summary: "move the leadership to another server without an election",
   details:

@@ -1,11 +1,11 @@
 import { defineCommand, type FlagDefinition } from "../frame/definition.ts";
-import { CONNECTION_FLAGS, DRY_RUN_FLAG, JSON_FLAG } from "../frame/flags.ts";
+import { DRY_RUN_FLAG, SESSION_FLAGS } from "../frame/flags.ts";
 import { wholeNumber } from "../frame/values.ts";
 import type { MemberFlags } from "../member/member-commands.ts";
 
 const load = () => import("../member/member-commands.ts");
 
-const CHANGE_FLAGS = [DRY_RUN_FLAG, JSON_FLAG, ...CONNECTION_FLAGS];
+const CHANGE_FLAGS = [DRY_RUN_FLAG, ...SESSION_FLAGS];
 
 const FORCE_FLAG: FlagDefinition = {
   syntax: "--force",
@@ -15,7 +15,7 @@ const FORCE_FLAG: FlagDefinition = {
 const list = defineCommand<MemberFlags>({
   name: "list",
   summary: "list the members, their states, and how many voters may fail",
-  flags: [JSON_FLAG, ...CONNECTION_FLAGS],
+  flags: SESSION_FLAGS,
   examples: ["menagerie member list --server zk1:2181"],
   run: async (invocation) => (await load()).listMembers(invocation),
 });

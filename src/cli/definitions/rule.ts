@@ -1,11 +1,10 @@
 import { defineCommand } from "../frame/definition.ts";
-import { CONNECTION_FLAGS, JSON_FLAG } from "../frame/flags.ts";
+import { SESSION_FLAGS } from "../frame/flags.ts";
 import { seconds } from "../frame/values.ts";
 import type { RuleFlags } from "../rule/rule-commands.ts";
 
 const load = () => import("../rule/rule-commands.ts");
 
-const FLAGS = [JSON_FLAG, ...CONNECTION_FLAGS];
 const TEN_YEARS_S = 3650 * 86_400;
 
 const add = defineCommand<RuleFlags>({
@@ -25,7 +24,7 @@ const add = defineCommand<RuleFlags>({
       parse: seconds(1, TEN_YEARS_S),
     },
     { syntax: "--comment <text>", description: "the reason for the rule" },
-    ...FLAGS,
+    ...SESSION_FLAGS,
   ],
   examples: [
     "menagerie rule add address 10.0.0.7 requests=100 --auth-file admin.txt",
@@ -38,7 +37,7 @@ const add = defineCommand<RuleFlags>({
 const list = defineCommand<RuleFlags>({
   name: "list",
   summary: "list the rules, who set them, and the clients that they have matched",
-  flags: FLAGS,
+  flags: SESSION_FLAGS,
   examples: ["menagerie rule list --auth-file admin.txt"],
   run: async (invocation) => (await load()).list(invocation),
 });
@@ -47,7 +46,7 @@ const enforce = defineCommand<RuleFlags>({
   name: "enforce",
   summary: "replace a report-only rule with one that is enforced",
   args: [{ syntax: "<id>", description: "the id of the rule" }],
-  flags: FLAGS,
+  flags: SESSION_FLAGS,
   examples: ["menagerie rule enforce 3"],
   run: async (invocation) => (await load()).enforce(invocation),
 });
@@ -56,7 +55,7 @@ const remove = defineCommand<RuleFlags>({
   name: "remove",
   summary: "remove rules",
   args: [{ syntax: "<ids...>", description: "the ids of the rules" }],
-  flags: FLAGS,
+  flags: SESSION_FLAGS,
   examples: ["menagerie rule remove 3 4"],
   run: async (invocation) => (await load()).remove(invocation),
 });
@@ -66,7 +65,7 @@ const suggest = defineCommand<RuleFlags>({
   summary: "propose to restrict each top-level subtree to the clients that have written in it",
   details:
     "It prints commands and changes nothing. Each member knows the writes of its clients since it started.",
-  flags: FLAGS,
+  flags: SESSION_FLAGS,
   examples: ["menagerie rule suggest --auth-file admin.txt"],
   run: async (invocation) => (await load()).suggest(invocation),
 });

@@ -1,13 +1,12 @@
-import type { SessionsFlags } from "../commands/sessions.ts";
 import { defineCommand } from "../frame/definition.ts";
-import { ADMIN_FLAGS, JSON_FLAG } from "../frame/flags.ts";
+import { ADMIN_FLAGS, type AdminFlags, JSON_FLAG } from "../frame/flags.ts";
 
 const load = () => import("../commands/sessions.ts");
 
 const ID = { syntax: "<id>", description: "the session's id, such as 0x100000a3c5e0001" };
 const FLAGS = [JSON_FLAG, ...ADMIN_FLAGS];
 
-const list = defineCommand<SessionsFlags>({
+const list = defineCommand<AdminFlags>({
   name: "list",
   summary: "list the sessions on all members, those that block others first",
   args: [
@@ -18,7 +17,7 @@ const list = defineCommand<SessionsFlags>({
   run: async (invocation) => (await load()).listSessions(invocation),
 });
 
-const show = defineCommand<SessionsFlags>({
+const show = defineCommand<AdminFlags>({
   name: "show",
   summary: "show a session's connection, ephemerals, watches, locks and elections",
   details: "It shows only the paths that your credentials let you see.",
@@ -28,7 +27,7 @@ const show = defineCommand<SessionsFlags>({
   run: async (invocation) => (await load()).showSession(invocation),
 });
 
-const end = defineCommand<SessionsFlags>({
+const end = defineCommand<AdminFlags>({
   name: "end",
   summary: "end a session, which deletes its ephemerals and releases its locks",
   details: "This needs an administrator and an AdminServer. The client may open a new session at once.",

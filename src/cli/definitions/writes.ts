@@ -1,15 +1,11 @@
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
-import { AUTH_FLAGS, CONNECTION_FLAGS, DRY_RUN_FLAG, JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
+import { AUTH_FLAGS, DRY_RUN_FLAG, SERVER_FLAGS, SESSION_FLAGS, type SessionFlags } from "../frame/flags.ts";
 import { seconds, wholeNumber } from "../frame/values.ts";
-import type { SessionFlags } from "../znodes/session.ts";
-import type { CopyFlags, ImportFlags } from "../znodes/transfer-commands.ts";
+import type { ImportFlags } from "../znodes/transfer-commands.ts";
 import type { AclFlags, CreateFlags, DeleteFlags, SetFlags } from "../znodes/write-commands.ts";
 
 /** The argument of a command about one znode. */
 export const PATH: ArgumentDefinition = { syntax: "<path>", description: "the znode", complete: "znode" };
-
-/** The flags of a command that opens a session and prints a result. */
-export const SESSION_FLAGS: readonly FlagDefinition[] = [JSON_FLAG, ...CONNECTION_FLAGS];
 
 const DATA: ArgumentDefinition = {
   syntax: "[data]",
@@ -196,7 +192,7 @@ const DESTINATION_FLAGS = [...SERVER_FLAGS, ...AUTH_FLAGS].map(({ syntax, aliase
   description: `${syntax.split(" ")[0]} for the destination`,
 }));
 
-export const copy = defineCommand<CopyFlags>({
+export const copy = defineCommand<ImportFlags>({
   name: "copy",
   suggestedFor: ["cp"],
   group: "data",

@@ -92,8 +92,8 @@ export interface CommandDefinition<Flags = never> {
   /** Surplus arguments reach the command. Only for read-only commands that were released that way. */
   readonly allowsSurplusArgs?: boolean;
   /**
-   * Resolves with the exit code, or throws a `CliError`. It must load its code with `import()`, because every start of
-   * a server loads all definitions.
+   * Resolves with the exit code, or throws a `CliError` or an error of the client or of an action. It must load its
+   * code with `import()`, because every start of a server loads all definitions.
    */
   readonly run?: (invocation: Invocation<Flags>) => Promise<number>;
 }

@@ -16,8 +16,13 @@ export interface ConnectionFlags {
   readonly authFile?: string | undefined;
 }
 
+/** The values of {@link SESSION_FLAGS}. */
+export interface SessionFlags extends ConnectionFlags {
+  readonly json?: boolean;
+}
+
 /** The values of {@link ADMIN_FLAGS}. */
-export interface AdminFlags extends ConnectionFlags {
+export interface AdminFlags extends SessionFlags {
   readonly admin?: string | undefined;
 }
 
@@ -86,6 +91,9 @@ export const DATA_LOG_DIR_FLAG: FlagDefinition = {
 };
 
 export const JSON_FLAG: FlagDefinition = { syntax: "--json", description: "print JSON, one value per line" };
+
+/** The flags of a command that opens a session and prints a result. */
+export const SESSION_FLAGS: readonly FlagDefinition[] = [JSON_FLAG, ...CONNECTION_FLAGS];
 
 export const YES_FLAG: FlagDefinition = { syntax: "-y, --yes", description: "do not ask for confirmation" };
 

@@ -49,8 +49,10 @@ export async function runCommandLine(
       if (!isJson || exitCode === CliExit.ok) return exitCode;
       error = new CliError(error.message, exitCode, "USAGE");
     }
-    if (!(error instanceof CliError)) throw error;
-    const { message, code, exitCode } = error;
+    // The wording loads the client, which most starts do not need.
+    const known = error instanceof CliError ? error : (await import("./wording.ts")).menagerieError(error);
+    if (known === undefined) throw error;
+    const { message, code, exitCode } = known;
     context.output.err(`${isJson ? JSON.stringify({ error: { message, code, exitCode } }) : message}\n`);
     return exitCode;
   }

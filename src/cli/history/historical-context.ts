@@ -1,7 +1,8 @@
 import type { Client } from "../../client/client.ts";
 import type { HistoryLine, HistoryQuery } from "../../protocol/history.ts";
-import type { Console } from "../print/console.ts";
+import type { Console } from "../output.ts";
 import type { Painter } from "../print/painter.ts";
+import type { ReadViewOptions } from "../views/reads.ts";
 import type { ViewContext } from "../views/view-context.ts";
 
 /** Runs a history query on a server, or on its files. */
@@ -19,4 +20,22 @@ export interface HistoricalContext {
   readonly paint: Painter;
   readonly isJson: boolean;
   readonly signal: AbortSignal;
+}
+
+/** The options of a command that can query history. */
+export type HistoricalOptions = ReadViewOptions & {
+  readonly at?: string | undefined;
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
+  readonly last?: number | undefined;
+  readonly yes?: boolean | undefined;
+  readonly txn?: boolean | undefined;
+  readonly partial?: boolean | undefined;
+  readonly dryRun?: boolean | undefined;
+};
+
+/** A parsed historical command, from the shell or from `menagerie`. */
+export interface HistoricalArgs {
+  readonly args: readonly string[];
+  readonly options: HistoricalOptions;
 }

@@ -27,7 +27,8 @@ export function withOrigins(
 ): QueryHistory {
   return async function* (query) {
     const origins = new Map<string, Origin | undefined>();
-    let members: Members | undefined;
+    let clients: Client[] | undefined;
+    let working: Set<Client> | undefined;
     let misses = 0;
     try {
       for await (const line of sendQuery(query)) {
@@ -36,15 +37,16 @@ export function withOrigins(
           continue;
         }
         if (!origins.has(line.session) && origins.size < LOOKUPS_MAX && misses < MISSES_MAX) {
-          members ??= new Members(await connectToEach(connectString, options), signal);
-          const origin = await members.originOf(line);
+          clients ??= await connectToEach(connectString, options);
+          working ??= new Set(clients);
+          const origin = await originOf(line, working, signal);
           origins.set(line.session, origin);
           misses = origin === undefined ? misses + 1 : 0;
         }
         yield { ...line, ...origins.get(line.session) };
       }
     } finally {
-      await members?.close();
+      await Promise.all(clients?.map((client) => client.close()) ?? []);
     }
   };
 }
@@ -63,48 +65,30 @@ async function connectToEach(connectString: string, options: ConnectOptions): Pr
     .map(({ address }) => connectLazily(address + chroot, options));
 }
 
-/** A session on each server. A server that fails is left out from then on. */
-class Members {
-  readonly #clients: Client[];
-  readonly #failed = new Set<Client>();
-  readonly #signal: AbortSignal;
-
-  constructor(clients: Client[], signal: AbortSignal) {
-    this.#clients = clients;
-    this.#signal = signal;
-  }
-
-  async originOf(change: ChangeLine): Promise<Origin | undefined> {
-    const working = this.#clients.filter((client) => !this.#failed.has(client));
-    const found = await Promise.all(working.map((client) => this.#lookUp(client, change)));
-    return found.find((origin) => origin !== undefined);
-  }
-
-  async close(): Promise<void> {
-    await Promise.all(this.#clients.map((client) => client.close()));
-  }
-
-  async #lookUp(client: Client, { path, zxid }: ChangeLine): Promise<Origin | undefined> {
-    const signal = AbortSignal.any([this.#signal, AbortSignal.timeout(QUERY_MS)]);
-    const from = zxidText((Number(zxid) - 1) as Zxid);
+/** Looks a change up on all servers. A server that fails is removed from `working`. */
+async function originOf(
+  change: ChangeLine,
+  working: Set<Client>,
+  signal: AbortSignal,
+): Promise<Origin | undefined> {
+  const { path, zxid } = change;
+  const from = zxidText((Number(zxid) - 1) as Zxid);
+  const query = { queryType: "changes", path, from, to: zxid, dataBytesMax: 0 } as const;
+  const lookups = [...working].map(async (client) => {
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(QUERY_MS)]);
     let origin: Origin | undefined;
     try {
-      await client.sync("/", { signal });
-      for await (const line of sendHistoryQuery(
-        client,
-        { queryType: "changes", path, from, to: zxid, dataBytesMax: 0 },
-        signal,
-      ))
-        if (line.type === "change" && line.addresses?.length)
-          origin = {
-            users: line.users ?? [],
-            addresses: line.addresses,
-            ...(line.clientName && { clientName: line.clientName }),
-          };
+      await client.sync("/", { signal: deadline });
+      for await (const line of sendHistoryQuery(client, query, deadline)) {
+        if (line.type !== "change" || !line.addresses?.length) continue;
+        const { users = [], addresses, clientName } = line;
+        origin = { users, addresses, ...(clientName && { clientName }) };
+      }
     } catch {
       // The change itself is known, and the command says that its origin is not.
-      this.#failed.add(client);
+      working.delete(client);
     }
     return origin;
-  }
+  });
+  return (await Promise.all(lookups)).find((origin) => origin !== undefined);
 }

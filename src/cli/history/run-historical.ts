@@ -1,23 +1,21 @@
 import { lastDeletion } from "../../actions/undo/last-deletion.ts";
 import type { Client } from "../../client/client.ts";
 import { parsePointInTime } from "../../history/point-in-time.ts";
-import { HistoryError, type HistoryQuery } from "../../protocol/history.ts";
-import { CliError, CliExit } from "../frame/cli-error.ts";
+import type { HistoryQuery } from "../../protocol/history.ts";
 import { checkPath } from "../frame/path-check.ts";
 import { READS } from "../views/reads.ts";
-import { jsonLine } from "../views/view-context.ts";
+import { viewOutput } from "../views/view-context.ts";
 import { AuthorNames } from "./author-names.ts";
-import { type HistoricalArgs, type HistoricalOptions, misuse, requireValue } from "./historical-args.ts";
 import { historicalClient } from "./historical-client.ts";
-import type { HistoricalContext } from "./historical-context.ts";
+import type { HistoricalArgs, HistoricalContext, HistoricalOptions } from "./historical-context.ts";
 import { printLine } from "./line-text.ts";
 import { undo } from "./undo.ts";
-import type { HistoryCommandName } from "./usage.ts";
+import { type HistoryCommandName, misuse, requireValue } from "./usage.ts";
 
 const NO_ORIGIN =
   "Note: The user and address of some sessions are unknown. The server that serves a client records them if it has history.recordClients=true.";
 
-/** Runs a historical command, for both the shell and `menagerie`. @throws CliError, or a client error */
+/** Runs a historical command, for both the shell and `menagerie`. @throws what `cliErrorOf` can word */
 export async function runHistorical(
   name: HistoryCommandName,
   provided: HistoricalArgs,
@@ -25,14 +23,10 @@ export async function runHistorical(
 ): Promise<void> {
   for (const option of ["at", "from", "to"] as const)
     if (provided.options[option] !== undefined) requireValue(option, provided.options[option]);
-  try {
-    if (name === "history") await runHistory(provided, context);
-    else if (name === "diff") await runDiff(provided, context);
-    else if (name === "undo") await runUndo(provided, context);
-    else await runRead(name, provided, context);
-  } catch (error) {
-    throw error instanceof HistoryError ? new CliError(error.message, CliExit.failed, error.code) : error;
-  }
+  if (name === "history") await runHistory(provided, context);
+  else if (name === "diff") await runDiff(provided, context);
+  else if (name === "undo") await runUndo(provided, context);
+  else await runRead(name, provided, context);
 }
 
 function runHistory({ args, options }: HistoricalArgs, context: HistoricalContext): Promise<void> {
@@ -40,22 +34,15 @@ function runHistory({ args, options }: HistoricalArgs, context: HistoricalContex
   const path = checkPath(args[0]!);
   const depth = options.recursive ? -1 : 0;
   const query = { queryType: "changes", path, depth, ...rangeOf(options), last: options.last } as const;
-  return printAnswer(
-    query,
-    `No changes of ${path}${depth === 0 ? " itself. Add -R for its subtree" : ""}.`,
-    context,
-  );
+  const ifEmpty = `No changes of ${path}${depth === 0 ? " itself. Add -R for its subtree" : ""}.`;
+  return printQuery(query, ifEmpty, context);
 }
 
 function runDiff({ args, options }: HistoricalArgs, context: HistoricalContext): Promise<void> {
   if (options.from === undefined) throw misuse("diff", "--from is missing");
   checkCount("diff", args, 0, 1);
-  const [path = "/"] = args;
-  return printAnswer(
-    { queryType: "diff", path: checkPath(path), ...rangeOf(options) },
-    "No differences.",
-    context,
-  );
+  const path = checkPath(args[0] ?? "/");
+  return printQuery({ queryType: "diff", path, ...rangeOf(options) }, "No differences.", context);
 }
 
 async function runUndo({ args, options }: HistoricalArgs, context: HistoricalContext): Promise<void> {
@@ -74,7 +61,7 @@ async function runRead(
   { args, options }: HistoricalArgs,
   context: HistoricalContext,
 ): Promise<void> {
-  const { console, isJson, paint, signal } = context;
+  const { console, isJson, outBytes, paint, signal } = context;
   const read = READS[name];
   checkCount(name, args, read.argsMin, read.argsMax);
   const path = checkPath(args[0] ?? "/");
@@ -82,23 +69,11 @@ async function runRead(
   const query = { queryType: "state", path, depth, dataBytesMax, at: pointInTimeOf(options.at) } as const;
   // These commands only read.
   const client = (await historicalClient(query, context)) as Client;
-  const unlessJson = <T>(print?: (value: T) => void) =>
-    print && ((value: T) => (isJson ? undefined : print(value)));
-  const [out, err, outBytes] = [
-    unlessJson((line: string) => console.out(line))!,
-    unlessJson((line: string) => console.err(line))!,
-    unlessJson(context.outBytes),
-  ];
-  const result = await read.show(
-    path,
-    options,
-    { client, out, err, outBytes, emit() {}, isJson, paint, signal },
-    args[1],
-  );
-  if (isJson) console.out(jsonLine(result));
+  const view = { ...viewOutput(console, isJson, outBytes), client, paint, signal };
+  view.emit(await read.show(path, options, view, args[1]));
 }
 
-async function printAnswer(query: HistoryQuery, ifEmpty: string, context: HistoricalContext): Promise<void> {
+async function printQuery(query: HistoryQuery, ifEmpty: string, context: HistoricalContext): Promise<void> {
   let isEmpty = true;
   let lacksOrigin = false;
   const names = new AuthorNames();

@@ -1,16 +1,15 @@
+import type { Client } from "../../client/client.ts";
 import { parseConnectString } from "../../client/connect-string.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
+import type { SessionFlags } from "../frame/flags.ts";
 import { checkPath } from "../frame/path-check.ts";
-import type { Output } from "../output.ts";
-import { plainConsole } from "../print/console.ts";
+import { type Output, plainConsole } from "../output.ts";
 import { painter } from "../print/painter.ts";
 import { READS } from "../views/reads.ts";
-import { type SessionFlags, withPlainErrors, withSession } from "../znodes/session.ts";
-import type { HistoricalOptions } from "./historical-args.ts";
-import type { QueryHistory } from "./historical-context.ts";
-import { withOrigins } from "./other-members.ts";
+import { withSession } from "../znodes/session.ts";
+import type { HistoricalOptions, QueryHistory } from "./historical-context.ts";
 import { type FileFlags, queryFiles } from "./query-files.ts";
 import { queryServer } from "./query-server.ts";
 import { runHistorical } from "./run-historical.ts";
@@ -48,16 +47,13 @@ export async function runHistoryCommand(
 
 async function run(name: HistoryCommandName, invocation: Invocation<HistoryFlags>): Promise<number> {
   const { args, flags, variables, output } = invocation;
-  const options: HistoricalOptions = flags;
   const files = filesOf(name, flags);
   const isLimited =
     name === "history" &&
     process.stdout.isTTY === true &&
     !flags.json &&
     !flags.all &&
-    (options.from ?? options.last) === undefined;
-  const limited = (sendQuery: QueryHistory): QueryHistory =>
-    isLimited ? newestOnly(sendQuery, output) : sendQuery;
+    (flags.from ?? flags.last) === undefined;
   const terminal = {
     console: plainConsole(output),
     outBytes: output.out,
@@ -65,45 +61,29 @@ async function run(name: HistoryCommandName, invocation: Invocation<HistoryFlags
     isJson: flags.json === true,
     prompt: name === "undo" ? await invocation.prompt() : undefined,
   };
+  const runOn = (source: QueryHistory, client?: Client, signal = new AbortController().signal) => {
+    const sendQuery = isLimited ? newestOnly(source, output) : source;
+    return runHistorical(name, { args, options: flags }, { ...terminal, sendQuery, client, signal });
+  };
   // MENAGERIE_SERVER does not count here: it must not turn a plan from files into writes.
   if (files !== undefined && flags.server === undefined)
-    return withPlainErrors(async () => {
-      const { signal } = new AbortController();
-      await runHistorical(
-        name,
-        { args, options },
-        {
-          ...terminal,
-          sendQuery: limited(queryFiles(files)),
-          client: undefined,
-          signal,
-        },
-      );
-      return CliExit.ok;
-    });
+    return runOn(queryFiles(files)).then(() => CliExit.ok);
   return withSession(invocation, (context) => {
     const { client, connection, signal } = context;
-    if (name in READS && options.at === undefined) {
+    if (name in READS && flags.at === undefined) {
       const { argsMax, show } = READS[name as keyof typeof READS];
       if (args.length > argsMax) context.err(`Ignored: ${args.slice(argsMax).join(" ")}`);
-      return show(checkPath(args[0]!), options, context, args[1]);
+      return show(checkPath(args[0]!), flags, context, args[1]);
     }
-    if (files !== undefined && parseConnectString(connection.connectString).chroot !== "")
+    if (files === undefined)
+      return runOn(
+        queryServer(connection, client, connectOptionsOf(flags, variables), signal),
+        client,
+        signal,
+      );
+    if (parseConnectString(connection.connectString).chroot !== "")
       throw new CliError("The files have full paths, so --server must have no chroot");
-    const sendQuery =
-      files === undefined
-        ? withOrigins(
-            queryServer(connection.client, client, signal),
-            connection.connectString,
-            connectOptionsOf(flags, variables),
-            signal,
-          )
-        : queryFiles(files);
-    return runHistorical(
-      name,
-      { args, options },
-      { ...terminal, sendQuery: limited(sendQuery), client, signal },
-    );
+    return runOn(queryFiles(files), client, signal);
   });
 }
 

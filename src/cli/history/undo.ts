@@ -11,8 +11,7 @@ import { parentOf } from "../../protocol/path.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { stepProgress } from "../print/step-progress.ts";
 import { applyRedactions } from "./apply-redactions.ts";
-import type { HistoricalOptions } from "./historical-args.ts";
-import type { HistoricalContext } from "./historical-context.ts";
+import type { HistoricalContext, HistoricalOptions } from "./historical-context.ts";
 import { printLine } from "./line-text.ts";
 
 const UNCHANGED = "Nothing was changed";

@@ -1,3 +1,5 @@
+import { CliError } from "../frame/cli-error.ts";
+
 /** The commands that can query history: their synopses and descriptions. */
 export const HISTORY_COMMANDS = {
   history: ["path [-R] [--from time] [--to time] [--last count]", "list who changed a znode, when and how"],
@@ -20,4 +22,14 @@ export function isHistorical(name: string, args: readonly string[]): name is His
   if (!Object.hasOwn(HISTORY_COMMANDS, name)) return false;
   const mark = name === "history" ? /^(\/|--)/ : name === "diff" ? /^--(from|to)(=|$)/ : /^--at(=|$)/;
   return args.some((arg) => mark.test(arg));
+}
+
+/** Rejects a value that is missing, empty, or really the next option. */
+export function requireValue(name: string, value: string | undefined): void {
+  if (!value || value.startsWith("--")) throw new CliError(`--${name} needs a value`);
+}
+
+/** The error for wrong arguments, with the command's synopsis. */
+export function misuse(name: HistoryCommandName, problem: string): CliError {
+  return new CliError(`${problem}\nUsage: ${name} ${HISTORY_COMMANDS[name][0]}`);
 }

@@ -21,7 +21,8 @@ import { addressesOf } from "../frame/admin-discovery.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
-import { type SessionFlags, withPlainErrors } from "../znodes/session.ts";
+import type { SessionFlags } from "../frame/flags.ts";
+import { printResult } from "../output.ts";
 
 /** The flags of `menagerie member`. */
 export interface MemberFlags extends SessionFlags {
@@ -57,7 +58,7 @@ export function listMembers(invocation: MemberInvocation): Promise<number> {
       address,
     ]);
     const margin = tolerates === null ? "groups or weights decide" : `${tolerates} more may fail`;
-    print(invocation, { version, voters, tolerates, members }, [
+    printResult(invocation, { version, voters, tolerates, members }, [
       ...formatTable([["ID", "ROLE", "STATE", "ZXID", "ADDRESS"], ...rows]),
       `Configuration ${version}. Voters: ${voters}; ${margin}.`,
     ]);
@@ -110,35 +111,33 @@ function change(
     const { summary, isChange, members } = outcome;
     const verdict = isChange ? (isDryRun ? "Would" : "Done:") : "Nothing to do:";
     const json = { changed: isChange && !isDryRun, dryRun: isDryRun, summary };
-    print(invocation, { ...json, members: members.servers.map(describe) }, [
+    printResult(invocation, { ...json, members: members.servers.map(describe) }, [
       `${verdict} ${summary}. Voters${isChange ? " afterwards" : ""}: ${voterIds(members).join(", ")}.`,
     ]);
   });
 }
 
-function withEditor(
+async function withEditor(
   { flags, variables }: MemberInvocation,
   work: (editor: MemberEditor) => Promise<void>,
 ): Promise<number> {
-  return withPlainErrors(async () => {
-    const servers = serverOf(flags, variables);
-    const options = connectOptionsOf(flags, variables);
-    const provided = addressesOf(servers);
-    // The configuration is outside of any chroot.
-    const client = await connect(servers.replace(/\/.*/s, ""), { ...options, requestDeadlineMs: TIMEOUT_MS });
-    const status = async (server: ServerSpec, members: Members): Promise<string> => {
-      const address = clientAddressOf(server, members, options.tls !== undefined, provided[0]!.port);
-      return address === undefined ? "" : memberAt({ ...address, adminUrl: undefined }, options).word("srvr");
-    };
-    try {
-      await work(new MemberEditor({ client, status, pause: () => sleep(PAUSE_MS) }));
-      return CliExit.ok;
-    } catch (error) {
-      throw explained(error);
-    } finally {
-      await client.close();
-    }
-  });
+  const servers = serverOf(flags, variables);
+  const options = connectOptionsOf(flags, variables);
+  const provided = addressesOf(servers);
+  // The configuration is outside of any chroot.
+  const client = await connect(servers.replace(/\/.*/s, ""), { ...options, requestDeadlineMs: TIMEOUT_MS });
+  const status = async (server: ServerSpec, members: Members): Promise<string> => {
+    const address = clientAddressOf(server, members, options.tls !== undefined, provided[0]!.port);
+    return address === undefined ? "" : memberAt({ ...address, adminUrl: undefined }, options).word("srvr");
+  };
+  try {
+    await work(new MemberEditor({ client, status, pause: () => sleep(PAUSE_MS) }));
+    return CliExit.ok;
+  } catch (error) {
+    throw explained(error);
+  } finally {
+    await client.close();
+  }
 }
 
 /** A line without a client port is assumed to have the usual one, unless that could lead to another member. */
@@ -177,10 +176,6 @@ function describe(server: ServerSpec): { id: number; role: string; address: stri
     .replace(`:${server.peerType};`, ";")
     .replace(/:(participant|observer)$/, "");
   return { id: server.id, role: server.peerType === "observer" ? "observer" : "voter", address };
-}
-
-function print({ flags, output }: MemberInvocation, json: object, lines: readonly string[]): void {
-  output.out(`${flags.json ? JSON.stringify(json) : lines.join("\n")}\n`);
 }
 
 function parseId(text: string): number {

@@ -1,4 +1,5 @@
 import picocolors from "picocolors";
+import type { Variables } from "../script-environment.ts";
 
 /** Functions that colour text, or return it unchanged if colours are off. */
 export interface Painter {
@@ -16,10 +17,7 @@ export interface Painter {
  * Enables colours on a terminal only. A non-empty NO_COLOR disables them (https://no-color.org), and FORCE_COLOR
  * enables them elsewhere.
  */
-export function painter(
-  isTerminal: boolean,
-  variables: Readonly<Record<string, string | undefined>>,
-): Painter {
+export function painter(isTerminal: boolean, variables: Variables): Painter {
   const isForced = Boolean(variables.FORCE_COLOR) && variables.FORCE_COLOR !== "0";
   const isColored = !variables.NO_COLOR && (isForced || (isTerminal && variables.TERM !== "dumb"));
   const { dim, bold, red, green, yellow, cyan } = picocolors.createColors(isColored);

@@ -9,7 +9,7 @@ import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import { EnsembleMembers } from "../frame/ensemble-members.ts";
-import type { SessionFlags } from "../znodes/session.ts";
+import type { SessionFlags } from "../frame/flags.ts";
 
 const TIMEOUT_MS = 15_000;
 const MEMBER_TIMEOUT_MS = 5_000;
@@ -25,8 +25,8 @@ export interface MemberSessions {
 /** Runs `work` with sessions on all members that can be found from `--server`. @throws CliError, ActionError */
 export async function withMemberSessions(
   { flags, variables }: Invocation<SessionFlags>,
-  work: (sessions: MemberSessions) => Promise<void>,
-): Promise<void> {
+  work: (sessions: MemberSessions) => Promise<number>,
+): Promise<number> {
   const servers = serverOf(flags, variables);
   if (/\/./.test(servers)) throw new CliError("Rules name full paths, so --server must have no chroot.");
   const options = connectOptionsOf(flags, variables);
@@ -42,16 +42,16 @@ export async function withMemberSessions(
     const addresses = (await new EnsembleMembers(named, search).all()).map(({ address }) => address);
     const config = await (await open(addresses.join(","), TIMEOUT_MS)).get(CONFIG_PATH).catch(asMissing);
     const members = membershipIn(new TextDecoder().decode(config?.data ?? undefined));
-    const answers = await Promise.all(
+    const attempts = await Promise.all(
       addresses.map(async (address) => {
         const client = await open(address, MEMBER_TIMEOUT_MS).catch(asMissing);
         return { address, client, report: client && (await readRules(client)) };
       }),
     );
     const clients = new Map(
-      answers.flatMap(({ client, report }) => (report ? [[report.serverId, client!]] : [])),
+      attempts.flatMap(({ client, report }) => (report ? [[report.serverId, client!]] : [])),
     );
-    const others = answers.filter(({ client, report }) => client !== undefined && report === undefined);
+    const others = attempts.filter(({ client, report }) => client !== undefined && report === undefined);
     const warnings = others.map(
       ({ address }) =>
         `${address} is an Apache or older server. It enforces no rule, so its clients can evade them.`,
@@ -64,14 +64,14 @@ export async function withMemberSessions(
       );
     const missing = (members?.servers.length ?? 0) - clients.size - others.length;
     if (missing > 0) {
-      const silent = answers.filter(({ client }) => client === undefined).map(({ address }) => address);
+      const silent = attempts.filter(({ client }) => client === undefined).map(({ address }) => address);
       const which = silent.length > 0 ? `${silent.join(", ")} did not answer` : "name them all in --server";
       warnings.push(
         `${missing} of ${members!.servers.length} members could not be asked (${which}). A current Menagerie server ` +
           "enforces the rules whenever it serves, but an Apache or older one does not.",
       );
     }
-    await work({ clients: [...clients.values()], warnings });
+    return await work({ clients: [...clients.values()], warnings });
   } finally {
     await Promise.all(opened.map((client) => client.close()));
   }

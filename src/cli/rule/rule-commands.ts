@@ -9,14 +9,15 @@ import {
 } from "../../actions/rules.ts";
 import { wallMs } from "../../base/real-time.ts";
 import { formatTable } from "../../base/table.ts";
-import { shellWord } from "../../base/text.ts";
+import { counted, shellWord } from "../../base/text.ts";
 import { parseRule, type Rule, RuleError } from "../../core/access/rules/rule.ts";
 import { isInSubtree } from "../../core/tree/subtree-counter.ts";
 import type { RuleStatus, RulesReport } from "../../protocol/rules.ts";
 import { printable } from "../../tools/printable.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import type { Invocation } from "../frame/definition.ts";
-import { type SessionFlags, withPlainErrors } from "../znodes/session.ts";
+import type { SessionFlags } from "../frame/flags.ts";
+import { printResult } from "../output.ts";
 import { type MemberSessions, withMemberSessions } from "./member-sessions.ts";
 
 /** The flags of `menagerie rule`. */
@@ -74,13 +75,15 @@ async function added(sessions: MemberSessions, id: string, provided?: Rule): Pro
   const servers = reports
     .filter(({ rules }) => rules.some((each) => each.id === id))
     .map(({ serverId }) => serverId);
-  const where = servers.length === 1 ? "1 server" : `${servers.length} servers`;
   const mode = status.reportOnly ? "reports" : "is enforced";
   const until = status.expires === undefined ? "" : ` until ${timeText(status.expires)}`;
   const next = `See what it matches with \`menagerie rule list\`, then run \`menagerie rule enforce ${id}\`.`;
   return {
     json: { ...status, servers },
-    lines: [`Rule ${id} ${mode} on ${where}${until}: ${status.rule}`, ...(status.reportOnly ? [next] : [])],
+    lines: [
+      `Rule ${id} ${mode} on ${counted(servers.length, "server")}${until}: ${status.rule}`,
+      ...(status.reportOnly ? [next] : []),
+    ],
     warnings: [...reports[0]!.warnings, ...overlaps(id, rule, reports[0]!.rules)],
   };
 }
@@ -192,17 +195,17 @@ function run(
   work: (sessions: MemberSessions) => Promise<Result>,
 ): Promise<number> {
   const { flags, output } = invocation;
-  return withPlainErrors(async () => {
-    await withMemberSessions(invocation, async (sessions) => {
-      const result = await work(sessions).catch((error) => {
-        if (!flags.json) for (const line of sessions.warnings) output.err(`Warning: ${printable(line)}\n`);
-        throw error;
-      });
-      const warnings = [...sessions.warnings, ...(result.warnings ?? [])];
-      if (flags.json) return output.out(`${JSON.stringify({ ...result.json, warnings })}\n`);
-      output.out(result.lines.map((line) => `${printable(line)}\n`).join(""));
-      for (const line of warnings) output.err(`Warning: ${printable(line)}\n`);
+  return withMemberSessions(invocation, async (sessions) => {
+    const warn = (lines: readonly string[]): void => {
+      if (!flags.json) for (const line of lines) output.err(`Warning: ${printable(line)}\n`);
+    };
+    const result = await work(sessions).catch((error) => {
+      warn(sessions.warnings);
+      throw error;
     });
+    const warnings = [...sessions.warnings, ...(result.warnings ?? [])];
+    printResult(invocation, { ...result.json, warnings }, result.lines.map(printable));
+    warn(warnings);
     return CliExit.ok;
   });
 }

@@ -13,7 +13,7 @@ const DEAD: ReadonlySet<ClientState> = new Set<ClientState>(["expired", "authFai
 /** A command's session with the servers of one connect string. */
 export class CommandConnection {
   readonly connectString: string;
-  readonly #client: Client;
+  readonly client: Client;
   readonly #waiting = new Set<() => void>();
   #failures: ServerReason[] = [];
   protected isClosing = false;
@@ -21,8 +21,8 @@ export class CommandConnection {
   /** @throws MisuseError if the connect string is invalid */
   constructor(connectString: string, open: OpenClient) {
     this.connectString = connectString;
-    this.#client = open(connectString, this.#log());
-    this.#client.on("state", () => {
+    this.client = open(connectString, this.#log());
+    this.client.on("state", () => {
       if (this.isConnected) this.#failures = [];
       this.#changed();
     });
@@ -30,15 +30,11 @@ export class CommandConnection {
 
   /** Whether the session can still be used. */
   get isAlive(): boolean {
-    return !this.isClosing && !DEAD.has(this.#client.state);
-  }
-
-  get client(): Client {
-    return this.#client;
+    return !this.isClosing && !DEAD.has(this.client.state);
   }
 
   get state(): ClientState {
-    return this.#client.state;
+    return this.client.state;
   }
 
   protected get isConnected(): boolean {
@@ -55,7 +51,7 @@ export class CommandConnection {
     while (!this.isConnected && this.isAlive) {
       if (signal?.aborted === true) throw interrupted();
       const left = deadline - Date.now();
-      const hasTriedAll = this.#failures.length - before >= Math.max(1, this.#client.serverCount);
+      const hasTriedAll = this.#failures.length - before >= Math.max(1, this.client.serverCount);
       if (hasTriedAll || left <= 0) throw this.lossError(path);
       await this.#change(left, signal);
     }
@@ -79,7 +75,7 @@ export class CommandConnection {
     if (this.isClosing) return;
     this.isClosing = true;
     this.#changed();
-    await this.#client.close();
+    await this.client.close();
   }
 
   #changed(): void {

@@ -1,19 +1,19 @@
+import { TextLines } from "../../base/decode-text.ts";
 import { connectLazily } from "../../client/connect.ts";
 import type { ConnectOptions } from "../../client/options.ts";
 import { CliExit } from "../frame/cli-error.ts";
 import { terminalPrompt } from "../frame/terminal-prompt.ts";
-import { type Output, processOutput } from "../output.ts";
-import { plainConsole } from "../print/console.ts";
+import { type Output, plainConsole, processOutput } from "../output.ts";
 import { painter } from "../print/painter.ts";
+import type { Variables } from "../script-environment.ts";
 import type { OpenClient } from "../session/connection.ts";
+import type { ShellOptions } from "./command.ts";
 import { commandError } from "./output/error-text.ts";
 import { eventLines, stateEvent } from "./output/event-text.ts";
+import { helpText } from "./output/usage.ts";
 import { type ProgramArguments, readArguments } from "./parsing/program-arguments.ts";
-import { awaitConnection } from "./session/await-connection.ts";
 import { clientSettings } from "./session/client-settings.ts";
-import { Shell, type ShellOptions } from "./shell.ts";
-
-type Variables = Readonly<Record<string, string | undefined>>;
+import { Shell } from "./shell.ts";
 
 /** What `menagerie cli` adds to the client properties. */
 type ShellAccess = Pick<ConnectOptions, "tls" | "auth">;
@@ -51,20 +51,15 @@ export async function runZkCli(
 ): Promise<number> {
   const parsed = readArguments(args);
   try {
-    if (parsed.isHelp) return await showHelp(streams.output);
-    return await runShell(parsed, variables, streams, access);
+    if (!parsed.isHelp) return await runShell(parsed, variables, streams, access);
+    streams.output.out(helpText());
+    return CliExit.ok;
   } catch (error) {
     const known = commandError(error);
     if (known === undefined) throw error;
     streams.output.err(`${known.message}\n`);
     return known.exitCode;
   }
-}
-
-async function showHelp(output: Output): Promise<number> {
-  const { helpText } = await import("./output/help-text.ts");
-  output.out(helpText());
-  return CliExit.ok;
 }
 
 async function runShell(
@@ -95,37 +90,61 @@ async function runShell(
     server: parsed.server,
     timeoutMs,
     isJson: parsed.isJson,
+    console: plainConsole(output),
     paint: painter(process.stdout.isTTY === true, variables),
     open,
     optionsFor,
   };
-  if (parsed.command.length > 0) return runOnce(parsed, base, output);
+  if (parsed.command.length > 0) return runOnce(parsed, base);
   if (parsed.problem !== undefined) output.err(`${parsed.problem}\n`);
   if (streams.isTerminal) {
-    const { runInteractive } = await import("./terminal/interactive.ts");
-    return runInteractive(base, parsed.waitsForConnection, variables);
+    const { Terminal } = await import("./terminal/interactive.ts");
+    return new Terminal(base, variables).run(parsed.waitsForConnection);
   }
-  const { runPiped } = await import("./terminal/piped.ts");
-  return runPiped(base, parsed.waitsForConnection, streams.input, output);
+  return runPiped(base, parsed.waitsForConnection, streams);
 }
 
 /** Runs one command whose arguments the system shell has already split. Ctrl-C aborts it and closes the session. */
-async function runOnce(
-  parsed: ProgramArguments,
-  options: Omit<ShellOptions, "console">,
-  output: Output,
-): Promise<number> {
-  const shell = new Shell({ ...options, console: plainConsole(output), prompt: terminalPrompt() });
+async function runOnce(parsed: ProgramArguments, options: ShellOptions): Promise<number> {
+  const shell = new Shell({ ...options, prompt: terminalPrompt() });
   const interrupt = new AbortController();
   const abort = (): void => interrupt.abort();
   process.once("SIGINT", abort);
   shell.start();
   try {
-    if (parsed.waitsForConnection) await awaitConnection(shell, options.timeoutMs);
+    if (parsed.waitsForConnection) await shell.awaitConnection();
     await shell.runArgs(parsed.command, interrupt.signal);
   } finally {
     process.removeListener("SIGINT", abort);
     await shell.end();
   }
   return shell.exitCode;
+}
+
+/** Runs commands from a pipe or file in order, without a prompt or echo. Resolves with the exit code. */
+async function runPiped(
+  options: ShellOptions,
+  waitsForConnection: boolean,
+  { input, output }: ShellStreams,
+): Promise<number> {
+  const shell = new Shell(options);
+  if (!options.isJson) output.out("Welcome to ZooKeeper!\nJLine support is disabled\n");
+  shell.start();
+  try {
+    if (waitsForConnection) await shell.awaitConnection();
+    for await (const line of linesOf(input)) {
+      // Apache treats a whitespace-only line as an unknown command. Skip it, because it looks empty in a file.
+      if (line.trim() !== "") await shell.line(line);
+      if (shell.hasQuit) break;
+    }
+  } finally {
+    await shell.end();
+  }
+  return shell.exitCode;
+}
+
+async function* linesOf(input: NodeJS.ReadableStream): AsyncGenerator<string> {
+  const lines = new TextLines();
+  for await (const piece of input) yield* lines.push(Buffer.from(piece));
+  yield* lines.end();
 }

@@ -1,16 +1,9 @@
-import type { WatchMode } from "../../client/call-options.ts";
 import { parseConnectTarget } from "../../client/connect-string.ts";
-import type { ConnectOptions } from "../../client/options.ts";
-import type { WatchKind } from "../../client/types.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
-import type { HistoricalContext } from "../history/historical-context.ts";
 import { HISTORY_COMMANDS, type HistoryCommandName, isHistorical } from "../history/usage.ts";
-import type { Console } from "../print/console.ts";
-import type { Painter } from "../print/painter.ts";
-import { CommandConnection, type OpenClient } from "../session/connection.ts";
 import { guardedClient } from "../session/guarded-client.ts";
-import { jsonLine } from "../views/view-context.ts";
-import type { CommandContext, ShellCommand } from "./command.ts";
+import { viewOutput } from "../views/view-context.ts";
+import type { CommandContext, ShellCommand, ShellControl, ShellOptions } from "./command.ts";
 import { COMMANDS, type CommandRow, commandNamed, historicalRow } from "./command-table.ts";
 import { adviceFor, isLibraryName, withQuotedData } from "./output/advice.ts";
 import { commandError } from "./output/error-text.ts";
@@ -20,25 +13,11 @@ import { parseOptions } from "./parsing/option-parser.ts";
 import { takeJson } from "./parsing/program-arguments.ts";
 import { tokenize } from "./parsing/tokenize.ts";
 import { ShellConnection } from "./session/shell-connection.ts";
-import type { OtherSession, ShellControl } from "./shell-control.ts";
 import { LineHistory } from "./terminal/line-history.ts";
-
-export interface ShellOptions {
-  readonly server: string;
-  /** How long a command waits for a connection. */
-  readonly timeoutMs: number;
-  readonly isJson: boolean;
-  readonly console: Console;
-  readonly paint: Painter;
-  readonly open: OpenClient;
-  /** The options of `open`. With them, `history` queries the other members for users and addresses. */
-  readonly optionsFor?: (connectString: string) => ConnectOptions;
-  readonly prompt?: HistoricalContext["prompt"];
-}
 
 /** The shell without its terminal. It runs commands and holds the session, the line history and the exit code. */
 export class Shell implements ShellControl {
-  readonly #options: ShellOptions;
+  readonly options: ShellOptions;
   readonly #history = new LineHistory();
   #connection: ShellConnection | undefined;
   #server: string;
@@ -54,7 +33,7 @@ export class Shell implements ShellControl {
   printsEvents = true;
 
   constructor(options: ShellOptions) {
-    this.#options = options;
+    this.options = options;
     this.#server = options.server;
   }
 
@@ -79,8 +58,16 @@ export class Shell implements ShellControl {
     this.#open(this.#server);
   }
 
+  /** Implements `-waitforconnection`. @throws CallFailure if the client does not connect in time */
+  async awaitConnection(): Promise<void> {
+    const connection = this.#connection!;
+    if (await connection.settles(this.options.timeoutMs)) return;
+    await this.close();
+    throw connection.lossError();
+  }
+
   #open(server: string): void {
-    this.#connection = new ShellConnection(server, this.#options.open, (event) => this.#printEvent(event));
+    this.#connection = new ShellConnection(server, this.options.open, (event) => this.#printEvent(event));
     this.#server = server;
     this.#isUntried = true;
   }
@@ -98,7 +85,7 @@ export class Shell implements ShellControl {
   async runArgs(args: readonly string[], signal: AbortSignal = this.#signal): Promise<void> {
     this.#signal = signal;
     const { args: plain, isJson: wantsJson } = takeJson(args);
-    const isJson = wantsJson || this.#options.isJson;
+    const isJson = wantsJson || this.options.isJson;
     const before = this.exitCode;
     try {
       const redone = await this.#run(plain, isJson);
@@ -138,26 +125,20 @@ export class Shell implements ShellControl {
   ): Promise<void> {
     const parsed = parseOptions(args, command.options);
     if (parsed.args.length < command.argsMin) throw new CliError(synopsis(row, command));
-    const value = await command.run(parsed, this.#context(row, isJson));
-    if (!isJson) this.#nameIgnored(row, command, args, parsed.args);
-    if (isJson && value !== undefined) this.#options.console.out(jsonLine(value));
-  }
-
-  #context(row: CommandRow, isJson: boolean): CommandContext {
-    const { console, paint } = this.#options;
-    const connection = this.#connection!;
-    return {
-      client: guardedClient(connection, this.#options.timeoutMs, this.#signal),
+    const { console, paint, timeoutMs } = this.options;
+    const [connection, signal] = [this.#connection!, this.#signal];
+    const context: CommandContext = {
+      ...viewOutput(console, isJson),
+      client: guardedClient(connection, timeoutMs, signal),
+      connection,
       shell: this,
-      out: (line) => (isJson ? undefined : console.out(line)),
-      err: (line) => (isJson ? undefined : console.err(line)),
-      emit: (value) => (isJson ? console.out(JSON.stringify(value)) : undefined),
-      isJson,
       synopsis: `${row.name} ${row.usage}`,
       paint,
-      watcher: (kind, path) => connection.watcher(kind, path),
-      signal: this.#signal,
+      signal,
     };
+    const value = await command.run(parsed, context);
+    if (!isJson) this.#nameIgnored(row, command, args, parsed.args);
+    if (value !== undefined) context.emit(value);
   }
 
   /**
@@ -170,27 +151,26 @@ export class Shell implements ShellControl {
 
   #unknown(name: string, isJson: boolean): CliError {
     // The usage would bury the hint that follows for a name from a client library.
-    if (!isJson && !isLibraryName(name)) for (const line of usageLines()) this.#options.console.err(line);
+    if (!isJson && !isLibraryName(name)) for (const line of usageLines()) this.options.console.err(line);
     return new CliError(`Command not found: Command not found ${name}`, CliExit.unknownCommand);
   }
 
   #notConnected(isJson: boolean): void {
-    this.#options.console.out(
+    this.options.console.out(
       isJson ? JSON.stringify({ error: { message: "Not connected" } }) : "Not connected",
     );
-    if (!isJson) this.#options.console.err("Try: connect");
+    if (!isJson) this.options.console.err("Try: connect");
   }
 
   #printError({ message, code, exitCode }: CliError, isJson: boolean): void {
-    const { console, paint } = this.#options;
-    if (isJson)
-      console.err(JSON.stringify({ error: { message, ...(code === undefined ? {} : { code }), exitCode } }));
+    const { console, paint } = this.options;
+    if (isJson) console.err(JSON.stringify({ error: { message, code, exitCode } }));
     else for (const line of message.split("\n")) console.err(line === "" ? line : paint.red(line));
   }
 
   /** Prints a suggested correction after Apache's error message. */
   async #advise(error: CliError, line: readonly string[]): Promise<void> {
-    const { console } = this.#options;
+    const { console } = this.options;
     const client = this.#connection?.client;
     const exists = async (path: string): Promise<boolean> => (await client?.exists(path)) !== null;
     try {
@@ -211,14 +191,14 @@ export class Shell implements ShellControl {
   /** Warns about extra arguments. Apache's shell ignores them silently, which cuts unquoted data to its first word. */
   #nameIgnored(
     { name, isSecret }: CommandRow,
-    { argsMax, isLegacyArg }: ShellCommand,
+    { argsMin, argsMax = argsMin, isLegacyArg }: ShellCommand,
     typed: readonly string[],
     args: readonly string[],
   ): void {
     const next = args[argsMax];
     const ignored = args.slice(next !== undefined && isLegacyArg?.(next) ? argsMax + 1 : argsMax);
     if (ignored.length === 0) return;
-    const { console } = this.#options;
+    const { console } = this.options;
     console.err(
       `Ignored: ${isSecret ? "the text after the space; use quotes to include spaces" : ignored.join(" ")}`,
     );
@@ -227,7 +207,7 @@ export class Shell implements ShellControl {
   }
 
   #printEvent(event: ShellEvent): void {
-    const { console, paint, isJson } = this.#options;
+    const { console, paint, isJson } = this.options;
     // JSON consumers expect command results and see connection problems as errors, so skip connection events.
     if (!this.printsEvents || (isJson && event.type === "None")) return;
     if (isJson) console.out(JSON.stringify({ event }));
@@ -277,53 +257,6 @@ export class Shell implements ShellControl {
     return hasHistoricalForm
       ? [...lines, `${name} ${HISTORY_COMMANDS[name as HistoryCommandName].join(" # ")}`]
       : lines;
-  }
-
-  async runHistoryQuery(name: HistoryCommandName, args: readonly string[], isJson: boolean): Promise<void> {
-    const [{ parseHistoricalArgs }, { runHistorical }, { queryServer }, { withOrigins }] = await Promise.all([
-      import("./parsing/historical-args.ts"),
-      import("../history/run-historical.ts"),
-      import("../history/query-server.ts"),
-      import("../history/other-members.ts"),
-    ]);
-    const { console, paint, prompt, timeoutMs } = this.#options;
-    const [connection, signal] = [this.#connection!, this.#signal];
-    const client = guardedClient(connection, timeoutMs, signal);
-    const own = queryServer(connection.client, client, signal);
-    const options = this.#options.optionsFor?.(connection.connectString);
-    const sendQuery =
-      options === undefined ? own : withOrigins(own, connection.connectString, options, signal);
-    await runHistorical(name, parseHistoricalArgs(name, args), {
-      sendQuery,
-      client,
-      prompt,
-      console,
-      paint,
-      isJson,
-      signal,
-    });
-  }
-
-  addWatch(path: string, mode: WatchMode): Promise<void> {
-    return this.#connection!.addWatch(path, mode);
-  }
-
-  removeWatches(path: string, kind: WatchKind, isLocalAllowed: boolean): Promise<void> {
-    return this.#connection!.removeWatches(path, kind, isLocalAllowed);
-  }
-
-  async openOther(connectString: string): Promise<OtherSession> {
-    const other = new CommandConnection(connectString, this.#options.open);
-    try {
-      await other.ready(this.#options.timeoutMs, undefined, this.#signal);
-    } catch (error) {
-      await other.close();
-      throw error;
-    }
-    return {
-      client: guardedClient(other, this.#options.timeoutMs, this.#signal),
-      close: () => other.close(),
-    };
   }
 }
 

@@ -6,18 +6,20 @@ import type { ViewContext } from "./view-context.ts";
 
 export interface ImportRequest {
   readonly root: string;
-  readonly overwrite: boolean;
-  readonly dryRun: boolean;
-  readonly verb: "import" | "copy";
-  /** The option that overwrites data. */
-  readonly overwriteFlag: string;
+  readonly overwrite?: boolean;
+  readonly dryRun?: boolean;
 }
 
-/** Imports a subtree and prints the counts. Resolves with the result for `--json`. */
+/**
+ * Imports a subtree and prints the counts. Resolves with the result for `--json`.
+ * @param overwriteFlag how the command spells the option that overwrites data
+ */
 export async function runImport(
+  verb: "import" | "copy",
   exported: SubtreeExport,
-  { root, overwrite, dryRun, verb, overwriteFlag }: ImportRequest,
+  { root, overwrite, dryRun = false }: ImportRequest,
   { client, signal, isJson, out, err }: ViewContext,
+  overwriteFlag = "--overwrite",
 ): Promise<object> {
   const done = verb === "copy" ? "Copied" : "Imported";
   const warnings: string[] = [];

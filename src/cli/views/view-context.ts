@@ -1,4 +1,5 @@
 import type { Client } from "../../client/client.ts";
+import type { Console } from "../output.ts";
 import type { Painter } from "../print/painter.ts";
 
 /** What a command of `menagerie` or of the shell needs to call an action and print its result. */
@@ -16,6 +17,16 @@ export interface ViewContext {
   readonly paint: Painter;
   /** Aborted if the user presses Ctrl-C while the command runs. */
   readonly signal: AbortSignal;
+}
+
+/** The part of a {@link ViewContext} that prints: either text or JSON, never both. */
+export function viewOutput(
+  console: Console,
+  isJson: boolean,
+  outBytes?: ViewContext["outBytes"],
+): Omit<ViewContext, "client" | "paint" | "signal"> {
+  if (isJson) return { isJson, out() {}, err() {}, emit: (value) => console.out(jsonLine(value)) };
+  return { isJson, out: console.out, err: console.err, outBytes, emit() {} };
 }
 
 /** A command's result that is JSON already. */

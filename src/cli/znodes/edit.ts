@@ -6,12 +6,13 @@ import { join } from "node:path";
 import { nameOf } from "../../protocol/path.ts";
 import { CliError } from "../frame/cli-error.ts";
 import type { Invocation } from "../frame/definition.ts";
+import type { SessionFlags } from "../frame/flags.ts";
 import { checkPath } from "../frame/path-check.ts";
+import { menagerieError } from "../frame/wording.ts";
 import { statJson } from "../print/stat-text.ts";
 import type { Variables } from "../script-environment.ts";
-import { CallFailure, cliErrorOf } from "../session/failure.ts";
-import { type SessionFlags, withSession } from "./session.ts";
-import { MENAGERIE_WORDING } from "./wording.ts";
+import { CallFailure } from "../session/failure.ts";
+import { withSession } from "./session.ts";
 
 const LINE_FEED = 0x0a;
 
@@ -53,7 +54,7 @@ export function edit(invocation: Invocation<SessionFlags>): Promise<number> {
         throw new CallFailure("BADVERSION", path);
       if (isChanged) result = await client.set(path, after, { version: stat.version });
     } catch (error) {
-      const known = cliErrorOf(error, MENAGERIE_WORDING);
+      const known = menagerieError(error);
       throw known
         ? new CliError(`${known.message}\nYour version is in ${file}`, known.exitCode, known.code)
         : error;

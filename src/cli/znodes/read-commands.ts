@@ -1,11 +1,12 @@
 import { aclToEntries } from "../../actions/znode-values.ts";
 import { printableData } from "../../tools/printable.ts";
 import type { Invocation } from "../frame/definition.ts";
+import type { SessionFlags } from "../frame/flags.ts";
 import { checkPath } from "../frame/path-check.ts";
 import { statJson } from "../print/stat-text.ts";
 import { showChanges, type WatchViewOptions } from "../views/changes.ts";
 import { showStat } from "../views/data.ts";
-import { type SessionFlags, withSession } from "./session.ts";
+import { withSession } from "./session.ts";
 
 /** `menagerie stat`. */
 export function stat(invocation: Invocation<SessionFlags>): Promise<number> {

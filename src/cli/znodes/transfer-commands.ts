@@ -4,66 +4,43 @@ import { type MoveProgress, moveSubtree } from "../../actions/move.ts";
 import { counted } from "../../base/text.ts";
 import { CliError } from "../frame/cli-error.ts";
 import type { Invocation } from "../frame/definition.ts";
-import type { ConnectionFlags } from "../frame/flags.ts";
+import type { ConnectionFlags, SessionFlags } from "../frame/flags.ts";
 import { checkPath } from "../frame/path-check.ts";
+import { plainConsole } from "../output.ts";
 import { withProgressBar } from "../print/progress-bar.ts";
 import { decodeExport } from "../views/export-input.ts";
 import { runImport } from "../views/import.ts";
-import { type SessionContext, type SessionFlags, withPlainErrors, withSession } from "./session.ts";
+import { viewOutput } from "../views/view-context.ts";
+import { type SessionContext, withSession } from "./session.ts";
 import { readFileOrInput } from "./write-commands.ts";
-
-const overwriteFlag = "--overwrite";
 
 export interface ImportFlags extends SessionFlags {
   readonly overwrite?: boolean;
   readonly dryRun?: boolean;
 }
 
-/** The flags of the destination are those of the source, with the prefix `to`. */
-export type CopyFlags = ImportFlags & {
-  readonly [Name in keyof ConnectionFlags as `to${Capitalize<Name>}`]: ConnectionFlags[Name];
-};
-
 /** `menagerie import`. */
 export async function importFile(invocation: Invocation<ImportFlags>): Promise<number> {
-  const [[file = "", path], { overwrite = false, dryRun = false }] = [invocation.args, invocation.flags];
+  const { args, flags, output } = invocation;
+  const [file = "", path] = args;
   const bytes = await readFileOrInput(file, invocation);
-  return withPlainErrors(() => {
-    // Parsing a large file blocks the thread, which would use up the time for connecting.
-    const warn = (line: string): void =>
-      invocation.flags.json ? undefined : invocation.output.err(`${line}\n`);
-    const exported = decodeExport(bytes, file === "-" ? "The input" : file, warn);
-    const request = {
-      root: checkPath(path ?? exported.root),
-      overwrite,
-      dryRun,
-      verb: "import",
-      overwriteFlag,
-    } as const;
-    return withSession(invocation, async (context) => ({
-      file,
-      ...(await runImport(exported, request, context)),
-    }));
-  });
+  const { err } = viewOutput(plainConsole(output), flags.json === true);
+  // Parsing a large file blocks the thread, which would use up the time for connecting.
+  const exported = decodeExport(bytes, file === "-" ? "The input" : file, err);
+  const root = checkPath(path ?? exported.root);
+  return withSession(invocation, async (context) => ({
+    file,
+    ...(await runImport("import", exported, { ...flags, root }, context)),
+  }));
 }
 
 /** `menagerie copy`. The whole source is read first, so the destination may lie inside it. */
-export function copy(invocation: Invocation<CopyFlags>): Promise<number> {
+export function copy(invocation: Invocation<ImportFlags>): Promise<number> {
   const { args, flags } = invocation;
-  const { overwrite = false, dryRun = false, json = false } = flags;
-  const destination: ConnectionFlags = {
-    server: flags.toServer,
-    tls: flags.toTls,
-    ca: flags.toCa,
-    cert: flags.toCert,
-    key: flags.toKey,
-    clientConfiguration: flags.toClientConfiguration,
-    auth: flags.toAuth,
-    authFile: flags.toAuthFile,
-  };
+  const { json = false } = flags;
+  const destination = destinationOf(flags);
   if (destination.server === undefined) {
-    if (Object.values(destination).some((value) => value !== undefined))
-      throw new CliError("The other --to-* flags need --to-server.");
+    if (Object.keys(destination).length > 0) throw new CliError("The other --to-* flags need --to-server.");
     if (args[1] === undefined)
       throw new CliError("Name a destination path, or another ensemble with --to-server.");
   }
@@ -79,7 +56,7 @@ export function copy(invocation: Invocation<CopyFlags>): Promise<number> {
       );
     const write = async (context: SessionContext) => ({
       source: from,
-      ...(await runImport(subtree, { root, overwrite, dryRun, verb: "copy", overwriteFlag }, context)),
+      ...(await runImport("copy", subtree, { ...flags, root }, context)),
     });
     if (destination.server === undefined) return write(source);
     // The environment holds the source's credentials, so the destination gets none of it.
@@ -88,12 +65,16 @@ export function copy(invocation: Invocation<CopyFlags>): Promise<number> {
   });
 }
 
+/** The flags of a copy's destination are those of the source with a prefix: `toServer` becomes `server`. */
+function destinationOf(flags: object): ConnectionFlags {
+  const own = Object.entries(flags).filter(([name]) => /^to[A-Z]/.test(name));
+  return Object.fromEntries(own.map(([name, value]) => [name[2]!.toLowerCase() + name.slice(3), value]));
+}
+
 /** `menagerie move`. */
 export function move(invocation: Invocation<ImportFlags>): Promise<number> {
-  const {
-    args,
-    flags: { dryRun = false },
-  } = invocation;
+  const { args, flags } = invocation;
+  const { dryRun = false } = flags;
   return withSession(invocation, async ({ client, signal, isJson, out, err }) => {
     const [source, path] = [checkPath(args[0]!), checkPath(args[1]!)];
     const { total, kept, warnings } = await withProgressBar("move", isJson, (update) => {

@@ -10,12 +10,13 @@ import type { CreateMode } from "../../client/call-options.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import type { Invocation, ProgramContext } from "../frame/definition.ts";
+import type { SessionFlags } from "../frame/flags.ts";
 import { checkPath } from "../frame/path-check.ts";
+import { MENAGERIE_WORDING } from "../frame/wording.ts";
 import { withProgressBar } from "../print/progress-bar.ts";
 import { statJson } from "../print/stat-text.ts";
 import { CallFailure, nextSteps } from "../session/failure.ts";
-import { type SessionFlags, withSession } from "./session.ts";
-import { MENAGERIE_WORDING } from "./wording.ts";
+import { withSession } from "./session.ts";
 
 export interface SetFlags extends SessionFlags {
   readonly file?: string;

@@ -105,7 +105,7 @@ async function routesAndWords(): Promise<string[]> {
 async function shellCommands(): Promise<string[]> {
   const facts: string[] = [];
   for (const { name, load } of COMMANDS) {
-    const { options } = await load();
+    const { options = { rows: [] } } = await load();
     facts.push(name, ...options.rows.map((row) => `${name} -${row.name}${row.hasValue ? " VALUE" : ""}`));
   }
   return facts;

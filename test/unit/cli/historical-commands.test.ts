@@ -1,8 +1,9 @@
 // The queries that the historical commands send, and what they make of scripted answers.
+
 import { describe, expect, test, vi } from "vitest";
-import type { HistoricalOptions } from "../../../src/cli/history/historical-args.ts";
+import { menagerieError } from "../../../src/cli/frame/wording.ts";
 import { historicalClient } from "../../../src/cli/history/historical-client.ts";
-import type { HistoricalContext } from "../../../src/cli/history/historical-context.ts";
+import type { HistoricalContext, HistoricalOptions } from "../../../src/cli/history/historical-context.ts";
 import { runHistorical } from "../../../src/cli/history/run-historical.ts";
 import { painter } from "../../../src/cli/print/painter.ts";
 import type { Client } from "../../../src/client/index.ts";
@@ -86,7 +87,7 @@ test.each<[string, HistoricalOptions, string]>([
 
 test("a failed query keeps its code", async () => {
   const { error } = await run("history /a", {}, [new HistoryError("BUSY", "later")]);
-  expect(error).toMatchObject({ message: "later", exitCode: 1, code: "BUSY" });
+  expect(menagerieError(error)).toMatchObject({ message: "later", exitCode: 1, code: "BUSY" });
 });
 
 test("history names an author by an ephemeral in the same answer, and says once that origins are missing", async () => {

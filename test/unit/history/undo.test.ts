@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runHistorical } from "../../../src/cli/history/run-historical.ts";
-import { plainConsole } from "../../../src/cli/print/console.ts";
+import { plainConsole } from "../../../src/cli/output.ts";
 import { painter } from "../../../src/cli/print/painter.ts";
-import { parseHistoricalArgs } from "../../../src/cli/shell/parsing/historical-args.ts";
+import { parseHistoricalArgs } from "../../../src/cli/shell/commands/historical.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { type ACL, type Client, connect, op, Perms, parseAcl } from "../../../src/client/index.ts";
 import { markerOf, REDACTIONS_PATH } from "../../../src/core/access/redactions.ts";

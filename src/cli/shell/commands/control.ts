@@ -4,24 +4,19 @@ import { VERSION_TEXT } from "../../../base/version.ts";
 import { AuthFailedError } from "../../../client/errors.ts";
 import { printableData } from "../../../tools/printable.ts";
 import { CliError } from "../../frame/cli-error.ts";
-import { LITERAL_ARGS, NO_OPTIONS, type ShellCommand } from "../command.ts";
+import { LITERAL_ARGS, type ShellCommand } from "../command.ts";
 
 /** `connect [host:port]`: opens a new session, by default on the same servers, without waiting for the connection. */
 export const connect: ShellCommand = {
   options: LITERAL_ARGS,
   argsMin: 0,
   argsMax: 1,
-  async run(args, context) {
-    await context.shell.connect(args.args[0]);
-    return undefined;
-  },
+  run: ({ args }, { shell }) => shell.connect(args[0]),
 };
 
 /** `close`: closes the session; the shell continues without one. */
 export const close: ShellCommand = {
-  options: NO_OPTIONS,
   argsMin: 0,
-  argsMax: 0,
   async run(_args, context) {
     await context.shell.close();
     return { closed: true };
@@ -32,11 +27,7 @@ export const close: ShellCommand = {
 export const quit: ShellCommand = {
   options: LITERAL_ARGS,
   argsMin: 0,
-  argsMax: 0,
-  async run(_args, context) {
-    await context.shell.quit();
-    return undefined;
-  },
+  run: (_args, { shell }) => shell.quit(),
 };
 
 /**
@@ -44,7 +35,6 @@ export const quit: ShellCommand = {
  * event follows and the session can no longer be used.
  */
 export const addAuth: ShellCommand = {
-  options: NO_OPTIONS,
   argsMin: 1,
   argsMax: 2,
   async run(args, context) {
@@ -61,9 +51,7 @@ export const addAuth: ShellCommand = {
 
 /** `whoami`: prints the identities of this connection. The list is empty while the connection is suspended. */
 export const whoami: ShellCommand = {
-  options: NO_OPTIONS,
   argsMin: 0,
-  argsMax: 0,
   async run(_args, context) {
     const identities = context.client.state === "suspended" ? [] : await context.client.whoAmI();
     context.out("Auth scheme: User");
@@ -74,9 +62,7 @@ export const whoami: ShellCommand = {
 
 /** `version`: prints the version of this shell. */
 export const version: ShellCommand = {
-  options: NO_OPTIONS,
   argsMin: 0,
-  argsMax: 0,
   async run(args, context) {
     if (args.args.length > 0) throw new CliError("version ");
     context.out(`ZooKeeper CLI version: ${VERSION_TEXT}`);
@@ -88,7 +74,6 @@ export const version: ShellCommand = {
 export const history: ShellCommand = {
   options: LITERAL_ARGS,
   argsMin: 0,
-  argsMax: 0,
   async run(_args, context) {
     const lines = context.shell.recentLines();
     for (const { number, text } of lines) context.out(`${number} - ${text ?? "null"}`);
@@ -104,7 +89,6 @@ export const redo: ShellCommand = {
   async run(args, context) {
     const [number] = args.args;
     if (number !== undefined) await context.shell.redo(number);
-    return undefined;
   },
 };
 

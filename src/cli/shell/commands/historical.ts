@@ -1,5 +1,12 @@
-import type { HistoryCommandName } from "../../history/usage.ts";
+import type { HistoricalArgs } from "../../history/historical-context.ts";
+import { queryServer } from "../../history/query-server.ts";
+import { runHistorical } from "../../history/run-historical.ts";
+import { type HistoryCommandName, misuse, requireValue } from "../../history/usage.ts";
 import { LITERAL_ARGS, type ShellCommand } from "../command.ts";
+import { type LongOptionTable, takeLongOptions } from "../parsing/long-options.ts";
+import { OptionError, type OptionRow, type ParsedArgs, parseOptions } from "../parsing/option-parser.ts";
+import { get, ls } from "./reads.ts";
+import { tree } from "./subtrees.ts";
 
 /** `undo`, and the forms of `history`, `get`, `ls`, `tree`, `export` and `diff` that query history. */
 export function historicalCommand(name: HistoryCommandName): ShellCommand {
@@ -7,6 +14,71 @@ export function historicalCommand(name: HistoryCommandName): ShellCommand {
     options: LITERAL_ARGS,
     argsMin: 0,
     argsMax: Number.POSITIVE_INFINITY,
-    run: ({ args }, { shell, isJson }) => shell.runHistoryQuery(name, args, isJson),
+    run({ args }, { shell, connection, client, paint, isJson, signal }) {
+      const { console, prompt, optionsFor } = shell.options;
+      const sendQuery = queryServer(connection, client, optionsFor?.(connection.connectString), signal);
+      const context = { sendQuery, client, prompt, console, paint, isJson, signal };
+      return runHistorical(name, parseHistoricalArgs(name, args), context);
+    },
   };
+}
+
+/** Parses the arguments of a historical command in the shell. @throws CliError */
+export function parseHistoricalArgs(name: HistoryCommandName, line: readonly string[]): HistoricalArgs {
+  const { rows, ...table } = syntaxOf(name);
+  const { rest, has, value } = takeLongOptions(line, { ...table, checkValue: requireValue });
+  const parsed = parseShellOptions(name, rest, rows);
+  const last = value("last");
+  if (last !== undefined && !/^\d+$/.test(last)) throw misuse(name, `--last needs a number, not "${last}"`);
+  const options = {
+    stat: parsed.has("s"),
+    base64: parsed.has("b"),
+    hex: parsed.has("x"),
+    levels: parsed.value("L"),
+    recursive: parsed.has("R") || has("recursive"),
+    at: value("at"),
+    from: value("from"),
+    to: value("to"),
+    last: last === undefined ? undefined : Number(last),
+    yes: has("yes"),
+    txn: has("txn"),
+    partial: has("partial"),
+    dryRun: has("dry-run"),
+  };
+  return { args: parsed.args, options };
+}
+
+function syntaxOf(name: HistoryCommandName): LongOptionTable & { readonly rows: readonly OptionRow[] } {
+  switch (name) {
+    case "history":
+      return {
+        valued: ["from", "to", "last"],
+        flags: ["recursive"],
+        rows: [{ name: "R", description: "include the subtree" }],
+      };
+    case "diff":
+      return { valued: ["from", "to"], rows: [] };
+    case "undo":
+      return { valued: ["from", "to"], flags: ["yes", "txn", "partial", "dry-run"], rows: [] };
+    case "export":
+      return { valued: ["at"], rows: [] };
+    default:
+      // Historical states cannot be watched.
+      return {
+        valued: ["at"],
+        rows: { get, ls, tree }[name].options!.rows.filter((row) => row.name !== "w"),
+      };
+  }
+}
+
+function parseShellOptions(
+  name: HistoryCommandName,
+  args: readonly string[],
+  rows: readonly OptionRow[],
+): ParsedArgs {
+  try {
+    return parseOptions(args, { rows });
+  } catch (error) {
+    throw error instanceof OptionError ? misuse(name, error.problem) : error;
+  }
 }

@@ -28,10 +28,9 @@ export const config: ShellCommand = {
     ],
   },
   argsMin: 0,
-  argsMax: 0,
   async run(args, context) {
     const { text, version, members, stat } = await context.client
-      .config(args.has("w") ? { watch: context.watcher("data", CONFIG_PATH) } : {})
+      .config(args.has("w") ? { watch: context.connection.watcher("data", CONFIG_PATH) } : {})
       .catch((error: unknown) => {
         throw commandError(error, "") ?? error;
       });
@@ -77,7 +76,6 @@ export const reconfig: ShellCommand = {
     ],
   },
   argsMin: 0,
-  argsMax: 0,
   async run(args, context) {
     const request = await readRequest(args, context.synopsis);
     const { text, stat } = await context.client.reconfig(request).catch((error: unknown) => {

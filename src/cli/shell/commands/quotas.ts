@@ -16,7 +16,7 @@ import { NO_QUOTA, parseQuota, type QuotaNumbers } from "../../../protocol/quota
 import { CliError } from "../../frame/cli-error.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { dataText } from "../../print/data-text.ts";
-import { type CommandContext, NO_OPTIONS, type ShellCommand } from "../command.ts";
+import type { CommandContext, ShellCommand } from "../command.ts";
 import type { OptionRow, ParsedArgs } from "../parsing/option-parser.ts";
 
 /** Maps each option letter to the quota limit that it sets. */
@@ -45,7 +45,6 @@ function quotaOptions(kind: "values" | "flags"): OptionRow[] {
 export const setQuota: ShellCommand = {
   options: { rows: quotaOptions("values"), group: "required" },
   argsMin: 1,
-  argsMax: 1,
   async run(args, context) {
     const path = args.args[0]!;
     if (path.startsWith(QUOTA_PATH)) {
@@ -121,9 +120,7 @@ function warn(context: CommandContext, limits: QuotaNumbers, usage: QuotaNumbers
 
 /** `listquota path`: prints the limits and the usage stored in the path's quota znodes. */
 export const listQuota: ShellCommand = {
-  options: NO_OPTIONS,
   argsMin: 1,
-  argsMax: 1,
   async run(args, context) {
     const path = args.args[0]!;
     context.err(`absolute path is ${limitsPath(path)}`);
@@ -155,7 +152,6 @@ function usageOf(text: string): { readonly count: number; readonly bytes: number
 export const delQuota: ShellCommand = {
   options: { rows: quotaOptions("flags"), group: "optional" },
   argsMin: 1,
-  argsMax: 1,
   async run(args, context) {
     const path = args.args[0]!;
     const { client } = context;

@@ -1,20 +1,47 @@
 // The commands that read one znode or list its children.
 
 import { formatAcl } from "../../../client/acl.ts";
+import type { ReadOptions } from "../../../client/call-options.ts";
 import { KeeperError } from "../../../client/errors.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { statJson, statLines } from "../../print/stat-text.ts";
 import { showChildren } from "../../views/children.ts";
 import { showData, showStat } from "../../views/data.ts";
-import { type CommandContext, NO_OPTIONS, type ShellCommand } from "../command.ts";
+import type { CommandContext, ShellCommand } from "../command.ts";
 import { aclLines } from "../output/acl-text.ts";
-import { isWatchArg } from "../parsing/legacy-args.ts";
-import type { ParsedArgs } from "../parsing/option-parser.ts";
-import { LINEARIZABLE, readOptions } from "../parsing/read-options.ts";
+import { deprecation } from "../output/error-text.ts";
+import type { OptionRow, ParsedArgs } from "../parsing/option-parser.ts";
 
 const HELP = ["usage: ls [options] path", " -?   help", " -R   recurse", " -s   stat", " -w   watch"];
 
 const DEADLINE_MS = 30_000;
+
+/** `-l`, which the commands that read a znode accept. */
+const LINEARIZABLE: OptionRow = {
+  name: "l",
+  description: "Linearizable: see every write that was completed before",
+  isOurs: true,
+};
+
+/** Returns the client's options for a command that accepts {@link LINEARIZABLE}. */
+function readOptions(args: ParsedArgs): ReadOptions {
+  return args.has(LINEARIZABLE.name) ? { linearizable: true } : {};
+}
+
+/**
+ * Whether an extra argument can be the watch flag in the 3.4 syntax `get path watch`. Anything qualifies except a
+ * second path, which is probably a mistake.
+ */
+function isWatchArg(text: string): boolean {
+  return !text.startsWith("/");
+}
+
+/** Whether the command sets a watch: with `-w`, or in the syntax of 3.4, which gets a notice that names `options`. */
+function isWatching(args: ParsedArgs, { err }: CommandContext, name: string, options: string): boolean {
+  const isLegacy = args.args.length > 1;
+  if (isLegacy) err(deprecation(`${name} path [watch]`, `${name} ${options} path`));
+  return isLegacy || args.has("w");
+}
 
 /** `get [-s] [-w] [-b] [-x] [-l] path`: prints a znode's data as text, base64 or a hex dump. */
 export const get: ShellCommand = {
@@ -28,14 +55,12 @@ export const get: ShellCommand = {
     ],
   },
   argsMin: 1,
-  argsMax: 1,
   isLegacyArg: isWatchArg,
   async run(args, context) {
-    const [path = "", watchArg] = args.args;
-    if (watchArg !== undefined)
-      context.err("'get path [watch]' has been deprecated. Please use 'get [-s] [-w] path' instead.");
-    const isWatching = args.has("w") || watchArg !== undefined;
-    const watch = isWatching ? context.watcher("data", path) : undefined;
+    const path = args.args[0]!;
+    const watch = isWatching(args, context, "get", "[-s] [-w]")
+      ? context.connection.watcher("data", path)
+      : undefined;
     const formats = { stat: args.has("s"), base64: args.has("b"), hex: args.has("x") };
     return showData(checkPath(path), { ...formats, ...readOptions(args), watch }, context);
   },
@@ -45,14 +70,12 @@ export const get: ShellCommand = {
 export const stat: ShellCommand = {
   options: { rows: [{ name: "w", description: "watch" }, LINEARIZABLE] },
   argsMin: 1,
-  argsMax: 1,
   isLegacyArg: isWatchArg,
   async run(args, context) {
-    const [path = "", watchArg] = args.args;
-    if (watchArg !== undefined)
-      context.err("'stat path [watch]' has been deprecated. Please use 'stat [-w] path' instead.");
-    const isWatching = args.has("w") || watchArg !== undefined;
-    const watch = isWatching ? context.watcher("data", path) : undefined;
+    const path = args.args[0]!;
+    const watch = isWatching(args, context, "stat", "[-w]")
+      ? context.connection.watcher("data", path)
+      : undefined;
     return showStat(checkPath(path), { ...readOptions(args), watch }, context);
   },
 };
@@ -69,41 +92,27 @@ export const ls: ShellCommand = {
     ],
   },
   argsMin: 1,
-  argsMax: 1,
   isLegacyArg: isWatchArg,
   async run(args, context) {
     if (args.has("?")) for (const line of HELP) context.out(line);
-    if (args.args.length > 1) {
-      context.err("'ls path [watch]' has been deprecated. Please use 'ls [-w] path' instead.");
-    }
-    const isWatching = args.has("w") || args.args.length > 1;
-    return list(args, context, isWatching, args.has("s"));
+    return list(args, context, isWatching(args, context, "ls", "[-w]"), args.has("s"));
   },
 };
 
 /** Implements `ls` and `ls2`. */
-export async function list(
-  args: ParsedArgs,
-  context: CommandContext,
-  isWatching: boolean,
-  withStat: boolean,
-): Promise<unknown> {
-  const options = {
-    stat: withStat,
-    recursive: args.has("R"),
-    watcher: isWatching ? context.watcher : undefined,
-  };
-  return showChildren(checkPath(args.args[0]!), { ...options, ...readOptions(args) }, context);
+function list(args: ParsedArgs, context: CommandContext, watches: boolean, stat: boolean): Promise<object> {
+  const watcher = watches ? context.connection.watcher : undefined;
+  const options = { ...readOptions(args), stat, recursive: args.has("R"), watcher };
+  return showChildren(checkPath(args.args[0]!), options, context);
 }
 
 /** `ls2 path [watch]`: the ZooKeeper 3.4 equivalent of `ls -s`. */
 export const ls2: ShellCommand = {
   options: { rows: [{ name: "w", description: "watch" }] },
   argsMin: 1,
-  argsMax: 1,
   isLegacyArg: isWatchArg,
-  run(args, context) {
-    context.err("'ls2' has been deprecated. Please use 'ls [-s] path' instead.");
+  async run(args, context) {
+    context.err(deprecation("ls2", "ls [-s] path"));
     return list(args, context, args.has("w") || args.args.length > 1, true);
   },
 };
@@ -112,7 +121,6 @@ export const ls2: ShellCommand = {
 export const getAcl: ShellCommand = {
   options: { rows: [{ name: "s", description: "stats" }, LINEARIZABLE] },
   argsMin: 1,
-  argsMax: 1,
   async run(args, context) {
     const path = checkPath(args.args[0]!);
     const { acl, stat } = await context.client.getAcl(path, readOptions(args));
@@ -126,7 +134,6 @@ export const getAcl: ShellCommand = {
 export const getAllChildrenNumber: ShellCommand = {
   options: { rows: [LINEARIZABLE] },
   argsMin: 1,
-  argsMax: 1,
   async run(args, context) {
     const path = checkPath(args.args[0]!);
     const count = await context.client.countDescendants(path, readOptions(args));
@@ -137,7 +144,6 @@ export const getAllChildrenNumber: ShellCommand = {
 
 /** `getEphemerals [path]`: prints this session's ephemeral znodes, optionally only those that start with `path`. */
 export const getEphemerals: ShellCommand = {
-  options: NO_OPTIONS,
   argsMin: 0,
   argsMax: 1,
   async run(args, context) {
@@ -150,9 +156,7 @@ export const getEphemerals: ShellCommand = {
 
 /** `sync path`: waits until this server has seen everything that was committed before. */
 export const sync: ShellCommand = {
-  options: NO_OPTIONS,
   argsMin: 1,
-  argsMax: 1,
   async run(args, context) {
     const path = checkPath(args.args[0]!);
     try {

@@ -5,14 +5,13 @@ import { op, type WriteOp } from "../../../client/operations.ts";
 import { markerOf, REDACTIONS_PATH } from "../../../core/access/redactions.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import { checkPath } from "../../frame/path-check.ts";
-import { NO_OPTIONS, type ShellCommand } from "../command.ts";
+import type { ShellCommand } from "../command.ts";
 
 /** The server checks who may write a marker. Without ADMIN, nobody can change this ACL to block the next redaction. */
 const MARKER_ACL = parseAcl("world:anyone:crw");
 
 /** `redact path`: permanently hides all earlier values of a znode from history, feed and undo, for all users. */
 export const redact: ShellCommand = {
-  options: NO_OPTIONS,
   argsMin: 1,
   // Extra arguments are an error below. A warning could be missed, and their secrets would stay readable.
   argsMax: Number.POSITIVE_INFINITY,

@@ -18,12 +18,16 @@ import { CliError } from "../../frame/cli-error.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { byteCount } from "../../print/byte-count.ts";
 import { dataText } from "../../print/data-text.ts";
+import { CommandConnection } from "../../session/connection.ts";
+import { guardedClient } from "../../session/guarded-client.ts";
 import { exportToFile } from "../../views/export.ts";
 import { readExport } from "../../views/export-input.ts";
 import { runImport } from "../../views/import.ts";
 import { parseLevels, READS } from "../../views/reads.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
-import { LEVELS_OPTION } from "../parsing/read-options.ts";
+import type { OptionRow } from "../parsing/option-parser.ts";
+
+const LEVELS_OPTION: OptionRow = { name: "L", description: "levels", hasValue: true };
 
 /** `tree [-L levels] [-s] path`: draws a subtree. `-s` adds each znode's size and version. */
 export const tree: ShellCommand = {
@@ -89,7 +93,6 @@ export const find: ShellCommand = {
     ],
   },
   argsMin: 1,
-  argsMax: 1,
   async run(args, context) {
     const root = checkPath(args.args[0]!);
     const depthMax = parseLevels(args.value("L")) ?? Number.POSITIVE_INFINITY;
@@ -144,7 +147,6 @@ async function holds(
 
 /** `export path [file]`: writes a subtree as JSON to a file or to standard output. Ephemeral znodes are skipped. */
 export const exportTree: ShellCommand = {
-  options: { rows: [] },
   argsMin: 1,
   argsMax: 2,
   run: async ({ args: [path = "", file] }, context) => exportToFile(checkPath(path), file, context),
@@ -167,14 +169,8 @@ export const importTree: ShellCommand = {
     const [file = "", path] = args.args;
     const exported = await readExport(file, context.err);
     const root = checkPath(path ?? exported.root);
-    const options = {
-      root,
-      overwrite: args.has("f"),
-      dryRun: args.has("n"),
-      verb: "import",
-      overwriteFlag: "-f",
-    } as const;
-    return { file, ...(await runImport(exported, options, context)) };
+    const request = { root, overwrite: args.has("f"), dryRun: args.has("n") };
+    return { file, ...(await runImport("import", exported, request, context, "-f")) };
   },
 };
 
@@ -194,31 +190,36 @@ interface Difference {
 export const diff: ShellCommand = {
   options: { rows: [{ name: "d", description: "print the data that differs" }] },
   argsMin: 2,
-  argsMax: 2,
   async run(args, context) {
     const [path = "", other = ""] = args.args;
     const here = await readSubtree(context.client, checkPath(path), () => undefined, context.signal);
     const there = await readOther(other, path, context);
     const differences = [...compare(here, there)];
     for (const difference of differences) print(difference, path, args.has("d"), context);
-    if (context.isJson) context.emit({ path, other, differences });
+    context.emit({ path, other, differences });
     if (differences.length > 0) throw new CliError(counted(differences.length, "difference"));
     context.out("No differences");
     return undefined;
   },
 };
 
-async function readOther(other: string, path: string, context: CommandContext): Promise<SubtreeExport> {
+async function readOther(
+  other: string,
+  path: string,
+  { shell, signal }: CommandContext,
+): Promise<SubtreeExport> {
   if (existsSync(other)) return readExport(other);
   if (!/^[^/\s]+:\d+/.test(other))
     throw new CliError(
       `"${other}" is neither a file nor host:port: export a subtree first, or name a server`,
     );
-  const session = await context.shell.openOther(other);
+  const { open, timeoutMs } = shell.options;
+  const connection = new CommandConnection(other, open);
   try {
-    return await readSubtree(session.client, path, () => undefined, context.signal);
+    await connection.ready(timeoutMs, undefined, signal);
+    return await readSubtree(guardedClient(connection, timeoutMs, signal), path, () => undefined, signal);
   } finally {
-    await session.close();
+    await connection.close();
   }
 }
 

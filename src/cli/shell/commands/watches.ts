@@ -22,13 +22,12 @@ const KINDS: readonly (readonly [string, WatchKind])[] = [
 export const addWatch: ShellCommand = {
   options: { rows: [{ name: "m", description: "mode", hasValue: true }] },
   argsMin: 1,
-  argsMax: 1,
   async run(args, context) {
     const modeText = args.value("m")?.toUpperCase() ?? "PERSISTENT_RECURSIVE";
     const mode = Object.hasOwn(MODES, modeText) ? MODES[modeText] : undefined;
     if (mode === undefined) throw new CliError(context.synopsis);
     const path = checkPath(args.args[0]!);
-    await context.shell.addWatch(path, mode);
+    await context.connection.addWatch(path, mode);
     return { path, mode };
   },
 };
@@ -49,11 +48,10 @@ export const removeWatches: ShellCommand = {
     ],
   },
   argsMin: 1,
-  argsMax: 1,
   async run(args, context) {
     const path = checkPath(args.args[0]!);
     const kind = KINDS.find(([name]) => args.has(name))?.[1] ?? "any";
-    await context.shell.removeWatches(path, kind, args.has("l"));
+    await context.connection.removeWatches(path, kind, args.has("l"));
     return { path, kind };
   },
 };
@@ -83,7 +81,6 @@ export const watch: ShellCommand = {
     ],
   },
   argsMin: 1,
-  argsMax: 1,
   async run(args, context) {
     const path = checkPath(args.args[0]!);
     const count = readCount(args.value("n"));

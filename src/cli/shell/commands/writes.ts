@@ -17,13 +17,30 @@ import { withProgressBar } from "../../print/progress-bar.ts";
 import { statJson, statLines } from "../../print/stat-text.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { readAcl } from "../output/acl-text.ts";
-import { errorText, keeperErrorCode } from "../output/error-text.ts";
-import { isVersionArg } from "../parsing/legacy-args.ts";
+import { deprecation, errorText, keeperErrorCode } from "../output/error-text.ts";
 import type { ParsedArgs } from "../parsing/option-parser.ts";
 import { lineOf } from "../parsing/tokenize.ts";
-import { readVersion } from "../parsing/versions.ts";
 
 const BATCH_DEFAULT = 1000;
+const INT_MAX = 2 ** 31 - 1;
+
+/**
+ * Parses the value of `-v`. Returns undefined, meaning any version, if it is absent or -1.
+ * @throws {@link CliError} if the value is invalid. Apache's shell crashes in that case.
+ */
+function readVersion(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const version = /^[+-]?\d+$/.test(text) ? Number(text) : Number.NaN;
+  if (!(version >= -1 && version <= INT_MAX)) {
+    throw new CliError(`version must be an integer of 0 ... ${INT_MAX}, or -1 for any, not "${text}"`);
+  }
+  return version === -1 ? undefined : version;
+}
+
+/** Whether an extra argument can be the version in the 3.4 syntax `set path data version`. */
+function isVersionArg(text: string | undefined): text is string {
+  return text !== undefined && /^-?\d+$/.test(text);
+}
 
 /** `create [-s] [-e] [-c] [-t ttl] path [data] [acl]`: creates a znode. If `data` is omitted, its data is null. */
 export const create: ShellCommand = {
@@ -40,16 +57,11 @@ export const create: ShellCommand = {
   async run(args, context) {
     const { mode, ttlMs } = readMode(args);
     const [path = "", data = null, aclText] = args.args;
-    const acl = aclText === undefined ? OPEN_ACL : readAcl(aclText, (line) => context.err(line));
+    const acl = aclText === undefined ? OPEN_ACL : readAcl(aclText, context.err);
     checkPath(path, args.has("s") ? "sequential" : "path");
     rejectEmptyAcl(acl, context);
     try {
-      const created = await context.client.create(path, {
-        data,
-        mode,
-        acl,
-        ...(ttlMs === undefined ? {} : { ttlMs }),
-      });
+      const created = await context.client.create(path, { data, mode, acl, ttlMs });
       context.err(`Created ${created.path}`);
       return { path: created.path };
     } catch (error) {
@@ -105,15 +117,12 @@ export const set: ShellCommand = {
     ],
   },
   argsMin: 2,
-  argsMax: 2,
   isLegacyArg: isVersionArg,
   async run(args, context) {
     const [path = "", text = "", versionArg] = args.args;
     let version = readVersion(args.value("v"));
     if (version === undefined && isVersionArg(versionArg)) {
-      context.err(
-        "'set path data [version]' has been deprecated. Please use 'set [-s] [-v version] path data' instead.",
-      );
+      context.err(deprecation("set path data [version]", "set [-s] [-v version] path data"));
       version = readVersion(versionArg);
     }
     const data = args.has("b") ? fromBase64(text) : text;
@@ -141,10 +150,9 @@ export const setAcl: ShellCommand = {
     ],
   },
   argsMin: 2,
-  argsMax: 2,
   async run(args, context) {
     const [path = "", aclText = ""] = args.args;
-    const acl = readAcl(aclText, (line) => context.err(line));
+    const acl = readAcl(aclText, context.err);
     const aversion = readVersion(args.value("v"));
     checkPath(path);
     if (acl.length === 0) throw new CliError(errorText("INVALIDACL", "null"), CliExit.failed, "INVALIDACL");
@@ -173,15 +181,12 @@ async function setOnAll(
 export const remove: ShellCommand = {
   options: { rows: [{ name: "v", description: "version", hasValue: true }] },
   argsMin: 1,
-  argsMax: 1,
   isLegacyArg: isVersionArg,
   async run(args, context) {
     const [path = "", versionArg] = args.args;
     let version = readVersion(args.value("v"));
     if (versionArg !== undefined) {
-      context.err(
-        "'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.",
-      );
+      context.err(deprecation("delete path [version]", "delete [-v version] path"));
       if (isVersionArg(versionArg)) version ??= readVersion(versionArg);
     }
     await context.client.delete(checkPath(path), { version });
@@ -193,7 +198,6 @@ export const remove: ShellCommand = {
 export const deleteAll: ShellCommand = {
   options: { rows: [{ name: "b", description: "batch size", hasValue: true }] },
   argsMin: 1,
-  argsMax: 1,
   run: removeSubtree,
 };
 
@@ -230,7 +234,7 @@ async function removeChroot(
   remove: (path: string, dryRun?: boolean) => Promise<number>,
 ): Promise<number> {
   // No znode has this version, so the request only shows whether the server would accept it.
-  await client.delete("/", { version: 0x7fff_ffff }).catch((error: unknown) => {
+  await client.delete("/", { version: INT_MAX }).catch((error: unknown) => {
     if (!isCode(error, "BADVERSION")) throw error;
   });
   const paths = (await client.children("/")).children.map((name) => `/${name}`);
@@ -243,11 +247,9 @@ async function removeChroot(
 
 /** `rmr path`: the ZooKeeper 3.4 name of `deleteall`. */
 export const rmr: ShellCommand = {
-  options: deleteAll.options,
-  argsMin: 1,
-  argsMax: 1,
+  ...deleteAll,
   run(args, context) {
-    context.err("The command 'rmr' has been deprecated. Please use 'deleteall' instead.");
+    context.err(`The command ${deprecation("rmr", "deleteall")}`);
     return removeSubtree(args, context);
   },
 };

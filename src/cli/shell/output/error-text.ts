@@ -91,3 +91,8 @@ const SHELL_WORDING: Wording = {
 export function commandError(error: unknown, path?: string): CliError | undefined {
   return cliErrorOf(error, SHELL_WORDING, path);
 }
+
+/** Apache's notice about a command or a syntax of ZooKeeper 3.4. */
+export function deprecation(old: string, current: string): string {
+  return `'${old}' has been deprecated. Please use '${current}' instead.`;
+}

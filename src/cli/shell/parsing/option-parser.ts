@@ -1,4 +1,4 @@
-import { type CliError, UsageError } from "../../frame/cli-error.ts";
+import { UsageError } from "../../frame/cli-error.ts";
 
 /** An option of a command: one dash, any number of letters. */
 export interface OptionRow {
@@ -46,9 +46,9 @@ export class OptionError extends UsageError {
  * - A value may be attached (`-v1`, `-v=1`) or be the next argument, which may be a negative number.
  * - If an option is repeated, its first value is used.
  *
- * @throws {@link CliError} with Apache's message, including the Java class name
+ * @throws {@link OptionError} with Apache's message, including the Java class name
  */
-export function parseOptions(args: readonly string[], table: OptionTable): ParsedArgs {
+export function parseOptions(args: readonly string[], table: OptionTable = { rows: [] }): ParsedArgs {
   if (table.isLiteral === true) return { args, has: () => false, value: () => undefined };
   return new Parsing(table).parse(args);
 }
@@ -125,11 +125,11 @@ class Parsing {
   }
 
   /** Builds the error for an unknown option. The first letter is usually right, so it suggests that option. */
-  #unrecognized(arg: string): CliError {
+  #unrecognized(arg: string): OptionError {
     const letter = /^--?(\w)/.exec(arg)?.[1]?.toLowerCase();
     const meant = this.#table.rows.find(({ name }) => name.toLowerCase() === letter);
     const right = meant === undefined ? undefined : `-${meant.name}`;
-    return parseError("UnrecognizedOptionException", `Unrecognized option: ${arg}`, arg, right);
+    return new OptionError("UnrecognizedOptionException", `Unrecognized option: ${arg}`, arg, right);
   }
 
   #take(row: OptionRow): void {
@@ -138,7 +138,7 @@ class Parsing {
       const selected = this.#selected?.name ?? row.name;
       if (selected !== row.name) {
         const what = `The option '${row.name}' was specified but an option from this group has already been selected: '${selected}'`;
-        throw parseError("AlreadySelectedException", what);
+        throw new OptionError("AlreadySelectedException", what);
       }
       this.#selected = row;
     }
@@ -154,20 +154,16 @@ class Parsing {
 
   #requireValue(): void {
     if (this.#open === undefined) return;
-    throw parseError("MissingArgumentException", `Missing argument for option: ${this.#open.name}`);
+    throw new OptionError("MissingArgumentException", `Missing argument for option: ${this.#open.name}`);
   }
 
   #requireGroup(): void {
     if (this.#table.group !== "required" || this.#selected !== undefined) return;
     const members = this.#table.rows.map(({ name, description }) => `-${name} ${description}`).join(", ");
-    throw parseError("MissingOptionException", `Missing required option: [${members}]`);
+    throw new OptionError("MissingOptionException", `Missing required option: [${members}]`);
   }
 }
 
 function unquote(arg: string): string {
   return /^"[^"]*"$/.test(arg) ? arg.slice(1, -1) : arg;
-}
-
-function parseError(name: string, text: string, wrong?: string, right?: string): CliError {
-  return new OptionError(name, text, wrong, right);
 }

@@ -3,6 +3,7 @@ import { parseWholeUnits } from "../../../base/duration.ts";
 import { parseConnectTarget } from "../../../client/connect-string.ts";
 import type { ConnectOptions } from "../../../client/options.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
+import type { Variables } from "../../script-environment.ts";
 import type { ProgramArguments } from "../parsing/program-arguments.ts";
 
 /**
@@ -11,7 +12,7 @@ import type { ProgramArguments } from "../parsing/program-arguments.ts";
  */
 export async function clientSettings(
   args: ProgramArguments,
-  variables: Readonly<Record<string, string | undefined>>,
+  variables: Variables,
   ignored?: (key: string) => void,
   onMissingLogin?: (reason: string) => void,
 ): Promise<{ readonly options: ConnectOptions; readonly timeoutMs: number }> {

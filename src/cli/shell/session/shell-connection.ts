@@ -24,10 +24,10 @@ export class ShellConnection extends CommandConnection {
   }
 
   /** Records a one-shot watch and returns its callback. All watches share one callback, so each event prints once. */
-  watcher(kind: "data" | "children", path: string): WatchCallback {
+  readonly watcher = (kind: "data" | "children", path: string): WatchCallback => {
     this.#ledger.set(kind, path);
     return this.#watcher;
-  }
+  };
 
   readonly #watcher: WatchCallback = (event) => {
     // Several watches may match one event. Print it once, as Apache's default watcher does.
@@ -37,6 +37,7 @@ export class ShellConnection extends CommandConnection {
     this.#print(watchEvent(this.state, event));
   };
 
+  /** Sets a persistent watch whose events are printed. */
   async addWatch(path: string, mode: WatchMode): Promise<void> {
     const watch = await this.client.watch(path, { mode });
     watch.on((event) => {
@@ -46,7 +47,7 @@ export class ShellConnection extends CommandConnection {
     this.#watches.set(path, [...(this.#watches.get(path) ?? []), watch]);
   }
 
-  /** @throws CallFailure when there is no such watch */
+  /** Removes what `-w` and `addWatch` have set, and prints it. @throws CallFailure if there is no such watch */
   async removeWatches(path: string, kind: WatchKind, isLocalAllowed: boolean): Promise<void> {
     if (!this.#ledger.has(kind, path)) throw new CallFailure("NOWATCHER", path);
     if (this.isConnected || !isLocalAllowed) await this.client.removeWatches(path, kind);

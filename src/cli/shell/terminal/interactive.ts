@@ -1,9 +1,9 @@
 import { clearScreenDown, createInterface, cursorTo, type Interface } from "node:readline";
 import type { ClientState } from "../../../client/types.ts";
-import { processOutput } from "../../output.ts";
-import { type Console, plainConsole } from "../../print/console.ts";
-import { awaitConnection } from "../session/await-connection.ts";
-import { COMMAND_NAMES, Shell, type ShellOptions } from "../shell.ts";
+import { type Console, plainConsole, processOutput } from "../../output.ts";
+import type { Variables } from "../../script-environment.ts";
+import type { ShellOptions } from "../command.ts";
+import { COMMAND_NAMES, Shell } from "../shell.ts";
 import { complete } from "./completion.ts";
 import { LineHistoryFile } from "./line-history-file.ts";
 
@@ -18,19 +18,9 @@ const STATE_NAMES: Readonly<Record<ClientState, string>> = {
   closed: "CLOSED",
 };
 
-/** Runs an interactive session with a prompt, history, tab completion and live events. Resolves with the exit code. */
-export async function runInteractive(
-  options: Omit<ShellOptions, "console">,
-  waitsForConnection: boolean,
-  variables: Readonly<Record<string, string | undefined>>,
-): Promise<number> {
-  const terminal = new Terminal(options, variables);
-  return terminal.run(waitsForConnection);
-}
-
-class Terminal {
+/** An interactive session with a prompt, history, tab completion and live events. */
+export class Terminal {
   readonly #shell: Shell;
-  readonly #options: Omit<ShellOptions, "console">;
   readonly #history: LineHistoryFile;
   readonly #lines: string[] = [];
   readonly #readline: Interface;
@@ -39,11 +29,7 @@ class Terminal {
   #running: AbortController | undefined;
   #wake: () => void = () => undefined;
 
-  constructor(
-    options: Omit<ShellOptions, "console">,
-    variables: Readonly<Record<string, string | undefined>>,
-  ) {
-    this.#options = options;
+  constructor(options: ShellOptions, variables: Variables) {
     this.#history = new LineHistoryFile(variables);
     this.#shell = new Shell({
       ...options,
@@ -65,12 +51,13 @@ class Terminal {
     });
   }
 
+  /** Resolves with the exit code. */
   async run(waitsForConnection: boolean): Promise<number> {
     this.#listen();
     processOutput.out("Welcome to ZooKeeper!\nJLine support is enabled\n");
     this.#shell.start();
     try {
-      if (waitsForConnection) await awaitConnection(this.#shell, this.#options.timeoutMs);
+      if (waitsForConnection) await this.#shell.awaitConnection();
       while (!this.#shell.hasQuit) {
         const line = await this.#nextLine();
         if (line === undefined) break;
@@ -127,7 +114,7 @@ class Terminal {
   }
 
   #prompt(keepsCursor: boolean): void {
-    const { paint } = this.#options;
+    const { paint } = this.#shell.options;
     const state = this.#shell.connection?.state;
     const name = state === undefined ? "NOT_CONNECTED" : STATE_NAMES[state];
     const colored = name.startsWith("CONNECTED") ? paint.green(name) : paint.yellow(name);

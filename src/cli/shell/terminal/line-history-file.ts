@@ -2,6 +2,7 @@ import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { decodeText } from "../../../base/decode-text.ts";
+import type { Variables } from "../../script-environment.ts";
 import { commandNamed } from "../command-table.ts";
 import { tokenize } from "../parsing/tokenize.ts";
 
@@ -14,17 +15,13 @@ const LINES_MAX = 1000;
  */
 export class LineHistoryFile {
   readonly #file: string | undefined;
-  readonly #lines: string[];
+  /** The lines from earlier sessions, oldest first. */
+  readonly lines: readonly string[];
 
-  constructor(variables: Readonly<Record<string, string | undefined>>) {
+  constructor(variables: Variables) {
     const file = variables.ZKCLI_HISTORY ?? join(homedir(), ".zkcli_history");
     this.#file = file === "" ? undefined : file;
-    this.#lines = this.#read();
-  }
-
-  /** The lines from earlier sessions, oldest first. */
-  get lines(): readonly string[] {
-    return this.#lines;
+    this.lines = this.#read();
   }
 
   #read(): string[] {

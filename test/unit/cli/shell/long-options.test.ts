@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { parseHistoricalArgs } from "../../../../src/cli/shell/parsing/historical-args.ts";
+import { parseHistoricalArgs } from "../../../../src/cli/shell/commands/historical.ts";
 import { takeLongOptions } from "../../../../src/cli/shell/parsing/long-options.ts";
 
 describe("takeLongOptions", () => {

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { COMMANDS } from "../../../../src/cli/shell/command-table.ts";
-import { helpText } from "../../../../src/cli/shell/output/help-text.ts";
+import { helpText } from "../../../../src/cli/shell/output/usage.ts";
 
 const manual = readFileSync(new URL("../../../../docs/reference/shell.md", import.meta.url), "utf8");
 
@@ -18,7 +18,7 @@ describe("docs/reference/shell.md", () => {
         .split("\n")
         .filter((line) => line.includes(`\`${row.name} `))
         .join("\n");
-      for (const { name } of options.rows) expect(described).toContain(`-${name}`);
+      for (const { name } of options?.rows ?? []) expect(described).toContain(`-${name}`);
     },
   );
 
@@ -28,7 +28,7 @@ describe("docs/reference/shell.md", () => {
       const { options } = await row.load();
       // As in Apache: `-?`, `-p` and `-r` exist, and are not in the usage.
       const unlisted = new Set(["?", "p", "r"]);
-      for (const { name, isOurs } of options.rows) {
+      for (const { name, isOurs } of options?.rows ?? []) {
         // The usage of Apache's commands must equal Apache's, so the help names our options below it.
         if (isOurs) expect(helpText()).toMatch(new RegExp(`With -${name},.* ${row.name}\\b`));
         else if (row.origin !== "old" && !unlisted.has(name))

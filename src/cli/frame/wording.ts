@@ -1,4 +1,5 @@
-import { PROPERTY_ADVICE, type Wording } from "../session/failure.ts";
+import { cliErrorOf, PROPERTY_ADVICE, type Wording } from "../session/failure.ts";
+import type { CliError } from "./cli-error.ts";
 
 const HEADLINES: Readonly<Record<string, (path: string) => string>> = {
   CONNECTIONLOSS: () => "No connection to a server. Check --server or MENAGERIE_SERVER.",
@@ -31,3 +32,8 @@ export const MENAGERIE_WORDING: Wording = {
   },
   program: "menagerie ",
 };
+
+/** Words an error of the client or of an action. Returns undefined for an unexpected error, which is a bug. */
+export function menagerieError(error: unknown): CliError | undefined {
+  return cliErrorOf(error, MENAGERIE_WORDING);
+}
