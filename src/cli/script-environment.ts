@@ -4,12 +4,12 @@ import { dirname, join, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { splitFlags } from "../config/settings.ts";
 import type { Variables } from "../tools/differences/environment-file.ts";
+import type { Output } from "./output.ts";
 
 /** The settings derived from the command line and the environment variables of Apache's scripts (configuration 7). */
 export interface ScriptEnvironment {
   /** The configuration file: as given, or in the configuration directory. */
   readonly configFile: string;
-  /** The flags from `SERVER_JVMFLAGS`, then those from `JVMFLAGS`. Later flags override earlier ones. */
   readonly serverFlags: readonly string[];
   /** `ZOOPIDFILE`; null means `<dataDir>/zookeeper_server.pid`. */
   readonly pidFile: string | null;
@@ -27,6 +27,12 @@ export interface ScriptEnvironment {
 }
 
 export type { Variables };
+
+/** A subcommand ("verb") of `zkServer.sh`, such as `start`. It resolves with the exit code. */
+export type ServerVerb = (context: {
+  readonly environment: ScriptEnvironment;
+  readonly output: Output;
+}) => Promise<number>;
 
 /** A parsed script invocation: `[--config DIR] VERB [cfgfile]`. */
 export interface ScriptInvocation {
@@ -49,7 +55,7 @@ function packageBinDirectory(): string {
 }
 
 /** Resolves the settings from a script's arguments and environment variables. */
-export function scriptEnvironment(call: ScriptInvocation, variables: Variables): ScriptEnvironment {
+export function scriptEnvironment(call: Partial<ScriptInvocation>, variables: Variables): ScriptEnvironment {
   const binDir = variables.ZOOBINDIR || packageBinDirectory();
   const configDir = call.configDir || variables.ZOOCFGDIR || defaultConfigDir(binDir);
   const user = variables.USER || userName();
@@ -58,7 +64,7 @@ export function scriptEnvironment(call: ScriptInvocation, variables: Variables):
   const heap = variables.ZK_SERVER_HEAP;
   return {
     configFile: locateConfig(configDir, call.configName || variables.ZOOCFG || "zoo.cfg"),
-    serverFlags: [...splitFlags(variables.SERVER_JVMFLAGS), ...splitFlags(variables.JVMFLAGS)],
+    serverFlags: serverFlagsOf(variables),
     pidFile: variables.ZOOPIDFILE || null,
     logDir,
     logFile: variables.ZOO_LOG_FILE || `zookeeper-${user}-server-${host}.log`,
@@ -67,6 +73,20 @@ export function scriptEnvironment(call: ScriptInvocation, variables: Variables):
     heapMiB: heap !== undefined && /^[1-9]\d*$/.test(heap) ? Number(heap) : null,
     jmxLines: jmxLines(variables),
   };
+}
+
+/** For a script without a subcommand: its configuration file, and the arguments after `--config DIR`. */
+export function configAndArgs(args: readonly string[], variables: Variables): [string, readonly string[]] {
+  const { configDir } = parseCall(args);
+  return [
+    scriptEnvironment({ configDir }, variables).configFile,
+    args.slice(configDir === undefined ? 0 : 2),
+  ];
+}
+
+/** The flags from `SERVER_JVMFLAGS`, then those from `JVMFLAGS`. Later flags override earlier ones. */
+export function serverFlagsOf({ SERVER_JVMFLAGS, JVMFLAGS }: Variables): string[] {
+  return [...splitFlags(SERVER_JVMFLAGS), ...splitFlags(JVMFLAGS)];
 }
 
 function defaultConfigDir(binDir: string): string {

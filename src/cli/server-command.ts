@@ -8,36 +8,35 @@ import type { ScriptEnvironment } from "./script-environment.ts";
  */
 export const SERVER_MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
 
-/** Returns the JVM-style flags and the main class's arguments for a server in this environment. */
-export function processLine(environment: ScriptEnvironment): {
-  readonly flags: string[];
-  readonly args: string[];
-} {
-  const { logDir, logFile, requiresData, serverFlags, configFile } = environment;
-  const flags = [
+/** Returns the JVM-style flags of a server in this environment. */
+export function systemFlags({ logDir, logFile, requiresData, serverFlags }: ScriptEnvironment): string[] {
+  return [
     `-Dzookeeper.log.dir=${logDir}`,
     `-Dzookeeper.log.file=${logFile}`,
     ...(requiresData ? ["-Dzookeeper.datadir.autocreate=false"] : []),
     ...serverFlags,
   ];
-  return { flags, args: [configFile] };
 }
 
-/** Returns the arguments that run a server in this environment: flags, main class and configuration file. */
-export function serverArgs(environment: ScriptEnvironment): string[] {
-  const { flags, args } = processLine(environment);
-  return [...flags, SERVER_MAIN, ...args];
+/** Returns the program and the arguments that run a server in this environment. */
+export function serverCommand(environment: ScriptEnvironment): string[] {
+  const { heapMiB, configFile } = environment;
+  const program = serverProgram(heapMiB === null ? [] : [`--max-old-space-size=${heapMiB}`]);
+  return [...program, ...systemFlags(environment), SERVER_MAIN, configFile];
+}
+
+/** Returns {@link serverCommand} with the redirections of `start`, ready for a shell. */
+export function shellCommandLine(environment: ScriptEnvironment): string {
+  const isWindows = process.platform === "win32";
+  const quote = (arg: string): string => `"${isWindows ? arg : arg.replace(/["\\$`]/g, "\\$&")}"`;
+  const command = serverCommand(environment).map(quote).join(" ");
+  return `${command} > ${quote(environment.outFile)} 2>&1 < ${isWindows ? "NUL" : "/dev/null"}`;
 }
 
 /**
- * Returns the command that precedes {@link serverArgs}: Node, its flags and the program. The program is always
- * `dist/bin/zk-server.js`. It is located relative to this code, which is bundled into `dist/bin` or `dist/chunks`.
+ * Returns the Node executable, the given Node flags and `dist/bin/zk-server.js`. That is located relative to this code,
+ * which is bundled into `dist/bin` or `dist/lib`.
  */
-export function programArgs({ heapMiB }: ScriptEnvironment): string[] {
-  return serverProgram(heapMiB === null ? [] : [`--max-old-space-size=${heapMiB}`]);
-}
-
-/** Returns the Node executable, the given Node flags and the path of the server program. */
 export function serverProgram(nodeFlags: readonly string[] = []): string[] {
   const program = join(dirname(fileURLToPath(import.meta.url)), "..", "bin", "zk-server.js");
   return [process.execPath, ...nodeFlags, program];

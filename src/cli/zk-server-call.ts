@@ -1,24 +1,29 @@
 import { existsSync } from "node:fs";
+import { VERSION_LINE } from "../base/version.ts";
 import { reportFileProblems } from "./file-problems.ts";
 import type { Output } from "./output.ts";
-import {
-  parseCall,
-  type ScriptEnvironment,
-  scriptEnvironment,
-  type Variables,
-} from "./script-environment.ts";
-import type { ServerVerb } from "./server-verb.ts";
+import { parseCall, type ServerVerb, scriptEnvironment, type Variables } from "./script-environment.ts";
+import { shellCommandLine, systemFlags } from "./server-command.ts";
 import { dataDirectoriesOf } from "./static-config.ts";
 
-/** The subcommands of `zkServer.sh`. Each is in its own file and is loaded on demand. */
-const VERBS: Readonly<Record<string, () => Promise<ServerVerb>>> = {
-  start: async () => (await import("./commands/start.ts")).start,
-  "start-foreground": async () => (await import("./commands/start-foreground.ts")).startForeground,
-  stop: async () => (await import("./commands/stop.ts")).stop,
-  version: async () => (await import("./commands/version.ts")).version,
-  restart: async () => (await import("./commands/restart.ts")).restart,
-  status: async () => (await import("./commands/status.ts")).status,
-  "print-cmd": async () => (await import("./commands/print-cmd.ts")).printCmd,
+/** The subcommands of `zkServer.sh`, in the order of its usage. They load their code on demand. */
+const VERBS: Readonly<Record<string, ServerVerb>> = {
+  start: async (context) => (await import("./commands/start.ts")).start(context),
+  // This process becomes the server, and there is no pid file.
+  "start-foreground": async ({ environment, output }) =>
+    (await import("./run-server.ts")).runServer(systemFlags(environment), [environment.configFile], output),
+  stop: async (context) => (await import("./commands/stop.ts")).stop(context),
+  async version({ output }) {
+    output.out(`${VERSION_LINE}\n`);
+    return 0;
+  },
+  // No delay is needed, because `stop` waits until the process has exited.
+  restart: async (context) => (await VERBS.stop!(context)) || VERBS.start!(context),
+  status: async (context) => (await import("./commands/status.ts")).status(context),
+  async "print-cmd"({ environment, output }) {
+    output.out(`${shellCommandLine(environment)}\n`);
+    return 0;
+  },
 };
 
 /** Whether an argument is a subcommand of `zkServer.sh`. */
@@ -41,64 +46,38 @@ export async function callZkServer(
 ): Promise<number> {
   const call = parseCall(args);
   const environment = scriptEnvironment(call, variables);
-  if (
-    caller === "menagerie" &&
-    !NEEDS_NO_CONFIG.has(call.verb ?? "") &&
-    !existsSync(environment.configFile)
-  ) {
-    const other = call.verb === "status" ? " To query a running server, use: menagerie status" : "";
-    output.err(
-      `${environment.configFile}: no such file. Name one, as in: menagerie server ${call.verb} ./zoo.cfg.${other}\n`,
-    );
+  const { configFile, jmxLines } = environment;
+  const { verb = "" } = call;
+  const needsConfig = !NEEDS_NO_CONFIG.has(verb);
+  const lacksConfig = needsConfig && !existsSync(configFile);
+  if (caller === "menagerie" && lacksConfig) {
+    const other = verb === "status" ? " To query a running server, use: menagerie status" : "";
+    output.err(`${configFile}: no such file. Name one, as in: menagerie server ${verb} ./zoo.cfg.${other}\n`);
     return 1;
   }
-  for (const line of [
-    ...(caller === "script" ? environment.jmxLines : []),
-    `Using config: ${environment.configFile}`,
-  ])
-    output.err(`${line}\n`);
-  const load = isServerVerb(call.verb) ? VERBS[call.verb ?? ""] : undefined;
-  if (load === undefined) {
+  if (caller === "script") for (const line of jmxLines) output.err(`${line}\n`);
+  output.err(`Using config: ${configFile}\n`);
+  if (!isServerVerb(verb)) {
     const name = variables.ZOOSCRIPT || "zkServer";
-    output.err(
-      `Usage: ${name} [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|print-cmd}\n`,
-    );
+    output.err(`Usage: ${name} [--config <conf-dir>] {${Object.keys(VERBS).join("|")}}\n`);
     return 0;
   }
-  return reportFileProblems(output, async () => {
-    const rejection = NEEDS_NO_CONFIG.has(call.verb ?? "") ? undefined : failToRun(environment);
-    if (rejection !== undefined) {
-      output[rejection.stream](`${rejection.text}\n`);
-      return 1;
-    }
-    const verb = await load();
-    return verb({ environment, output });
-  });
-}
-
-interface Rejection {
-  readonly stream: "out" | "err";
-  readonly text: string;
-}
-
-/**
- * Returns an error if the configuration file or a required data directory is missing. Without a configuration, Apache's
- * script continues with an empty `dataDir` and writes its pid file to the root of the file system.
- */
-function failToRun({ configFile, requiresData }: ScriptEnvironment): Rejection | undefined {
-  if (!existsSync(configFile)) {
-    return {
-      stream: "err",
-      text: `${configFile}: no such file. Copy conf/zoo_sample.cfg there and set dataDir.`,
-    };
+  // Apache's script would continue with an empty `dataDir`, and write its pid file to the root of the file system.
+  if (lacksConfig) {
+    output.err(`${configFile}: no such file. Copy conf/zoo_sample.cfg there and set dataDir.\n`);
+    return 1;
   }
-  if (!requiresData) return undefined;
-  const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
-  const missing = (kind: string, directory: string): Rejection => ({
-    stream: "out",
-    text: `ZooKeeper ${kind} directory is missing at ${directory} fix the path or run initialize`,
+  return reportFileProblems(output, async () => {
+    const missing = needsConfig && environment.requiresData ? missingDirectory(configFile) : undefined;
+    if (missing === undefined) return VERBS[verb]!({ environment, output });
+    output.out(`ZooKeeper ${missing} fix the path or run initialize\n`);
+    return 1;
   });
-  if (!existsSync(`${dataDir ?? ""}/version-2`)) return missing("data", dataDir ?? "");
-  if (dataLogDir !== null && !existsSync(`${dataLogDir}/version-2`)) return missing("txnlog", dataLogDir);
-  return undefined;
+}
+
+function missingDirectory(configFile: string): string | undefined {
+  const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
+  if (!existsSync(`${dataDir ?? ""}/version-2`)) return `data directory is missing at ${dataDir ?? ""}`;
+  if (dataLogDir === null || existsSync(`${dataLogDir}/version-2`)) return undefined;
+  return `txnlog directory is missing at ${dataLogDir}`;
 }

@@ -34,7 +34,7 @@ export async function check(
     output.err(`${mistake}\n`);
     return ExitCode.invalidInvocation;
   }
-  const environment = scriptEnvironment({ ...call, verb: undefined }, variables);
+  const environment = scriptEnvironment(call, variables);
   const { serverFlags } = environment;
   // Without --config, treat the name as a path, as `menagerie server` does.
   const { configDir, configName } = call;

@@ -4,7 +4,7 @@ import { reportFileProblems } from "../file-problems.ts";
 import type { Output } from "../output.ts";
 import { isZooKeeper, readPid } from "../pid-file.ts";
 import { runningServerOf } from "../running-server.ts";
-import { parseCall, scriptEnvironment, type Variables } from "../script-environment.ts";
+import { configAndArgs, type Variables } from "../script-environment.ts";
 import { dataDirectoriesOf } from "../static-config.ts";
 
 interface InitializeOptions {
@@ -22,16 +22,12 @@ export async function initialize(
   variables: Variables,
   output: Output,
 ): Promise<number> {
-  const call = parseCall(args);
-  const rest = call.configDir === undefined ? args : args.slice(2);
-  const { configFile } = scriptEnvironment({ ...call, configName: undefined }, variables);
+  const [configFile, rest] = configAndArgs(args, variables);
   const options = parseOptions(rest, configFile);
-  if (typeof options === "string") {
-    if (variables.ZOOSCRIPT) output.out(options);
-    else
-      output.err(
-        `${options.startsWith("Unknown") ? options.replace(/\n.*/s, "\n") : ""}See menagerie initialize --help.\n`,
-      );
+  if ("unknown" in options) {
+    const problem = /^(-h|--help)$/.test(options.unknown) ? "" : `Unknown option: ${options.unknown}\n`;
+    if (variables.ZOOSCRIPT) output.out(problem + usage(configFile));
+    else output.err(`${problem}See menagerie initialize --help.\n`);
     return 1;
   }
   return reportFileProblems(output, async () => {
@@ -46,8 +42,11 @@ export async function initialize(
   });
 }
 
-/** Returns the parsed options, or the usage text to print instead. */
-function parseOptions(args: readonly string[], defaultFile: string): InitializeOptions | string {
+/** Returns the parsed options, or the first argument that is none. */
+function parseOptions(
+  args: readonly string[],
+  defaultFile: string,
+): InitializeOptions | { readonly unknown: string } {
   let configFile = defaultFile;
   let myid: string | undefined;
   let isForced = false;
@@ -58,10 +57,7 @@ function parseOptions(args: readonly string[], defaultFile: string): InitializeO
     if (name === "--configfile") configFile = value();
     else if (name === "--myid") myid = value();
     else if (arg === "--force") isForced = true;
-    else
-      return arg === "-h" || arg === "--help"
-        ? usage(defaultFile)
-        : `Unknown option: ${arg}\n${usage(defaultFile)}`;
+    else return { unknown: arg };
   }
   return { configFile, myid: myid || undefined, isForced };
 }

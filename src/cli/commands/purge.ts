@@ -12,7 +12,7 @@ import {
 } from "../../storage/retention.ts";
 import { fileProblem, reportFileProblems } from "../file-problems.ts";
 import type { Output } from "../output.ts";
-import { parseCall, scriptEnvironment, type Variables } from "../script-environment.ts";
+import { configAndArgs, type Variables } from "../script-environment.ts";
 import { dataDirectoriesOf } from "../static-config.ts";
 
 const USAGE = `Usage:
@@ -35,9 +35,7 @@ async function purgeAsRequested(
   variables: Variables,
   output: Output,
 ): Promise<number> {
-  const call = parseCall(args);
-  const provided = call.configDir === undefined ? args : args.slice(2);
-  const { configFile } = scriptEnvironment({ ...call, configName: undefined }, variables);
+  const [configFile, provided] = configAndArgs(args, variables);
   const operands = [...configuredDirectories(configFile), ...provided];
   const rejected = (message = ""): number => {
     output.err(message);

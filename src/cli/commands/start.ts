@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
 import { closeSync, readFileSync } from "node:fs";
 import type { Readable } from "node:stream";
 import { isOutOfSpace } from "../../storage/disk-errors.ts";
@@ -8,9 +9,8 @@ import { openOutFile } from "../out-file.ts";
 import { isZooKeeper, pidFileOf, readPid, removePidFile, writePid } from "../pid-file.ts";
 import { READY_DESCRIPTOR, READY_DESCRIPTOR_VARIABLE } from "../readiness.ts";
 import { runningServerOf } from "../running-server.ts";
-import type { ScriptEnvironment } from "../script-environment.ts";
-import { programArgs, serverArgs } from "../server-command.ts";
-import type { ServerVerb } from "../server-verb.ts";
+import type { ScriptEnvironment, ServerVerb } from "../script-environment.ts";
+import { serverCommand } from "../server-command.ts";
 
 /**
  * How long to wait for the server to become ready. If it is still alive after that, it is assumed to be recovering a
@@ -50,7 +50,7 @@ export const start: ServerVerb = async ({ environment, output }) => {
   const server = launch(environment, outDescriptor);
   let isUp: boolean | undefined;
   try {
-    await launched(server);
+    await once(server, "spawn");
     if (!writePidIfRoom(pidFile, server.pid ?? 0)) {
       // The server's purge may make room.
       isUp = await cameUp(server);
@@ -83,7 +83,7 @@ function writePidIfRoom(pidFile: string, pid: number): boolean {
 }
 
 function launch(environment: ScriptEnvironment, outDescriptor: number): ChildProcess {
-  const [program = process.execPath, ...args] = [...programArgs(environment), ...serverArgs(environment)];
+  const [program = process.execPath, ...args] = serverCommand(environment);
   const server = spawn(program, args, {
     // Run the server in its own session, so that it outlives the terminal.
     detached: true,
@@ -96,13 +96,6 @@ function launch(environment: ScriptEnvironment, outDescriptor: number): ChildPro
   });
   closeSync(outDescriptor);
   return server;
-}
-
-function launched(server: ChildProcess): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once("spawn", resolve);
-    server.once("error", reject);
-  });
 }
 
 /** Stops the process, if it was spawned, and waits for it to exit, so that the user can start another immediately. */

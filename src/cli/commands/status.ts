@@ -6,8 +6,7 @@ import { queryOverTls, sendFourLetterWord } from "../../transport/four-letter-cl
 import { type ClientPortAddress, locateClientPort } from "../client-port.ts";
 import { isZooKeeper, pidFileOf, readPid } from "../pid-file.ts";
 import { runningServerOf } from "../running-server.ts";
-import type { ScriptEnvironment } from "../script-environment.ts";
-import type { ServerVerb } from "../server-verb.ts";
+import type { ScriptEnvironment, ServerVerb } from "../script-environment.ts";
 
 const TIMEOUT_MS = 5000;
 
@@ -27,16 +26,16 @@ export const status: ServerVerb = async ({ environment, output }) => {
   if (found === undefined) return 1;
   const { host, port, isSecure } = found;
   output.out(`Client port found: ${port}. Client address: ${host}. Client SSL: ${isSecure}.\n`);
-  const answer = await queryServer(found, environment).catch((error: Error) => {
+  const response = await queryServer(found, environment).catch((error: Error) => {
     if (isSecure) output.out(`${tlsNote(port, error.message).join("\n")}\n`);
     return undefined;
   });
-  const mode = answer?.split("\n").find((line) => line.startsWith("Mode: "));
-  const fields = fieldsInSrvr(answer ?? "");
+  const mode = response?.split("\n").find((line) => line.startsWith("Mode: "));
+  const fields = fieldsInSrvr(response ?? "");
   const safety = safetyIn(fields);
   if (mode !== undefined) output.out(`${mode}\n`);
   if (safety !== undefined) output.out(`${printable(safetyText(safety))}\n`);
-  else if (mode === undefined) output.out(`${await explain(answer, found, environment)}\n`);
+  else if (mode === undefined) output.out(`${await explain(response, found, environment)}\n`);
   if ("set_aside_doubtful" in fields)
     output.out(`It has set aside txns that may have been acknowledged. ${NEXT_STEPS.doubtful}\n`);
   return mode === undefined ? 1 : 0;
@@ -54,15 +53,15 @@ async function queryServer(
 
 /** Explains why there is no mode to report. Apache's script always says that the server is probably not running. */
 async function explain(
-  answer: string | undefined,
+  response: string | undefined,
   { host, port, isSecure }: ClientPortAddress,
   environment: ScriptEnvironment,
 ): Promise<string> {
-  if (answer?.startsWith(NOT_SERVING)) {
+  if (response?.startsWith(NOT_SERVING)) {
     const quorum = "more than half of the servers that may vote";
     return `It is running, but does not serve: it waits for a quorum. Start more of the other servers; ${quorum} must reach each other, and their logs show why they cannot.`;
   }
-  if (answer !== undefined && answer !== "")
+  if (response !== undefined && response !== "")
     return `${host}:${port} is in use, but not by a ZooKeeper server: stop it, or choose another clientPort.`;
   const running = isSecure ? undefined : await runningServer(environment);
   if (running === undefined) return "Error contacting service. It is probably not running.";

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileProblem } from "../file-problems.ts";
 import { isAlive, isZooKeeper, pidFileOf, readPid, removePidFile } from "../pid-file.ts";
 import { type DirectoryHolder, runningServerOf } from "../running-server.ts";
-import type { ServerVerb } from "../server-verb.ts";
+import type { ServerVerb } from "../script-environment.ts";
 
 const POLL_MS = 10;
 
@@ -20,29 +20,24 @@ export const stop: ServerVerb = async ({ environment, output }) => {
     return 0;
   }
   const pid = readPid(pidFile);
+  const failed = (reason: string): number => {
+    output.err(reason);
+    output.out("FAILED TO STOP\n");
+    return 1;
+  };
   if (pid === undefined || !isZooKeeper(pid)) {
-    output.err(
-      `${pidFile} is left over: ${pid === undefined ? "it names no process" : `process ${pid} is not a server`}\n`,
-    );
+    const reason = pid === undefined ? "it names no process" : `process ${pid} is not a server`;
+    output.err(`${pidFile} is left over: ${reason}\n`);
     const running = await runningServerOf(environment.configFile);
-    if (running !== undefined) {
-      output.err(othersServer(running));
-      output.out("FAILED TO STOP\n");
-      return 1;
-    }
+    if (running !== undefined) return failed(othersServer(running));
   } else {
     try {
       process.kill(pid, "SIGTERM");
     } catch (error) {
-      output.err(`process ${pid} cannot be stopped: ${(error as Error).message}\n`);
-      output.out("FAILED TO STOP\n");
-      return 1;
+      return failed(`process ${pid} cannot be stopped: ${(error as Error).message}\n`);
     }
-    if (!(await hasEnded(pid))) {
-      output.err(`process ${pid} has not ended after ${TIMEOUT_MS / 1000} s; see its log\n`);
-      output.out("FAILED TO STOP\n");
-      return 1;
-    }
+    if (!(await hasEnded(pid)))
+      return failed(`process ${pid} has not ended after ${TIMEOUT_MS / 1000} s; see its log\n`);
   }
   try {
     removePidFile(pidFile);

@@ -59,8 +59,8 @@ export class MemberProcess {
    */
   async role(): Promise<string | undefined> {
     try {
-      const answer = await sendFourLetterWord("127.0.0.1", this.member.clientPort, "srvr", POLL_TIMEOUT_MS);
-      return /^Mode: (.+)$/m.exec(answer)?.[1];
+      const response = await sendFourLetterWord("127.0.0.1", this.member.clientPort, "srvr", POLL_TIMEOUT_MS);
+      return /^Mode: (.+)$/m.exec(response)?.[1];
     } catch (error) {
       return (error as NodeJS.ErrnoException).code === "ETIMEDOUT" ? "does not answer" : undefined;
     }
