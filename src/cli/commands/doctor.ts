@@ -1,7 +1,7 @@
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { sleep } from "../../base/real-time.ts";
 import { formatTable } from "../../base/table.ts";
-import { splitFlags } from "../../config/settings.ts";
+import { formatAddress } from "../../client/connect-string.ts";
 import { isApache } from "../../monitor/server-state.ts";
 import {
   type DifferenceReport,
@@ -18,52 +18,70 @@ import type { ServerFacts } from "../../tools/doctor/live/server-checks.ts";
 import { type HostMachine, THIS_MACHINE } from "../../tools/doctor/machine.ts";
 import { MIGRATION_CHECKS } from "../../tools/doctor/migration-checks.ts";
 import { type ReportOptions, reportOf } from "../../tools/doctor/report.ts";
-import type { Output } from "../output.ts";
+import { addressesOf } from "../frame/admin-discovery.ts";
+import { CliError } from "../frame/cli-error.ts";
+import { serverOf } from "../frame/connection.ts";
+import type { Invocation } from "../frame/definition.ts";
+import type { AdminFlags } from "../frame/flags.ts";
+import { accessEnsemble, reportBadInput } from "../frame/members.ts";
+import { printResult } from "../output.ts";
 import { stepProgress } from "../print/step-progress.ts";
-import type { Variables } from "../script-environment.ts";
-import { type AccessOptions, accessEnsemble, reportBadInput } from "../server-access.ts";
+import { serverFlagsOf, type Variables } from "../script-environment.ts";
 
-/** The options of `menagerie doctor`. */
-export interface DoctorOptions extends AccessOptions, ReportOptions {
+/** The flags of `menagerie doctor`. */
+export interface DoctorFlags extends AdminFlags, ReportOptions {
   readonly seconds: number;
+  readonly dataDir?: string;
   readonly dataLogDir?: string;
   readonly data: boolean;
   readonly list?: boolean;
   /** Whether the exit code also covers the members that the target does not name. */
   readonly cluster?: boolean;
-  /** Whether the command line names the servers. If not, the exit code covers an ensemble on this machine. */
-  readonly isNamed?: boolean;
 }
 
 const TARGETS = "Name a zoo.cfg, a data directory, or servers with their ports, such as zk1:2181,zk2:2181.";
 
 /** `menagerie doctor`: prints the findings, and resolves with the exit code. */
-export function doctor(
-  target: string | undefined,
-  options: DoctorOptions,
-  variables: Variables,
-  output: Output,
-): Promise<number> {
+export function doctor(invocation: Invocation<DoctorFlags>): Promise<number> {
+  const { args, flags, variables, output } = invocation;
+  const target = doctorTarget(args[0], flags, variables);
   return reportBadInput(output, async () => {
-    if (options.list) return listChecks(options, output);
-    if (target === undefined) throw new BadInputError(TARGETS);
-    const unknown = options.ignore.find((name) => !ALL_CHECKS.some(({ id }) => id === name));
+    if (flags.list) return listChecks(invocation);
+    const unknown = flags.ignore.find((name) => !ALL_CHECKS.some(({ id }) => id === name));
     if (unknown !== undefined)
       throw new BadInputError(`--ignore: there is no check "${unknown}". --list shows all checks.`);
     const bar = await stepProgress();
     const machine = { ...THIS_MACHINE, onStep: (step: string) => bar.update(step) };
     bar.update("Examining");
-    const examination = await examine(target, options, variables, machine).finally(() => bar.end());
-    const { text, exitCode } = reportOf(target, examination, options);
+    const examination = await examine(target, invocation, machine).finally(() => bar.end());
+    const { text, exitCode } = reportOf(target, examination, flags);
     output.out(text);
     return exitCode;
   });
 }
 
+/** What `doctor` examines. A host without a port counts only in `--server`, so that a mistyped file is not looked up. */
+export function doctorTarget(
+  argument: string | undefined,
+  flags: Pick<DoctorFlags, "dataDir" | "server">,
+  variables: Variables,
+): string {
+  if ([argument, flags.dataDir, flags.server].filter((each) => each !== undefined).length > 1)
+    throw new CliError("Name one target: an argument, --server or --data-dir.", 3);
+  const provided = argument ?? flags.dataDir;
+  if (provided !== undefined && (provided !== "localhost" || existsSync(provided))) return provided;
+  try {
+    return addressesOf(provided ?? serverOf(flags, variables))
+      .map(formatAddress)
+      .join(",");
+  } catch (error) {
+    throw error instanceof CliError ? new CliError(error.message, 3) : error;
+  }
+}
+
 async function examine(
   target: string,
-  options: DoctorOptions,
-  variables: Variables,
+  { args, flags, variables }: Invocation<DoctorFlags>,
   machine: HostMachine,
 ): Promise<Examination> {
   // The port is required, so that a mistyped file name is never looked up as a host.
@@ -71,28 +89,32 @@ async function examine(
   const stats = isServers ? undefined : statSync(target, { throwIfNoEntry: false });
   if (stats?.isDirectory())
     return examineData(
-      { dataDir: target, dataLogDir: options.dataLogDir ?? target, config: undefined },
+      { dataDir: target, dataLogDir: flags.dataLogDir ?? target, config: undefined },
       machine,
     );
   if (!isServers && !stats?.isFile())
     throw new BadInputError(`${target} is not a file or a directory. ${TARGETS}`);
-  if (options.dataLogDir !== undefined)
+  if (flags.dataLogDir !== undefined)
     throw new BadInputError("--data-log-dir applies only to a data directory. Leave it out.");
   if (isServers) {
-    const { ensemble } = await accessEnsemble(target, options, variables);
+    const { ensemble } = await accessEnsemble(target, flags, variables);
     const servers = await observeServers(await ensemble.all(), () =>
-      sleep(options.seconds * 1000).then(() => options.seconds),
+      sleep(flags.seconds * 1000).then(() => flags.seconds),
     );
     const named = servers.slice(0, ensemble.named.length);
     const isLocal = servers.every(({ address }) => /^(localhost|127[.\d]+):/.test(address));
-    const coversAll = options.cluster || (options.isNamed === false && isLocal);
+    // If the command line names no server, the exit code covers an ensemble on this machine.
+    const coversAll = flags.cluster || (isLocal && (args[0] ?? flags.server ?? flags.admin) === undefined);
     const isProbe = !coversAll && named.length < servers.length;
     return { ...examineLive(servers), ...(isProbe && { ofTarget: examineLive(named).findings }) };
   }
   if (/(^|[\\/])(log|snapshot)\.[0-9a-f]+(\.\w+)?$/.test(target))
     throw new BadInputError(`${target} is a data file. Name its directory.`);
-  const flags = [variables.SERVER_JVMFLAGS, variables.JVMFLAGS].flatMap(splitFlags);
-  const examination = await examineConfig(target, { flags, withData: options.data }, machine);
+  const examination = await examineConfig(
+    target,
+    { flags: serverFlagsOf(variables), withData: flags.data },
+    machine,
+  );
   if (examination.isNew) return examination;
   return withDifferences(
     examination,
@@ -116,7 +138,7 @@ function withDifferences({ findings, gaps }: Examination, report: DifferenceRepo
   };
 }
 
-function listChecks({ json }: DoctorOptions, output: Output): number {
+function listChecks(invocation: Invocation<DoctorFlags>): number {
   const checks = ALL_CHECKS.map(({ id, level, when, meaning, fix }) => ({
     id,
     level,
@@ -124,9 +146,6 @@ function listChecks({ json }: DoctorOptions, output: Output): number {
     meaning,
     remedy: fix,
   }));
-  const lines = json
-    ? [JSON.stringify({ checks })]
-    : formatTable(checks.map(({ id, level, when }) => [id, level, when]));
-  output.out(`${lines.join("\n")}\n`);
+  printResult(invocation, { checks }, formatTable(checks.map(({ id, level, when }) => [id, level, when])));
   return 0;
 }

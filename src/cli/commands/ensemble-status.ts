@@ -11,11 +11,11 @@ import { CliExit } from "../frame/cli-error.ts";
 import { serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { AdminFlags } from "../frame/flags.ts";
-import { accessEnsemble, reportBadInput } from "../server-access.ts";
+import { accessEnsemble, reportBadInput } from "../frame/members.ts";
+import { printResult } from "../output.ts";
 
 /** The flags of `menagerie status`. */
 export interface StatusFlags extends AdminFlags {
-  readonly json?: boolean;
   readonly cluster?: boolean;
 }
 
@@ -26,7 +26,8 @@ const OTHERS_TIMEOUT_MS = 1500;
  * `menagerie status`. The table, `members`, `healthy` and the exit code describe the named servers, or with `--cluster`
  * all members. The state of the ensemble is always reported too.
  */
-export function ensembleStatus({ flags, variables, output }: Invocation<StatusFlags>): Promise<number> {
+export function ensembleStatus(invocation: Invocation<StatusFlags>): Promise<number> {
+  const { flags, variables, output } = invocation;
   return reportBadInput(output, async () => {
     const isCluster = flags.cluster === true;
     const { ensemble, client } = await accessEnsemble(serverOf(flags, variables), flags, variables, {
@@ -52,31 +53,26 @@ export function ensembleStatus({ flags, variables, output }: Invocation<StatusFl
     const gap = gapOf(ensemble.found, members);
     const isDegraded = !all.every(isServing) || findings.some(({ id }) => id === "voters-missing");
     const isHealthy = members.every(isServing) && !(isCluster && (isDegraded || gap !== undefined));
-    const lines = flags.json
-      ? [
-          JSON.stringify({
-            healthy: isHealthy,
-            degraded: isDegraded,
-            members,
-            findings,
-            ensemble: {
-              complete: gap === undefined,
-              members: all.map((each) => ({
-                address: each.address,
-                serverId: each.serverId,
-                serving: isServing(each),
-              })),
-            },
-          }),
-        ]
-      : [
-          ...tableOf(members),
-          ...members.flatMap(({ address, problem }) => (problem ? `${address}: ${problem}` : [])),
-          ...findings.flatMap(({ level, title, advice }) => (level === "info" ? [] : `${title}. ${advice}`)),
-          ...summaryOf(all, others),
-          ...(gap === undefined ? [] : [gap]),
-        ].map(printable);
-    output.out(`${lines.join("\n")}\n`);
+    const states = all.map((each) => ({
+      address: each.address,
+      serverId: each.serverId,
+      serving: isServing(each),
+    }));
+    const json = {
+      healthy: isHealthy,
+      degraded: isDegraded,
+      members,
+      findings,
+      ensemble: { complete: gap === undefined, members: states },
+    };
+    const lines = [
+      ...tableOf(members),
+      ...members.flatMap(({ address, problem }) => (problem ? `${address}: ${problem}` : [])),
+      ...findings.flatMap(({ level, title, advice }) => (level === "info" ? [] : `${title}. ${advice}`)),
+      ...summaryOf(all, others),
+      ...(gap === undefined ? [] : [gap]),
+    ];
+    printResult(invocation, json, lines.map(printable));
     return isHealthy ? CliExit.ok : CliExit.failed;
   });
 }

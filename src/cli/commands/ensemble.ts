@@ -13,6 +13,8 @@ import {
 import type { LocalProxy } from "../ensemble/local-proxy.ts";
 import { MemberProcess } from "../ensemble/member-process.ts";
 import { addressesOf } from "../frame/admin-discovery.ts";
+import { CliError, CliExit } from "../frame/cli-error.ts";
+import type { Invocation } from "../frame/definition.ts";
 import { rememberMembers } from "../frame/remembered-members.ts";
 import { serverVariableHint } from "../local-settings.ts";
 import type { Output } from "../output.ts";
@@ -20,7 +22,7 @@ import { SERVER_MAIN, serverProgram, serverScript } from "../server-command.ts";
 
 /** The options of `menagerie ensemble`, as given on the command line. */
 export interface EnsembleFlags {
-  readonly dir: string;
+  readonly dataDir: string;
   readonly basePort?: string;
   readonly proxy?: boolean;
   readonly proxyPort?: string;
@@ -39,16 +41,13 @@ const SHOWN_LINES = 4;
  * `menagerie ensemble N`: runs an ensemble of N server processes on this machine until Ctrl-C. The directories and
  * configuration files are created on the first run and reused afterwards. Resolves with the exit code.
  */
-export async function ensemble(
-  sizeText: string,
-  { dir, basePort, proxy: hasProxy, proxyPort }: EnsembleFlags,
-  output: Output,
-): Promise<number> {
+export async function ensemble({ args, flags, output }: Invocation<EnsembleFlags>): Promise<number> {
+  const { dataDir: dir, basePort, proxy: hasProxy, proxyPort } = flags;
   let processes: MemberProcess[];
   let proxy: LocalProxy | undefined;
   try {
     if (dir === "") throw new LocalEnsembleError("--data-dir is empty: name a directory");
-    const size = numberIn(sizeText, 1, SIZE_MAX, "the number of servers");
+    const size = numberIn(args[0]!, 1, SIZE_MAX, "the number of servers");
     const port =
       basePort === undefined ? undefined : numberIn(basePort, 1, PORT_MAX - 1707 - SIZE_MAX, "--base-port");
     const listen = proxyPort === undefined ? undefined : numberIn(proxyPort, 0, PORT_MAX, "--proxy-port");
@@ -65,8 +64,7 @@ export async function ensemble(
       proxy = await (await import("../ensemble/local-proxy.ts")).startLocalProxy(members, listen);
     processes = members.map((member) => new MemberProcess(member, [...serverProgram(), SERVER_MAIN]));
   } catch (error) {
-    output.err(`${problemIn(error, dir)}\n`);
-    return 2;
+    throw new CliError(problemIn(error, dir), CliExit.badConfiguration);
   }
   return run(processes, proxy, output);
 }

@@ -1,18 +1,48 @@
+import { Readable } from "node:stream";
 import type { Secret } from "../../base/secret.ts";
 import type { Client } from "../../client/client.ts";
 import { type ACL, CREATOR_ACL, Perms } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { CliError } from "../frame/cli-error.ts";
+import { serverOf } from "../frame/connection.ts";
+import type { Invocation } from "../frame/definition.ts";
+import type { SessionFlags } from "../frame/flags.ts";
+import { promptNewPassword } from "../password-prompt.ts";
+import { withSession } from "../znodes/session.ts";
+
+const CONNECT_TIMEOUT_MS = 30_000;
 
 const HAS_ADMINISTRATOR =
   "There is an administrator already, and nothing was changed. To add a user, run `menagerie acl set / ACL` with the administrator's --auth-file.";
 
-/** @throws CliError if an ACL or the shell's notation for one could not hold this name */
-export function checkUserName(user: string): void {
+/** `menagerie init-admin USER`. It ends with the `caveat` that its help has too. */
+export async function initAdminCommand(
+  invocation: Invocation<SessionFlags>,
+  caveat: string,
+): Promise<number> {
+  const { args, flags, variables, output, readInput } = invocation;
+  const user = args[0]!;
+  // Neither an ACL nor the shell's notation for one could hold such a name.
   if (!/^[^\s:,\p{Cc}]+$/u.test(user))
     throw new CliError(
       "A user name has no colon, comma, space or control character. The password is read separately.",
     );
+  if (/\/./.test(serverOf(flags, variables)))
+    throw new CliError("The administrator belongs to the real root, so --server must have no chroot");
+  const input = process.stdin.isTTY ? process.stdin : Readable.from([await readInput()]);
+  const password = await promptNewPassword(input, `New password of ${user}`, output.err);
+  if (password === undefined) throw new CliError("No password was given, and nothing was changed.");
+  // Credentials from the environment would be further identities of the session.
+  const own = { ...variables, MENAGERIE_AUTH: undefined, MENAGERIE_AUTH_FILE: undefined };
+  return withSession({ ...invocation, variables: own }, async ({ client, connection, out }) => {
+    // The login comes first, and alone it would wait for a connection without ever failing.
+    await connection.ready(CONNECT_TIMEOUT_MS);
+    const isNew = await initAdmin(client, user, password);
+    out(`${user} is the administrator ${isNew ? "now" : "already"}.`);
+    out(`Save ${user}:PASSWORD in a private file, and pass that with --auth-file or MENAGERIE_AUTH_FILE.`);
+    out(caveat);
+    return { user, created: isNew };
+  });
 }
 
 /**

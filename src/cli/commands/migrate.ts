@@ -15,66 +15,55 @@ import { runCommand } from "../../tools/migrate/run-command.ts";
 import { serverPoolOf } from "../../tools/migrate/server-pool.ts";
 import { printable } from "../../tools/printable.ts";
 import { CliError } from "../frame/cli-error.ts";
-import type { Output } from "../output.ts";
-import type { Variables } from "../script-environment.ts";
-import { type AccessOptions, namedServers, reportBadInput } from "../server-access.ts";
+import type { Invocation } from "../frame/definition.ts";
+import type { AdminFlags } from "../frame/flags.ts";
+import { namedServers, reportBadInput, serversOf } from "../frame/members.ts";
+import { printResult } from "../output.ts";
 
-/** The options of `menagerie migrate plan`. */
-export interface PlanOptions extends AccessOptions, Partial<Commands> {
-  readonly config: readonly string[];
+/** The flags of `menagerie migrate plan`. */
+export interface PlanFlags extends AdminFlags, Partial<Commands> {
+  readonly configFile: readonly string[];
   readonly accept?: readonly string[];
   readonly out?: string;
-  readonly json?: boolean;
 }
 
-/** The options of `menagerie migrate run`. Times are in seconds. */
-export interface RunFlags extends AccessOptions {
+/** The flags of `menagerie migrate run`. Times are in seconds. */
+export interface RunFlags extends AdminFlags {
   readonly back?: boolean;
   readonly steps?: number;
   readonly timeout: number;
   readonly settle: number;
-  readonly json?: boolean;
 }
 
 /** `menagerie migrate plan`: resolves with 0, or with 1 if the ensemble cannot be migrated as it is. */
-export function migratePlan(
-  servers: string,
-  options: PlanOptions,
-  variables: Variables,
-  output: Output,
-): Promise<number> {
+export function migratePlan(invocation: Invocation<PlanFlags>): Promise<number> {
+  const { args, flags, variables, output } = invocation;
+  const servers = serversOf(args[0], flags, variables);
   return reportBadInput(output, async () => {
     // Only an explicit --admin is saved in the plan, because the reported addresses change as servers are replaced.
-    const { named, client } = await namedServers(servers, options, variables);
+    const { named, client } = await namedServers(servers, flags, variables);
     const members = named.map((server) => memberAt(server, client));
-    const { accept: accepted = [] } = options;
+    const { accept: accepted = [] } = flags;
     const mistake = acceptError(accepted);
     if (mistake !== undefined) throw new BadInputError(mistake);
     const files = await Promise.all(
-      options.config.map((file) => readSetup(file, { variables, nowMs: wallMs() })),
+      flags.configFile.map((file) => readSetup(file, { variables, nowMs: wallMs() })),
     );
     const observed = await observeServers(members, () => sleep(1000).then(() => 1));
     const states = await serverPoolOf(members, client).read();
-    const assessment = makePlan({ states, observed, files, templates: options, accepted });
+    const assessment = makePlan({ states, observed, files, templates: flags, accepted });
     const hasSteps = observed.some((server) => isApache(server));
     const isPossible = assessment.blockers.length === 0;
-    const ending = isPossible ? await save(assessment.plan, options, hasSteps) : ["No plan was saved."];
-    output.out(
-      options.json
-        ? `${JSON.stringify(assessment)}\n`
-        : textOf([...planLines(assessment, states), ...ending]),
-    );
+    const ending = isPossible ? await save(assessment.plan, flags, hasSteps) : ["No plan was saved."];
+    printResult(invocation, assessment, [...planLines(assessment, states), ...ending].map(printable));
     return isPossible ? 0 : 1;
   });
 }
 
 /** `menagerie migrate run`: resolves with 0, or with 1 if a check or a command has stopped it. */
-export function migrateRun(
-  path: string,
-  flags: RunFlags,
-  variables: Variables,
-  output: Output,
-): Promise<number> {
+export function migrateRun(invocation: Invocation<RunFlags>): Promise<number> {
+  const { args, flags, variables, output } = invocation;
+  const path = args[0]!;
   return reportBadInput(output, async () => {
     const directory = new PlanDirectory(resolve(basename(path) === "plan.json" ? dirname(path) : path));
     const plan = await directory.readPlan();
@@ -82,11 +71,22 @@ export function migrateRun(
     if (problems.length > 0) throw new BadInputError(problems.join(" "));
     const options = runOptions(flags);
     const print = (message: string, fields: object = { type: "progress" }): void =>
-      output.out(flags.json ? `${JSON.stringify({ ...fields, message })}\n` : textOf([message]));
-    const migration = await migrationOf({ ...plan, ...accessOf(flags) }, options, directory, variables, {
+      printResult(invocation, { ...fields, message }, [printable(message)]);
+    const addresses = plan.servers.map(({ address }) => address).join(",");
+    // A plan holds no TLS flags, so this command takes them again.
+    const { named, client } = await namedServers(addresses, { ...plan, ...flags }, variables);
+    if (named.length !== plan.servers.length)
+      throw new BadInputError("Each server in plan.json needs one address of its own.");
+    const members = named.map((server) => memberAt(server, client));
+    const migration = new Migration(plan, options, {
+      ...serverPoolOf(members, client),
       print: (line) => print(line),
       // The output of the operator's commands is not JSON.
       execute: (command) => runCommand(command, options.timeoutMs, flags.json ? 2 : 1),
+      readStep: () => directory.readStep(),
+      writeStep: (step) => directory.writeStep(step),
+      elapsedMs: performance.now,
+      sleep,
     });
     const lock = await directory.lock();
     try {
@@ -102,13 +102,8 @@ export function migrateRun(
       return 0;
     } catch (error) {
       if (!(error instanceof MigrationStoppedError)) throw error;
-      const text = textOf([
-        `Stopped. ${error.message}`,
-        ...nextSteps(path, plan, await directory.readStep()),
-      ]);
-      if (flags.json) throw new CliError(text.trimEnd(), 1, "STOPPED");
-      output.err(text);
-      return 1;
+      const lines = [`Stopped. ${error.message}`, ...nextSteps(path, plan, await directory.readStep())];
+      throw new CliError(lines.map(printable).join("\n"), 1, "STOPPED");
     } finally {
       await lock.release();
     }
@@ -117,7 +112,7 @@ export function migrateRun(
 
 async function save(
   plan: Plan,
-  { out, admin, clientConfiguration }: PlanOptions,
+  { out, admin, clientConfiguration }: PlanFlags,
   hasSteps: boolean,
 ): Promise<string[]> {
   if (out === undefined)
@@ -133,11 +128,6 @@ async function save(
   ];
 }
 
-/** A plan holds no TLS flags, so `migrate run` takes them again. */
-function accessOf({ back, steps, timeout, settle, json, ...access }: RunFlags): object {
-  return access;
-}
-
 function runOptions({ back, steps = Infinity, timeout, settle }: RunFlags): RunOptions {
   return {
     target: back ? "Apache" : "Menagerie",
@@ -145,28 +135,6 @@ function runOptions({ back, steps = Infinity, timeout, settle }: RunFlags): RunO
     timeoutMs: timeout * 1000,
     settleMs: settle * 1000,
   };
-}
-
-async function migrationOf(
-  plan: Plan,
-  options: RunOptions,
-  directory: PlanDirectory,
-  variables: Variables,
-  io: { print(line: string): void; execute(command: string): Promise<string | undefined> },
-): Promise<Migration> {
-  const servers = plan.servers.map(({ address }) => address).join(",");
-  const { named, client } = await namedServers(servers, plan, variables);
-  const members = named.map((server) => memberAt(server, client));
-  if (members.length !== plan.servers.length)
-    throw new BadInputError("Each server in plan.json needs one address of its own.");
-  return new Migration(plan, options, {
-    ...serverPoolOf(members, client),
-    ...io,
-    readStep: () => directory.readStep(),
-    writeStep: (step) => directory.writeStep(step),
-    elapsedMs: performance.now,
-    sleep,
-  });
 }
 
 function nextSteps(path: string, plan: Plan, step: OpenStep | null): string[] {
@@ -183,8 +151,4 @@ function nextSteps(path: string, plan: Plan, step: OpenStep | null): string[] {
     `  ${server.commands[`stop${step!.program}`]}`,
     `  ${server.commands.startApache}`,
   ];
-}
-
-function textOf(lines: readonly string[]): string {
-  return lines.map((line) => `${printable(line)}\n`).join("");
 }

@@ -11,8 +11,9 @@ import { cannotListen } from "../../transport/listen.ts";
 import { stopSignals } from "../end-on-signal.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
+import type { Invocation } from "../frame/definition.ts";
 import { LogOutput, standardStream } from "../log-output.ts";
-import { type Output, processOutput } from "../output.ts";
+import { processOutput } from "../output.ts";
 import type { ProxyFlags } from "../proxy-flags.ts";
 import type { Variables } from "../script-environment.ts";
 import { SystemdNotifier } from "../systemd-notifier.ts";
@@ -36,7 +37,7 @@ export interface RunningProxy {
 }
 
 /** `menagerie proxy`: serves clients until a signal arrives. Resolves with the exit code. */
-export async function proxy(flags: ProxyFlags, variables: Variables, output: Output): Promise<number> {
+export async function proxy({ flags, variables, output }: Invocation<ProxyFlags>): Promise<number> {
   const ownsProcess = output === processOutput;
   if (ownsProcess) tuneV8ForSize();
   // A slow reader of the log must not delay the clients.

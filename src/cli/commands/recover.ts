@@ -1,6 +1,5 @@
-import { splitFlags } from "../../config/settings.ts";
 import { type RecoverCommandOptions, runRecover } from "../../tools/recover/run-recover.ts";
-import type { Variables } from "../script-environment.ts";
+import { serverFlagsOf, type Variables } from "../script-environment.ts";
 import { onTerminal } from "../toolkits/terminal.ts";
 
 /** `menagerie recover`: resolves with the exit code. */
@@ -9,6 +8,5 @@ export function recover(
   options: RecoverCommandOptions,
   variables: Variables,
 ): Promise<number> {
-  const flags = [variables.SERVER_JVMFLAGS, variables.JVMFLAGS].flatMap(splitFlags);
-  return onTerminal((terminal) => runRecover(sources, options, flags, terminal), false);
+  return onTerminal((terminal) => runRecover(sources, options, serverFlagsOf(variables), terminal), false);
 }

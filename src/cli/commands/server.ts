@@ -1,15 +1,15 @@
 import type { Config } from "../../config/config.ts";
 import { ConfigError } from "../../config/config-error.ts";
 import { configFromEntries } from "../../config/load.ts";
-import { splitFlags } from "../../config/settings.ts";
 import type { RunningServer } from "../../server/running-server.ts";
 import { ExitCode } from "../../server/startup/exit-code.ts";
 import { openPortsLine } from "../../server/startup/open-ports.ts";
+import { CliError } from "../frame/cli-error.ts";
+import type { Invocation } from "../frame/definition.ts";
 import { isFree } from "../free-port.ts";
 import { LOCAL_SETTINGS, serverVariableHint } from "../local-settings.ts";
-import type { Output } from "../output.ts";
 import { runServer, serve } from "../run-server.ts";
-import type { Variables } from "../script-environment.ts";
+import { serverFlagsOf } from "../script-environment.ts";
 import { callZkServer, isServerVerb } from "../zk-server-call.ts";
 
 /** The options of `menagerie server`. All except `define` apply only to `--quickstart`. */
@@ -17,7 +17,7 @@ export interface ServerFlags {
   readonly quickstart?: true;
   readonly port?: string;
   readonly address?: string;
-  readonly data?: string;
+  readonly dataDir?: string;
   readonly adminPort?: string;
   readonly define: readonly string[];
 }
@@ -28,49 +28,44 @@ const ADMIN_PORT = "8080";
  * `menagerie server`: runs a server in the foreground, configured by a file, by `port datadir …` or by `--quickstart`.
  * It also accepts the subcommands of `zkServer.sh`. Resolves with the exit code.
  */
-export async function server(
-  args: readonly string[],
-  options: ServerFlags,
-  variables: Variables,
-  output: Output,
-): Promise<number> {
+export async function server({
+  args,
+  flags: options,
+  variables,
+  output,
+}: Invocation<ServerFlags>): Promise<number> {
   const isQuickstart = options.quickstart !== undefined && args.length === 0;
-  const misplaced = isQuickstart ? undefined : misplacedOption(options);
+  const [misplaced] = isQuickstart ? [] : providedOptions(options);
   if (misplaced !== undefined) {
-    output.err(`${misplaced}\n`);
-    return ExitCode.invalidInvocation;
+    const [key, option] = misplaced;
+    throw new CliError(
+      `${option} works only with --quickstart and no other arguments. With a configuration file, set ${key} in it`,
+      ExitCode.invalidInvocation,
+    );
   }
   const properties = options.define.map((property) => `-D${property}`);
   if (isServerVerb(args[0])) {
     const flags = [variables.JVMFLAGS ?? "", ...properties].join(" ");
     return callZkServer(args, { ...variables, JVMFLAGS: flags }, output, "menagerie");
   }
-  const flags = [...splitFlags(variables.SERVER_JVMFLAGS), ...splitFlags(variables.JVMFLAGS), ...properties];
-  return isQuickstart ? quickstart(options, flags, output) : runServer(flags, args, output);
+  const flags = [...serverFlagsOf(variables), ...properties];
+  return isQuickstart ? quickstart(options, flags) : runServer(flags, args, output);
 }
 
-/** Returns the quickstart options that were given, each with its equivalent configuration key. */
-function providedOptions({ port, address, data, adminPort }: ServerFlags): (readonly [string, string])[] {
-  const reported = [
+/** Maps the configuration key of each quickstart option that was given to the option's name. */
+function providedOptions({ port, address, dataDir, adminPort }: ServerFlags): Map<string, string> {
+  const all = [
     ["--port", port, "clientPort"],
     ["--address", address, "clientPortAddress"],
-    ["--data-dir", data, "dataDir"],
+    ["--data-dir", dataDir, "dataDir"],
     ["--admin-port", adminPort, "admin.serverPort"],
   ] as const;
-  return reported.flatMap(([option, value, key]) => (value === undefined ? [] : [[option, key] as const]));
-}
-
-/** Returns the error message for a quickstart option used outside quickstart mode, where it would have no effect. */
-function misplacedOption(options: ServerFlags): string | undefined {
-  const [provided] = providedOptions(options);
-  if (provided === undefined) return undefined;
-  const [option, key] = provided;
-  return `${option} works only with --quickstart and no other arguments. With a configuration file, set ${key} in it`;
+  return new Map(all.filter(([, value]) => value !== undefined).map(([option, , key]) => [key, option]));
 }
 
 /** Runs a server for experiments. By default it accepts only local connections and keeps its data in `./data`. */
-async function quickstart(options: ServerFlags, flags: readonly string[], output: Output): Promise<number> {
-  const { port = "2181", address = "localhost", data = "./data", adminPort } = options;
+async function quickstart(options: ServerFlags, flags: readonly string[]): Promise<number> {
+  const { port = "2181", address = "localhost", dataDir = "./data", adminPort } = options;
   const defaults: Readonly<Record<string, string>> = {
     "admin.enableServer": "true",
     "admin.serverAddress": "127.0.0.1",
@@ -83,16 +78,8 @@ async function quickstart(options: ServerFlags, flags: readonly string[], output
   const isProperty = (key: string) => flags.some((flag) => flag.startsWith(`-Dzookeeper.${key}=`));
   const unset = Object.entries(defaults).filter(([key]) => !isProperty(key));
   try {
-    const config = configFromEntries(
-      {
-        clientPort: port,
-        clientPortAddress: address,
-        dataDir: data,
-        tickTime: "2000",
-        ...Object.fromEntries(unset),
-      },
-      flags,
-    );
+    const entries = { clientPort: port, clientPortAddress: address, dataDir, tickTime: "2000" };
+    const config = configFromEntries({ ...entries, ...Object.fromEntries(unset) }, flags);
     return await serve(config, async (started) => {
       await started.ready();
       const isEnding = config.admin.isEnabled && started.adminPort === null;
@@ -102,12 +89,11 @@ async function quickstart(options: ServerFlags, flags: readonly string[], output
     });
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    const names = new Map(providedOptions(options).map(([option, key]) => [key, option]));
+    const names = providedOptions(options);
     const problems = error.problems.map((problem) =>
       problem.key === undefined ? problem : { ...problem, key: names.get(problem.key) ?? problem.key },
     );
-    output.err(`${new ConfigError(problems).message}\n`);
-    return ExitCode.invalidInvocation;
+    throw new CliError(new ConfigError(problems).message, ExitCode.invalidInvocation);
   }
 }
 

@@ -16,8 +16,8 @@ import { CliError, CliExit } from "../frame/cli-error.ts";
 import { serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { AdminFlags } from "../frame/flags.ts";
+import { accessEnsemble } from "../frame/members.ts";
 import { printResult } from "../output.ts";
-import { accessEnsemble } from "../server-access.ts";
 
 type SessionsInvocation = Invocation<AdminFlags>;
 

@@ -1,11 +1,11 @@
-import type { PlanOptions, RunFlags } from "../commands/migrate.ts";
+import type { PlanFlags, RunFlags } from "../commands/migrate.ts";
 import { defineCommand } from "../frame/definition.ts";
 import { JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
 import { repeated, seconds, wholeNumber } from "../frame/values.ts";
 import { NOT_EXAMINED, SERVERS_ARGUMENT } from "./monitor.ts";
 import { ACCEPT_FLAG } from "./servers.ts";
 
-const plan = defineCommand<Omit<PlanOptions, "config"> & { configFile: string[] }>({
+const plan = defineCommand<PlanFlags>({
   name: "plan",
   summary: "examine an ensemble, and print the steps with their checks",
   details:
@@ -51,16 +51,7 @@ const plan = defineCommand<Omit<PlanOptions, "config"> & { configFile: string[] 
     "menagerie migrate plan --server zk1:2181,zk2:2181,zk3:2181 --config-file zoo.cfg",
     "menagerie migrate plan --stop-apache 'ssh {host} systemctl stop zookeeper'",
   ],
-  async run({ args, flags: { configFile, ...flags }, variables, output }) {
-    const { migratePlan } = await import("../commands/migrate.ts");
-    const { serversOf } = await import("../frame/members.ts");
-    return migratePlan(
-      serversOf(args[0], flags, variables),
-      { ...flags, config: configFile },
-      variables,
-      output,
-    );
-  },
+  run: async (invocation) => (await import("../commands/migrate.ts")).migratePlan(invocation),
 });
 
 const run = defineCommand<RunFlags>({
@@ -97,8 +88,7 @@ const run = defineCommand<RunFlags>({
     ...SERVER_FLAGS.slice(1),
   ],
   examples: ["menagerie migrate run ./plan --steps 1", "menagerie migrate run ./plan --back"],
-  run: async ({ args, flags, variables, output }) =>
-    (await import("../commands/migrate.ts")).migrateRun(args[0]!, flags, variables, output),
+  run: async (invocation) => (await import("../commands/migrate.ts")).migrateRun(invocation),
 });
 
 /** `menagerie migrate`. */

@@ -1,7 +1,7 @@
-import type { DashboardOptions } from "../commands/dashboard.ts";
-import type { DoctorOptions } from "../commands/doctor.ts";
+import type { DashboardFlags } from "../commands/dashboard.ts";
+import type { DoctorFlags } from "../commands/doctor.ts";
 import type { StatusFlags } from "../commands/ensemble-status.ts";
-import type { TopOptions } from "../commands/top.ts";
+import type { TopFlags } from "../commands/top.ts";
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import { AUTH_FLAGS, DATA_LOG_DIR_FLAG, JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
 import { commaList, repeated, seconds } from "../frame/values.ts";
@@ -26,7 +26,7 @@ export const MEMBER_FLAGS: readonly FlagDefinition[] = [
 /** For these commands 1 and 2 describe the servers, so an invalid command line has a code of its own. */
 export const NOT_EXAMINED = 3;
 
-const doctor = defineCommand<DoctorOptions & { dataDir?: string }>({
+const doctor = defineCommand<DoctorFlags>({
   name: "doctor",
   group: "monitor",
   summary: "find problems in running servers, a zoo.cfg or a data directory",
@@ -66,15 +66,7 @@ const doctor = defineCommand<DoctorOptions & { dataDir?: string }>({
     "menagerie doctor --server zk1:2181,zk2:2181,zk3:2181",
     "menagerie doctor conf/zoo.cfg --advice",
   ],
-  async run({ args, flags, variables, output }) {
-    const [{ doctor }, { doctorTarget }] = await Promise.all([
-      import("../commands/doctor.ts"),
-      import("../frame/members.ts"),
-    ]);
-    const { target } = doctorTarget(args[0], flags, variables);
-    const isNamed = (args[0] ?? flags.server ?? flags.admin) !== undefined;
-    return doctor(target, { ...flags, isNamed }, variables, output);
-  },
+  run: async (invocation) => (await import("../commands/doctor.ts")).doctor(invocation),
 });
 
 const status = defineCommand<StatusFlags>({
@@ -94,7 +86,7 @@ const status = defineCommand<StatusFlags>({
   run: async (invocation) => (await import("../commands/ensemble-status.ts")).ensembleStatus(invocation),
 });
 
-const top = defineCommand<TopOptions>({
+const top = defineCommand<TopFlags>({
   name: "top",
   group: "monitor",
   summary: "watch servers and their clients in the terminal",
@@ -138,14 +130,10 @@ const top = defineCommand<TopOptions>({
     ...AUTH_FLAGS,
   ],
   examples: ["menagerie top", "menagerie top --server zk1:2181,zk2:2181,zk3:2181 --once"],
-  async run({ args, flags, variables, output }) {
-    const servers = (await import("../frame/members.ts")).serversOf(args[0], flags, variables);
-    const isNamed = (args[0] ?? flags.server) !== undefined;
-    return (await import("../commands/top.ts")).top(servers, { ...flags, isNamed }, variables, output);
-  },
+  run: async (invocation) => (await import("../commands/top.ts")).top(invocation),
 });
 
-const dashboard = defineCommand<DashboardOptions>({
+const dashboard = defineCommand<DashboardFlags>({
   name: "dashboard",
   group: "monitor",
   summary: "serve the web dashboard for Menagerie or Apache ZooKeeper, until Ctrl-C",
@@ -171,10 +159,7 @@ const dashboard = defineCommand<DashboardOptions>({
     ...MEMBER_FLAGS,
   ],
   examples: ["menagerie dashboard --server zk1:2181,zk2:2181,zk3:2181"],
-  async run({ args, flags, variables, output }) {
-    const servers = (await import("../frame/members.ts")).serversOf(args[0], flags, variables);
-    return (await import("../commands/dashboard.ts")).dashboard(servers, flags, output, variables);
-  },
+  run: async (invocation) => (await import("../commands/dashboard.ts")).dashboard(invocation),
 });
 
 /** The commands that observe running servers. */

@@ -55,7 +55,5 @@ export const proxy = defineCommand<ProxyFlags>({
     "menagerie proxy --server zk1:2181,zk2:2181,zk3:2181 --listen 127.0.0.1:2181",
     "menagerie proxy --server zk1:2281 --ca ca.pem --auth-file app.txt --http 7000  # with TLS and a login",
   ],
-  async run({ flags, variables, output }) {
-    return (await import("../commands/proxy.ts")).proxy(flags, variables, output);
-  },
+  run: async (invocation) => (await import("../commands/proxy.ts")).proxy(invocation),
 });

@@ -1,8 +1,26 @@
 import type { CertsOptions, CertsVerb } from "../commands/certs.ts";
 import type { PasswdOptions } from "../commands/passwd.ts";
 import { type CommandDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
-import { JSON_FLAG } from "../frame/flags.ts";
-import { initAdminCommand } from "./init-admin.ts";
+import { JSON_FLAG, SERVER_FLAGS, type SessionFlags } from "../frame/flags.ts";
+
+const STAYS_OPEN =
+  "The data stays open: any client that can connect can still read, change and delete znodes with an open ACL. " +
+  "Restrict subtrees with `menagerie rule`, and require certificates as `menagerie init` does.";
+
+const initAdmin = defineCommand<SessionFlags>({
+  name: "init-admin",
+  group: "security",
+  summary: "create the first administrator, who may back up and restore",
+  details:
+    "The user gets all permissions on /. Other clients lose only the permission to change the ACL of /. " +
+    "The command fails if an administrator already exists. The password is read from the terminal, or " +
+    `from the first line of standard input. ${STAYS_OPEN}`,
+  args: [{ syntax: "<user>", description: "the name of a digest user" }],
+  flags: [...SERVER_FLAGS, JSON_FLAG],
+  examples: ["menagerie init-admin root", "menagerie init-admin root --server zk1:2181"],
+  run: async (invocation) =>
+    (await import("../commands/init-admin.ts")).initAdminCommand(invocation, STAYS_OPEN),
+});
 
 const AT_FLAG: FlagDefinition = {
   syntax: "--at <directory>",
@@ -137,4 +155,4 @@ const passwd = defineCommand<PasswdOptions>({
 });
 
 /** The commands that manage certificates and users. */
-export const SECURITY_COMMANDS = [initAdminCommand, certs, passwd];
+export const SECURITY_COMMANDS = [initAdmin, certs, passwd];

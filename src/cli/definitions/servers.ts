@@ -12,7 +12,7 @@ export const ACCEPT_FLAG: FlagDefinition = {
   default: [],
 };
 
-const server = defineCommand<Omit<ServerFlags, "data"> & { dataDir?: string }>({
+const server = defineCommand<ServerFlags>({
   name: "server",
   group: "run",
   summary: "run a server in the foreground, or start and stop one in the background",
@@ -55,13 +55,10 @@ const server = defineCommand<Omit<ServerFlags, "data"> & { dataDir?: string }>({
     "menagerie server conf/zoo.cfg",
     "menagerie server start conf/zoo.cfg  # in the background",
   ],
-  async run({ args, flags: { dataDir, ...flags }, variables, output }) {
-    const options = dataDir === undefined ? flags : { ...flags, data: dataDir };
-    return (await import("../commands/server.ts")).server(args, options, variables, output);
-  },
+  run: async (invocation) => (await import("../commands/server.ts")).server(invocation),
 });
 
-const ensemble = defineCommand<Omit<EnsembleFlags, "dir"> & { dataDir: string }>({
+const ensemble = defineCommand<EnsembleFlags>({
   name: "ensemble",
   group: "run",
   summary: "run an ensemble on this machine, until Ctrl-C",
@@ -96,9 +93,7 @@ const ensemble = defineCommand<Omit<EnsembleFlags, "dir"> & { dataDir: string }>
     "menagerie ensemble 3 --proxy",
     "menagerie ensemble 5 --data-dir ./five --base-port 3181",
   ],
-  async run({ args, flags: { dataDir, ...flags }, output }) {
-    return (await import("../commands/ensemble.ts")).ensemble(args[0]!, { ...flags, dir: dataDir }, output);
-  },
+  run: async (invocation) => (await import("../commands/ensemble.ts")).ensemble(invocation),
 });
 
 const check = defineCommand<{ strict?: boolean; configDir?: string; accept: string[]; json?: boolean }>({

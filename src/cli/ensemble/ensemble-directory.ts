@@ -29,7 +29,7 @@ export function adminUrlOf(adminPort: number): string {
 
 /** The ensemble cannot be created or used; the message says why and what to do. */
 export class LocalEnsembleError extends Error {
-  override readonly name = "EnsembleProblem";
+  override readonly name = "LocalEnsembleError";
 }
 
 /**

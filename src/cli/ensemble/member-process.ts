@@ -78,11 +78,6 @@ export class MemberProcess {
   /** Returns the last `count` non-empty lines that this process has logged. */
   lastLines(count: number): string[] {
     const own = readFileSync(this.logFile).subarray(this.#logStart).toString("utf8").trimEnd();
-    return own === ""
-      ? []
-      : own
-          .split("\n")
-          .filter((line) => line !== "")
-          .slice(-count);
+    return own.match(/[^\n]+/g)?.slice(-count) ?? [];
   }
 }

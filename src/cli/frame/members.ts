@@ -1,9 +1,15 @@
-import { existsSync } from "node:fs";
-import { formatAddress } from "../../client/connect-string.ts";
+import { formatAddress, parseConnectString } from "../../client/connect-string.ts";
+import type { ConnectOptions } from "../../client/index.ts";
+import type { MemberEndpoints } from "../../monitor/remote-member.ts";
+import { BadInputError } from "../../tools/doctor/check.ts";
+import { printable } from "../../tools/printable.ts";
+import { fileProblem } from "../file-problems.ts";
+import type { Output } from "../output.ts";
 import type { Variables } from "../script-environment.ts";
 import { addressesOf, discoverAdmin } from "./admin-discovery.ts";
 import { CliError } from "./cli-error.ts";
-import { serverOf, transportOptionsOf } from "./connection.ts";
+import { connectOptionsOf, serverOf, transportOptionsOf } from "./connection.ts";
+import { EnsembleMembers, type MemberSearch } from "./ensemble-members.ts";
 import type { AdminFlags } from "./flags.ts";
 
 /** The connect string of a command that takes it as an argument or as `--server`. @throws CliError */
@@ -11,25 +17,6 @@ export function serversOf(argument: string | undefined, flags: AdminFlags, varia
   if (argument !== undefined && flags.server !== undefined)
     throw new CliError("Name the servers once: as an argument or with --server.", 3);
   return argument ?? serverOf(flags, variables);
-}
-
-/** What `doctor` examines. A host without a port counts only in `--server`, so that a mistyped file is not looked up. */
-export function doctorTarget(
-  argument: string | undefined,
-  flags: AdminFlags & { readonly dataDir?: string },
-  variables: Variables,
-): { readonly target: string; readonly isServers: boolean } {
-  if ([argument, flags.dataDir, flags.server].filter((each) => each !== undefined).length > 1)
-    throw new CliError("Name one target: an argument, --server or --data-dir.", 3);
-  const provided = argument ?? flags.dataDir;
-  if (provided !== undefined && (provided !== "localhost" || existsSync(provided)))
-    return { target: provided, isServers: /^[^/\\]+:\d+(\/.*)?$/.test(provided) && !existsSync(provided) };
-  try {
-    const servers = addressesOf(provided ?? serverOf(flags, variables));
-    return { target: servers.map(formatAddress).join(","), isServers: true };
-  } catch (error) {
-    throw error instanceof CliError ? new CliError(error.message, 3) : error;
-  }
 }
 
 /**
@@ -58,5 +45,90 @@ export async function adminListOf(
     // The command hits the same invalid input, and reports it with its own exit code.
     if (error instanceof CliError) return undefined;
     throw error;
+  }
+}
+
+/** Pairs each server of a connect string with its AdminServer, as `--admin` describes them. */
+export function remoteServers(connectString: string, admin: string | undefined): MemberEndpoints[] {
+  const { servers, chroot } = parseConnectString(connectString);
+  if (chroot !== "")
+    throw new Error(`it shows the whole tree, so leave ${chroot} out of the list of servers`);
+  const entries = (admin ?? "8080").split(",").map((entry) => entry.trim());
+  const isForAll = entries.length === 1 && /^(\d+|none)$/.test(entries[0]!);
+  if (!isForAll && entries.length !== servers.length)
+    throw new Error(
+      `--admin needs one port for all servers, or one entry for each of the ${servers.length} servers`,
+    );
+  return servers.map(({ host, port }, index) => {
+    // One port cannot belong to several servers of one host.
+    const isAmbiguous = isForAll && servers.filter((other) => other.host === host).length > 1;
+    if (isAmbiguous && admin !== undefined && admin !== "none")
+      throw new Error(`several servers run on ${host}, so --admin needs one entry for each server`);
+    return {
+      host,
+      port,
+      adminUrl: isAmbiguous ? undefined : adminUrlOf(host, entries[isForAll ? 0 : index]!),
+    };
+  });
+}
+
+function adminUrlOf(host: string, entry: string): string | undefined {
+  if (entry === "none") return undefined;
+  if (/^\d+$/.test(entry))
+    return `http://${formatAddress({ host, port: portOf(entry, "--admin", 1) })}/commands`;
+  if (!/^https?:\/\//.test(entry) || !URL.canParse(entry))
+    throw new Error(`--admin takes ports, URLs such as http://zk1:8080/commands, or none, not "${entry}"`);
+  const { origin, pathname } = new URL(entry);
+  return origin + (pathname.replace(/\/+$/, "") || "/commands");
+}
+
+/** @throws Error that names the option */
+export function portOf(text: string, option: string, lowest: number): number {
+  if (/^\d+$/.test(text) && Number(text) >= lowest && Number(text) <= 65535) return Number(text);
+  throw new Error(`${option} must be a port from ${lowest} to 65535, not "${text}"`);
+}
+
+/** The servers of a connect string, each with its AdminServer if that is named or reported. @throws BadInputError */
+export async function namedServers(
+  servers: string,
+  options: AdminFlags,
+  variables: Variables,
+  logsIn = false,
+): Promise<{ readonly named: MemberEndpoints[]; readonly client: ConnectOptions }> {
+  const admin = await adminListOf(servers, options, variables);
+  try {
+    const client = (logsIn ? connectOptionsOf : transportOptionsOf)(options, variables);
+    const scheme = client.tls === undefined ? "http" : "https";
+    const entries = admin?.replace(/(?<=^|,) *([^,/]+:\d+) *(?=,|$)/g, `${scheme}://$1`);
+    // A connect string that is copied from an application may end with a chroot, which does not matter here.
+    return { named: remoteServers(servers.replace(/(?<=\d)\/.*/, ""), entries ?? "none"), client };
+  } catch (cause) {
+    throw new BadInputError(`Cannot query ${servers}: ${(cause as Error).message}`, { cause });
+  }
+}
+
+/** The named servers and the other members of their ensemble. @throws BadInputError */
+export async function accessEnsemble(
+  servers: string,
+  options: AdminFlags,
+  variables: Variables,
+  search: Pick<MemberSearch, "opensSession"> & { readonly logsIn?: boolean } = {},
+): Promise<{ readonly ensemble: EnsembleMembers; readonly client: ConnectOptions }> {
+  const { named, client } = await namedServers(servers, options, variables, search.logsIn);
+  return {
+    ensemble: new EnsembleMembers(named, { ...search, client, variables, admin: options.admin }),
+    client,
+  };
+}
+
+/** Runs one of these tools. Input that it cannot use is reported in one line, with exit code 3. */
+export async function reportBadInput(output: Output, tool: () => Promise<number>): Promise<number> {
+  try {
+    return await tool();
+  } catch (error) {
+    const problem = error instanceof BadInputError ? error.message : fileProblem(error);
+    if (problem === undefined) throw error;
+    output.err(`${printable(problem)}\n`);
+    return 3;
   }
 }

@@ -18,6 +18,7 @@ import { TOKEN_HEADER } from "../../../src/dashboard/shared/api.ts";
 import { pageTarget, writeFromPage } from "../../../src/dashboard/shared/page-import.ts";
 import { startDashboard } from "../../../src/dashboard/standalone.ts";
 import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
+import { invocationOf } from "../../support/cli/run-menagerie.ts";
 import { NEVER_ABORTED } from "../../support/clients/action-world.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
@@ -351,7 +352,9 @@ describe("menagerie dashboard", () => {
       const messages: string[] = [];
       const options = { port: "0", address: "127.0.0.1", admin: "none", allowHost: [], ...wrong };
       const output = { out() {}, err: (text: string) => void messages.push(text) };
-      expect(await dashboardCommand(`127.0.0.1:${server.clientPort}`, options, output)).toBe(2);
+      expect(await dashboardCommand(invocationOf([`127.0.0.1:${server.clientPort}`], options, output))).toBe(
+        2,
+      );
       expect(messages.join()).toContain(reason);
     }
   });

@@ -1,11 +1,13 @@
 // How flags and environment variables become the options of a connection, and the target of a command.
+
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
+import { doctorTarget } from "../../../src/cli/commands/doctor.ts";
 import { adminAccessOf, releasedDefaultAdmin } from "../../../src/cli/frame/admin-access.ts";
 import { connectOptionsOf, pemOf } from "../../../src/cli/frame/connection.ts";
-import { adminListOf, doctorTarget, serversOf } from "../../../src/cli/frame/members.ts";
+import { adminListOf, serversOf } from "../../../src/cli/frame/members.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "menagerie-flags-"));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -57,13 +59,13 @@ test("the environment names the server, the credentials and the client's propert
     expect(connectOptionsOf({}, each).tls).toBeDefined();
 });
 
-test.each<[string | undefined, object, string, boolean]>([
-  ["zk1:2181/app", {}, "zk1:2181/app", true],
-  ["zk1", {}, "zk1", false],
-  ["localhost", {}, "localhost:2181", true],
-  [undefined, { dataDir: "data" }, "data", false],
-  [undefined, { server: "zk1,zk2/app" }, "zk1:2181,zk2:2181", true],
-  [undefined, {}, "other:1", true],
-])("doctor %s with %j examines %s", (argument, flags, target, isServers) => {
-  expect(doctorTarget(argument, flags, { MENAGERIE_SERVER: "other:1" })).toEqual({ target, isServers });
+test.each<[string | undefined, object, string]>([
+  ["zk1:2181/app", {}, "zk1:2181/app"],
+  ["zk1", {}, "zk1"],
+  ["localhost", {}, "localhost:2181"],
+  [undefined, { dataDir: "data" }, "data"],
+  [undefined, { server: "zk1,zk2/app" }, "zk1:2181,zk2:2181"],
+  [undefined, {}, "other:1"],
+])("doctor %s with %j examines %s", (argument, flags, target) => {
+  expect(doctorTarget(argument, flags, { MENAGERIE_SERVER: "other:1" })).toBe(target);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { healthOf } from "../../../dashboard-ui/values/health.ts";
 import { NOT_SERVING } from "../../../src/admin/not-serving.ts";
-import { remoteServers } from "../../../src/cli/commands/dashboard.ts";
+import { remoteServers } from "../../../src/cli/frame/members.ts";
 import { findingsOf } from "../../../src/monitor/findings.ts";
 import { inferredEvents, sampleBetween } from "../../../src/monitor/observations.ts";
 import { readByCommands } from "../../../src/monitor/read-status.ts";

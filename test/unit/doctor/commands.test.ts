@@ -1,22 +1,23 @@
 import { describe, expect, it } from "vitest";
-import { type DoctorOptions, doctor } from "../../../src/cli/commands/doctor.ts";
+import { type DoctorFlags, doctor } from "../../../src/cli/commands/doctor.ts";
 import { top } from "../../../src/cli/commands/top.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
 import { ALL_CHECKS } from "../../../src/tools/doctor/catalogue.ts";
 import { DIRECTORY_CHECKS } from "../../../src/tools/doctor/data/directory-checks.ts";
 import type { TopSample } from "../../../src/tools/top/sampler.ts";
 import { screenOf, type View } from "../../../src/tools/top/screen.ts";
+import { invocationOf } from "../../support/cli/run-menagerie.ts";
 import { createBody } from "../../support/data/tree.ts";
 import { DataFixture } from "./data-fixture.ts";
 import { directories, keptOutput } from "./helpers.ts";
 
 const newDirectory = directories();
 
-async function run(target: string | undefined, options: Partial<DoctorOptions> = {}) {
+async function run(target: string, options: Partial<DoctorFlags> = {}) {
   const output = keptOutput();
   // The verdict must not depend on the disk on which the tests run.
   const ignore = DIRECTORY_CHECKS.map(({ id }) => id);
-  const code = await doctor(target, { seconds: 0, data: true, ignore, ...options }, {}, output);
+  const code = await doctor(invocationOf([target], { seconds: 0, data: true, ignore, ...options }, output));
   return [code, output.text] as const;
 }
 
@@ -109,7 +110,9 @@ describe("menagerie top", () => {
     await using server = await startTestServer();
     await server.connect();
     const output = keptOutput();
-    expect(await top(server.connectString, { once: true, interval: 1, sort: "rate" }, {}, output)).toBe(0);
+    expect(
+      await top(invocationOf([server.connectString], { once: true, interval: 1, sort: "rate" }, output)),
+    ).toBe(0);
     expect(output.text).toMatch(
       /serving: 1 of 1 .* sessions: 1 .*standalone.*Menagerie.*\n127\.0\.0\.1:\d+ .* 0x[0-9a-f]+ /s,
     );

@@ -10,6 +10,7 @@ import { readSetup } from "../../../src/tools/differences/read-setup.ts";
 import { HOST_CHECKS } from "../../../src/tools/doctor/config/host-checks.ts";
 import { readDetails } from "../../../src/tools/doctor/live/read-server.ts";
 import { makePlan } from "../../../src/tools/migrate/make-plan.ts";
+import { invocationOf } from "../../support/cli/run-menagerie.ts";
 import {
   build,
   buildCa,
@@ -75,7 +76,7 @@ async function verdicts(files: Files, accept: string[] = []) {
   return {
     codes: [
       await check({ configDir: undefined, configName: file, accept, strict: true }, {}, checked),
-      await doctor(file, { seconds: 0, data: false, ignore }, {}, examined),
+      await doctor(invocationOf([file], { seconds: 0, data: false, ignore }, examined)),
       Math.min(plan.blockers.length, 1),
     ],
     texts: [checked.text, examined.text, plan.blockers.join("\n")],
