@@ -9,7 +9,6 @@ export const EXIT_PARTIAL = 3;
 
 /** The arguments and options of the commands. `definitions/backup.ts` describes them. */
 export interface BackupFlags extends ArchiveSettings, AdminFlags {
-  readonly json?: boolean;
   readonly dataDir?: string;
   readonly dataLogDir?: string;
   readonly full?: boolean;

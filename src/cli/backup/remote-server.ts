@@ -6,6 +6,7 @@ import { ByteStream, type Chunks } from "../../backup/format/byte-stream.ts";
 import { decodeTxns, type Txns } from "../../backup/format/txn-stream.ts";
 import type { Source } from "../../backup/source.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
+import { commandUrl } from "../frame/admin-access.ts";
 
 const JSON_BYTES_MAX = 1024 * 1024;
 const NAME_THE_SERVER =
@@ -36,19 +37,19 @@ export class RemoteServer implements Source {
   }
 
   async checkpoint(): Promise<Checkpoint> {
-    const { checkpoint, answer } = await this.#read("part=checkpoint");
-    await this.#json(answer);
+    const { checkpoint, response } = await this.#read("part=checkpoint");
+    await this.#json(response);
     return checkpoint;
   }
 
   async snapshot(): Promise<{ checkpoint: Checkpoint; chunks: Chunks }> {
-    const { checkpoint, answer } = await this.#read("part=snapshot");
-    return { checkpoint, chunks: this.#body(answer) };
+    const { checkpoint, response } = await this.#read("part=snapshot");
+    return { checkpoint, chunks: this.#body(response) };
   }
 
   async *txns(after: Zxid, through: Zxid): Txns {
-    const { answer } = await this.#read(`part=txns&after=${after}&through=${through}`);
-    yield* decodeTxns(this.#body(answer), `The answer of ${this.name}`);
+    const { response } = await this.#read(`part=txns&after=${after}&through=${through}`);
+    yield* decodeTxns(this.#body(response), `The answer of ${this.name}`);
   }
 
   /** The server that accepts a restore: this one, or its leader. */
@@ -64,19 +65,19 @@ export class RemoteServer implements Source {
 
   /** Replaces all data by a snapshot, and returns the zxid of that change in hex. */
   async restore(snapshot: Chunks): Promise<{ zxid: string; warnings: readonly string[] }> {
-    const answer = await this.#call("restore", snapshot);
-    const { error, warnings = [] } = await this.#json(answer);
-    if (answer.statusCode !== 200 || error) throw this.#rejected(`did not confirm the restore: ${error}`);
-    return { zxid: String(answer.headers.restore_zxid), warnings };
+    const response = await this.#call("restore", snapshot);
+    const { error, warnings = [] } = await this.#json(response);
+    if (response.statusCode !== 200 || error) throw this.#rejected(`did not confirm the restore: ${error}`);
+    return { zxid: String(response.headers.restore_zxid), warnings };
   }
 
-  async #read(query: string): Promise<{ checkpoint: Checkpoint; answer: StreamedResponse }> {
-    const answer = await this.#call(`backup?${query}`);
-    const { statusCode, headers } = answer;
+  async #read(query: string): Promise<{ checkpoint: Checkpoint; response: StreamedResponse }> {
+    const response = await this.#call(`backup?${query}`);
+    const { statusCode, headers } = response;
     const checkpoint = headers["backup-checkpoint"];
     if (statusCode === 200 && typeof checkpoint === "string")
-      return { checkpoint: JSON.parse(checkpoint), answer };
-    const { error } = await this.#json(answer);
+      return { checkpoint: JSON.parse(checkpoint), response };
+    const { error } = await this.#json(response);
     if (error?.startsWith("Unknown command")) {
       throw this.#rejected("runs Apache ZooKeeper or an older Menagerie: use --data-dir on its machine");
     }
@@ -93,11 +94,7 @@ export class RemoteServer implements Source {
 
   async #call(command: string, body?: Chunks): Promise<StreamedResponse> {
     try {
-      return await streamCommand(
-        new URL(`${this.#url.href.replace(/\/+$/, "")}/${command}`),
-        this.#identity,
-        body,
-      );
+      return await streamCommand(commandUrl(this.#url, command), this.#identity, body);
     } catch (error) {
       const { message, code } = error as NodeJS.ErrnoException;
       const advice = /CERT|SSL|TLS|SIGNATURE/.test(code ?? "") ? CHECK_TLS : NAME_THE_SERVER;
@@ -105,19 +102,19 @@ export class RemoteServer implements Source {
     }
   }
 
-  async #json(answer: StreamedResponse): Promise<AdminResponse> {
-    const bytes = await new ByteStream(this.#body(answer)).take(JSON_BYTES_MAX);
-    answer.destroy();
+  async #json(response: StreamedResponse): Promise<AdminResponse> {
+    const bytes = await new ByteStream(this.#body(response)).take(JSON_BYTES_MAX);
+    response.destroy();
     try {
       return { ...JSON.parse(bytes.toString()) };
     } catch {
-      throw this.#rejected(`answered with status ${answer.statusCode} and no JSON. ${NAME_THE_SERVER}`);
+      throw this.#rejected(`answered with status ${response.statusCode} and no JSON. ${NAME_THE_SERVER}`);
     }
   }
 
-  async *#body(answer: StreamedResponse): Chunks {
+  async *#body(response: StreamedResponse): Chunks {
     try {
-      yield* answer;
+      yield* response;
     } catch (error) {
       throw this.#rejected(
         `ended its response early (${(error as Error).message}): check its log, and try again`,

@@ -25,7 +25,7 @@ export async function runBackupCommand(
   verb: BackupVerb,
   flags: BackupFlags,
   output: Output,
-  system: BackupSystem = thisMachine({}),
+  system: BackupSystem,
 ): Promise<number> {
   const bar = await stepProgress();
   const print = (text: string, json?: object): void => {

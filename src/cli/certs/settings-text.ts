@@ -1,5 +1,7 @@
 /** Settings for users to copy. `folder` is where the files are on the machine that uses them. */
 
+import { hostAndPort } from "../../base/hosts.ts";
+
 const SECURE_PORT = 2281;
 
 /** Lines of `zoo.cfg`, for our servers and Apache's. */
@@ -15,7 +17,7 @@ serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory`;
 
 /** The same connection in four clients. */
 export function clientSettings(folder: string, hosts: readonly string[]): string {
-  const servers = hosts.map((host) => `${host.includes(":") ? `[${host}]` : host}:${SECURE_PORT}`).join(",");
+  const servers = hosts.map((host) => hostAndPort(host, SECURE_PORT)).join(",");
   const [own, trusted] = [`${folder}/keystore.pem`, `${folder}/truststore.pem`];
   return `Menagerie (JavaScript):
 

@@ -80,3 +80,8 @@ function commandsUrl(address: string, scheme: string): URL {
   const url = new URL(text);
   return url.pathname === "/" ? new URL("/commands", url) : url;
 }
+
+/** The URL of one command. `commands` is one of {@link AdminAccess.urls}. */
+export function commandUrl(commands: URL, name: string): URL {
+  return new URL(`${commands.href.replace(/\/+$/, "")}/${name}`);
+}

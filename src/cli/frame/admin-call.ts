@@ -2,7 +2,7 @@ import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { type AdminIdentity, fetchCommand, streamCommand } from "../../admin/http/admin-client.ts";
 import type { Variables } from "../script-environment.ts";
-import { adminAccessOf } from "./admin-access.ts";
+import { adminAccessOf, commandUrl } from "./admin-access.ts";
 import { CliError, CliExit } from "./cli-error.ts";
 import type { AdminFlags } from "./flags.ts";
 
@@ -21,7 +21,7 @@ export interface AdminCall {
   readonly onUnknown: string;
 }
 
-interface AdminReply {
+interface AdminResult {
   readonly outcome?: string;
   readonly error?: string | null;
 }
@@ -31,30 +31,30 @@ interface AdminReply {
  * once, because a second one could take effect again.
  * @throws CliError
  */
-export async function callAdmin<Reply extends object>(
+export async function callAdmin<Result extends object>(
   { flags, variables }: { readonly flags: AdminFlags; readonly variables: Variables },
   call: AdminCall,
-): Promise<Reply> {
+): Promise<Result> {
   const { urls, identity } = await adminAccessOf(flags, variables);
   const url = await firstServing(urls, identity, call.onApache);
-  let reply: Reply & AdminReply;
+  let result: Result & AdminResult;
   let status: number | undefined;
   try {
     const body = call.body && Readable.from([Buffer.from(JSON.stringify(call.body))]);
     const response = await streamCommand(commandUrl(url, call.command), identity, body);
     const { socket } = response;
     status = response.statusCode;
-    reply = { ...JSON.parse(await text(response)) };
+    result = { ...JSON.parse(await text(response)) };
     socket.destroy();
   } catch (error) {
     const problem = `${url.origin} gave no result (${(error as Error).message}). ${call.onUnknown}`;
     throw new CliError(problem, CliExit.failed, "UNKNOWN");
   }
-  if (status === 200 && !reply.error) return reply;
+  if (status === 200 && !result.error) return result;
   const isDenied = status === 401 || status === 403;
   const advice = isDenied ? " Specify an administrator with --auth." : "";
-  const code = isDenied ? "NOAUTH" : reply.outcome?.toUpperCase();
-  throw new CliError(`${call.subject} did not succeed: ${reply.error}.${advice}`, CliExit.failed, code);
+  const code = isDenied ? "NOAUTH" : result.outcome?.toUpperCase();
+  throw new CliError(`${call.subject} did not succeed: ${result.error}.${advice}`, CliExit.failed, code);
 }
 
 async function firstServing(urls: readonly URL[], identity: AdminIdentity, onApache: string): Promise<URL> {
@@ -72,8 +72,4 @@ async function firstServing(urls: readonly URL[], identity: AdminIdentity, onApa
     }
   }
   throw new CliError(problems.join("\n"), CliExit.failed, "UNREACHABLE");
-}
-
-function commandUrl(commands: URL, name: string): URL {
-  return new URL(`${commands.href.replace(/\/+$/, "")}/${name}`);
 }

@@ -112,5 +112,5 @@ function filesOf(name: HistoryCommandName, flags: HistoryFlags): FileFlags | und
     return undefined;
   }
   if (server !== undefined && name !== "undo") throw new CliError("Give either --data-dir or --server");
-  return { dataDir, dataLogDir, indexDir, auditLog };
+  return { ...flags, dataDir };
 }

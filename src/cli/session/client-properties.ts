@@ -28,16 +28,8 @@ export function clientProperties(
       ? {}
       : { requestBytesMax: bufferBytes, replyBytesMax: Math.max(bufferBytes, 1 << 24) }),
     ...saslOptions(provided, onMissingLogin),
-    ...(isOn(provided, "zookeeper.client.secure") ? { tls: tlsOptions(provided, ignored) } : {}),
+    ...(provided.is("zookeeper.client.secure", true) ? { tls: tlsOptions(provided, ignored) } : {}),
   };
-}
-
-function isOn(provided: ProvidedProperties, key: string): boolean {
-  return provided.get(key)?.toLowerCase() === "true";
-}
-
-function isOff(provided: ProvidedProperties, key: string): boolean {
-  return provided.get(key)?.toLowerCase() === "false";
 }
 
 function saslOptions(
@@ -45,7 +37,7 @@ function saslOptions(
   onMissingLogin: ((reason: string) => void) | undefined,
 ): Pick<ConnectOptions, "sasl"> {
   const file = provided.get("java.security.auth.login.config");
-  if (file === undefined || isOff(provided, "zookeeper.sasl.client")) return {};
+  if (file === undefined || provided.is("zookeeper.sasl.client", false)) return {};
   try {
     const sasl = saslFromJaas(file, provided.get("zookeeper.sasl.clientconfig"), provided);
     return sasl === undefined ? {} : { sasl };

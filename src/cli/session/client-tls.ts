@@ -13,18 +13,17 @@ const SSL = "zookeeper.ssl.";
  * @throws CliError that names the property and where it was set
  */
 export function tlsOptions(provided: ProvidedProperties, ignored: (what: string) => void): TlsOptions {
-  const flag = (name: string) => provided.get(SSL + name)?.toLowerCase();
   const crl = fileOf(provided, `${SSL}crl.location`);
-  if (flag("crl") === "true" && crl === undefined) ignored(`${SSL}crl`);
-  if (flag("ocsp") === "true") ignored(`${SSL}ocsp`);
+  if (provided.is(`${SSL}crl`, true) && crl === undefined) ignored(`${SSL}crl`);
+  if (provided.is(`${SSL}ocsp`, true)) ignored(`${SSL}ocsp`);
   const [trusted, own] = [storeOf(provided, `${SSL}trustStore`), storeOf(provided, `${SSL}keyStore`)];
-  const verified = flag("allowReverseDnsLookup") === "true" ? "nameOrAddress" : "verified";
+  const verified = provided.is(`${SSL}allowReverseDnsLookup`, true) ? "nameOrAddress" : "verified";
   return {
     ...(trusted && { trustStore: trusted.bytes, trustStorePassphrase: trusted.password }),
     ...(own && { keyStore: own.bytes, passphrase: own.password }),
     ...(crl && { crl }),
     ...negotiation(provided, ignored),
-    server: flag("hostnameVerification") === "false" ? "anyName" : verified,
+    server: provided.is(`${SSL}hostnameVerification`, false) ? "anyName" : verified,
   };
 }
 

@@ -6,7 +6,7 @@ type Check = (value: string) => string | undefined;
 const anything: Check = () => undefined;
 const isBooleanText: Check = (value) => (/^(true|false)$/i.test(value) ? undefined : "true or false");
 
-function whole(from: number): Check {
+function integerFrom(from: number): Check {
   return (value) => {
     const number = /^(0x[0-9a-fA-F]+|\d+)$/.test(value) ? Number(value) : -1;
     return number >= from && number <= 0x7fff_ffff ? undefined : `a number, ${from} … 2147483647`;
@@ -27,10 +27,10 @@ const all = (check: Check, ...keys: string[]) => keys.map((key) => [`zookeeper.$
 
 /** Every property of Apache's client (configuration 8), including those that have no effect here. */
 const KINDS: ReadonlyMap<string, Check> = new Map([
-  ["jute.maxbuffer", whole(1024)],
+  ["jute.maxbuffer", integerFrom(1024)],
   ["java.security.auth.login.config", anything],
   ["java.security.krb5.conf", anything],
-  ["zookeeper.request.timeout", whole(0)],
+  ["zookeeper.request.timeout", integerFrom(0)],
   ["zookeeper.ssl.enabledProtocols", protocols],
   ...store("keyStore"),
   ...store("trustStore"),
@@ -66,14 +66,14 @@ export function isKnownProperty(key: string): boolean {
 }
 
 /** The edit distance up to which a name counts as a typo. More would catch the properties of other programs. */
-const WARNINGS_MAX = 2;
+const EDITS_MAX = 2;
 
 /** The property that `key` is a typo of: up to two letters differ, or the prefix is wrong or missing. */
 export function meantProperty(key: string): string | undefined {
-  const near = nearest(key, [...KINDS.keys()], WARNINGS_MAX);
+  const near = nearest(key, [...KINDS.keys()], EDITS_MAX);
   if (near !== undefined) return near;
   const names = [...KINDS.keys()].map(withoutOwner);
-  const name = nearest(withoutOwner(key), names, WARNINGS_MAX);
+  const name = nearest(withoutOwner(key), names, EDITS_MAX);
   return name === undefined ? undefined : [...KINDS.keys()][names.indexOf(name)];
 }
 

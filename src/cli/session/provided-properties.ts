@@ -41,6 +41,11 @@ export class ProvidedProperties {
     return this.#provided.get(key)?.value || undefined;
   }
 
+  /** Whether a boolean property is set to this value, in any case. */
+  is(key: string, value: boolean): boolean {
+    return this.get(key)?.toLowerCase() === String(value);
+  }
+
   /**
    * Validates all properties, including those that this invocation does not use.
    * @param ignored called for unknown names in the file. Unknown flags are not reported, since other programs share
