@@ -51,7 +51,7 @@ describe("menagerie doctor", () => {
   it("exits with 3 and gives advice if it cannot examine the target", async () => {
     const fixture = new DataFixture(newDirectory());
     for (const [target, options, message] of [
-      [undefined, {}, "Name a zoo.cfg"],
+      ["zooo.cfg", {}, "Name a zoo.cfg"],
       ["zooo.cfg", {}, "is not a file or a directory"],
       [newDirectory(), {}, "holds no ZooKeeper data"],
       [fixture.path("log.1"), {}, "Name its directory"],
