@@ -1,19 +1,16 @@
 import {
-  mustBe,
   nonEmptyString,
   type OptionsOf,
   oneOf,
   options,
   parts,
   Schema,
+  typed,
 } from "../base/arguments/index.ts";
 
-const SERVICE = "a principal such as zookeeper/_HOST or zookeeper/zk1.example.com";
-
-const servicePrincipal = new Schema<string>(SERVICE, (value) =>
-  typeof value === "string" && /^[^/@\0]+\/[^/@\0]+(@[^/@\0]+)?$/.test(value)
-    ? undefined
-    : mustBe(SERVICE, value),
+const servicePrincipal = typed<string>(
+  "a principal such as zookeeper/_HOST or zookeeper/zk1.example.com",
+  (value) => typeof value === "string" && /^[^/@\0]+\/[^/@\0]+(@[^/@\0]+)?$/.test(value),
 );
 
 export const KERBEROS = options({

@@ -15,6 +15,7 @@ import {
   parts,
   Schema,
   string,
+  typed,
 } from "../base/arguments/index.ts";
 import type { Log } from "../base/ports.ts";
 import type { Int64 } from "../protocol/int64.ts";
@@ -94,11 +95,9 @@ const BACKOFF = options({
 });
 
 /** Checks the shape rather than the class, because the id may come from another copy of this package. */
-const SESSION_ID = "an Int64 that is not 0";
-const sessionId = new Schema<Int64>(SESSION_ID, (value) => {
+const sessionId = typed<Int64>("an Int64 that is not 0", (value) => {
   const { hi, lo } = (value ?? {}) as Partial<Int64>;
-  const isId = typeof hi === "number" && typeof lo === "number" && (hi !== 0 || lo !== 0);
-  return isId ? undefined : mustBe(SESSION_ID, value);
+  return typeof hi === "number" && typeof lo === "number" && (hi !== 0 || lo !== 0);
 });
 
 const SESSION_PASSWORD = "the 16 bytes of a session's password";
@@ -112,11 +111,9 @@ const sessionPassword = new Schema<Uint8Array>(SESSION_PASSWORD, (value) => {
 /** The logger that the client writes to: a pino logger, `console`, … */
 export type ClientLog = Pick<Log, "debug" | "info" | "warn">;
 
-const LOG = "a logger with debug, info and warn";
-const logger = new Schema<ClientLog>(LOG, (value) => {
+const logger = typed<ClientLog>("a logger with debug, info and warn", (value) => {
   const { debug, info, warn } = (value ?? {}) as Partial<ClientLog>;
-  const isLog = [debug, info, warn].every((method) => typeof method === "function");
-  return isLog ? undefined : mustBe(LOG, value);
+  return [debug, info, warn].every((method) => typeof method === "function");
 });
 
 export const CONNECT = options({

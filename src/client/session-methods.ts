@@ -1,4 +1,4 @@
-import { bytes, callable, nonEmptyString, oneOf, type Schema, string } from "../base/arguments/index.ts";
+import { aFunction, bytes, nonEmptyString, oneOf, type Schema, string } from "../base/arguments/index.ts";
 import { OpCode } from "../protocol/opcode.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { CallDispatcher } from "./call-dispatcher.ts";
@@ -93,7 +93,7 @@ export abstract class SessionMethods {
     listener: ((state: ClientState) => void) | ((session: Session) => void),
   ): () => void {
     anEvent.check(event, "on", "event");
-    aListener.check(listener, "on", "listener");
+    aFunction.check(listener, "on", "listener");
     if (event === "state") return this.#shared.states.on(listener as (state: ClientState) => void);
     return this.#shared.sessions.on(listener as (session: Session) => void);
   }
@@ -174,6 +174,5 @@ export abstract class SessionMethods {
 }
 
 const anEvent: Schema<"state" | "session"> = oneOf("state", "session");
-const aListener: Schema<(...args: never[]) => unknown> = callable();
 /** null is allowed and sends no credential at all, which servers reject. */
 const credential: Schema<string | Uint8Array | null> = string.or(bytes).orNull().secret();

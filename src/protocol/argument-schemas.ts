@@ -9,6 +9,7 @@ import {
   parts,
   Schema,
   string,
+  typed,
 } from "../base/arguments/index.ts";
 import { validatePath } from "./path.ts";
 import type { ACL } from "./records/data.ts";
@@ -37,11 +38,10 @@ export const sequentialPath: Schema<string> = pathKind("a path such as /name/nam
 /** A znode's data: bytes, or a string that is sent as UTF-8. Null is distinct from empty data. */
 export type Data = Uint8Array | string | null;
 
-const DATA = "a Buffer, a Uint8Array or a string";
-
 /** Data of a znode. Undefined is stored as no bytes. */
-export const znodeData: Schema<Data> = new Schema<Data>(DATA, (value) =>
-  isText(value) || isNullish(value) || isBytes(value) ? undefined : mustBe(DATA, value),
+export const znodeData: Schema<Data> = typed(
+  "a Buffer, a Uint8Array or a string",
+  (value) => isText(value) || isNullish(value) || isBytes(value),
 );
 
 /** An expected version, where -1 matches any. Other negative values are valid: versions wrap after 2^31 changes. */

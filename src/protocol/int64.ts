@@ -1,8 +1,8 @@
-import { mustBe, Schema } from "../base/arguments/index.ts";
+import { type Schema, typed } from "../base/arguments/index.ts";
 
-const HEX = "1 to 16 hex digits, with or without 0x in front";
-const hexDigits: Schema<string> = new Schema(HEX, (value) =>
-  typeof value === "string" && /^(0x)?[0-9a-f]{1,16}$/i.test(value) ? undefined : mustBe(HEX, value),
+const hexDigits: Schema<string> = typed(
+  "1 to 16 hex digits, with or without 0x in front",
+  (value) => typeof value === "string" && /^(0x)?[0-9a-f]{1,16}$/i.test(value),
 );
 
 /**

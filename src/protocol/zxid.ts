@@ -1,4 +1,4 @@
-import { mustBe, Schema } from "../base/arguments/index.ts";
+import { type Schema, typed } from "../base/arguments/index.ts";
 
 /**
  * This is the only file that knows the layout of a zxid: the epoch in the high 32 bits and a counter in the low 32.
@@ -55,9 +55,7 @@ export function follows(last: Zxid, next: Zxid): boolean {
 }
 
 // Accepts even zxids too large to be exact, because the errors that reject them need to print them.
-const aZxid: Schema<Zxid> = new Schema("a whole number", (value) =>
-  Number.isInteger(value) ? undefined : mustBe("a whole number", value),
-);
+const aZxid: Schema<Zxid> = typed("a whole number", Number.isInteger);
 
 /**
  * Formats a zxid as lower-case hex without `0x`, for file names and logs. A negative value is shown as 64-bit two's

@@ -1,7 +1,7 @@
-import { type OptionsOf, options } from "../base/arguments/index.ts";
+import { aFunction, type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { type Counted, INT64 } from "./counter.ts";
-import { aFunction, bigint, checkClientAndPath } from "./internal/argument-schemas.ts";
+import { bigint, checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { SharedValue } from "./shared-value.ts";
 

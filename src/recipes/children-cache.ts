@@ -1,8 +1,7 @@
-import { string } from "../base/arguments/index.ts";
+import { aFunction, string } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
 import type { CacheEvent, NodeOf, TypedNode } from "./cached-node.ts";
-import { aFunction } from "./internal/argument-schemas.ts";
 import { CacheView } from "./internal/cache-view.ts";
 import type { ValueOptions } from "./internal/value-format.ts";
 

@@ -1,8 +1,8 @@
-import { nonEmptyString, oneOf, type Schema } from "../base/arguments/index.ts";
+import { aFunction, nonEmptyString, oneOf, type Schema } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
 import { ChildrenCache } from "./children-cache.ts";
-import { aFunction, checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
 import { WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ERRORS, type ErrorOptions } from "./internal/report.ts";
 import { PersistentNode } from "./persistent-node.ts";

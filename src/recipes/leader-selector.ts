@@ -1,7 +1,7 @@
-import { isNumber, mustBe, type OptionsOf, options, Schema, string } from "../base/arguments/index.ts";
+import { aFunction, isNumber, type OptionsOf, options, string, typed } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
 import { HOLD, type Hold } from "./hold.ts";
-import { aFunction, checkClientAndPath, layout } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, layout } from "./internal/argument-schemas.ts";
 import { Campaign } from "./internal/campaign.ts";
 import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
 import { exclusiveRules } from "./lock.ts";
@@ -16,11 +16,8 @@ export const LEADER_SELECTOR = options({
 /** Options for {@link LeaderSelector}. */
 export interface LeaderSelectorOptions extends OptionsOf<typeof LEADER_SELECTOR> {}
 
-const TERMS = "a whole number, 1 …, or Infinity";
 /** A run has at least one term, so smaller numbers mean 1. Fractions are rounded up. */
-const termCount: Schema<number> = new Schema(TERMS, (value) =>
-  isNumber(value) ? undefined : mustBe(TERMS, value),
-);
+const termCount = typed<number>("a whole number, 1 …, or Infinity", isNumber);
 
 export const LEADER_SELECTOR_RUN = options({
   /** The number of terms as leader after which `run` resolves. Default: until `close`. */

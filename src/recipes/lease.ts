@@ -1,4 +1,4 @@
-import { callable, mustBe, type OptionsOf, options, Schema, string } from "../base/arguments/index.ts";
+import { callable, type OptionsOf, options, string, typed } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
@@ -9,7 +9,10 @@ import { textOf } from "./internal/znode-path.ts";
 import { Lock } from "./lock.ts";
 import { LostError } from "./lost-error.ts";
 
-const DURATION = "a number of ms from 1000";
+const duration = typed<number>(
+  "a number of ms from 1000",
+  (value) => Number.isFinite(value) && (value as number) >= 1000,
+);
 
 export const LEASE = options({
   /**
@@ -17,9 +20,7 @@ export const LEASE = options({
    */
   holder: string.required(),
   /** How long the lease lasts. Its end time is rounded down to a whole second, as in kazoo. */
-  durationMs: new Schema<number>(DURATION, (value) =>
-    Number.isFinite(value) && (value as number) >= 1000 ? undefined : mustBe(DURATION, value),
-  ).required(),
+  durationMs: duration.required(),
   /**
    * Returns the time in milliseconds since 1970. The clocks of all participants must agree. Default: the system's
    * clock.

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
-import { anything, options } from "../base/arguments/index.ts";
+import { aFunction, anything, options } from "../base/arguments/index.ts";
 import { type Client, InvalidDataError } from "../client/index.ts";
-import { aFunction, checkClientAndPath } from "./internal/argument-schemas.ts";
+import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { Emitter } from "./internal/emitter.ts";
 import { type ErrorOptions, report } from "./internal/report.ts";

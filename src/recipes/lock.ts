@@ -1,10 +1,10 @@
-import { anything, type OptionsOf, options } from "../base/arguments/index.ts";
+import { aFunction, anything, type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { HOLD, Hold, type HoldOptions } from "./hold.ts";
-import { aFunction, checkClientAndPath, type Layout, layout } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, type Layout, layout } from "./internal/argument-schemas.ts";
 import { Contention, type ContentionRules, nextLower } from "./internal/contention.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { mapCalls } from "./internal/map-calls.ts";

@@ -1,4 +1,4 @@
-import { type Complete, mustBe, Schema } from "../base/arguments/index.ts";
+import { type Complete, type Schema, typed } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { parentOf } from "../protocol/path.ts";
 import { Hold } from "./hold.ts";
@@ -19,10 +19,7 @@ const READER = /(?:__READ__|__rlock__)-?\d{10}$/;
 const SEQUENCE = /-?\d{10}$/;
 const WRITER = /(?:__WRIT__|__lock__)-?\d{10}$/;
 
-const HELD = "the Hold returned by acquireWrite";
-const aHold: Schema<Hold> = new Schema(HELD, (value) =>
-  value instanceof Hold ? undefined : mustBe(HELD, value),
-);
+const aHold: Schema<Hold> = typed("the Hold returned by acquireWrite", (value) => value instanceof Hold);
 
 /**
  * A distributed lock for many readers or one writer. It is granted in the order of the requests, so a reader that

@@ -3,11 +3,11 @@ import {
   callable,
   isNumber,
   listOf,
-  mustBe,
   type OptionsOf,
   options,
-  Schema,
+  type Schema,
   string,
+  typed,
 } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
@@ -33,10 +33,7 @@ export type PartitionRule = (
 
 const strings: Schema<readonly string[]> = listOf(string, "strings");
 
-const DELAY = "a number of ms, 0 …";
-const delay: Schema<number> = new Schema(DELAY, (value) =>
-  isNumber(value) ? undefined : mustBe(DELAY, value),
-);
+const delay = typed<number>("a number of ms, 0 …", isNumber);
 
 export const SET_PARTITIONER = options({
   /** The items to divide, as names without "/". All members must pass the same items. */

@@ -1,4 +1,4 @@
-import { bytes, isText, type Schema } from "../base/arguments/index.ts";
+import { aFunction, bytes, isText, type Schema } from "../base/arguments/index.ts";
 import { queueMicrotask } from "../base/real-time.ts";
 import {
   type Client,
@@ -12,7 +12,7 @@ import {
 import { version, znodeData } from "../protocol/argument-schemas.ts";
 import { isCode } from "../protocol/is-code.ts";
 import type { ValueCodec } from "./codecs.ts";
-import { aFunction, checkClientAndPath, ownData } from "./internal/argument-schemas.ts";
+import { checkClientAndPath, ownData } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ERRORS, type ErrorOptions, report } from "./internal/report.ts";
 import { isConnectionLost, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./internal/retry.ts";

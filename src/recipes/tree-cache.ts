@@ -1,4 +1,4 @@
-import { isNumber, mustBe, type OptionsOf, options, Schema, string } from "../base/arguments/index.ts";
+import { isNumber, type OptionsOf, options, string, typed } from "../base/arguments/index.ts";
 import { batches } from "../base/batches.ts";
 import { inParallel, readAhead } from "../base/concurrency.ts";
 import { type Client, type GapEvent, MisuseError, type Watch, type WatchEvent } from "../client/index.ts";
@@ -14,16 +14,13 @@ import type { ErrorOptions } from "./internal/report.ts";
 import { retryAcrossSessions } from "./internal/retry.ts";
 import { OPTIONAL_VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
 
-const levels = "a number of levels from 0";
+const levels = typed<number>("a number of levels from 0", isNumber);
 
 export const TREE_CACHE = options({
   /**
    * How many levels below the root to cache: 0 for only the root, 1 to include its children, and so on. Default: all.
    */
-  depth: new Schema<number>(levels, (value) => (isNumber(value) ? undefined : mustBe(levels, value))).default(
-    Number.POSITIVE_INFINITY,
-    "all",
-  ),
+  depth: levels.default(Number.POSITIVE_INFINITY, "all"),
   ...OPTIONAL_VALUES.fields,
 });
 /** Options for {@link TreeCache}. */

@@ -1,7 +1,7 @@
-import { string } from "../base/arguments/index.ts";
+import { aFunction, string } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
 import { nameOf } from "../protocol/path.ts";
-import { aFunction, checkClientAndPath } from "./internal/argument-schemas.ts";
+import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { type DeadLetter, DeadLetters } from "./internal/dead-letters.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import type { ErrorOptions } from "./internal/report.ts";

@@ -1,6 +1,15 @@
-import { integer, isBytes, isIntegerText, mustBe, oneOf, parts, Schema } from "../base/arguments/index.ts";
+import {
+  integer,
+  isBytes,
+  isIntegerText,
+  mustBe,
+  oneOf,
+  parts,
+  Schema,
+  typed,
+} from "../base/arguments/index.ts";
 import type { Log } from "../base/ports.ts";
-import type { Int64 } from "../protocol/int64.ts";
+import { Int64 } from "../protocol/int64.ts";
 
 export const storage: Schema<"memory" | "disk", "defaulted"> = oneOf("memory", "disk").default("memory");
 
@@ -9,14 +18,12 @@ export const port: Schema<number, "defaulted"> = integer({ from: 0, to: 65_535 }
   .tolerating(isIntegerText)
   .default(0, "the system chooses");
 
-const LOG = "a logger with debug, info, warn, error and fatal";
 const LEVELS = ["debug", "info", "warn", "error", "fatal"] as const;
 
 /** Some levels may be missing: `console` has no `fatal`. Use it through {@link withAllLevels}. */
-export const aLog: Schema<Log> = new Schema(LOG, (value) => {
-  const log = value as Partial<Log> | null | undefined;
-  return LEVELS.some((level) => typeof log?.[level] === "function") ? undefined : mustBe(LOG, value);
-});
+export const aLog: Schema<Log> = typed("a logger with debug, info, warn, error and fatal", (log) =>
+  LEVELS.some((level) => typeof (log as Partial<Log> | null | undefined)?.[level] === "function"),
+);
 
 /** Returns a logger that drops the levels that `log` lacks, except that `fatal` falls back to `error`. */
 export function withAllLevels(log: Partial<Log>): Log {
@@ -51,7 +58,7 @@ export type SessionIdLike = Int64 | bigint | Uint8Array;
 const SESSION_ID = "client.session.id, a bigint or 8 bytes";
 
 /** Recognises an Int64 by its fields, because a program may load both the ESM and the CommonJS build of the class. */
-export const sessionId: Schema<SessionIdLike> = new Schema(SESSION_ID, (value) => {
+const sessionId: Schema<SessionIdLike> = new Schema(SESSION_ID, (value) => {
   const isOurs = typeof (value as Partial<Int64> | null | undefined)?.hi === "number";
   if (isOurs || typeof value === "bigint") return undefined;
   if (!isBytes(value)) return mustBe(SESSION_ID, value);
@@ -59,3 +66,15 @@ export const sessionId: Schema<SessionIdLike> = new Schema(SESSION_ID, (value) =
     ? undefined
     : { at: "", problem: `must be ${SESSION_ID}, not ${value.length} bytes` };
 });
+
+/**
+ * Converts any supported form of session id to an Int64.
+ * @throws MisuseError if the id is invalid
+ */
+export function sessionIdOf(id: SessionIdLike, call: string): Int64 {
+  sessionId.check(id, call, "id");
+  if (typeof id === "bigint") return Int64.fromBigInt(id);
+  if ("hi" in id) return new Int64(id.hi, id.lo);
+  const view = new DataView(id.buffer, id.byteOffset);
+  return new Int64(view.getInt32(0), view.getInt32(4));
+}

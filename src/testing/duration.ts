@@ -1,4 +1,4 @@
-import { mustBe, Schema } from "../base/arguments/index.ts";
+import { type Schema, typed } from "../base/arguments/index.ts";
 import { parseDuration } from "../base/duration.ts";
 
 /** Milliseconds, or a number with its unit: `"250ms"`, `"30s"`, `"5m"`, `"1.5h"`, `"2d"`. */
@@ -6,15 +6,14 @@ export type Duration =
   | number
   | `${number}${"" | " "}${"ms" | "s" | "m" | "h" | "d" | "w" | `${"sec" | "second" | "min" | "minute" | "hour" | "day" | "week"}${"" | "s"}`}`;
 
-const DURATION = 'milliseconds, or a number with ms, s, m, h or d such as "30s"';
+const aDuration: Schema<Duration> = typed(
+  'milliseconds, or a number with ms, s, m, h or d such as "30s"',
+  (value) => Number.isFinite(parsed(value)) && parsed(value) >= 0,
+);
 
-const aDuration: Schema<Duration> = new Schema(DURATION, (value) => {
-  const ms = typeof value === "number" ? value : typeof value === "string" ? parsed(value) : Number.NaN;
-  return Number.isFinite(ms) && ms >= 0 ? undefined : mustBe(DURATION, value);
-});
-
-function parsed(text: string): number {
-  return parseDuration(text) ?? Number.NaN;
+function parsed(value: unknown): number {
+  if (typeof value === "string") return parseDuration(value) ?? Number.NaN;
+  return typeof value === "number" ? value : Number.NaN;
 }
 
 /**
@@ -23,5 +22,5 @@ function parsed(text: string): number {
  */
 export function durationMs(duration: Duration, call: string): number {
   aDuration.check(duration, call, "duration");
-  return typeof duration === "number" ? duration : parsed(duration);
+  return parsed(duration);
 }

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { isNullish, mustBe, type OptionsOf, oneOf, options, Schema } from "../base/arguments/index.ts";
+import { isNullish, type OptionsOf, oneOf, options, type Schema, typed } from "../base/arguments/index.ts";
+import { removeMoveMarks } from "../protocol/move-wire.ts";
 import { cannotListen } from "../transport/listen.ts";
 import { port } from "./argument-schemas.ts";
 import { type Duration, durationMs } from "./duration.ts";
@@ -12,17 +13,17 @@ export type Direction = "toServer" | "toClient" | "both";
 
 const direction: Schema<Direction> = oneOf("toServer", "toClient", "both").tolerating(isNullish);
 
-import { removeMoveMarks } from "../protocol/move-wire.ts";
-
 const HOST = "127.0.0.1";
-const TARGET = 'a text such as "127.0.0.1:2181"';
 const ADDRESS = /^(\[[^\]]+\]|[^:,/[\]]+):(\d+)(?:[,/]|$)/;
+
+const aTarget = typed<string>(
+  'a text such as "127.0.0.1:2181"',
+  (value) => typeof value === "string" && ADDRESS.test(value),
+);
 
 export const FAULT_PROXY = options({
   /** The `host:port` of the server to forward to. Given a connect string, the proxy uses its first server. */
-  target: new Schema<string>(TARGET, (value) =>
-    typeof value === "string" && ADDRESS.test(value) ? undefined : mustBe(TARGET, value),
-  ).required(),
+  target: aTarget.required(),
   /** The port to listen on at 127.0.0.1. Default: the system chooses. */
   port,
 });

@@ -1,15 +1,15 @@
-import { integer, listOf, mustBe, Schema } from "../base/arguments/index.ts";
+import { integer, listOf, type Schema, typed } from "../base/arguments/index.ts";
 import { MisuseError } from "../base/misuse-error.ts";
 import { sleep } from "../base/real-time.ts";
 import type { Client, ConnectOptions } from "../client/index.ts";
 import { nodeClock } from "../server/node-ports.ts";
 import type { SessionIdLike } from "./argument-schemas.ts";
+import { sessionIdOf } from "./argument-schemas.ts";
 import { type Duration, durationMs } from "./duration.ts";
 import { endSession } from "./end-session.ts";
 import { reservePorts } from "./free-ports.ts";
 import { Lifetime } from "./lifetime.ts";
 import { MemoryNetwork } from "./memory-network.ts";
-import { sessionIdOf } from "./session-id-of.ts";
 import { settle } from "./settle.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
 import { TestClients } from "./test-clients.ts";
@@ -22,10 +22,7 @@ const allGroups: Schema<readonly (readonly number[])[]> = listOf(
   listOf(integer(), "server ids"),
   "groups such as [1, 2]",
 );
-const SERVER_NUMBER = "a server id";
-const serverNumber: Schema<number> = new Schema(SERVER_NUMBER, (value) =>
-  Number.isInteger(value) ? undefined : mustBe(SERVER_NUMBER, value),
-);
+const serverNumber: Schema<number> = typed("a server id", Number.isInteger);
 const HOST = "127.0.0.1";
 /** Limits how long each step of {@link TestEnsemble.advanceClock} waits for busy servers. See {@link settle}. */
 const ROUNDS_MAX = 200;

@@ -14,6 +14,7 @@ export {
 export { type Issue, misuse, mustBe, type Presence, Schema } from "./schema.ts";
 export {
   abortSignal,
+  aFunction,
   anything,
   boolean,
   bytes,
@@ -30,4 +31,5 @@ export {
   oneOf,
   type Range,
   string,
+  typed,
 } from "./schemas.ts";

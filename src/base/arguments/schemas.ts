@@ -2,7 +2,8 @@ import { isDetached, isUint8Array } from "./detached.ts";
 import { type Issue, mustBe, type Presence, Schema } from "./schema.ts";
 import { alternatives, literal, suggestedName } from "./wording.ts";
 
-function typed<T>(expected: string, is: (value: unknown) => boolean): Schema<T> {
+/** The values that pass `is`. `expected` describes them in messages. */
+export function typed<T>(expected: string, is: (value: unknown) => boolean): Schema<T> {
   return new Schema<T>(expected, (value) => (is(value) ? undefined : mustBe(expected, value)));
 }
 
@@ -45,6 +46,9 @@ export function callable<F extends (...args: never[]) => unknown>(): Schema<F> {
   return typed("a function", (value) => typeof value === "function");
 }
 
+/** Any function, for an argument whose type the caller's signature gives. */
+export const aFunction: Schema<(...args: never[]) => unknown> = callable();
+
 /** An AbortSignal. It is checked by shape, because test frameworks and polyfills have their own classes. */
 export const abortSignal: Schema<AbortSignal> = typed("an AbortSignal", (value) => {
   const signal = value as Partial<AbortSignal> | null | undefined;
@@ -74,23 +78,20 @@ export function integer({ from, to, unit }: Range = {}): Schema<number> {
     from === undefined ? (to === undefined ? "" : `up to ${to}`) : `${from} … ${to ?? ""}`.trimEnd();
   const noun = unit === undefined ? "a whole number" : `a whole number of ${unit}`;
   const expected = bounds === "" ? noun : `${noun}, ${bounds}`;
+  return numeric(expected, (value) => Number.isInteger(value) && value >= low && value <= high);
+}
+
+function numeric(expected: string, is: (value: number) => boolean): Schema<number> {
   return new Schema<number>(expected, (value) => {
     if (typeof value !== "number") return mustBe(expected, value);
-    const isRight = Number.isInteger(value) && value >= low && value <= high;
-    return isRight ? undefined : { at: "", problem: `must be ${expected}, not ${value}` };
+    return is(value) ? undefined : { at: "", problem: `must be ${expected}, not ${value}` };
   });
 }
 
 /** A positive duration in milliseconds, or Infinity for no limit. */
-export const duration: Schema<number> = new Schema(
+export const duration: Schema<number> = numeric(
   "a number of ms above 0 (Infinity for no end)",
-  (value) => {
-    if (typeof value === "number" && value > 0) return undefined;
-    const expected = "a number of ms above 0 (Infinity for no end)";
-    return typeof value === "number"
-      ? { at: "", problem: `must be ${expected}, not ${value}` }
-      : mustBe(expected, value);
-  },
+  (value) => value > 0,
 );
 
 /** One of the given strings. The error message suggests a close match, if there is one. */

@@ -1,4 +1,4 @@
-import { mustBe, Schema } from "../arguments/index.ts";
+import { type Schema, typed } from "../arguments/index.ts";
 
 /**
  * A validator that implements version 1 of Standard Schema, as the schemas of Zod, Valibot and ArkType do. `Output` is
@@ -25,9 +25,7 @@ export interface SchemaIssue {
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 }
 
-const VALIDATOR = "a Standard Schema validator, such as one of Zod, Valibot or ArkType";
-export const aStandardSchema: Schema<StandardSchema> = new Schema<StandardSchema>(VALIDATOR, (value) =>
-  typeof (value as Partial<StandardSchema> | null)?.["~standard"]?.validate === "function"
-    ? undefined
-    : mustBe(VALIDATOR, value),
+export const aStandardSchema: Schema<StandardSchema> = typed(
+  "a Standard Schema validator, such as one of Zod, Valibot or ArkType",
+  (value) => typeof (value as Partial<StandardSchema> | null)?.["~standard"]?.validate === "function",
 );

@@ -1,4 +1,4 @@
-import { callable, oneOf, type Schema } from "../../base/arguments/index.ts";
+import { aFunction, oneOf, type Schema } from "../../base/arguments/index.ts";
 import { znodePath } from "../../protocol/argument-schemas.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import type { CallDispatcher } from "../call-dispatcher.ts";
@@ -26,7 +26,6 @@ const WATCH_KINDS: Readonly<
 };
 
 const ONE_SHOT_TABLES = ["data", "exist", "child"] as const;
-const aCallback: Schema<(...args: never[]) => unknown> = callable();
 
 /** The persistent watches of a connection that are still open, each with the calls of the client or view that added it. */
 export type OpenWatches = Map<
@@ -88,7 +87,7 @@ export class WatchCalls {
 
   unwatch(path: string, watch: WatchCallback): void {
     znodePath.check(path, "unwatch", "path");
-    aCallback.check(watch, "unwatch", "watch");
+    aFunction.check(watch, "unwatch", "watch");
     const at = withChroot(this.#dispatcher.chroot, path);
     const watcher = this.#dispatcher.watcherFor(watch as Watcher);
     for (const table of ONE_SHOT_TABLES) this.#host.step({ kind: "unwatched", table, path: at, watcher });

@@ -1,9 +1,9 @@
-import { abortSignal, boolean, mustBe, type OptionsOf, options, Schema } from "../../base/arguments/index.ts";
+import { abortSignal, boolean, type OptionsOf, options, typed } from "../../base/arguments/index.ts";
 import { FEED_START_FORMS, parseFeedStart } from "../../protocol/feed.ts";
 
-const start = new Schema<number | string>(FEED_START_FORMS, (value) => {
+const start = typed<number | string>(FEED_START_FORMS, (value) => {
   const isText = typeof value === "number" || typeof value === "string";
-  return isText && parseFeedStart(String(value)) !== undefined ? undefined : mustBe(FEED_START_FORMS, value);
+  return isText && parseFeedStart(String(value)) !== undefined;
 });
 
 export const CHANGES = options({

@@ -1,4 +1,4 @@
-import { callable, type Schema, string } from "../../base/arguments/index.ts";
+import { aFunction, string } from "../../base/arguments/index.ts";
 import { decodeJson, decodeJsonExactly, decodeText, encodeJson, validate } from "../../base/values/codecs.ts";
 import { ANY_VERSION } from "../../protocol/any-version.ts";
 import { znodePath } from "../../protocol/argument-schemas.ts";
@@ -35,8 +35,6 @@ export type Updater<T> = (current: T) => T | Promise<T>;
 const GET_TEXT: PathRequest = { call: "getText", op: OpCode.getData, takes: WATCHABLE, table: "data" };
 const GET_AS_JSON: PathRequest = { call: "getJson", op: OpCode.getData, takes: GET_JSON, table: "data" };
 const SET_JSON: PathRequest = { call: "setJson", op: OpCode.setData, takes: VERSION, table: null };
-
-const anUpdater: Schema<(...args: never[]) => unknown> = callable();
 
 /** The client's calls for text and JSON. */
 export class ValueCalls {
@@ -129,7 +127,7 @@ export class ValueCalls {
     next: CompareAndSet<T>["next"],
   ): Promise<ValueResult<T>> {
     znodePath.check(path, method, "path");
-    anUpdater.check(update, method, "update");
+    aFunction.check(update, method, "update");
     return compareAndSet(this.#client, this.#ports, {
       method,
       path,

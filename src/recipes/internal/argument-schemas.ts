@@ -1,4 +1,4 @@
-import { callable, integer, isBytes, mustBe, oneOf, options, Schema } from "../../base/arguments/index.ts";
+import { integer, isBytes, mustBe, oneOf, options, Schema, typed } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import { type Data, znodePath } from "../../protocol/argument-schemas.ts";
 import { validatePath } from "../../protocol/path.ts";
@@ -7,12 +7,12 @@ import { validatePath } from "../../protocol/path.ts";
  * Accepts any ordinary object: tests pass stubs, and a program may load both the ESM and the CommonJS build. It still
  * rejects the usual mistakes, a connect string and a promise that was not awaited.
  */
-export const aClient: Schema<Client> = new Schema("a client returned by connect", (value) => {
-  const isClient =
+export const aClient: Schema<Client> = typed(
+  "a client returned by connect",
+  (value) =>
     Object.prototype.toString.call(value) === "[object Object]" ||
-    typeof (value as Partial<Client> | null | undefined)?.createAll === "function";
-  return isClient ? undefined : mustBe("a client returned by connect", value);
-});
+    typeof (value as Partial<Client> | null | undefined)?.createAll === "function",
+);
 
 const NAME = 'a znode\'s name, without "/"';
 
@@ -34,17 +34,9 @@ export const layout: Schema<Layout, "defaulted"> = oneOf("curator", "kazoo").def
 /** Validates a positive integer. */
 export const count: Schema<number> = integer({ from: 1 });
 
-/** Validates a bigint. */
-export const bigint: Schema<bigint> = new Schema("a bigint such as 1n", (value) =>
-  typeof value === "bigint" ? undefined : mustBe("a bigint such as 1n", value),
-);
+export const bigint: Schema<bigint> = typed("a bigint such as 1n", (value) => typeof value === "bigint");
 
-export const number: Schema<number> = new Schema("a number", (value) =>
-  Number.isFinite(value) ? undefined : mustBe("a number", value),
-);
-
-/** Validates a callback. */
-export const aFunction: Schema<(...args: never[]) => unknown> = callable();
+export const number: Schema<number> = typed("a number", Number.isFinite);
 
 /**
  * Validates the client and path arguments that every recipe takes. `call` names the recipe in error messages.

@@ -1,13 +1,9 @@
-import { abortSignal, mustBe, type OptionsOf, options, Schema } from "../../base/arguments/index.ts";
+import { abortSignal, isNumber, type OptionsOf, options, typed } from "../../base/arguments/index.ts";
 import { TIMEOUT_MS_MAX } from "../../base/real-time.ts";
 import { AbortedError, type CallOptions, DeadlineError } from "../../client/index.ts";
 
-const TIME = "a number of ms (Infinity for no end)";
-
 /** Callers often pass the time they have left, so zero and negative values are allowed and time out immediately. */
-const timeLeft = new Schema<number>(TIME, (value) =>
-  typeof value === "number" && !Number.isNaN(value) ? undefined : mustBe(TIME, value),
-);
+const timeLeft = typed<number>("a number of ms (Infinity for no end)", isNumber);
 
 export const WAIT = options({
   /** Aborts the wait. The call rejects with {@link AbortedError} and undoes what it has started. */

@@ -1,5 +1,6 @@
 import { type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
+import type { Data } from "../../protocol/argument-schemas.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { ownData } from "./argument-schemas.ts";
@@ -54,7 +55,7 @@ export class ItemStore<T> {
    * Resolves with the item's path when it is in the queue.
    * @throws MisuseError if the queue's sequence counter has reached its end
    */
-  async put(data: Uint8Array | string, priority: number, options: PutOptions): Promise<string> {
+  async put(data: Data, priority: number, options: PutOptions): Promise<string> {
     const deadline = new Deadline(`putting into ${this.path}`, options);
     const path = childOf(this.path, this.#layout.prefixOf(priority));
     const bytes = this.#layout.encode(itemBytes(ownData(data ?? "")));

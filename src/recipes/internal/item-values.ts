@@ -1,17 +1,11 @@
-import { isBytes, isNullish, isText, mustBe, Schema } from "../../base/arguments/index.ts";
 import type { Zxid } from "../../client/index.ts";
+import type { Data } from "../../protocol/argument-schemas.ts";
+import { znodeData } from "../../protocol/argument-schemas.ts";
 import { type ErrorOptions, report } from "./report.ts";
 import { ValueFormat } from "./value-format.ts";
 
 /** What a queue of `T` accepts. A queue of bytes also accepts strings. */
 export type Item<T> = [T] extends [Uint8Array] ? T | Uint8Array | string : T;
-
-const ITEM = "a Buffer, a Uint8Array or a string";
-
-/** Validates the data of a queue item. */
-const itemData: Schema<Uint8Array | string> = new Schema(ITEM, (value) =>
-  isText(value) || isBytes(value) || isNullish(value) ? undefined : mustBe(ITEM, value),
-);
 
 /** How many invalid items a queue remembers, so that it reports each only once. */
 const REPORTED_MAX = 10_000;
@@ -34,9 +28,9 @@ export class ItemValues<T> {
   }
 
   /** Calls `put` with the item's data. That happens at once unless the schema is asynchronous, so puts keep their order. */
-  store(call: string, item: unknown, put: (data: Uint8Array | string) => Promise<string>): Promise<string> {
+  store(call: string, item: unknown, put: (data: Data) => Promise<string>): Promise<string> {
     if (this.#format === undefined) {
-      itemData.check(item, call, "data");
+      znodeData.check(item, call, "data");
       return put(item);
     }
     const data = this.#format.encode(this.#path, item as T);
