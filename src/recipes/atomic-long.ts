@@ -2,7 +2,7 @@ import { aFunction, type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { type Counted, INT64 } from "./counter.ts";
 import { bigint, checkClientAndPath } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { SharedValue } from "./shared-value.ts";
 
 export const ATOMIC_LONG = options({
@@ -65,7 +65,7 @@ export class AtomicLong {
   async compareAndSet(expected: bigint, value: bigint, options: WaitOptions = {}): Promise<boolean> {
     bigint.check(expected, "AtomicLong.compareAndSet", "expected");
     bigint.check(value, "AtomicLong.compareAndSet", "value");
-    const deadline = new Deadline(`setting ${this.path}`, WAIT.validate(options, "AtomicLong.compareAndSet"));
+    const deadline = startDeadline(`setting ${this.path}`, options, "AtomicLong.compareAndSet");
     for (;;) {
       const found = await this.#value.get(deadline.options);
       if (found.value !== expected) return false;

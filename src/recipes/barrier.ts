@@ -1,11 +1,12 @@
 import { type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
-import { isCode } from "../protocol/is-code.ts";
+import { ignoreCode } from "../protocol/is-code.ts";
 import { checkClientAndPath, checkNoOptions } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { Deadline, startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { retryAcrossSessions } from "./internal/retry.ts";
-import { Wakeup } from "./internal/wakeup.ts";
+import { waitUntil } from "./internal/wakeup.ts";
+import { deleteIfExists, readIfExists } from "./internal/znode-calls.ts";
 
 export const BARRIER_CLOSE = options({
   /** The data to store in the barrier's znode. Default: empty. */
@@ -42,47 +43,23 @@ export class Barrier {
   async close(options: BarrierCloseOptions = {}): Promise<void> {
     const { data, ...wait } = BARRIER_CLOSE.read(options, "Barrier.close");
     const deadline = new Deadline(`closing the barrier ${this.path}`, wait);
-    try {
-      await retryAcrossSessions(this.#client, () =>
-        this.#client.createAll(this.path, { data, ...deadline.options }),
-      );
-    } catch (error) {
-      if (!isCode(error, "NODEEXISTS")) throw error;
-    }
+    const create = () => this.#client.createAll(this.path, { data, ...deadline.options });
+    await retryAcrossSessions(this.#client, create).catch(ignoreCode("NODEEXISTS"));
   }
 
   /** Opens the barrier by deleting its znode. Does nothing if it is already open. */
   async open(options: WaitOptions = {}): Promise<void> {
-    const deadline = new Deadline(`opening the barrier ${this.path}`, WAIT.validate(options, "Barrier.open"));
-    try {
-      await retryAcrossSessions(this.#client, () => this.#client.delete(this.path, deadline.options));
-    } catch (error) {
-      if (!isCode(error, "NONODE")) throw error;
-    }
+    const deadline = startDeadline(`opening the barrier ${this.path}`, options, "Barrier.open");
+    await deleteIfExists(this.#client, this.path, deadline);
   }
 
   /** Resolves once the barrier is open. */
   async wait(options: WaitOptions = {}): Promise<void> {
-    const deadline = new Deadline(
-      `waiting at the barrier ${this.path}`,
-      WAIT.validate(options, "Barrier.wait"),
+    const deadline = startDeadline(`waiting at the barrier ${this.path}`, options, "Barrier.wait");
+    await waitUntil(
+      this.#client,
+      deadline,
+      async (wakeup) => (await readIfExists(this.#client, this.path, deadline, wakeup)) === undefined,
     );
-    const wakeup = new Wakeup();
-    const stop = wakeup.notifyOnEnd(this.#client);
-    try {
-      for (;;) {
-        try {
-          await retryAcrossSessions(this.#client, () =>
-            this.#client.get(this.path, { watch: wakeup.at(this.path), ...deadline.options }),
-          );
-        } catch (error) {
-          if (isCode(error, "NONODE")) return;
-          throw error;
-        }
-        await wakeup.wait(deadline);
-      }
-    } finally {
-      stop();
-    }
   }
 }

@@ -4,8 +4,8 @@ import { znodeData } from "../protocol/argument-schemas.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, count, layout } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { createOwned, type OwnedZnode, watchIfThere } from "./internal/owned-znode.ts";
+import { Deadline, startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { createOwned, type OwnedZnode } from "./internal/owned-znode.ts";
 import {
   deleteEphemeral,
   deleteOnce,
@@ -13,7 +13,8 @@ import {
   isSessionRenewed,
   retryAcrossSessions,
 } from "./internal/retry.ts";
-import { Wakeup } from "./internal/wakeup.ts";
+import { Wakeup, waitUntil } from "./internal/wakeup.ts";
+import { childrenIfExists, readIfExists } from "./internal/znode-calls.ts";
 import { hexGuid } from "./internal/znode-path.ts";
 
 export const DOUBLE_BARRIER = options({
@@ -58,7 +59,7 @@ export class DoubleBarrier {
    * @throws MisuseError if this member has already entered
    */
   async enter(options: WaitOptions = {}): Promise<void> {
-    const deadline = new Deadline(`entering ${this.path}`, WAIT.validate(options, "DoubleBarrier.enter"));
+    const deadline = startDeadline(`entering ${this.path}`, options, "DoubleBarrier.enter");
     if (this.#own !== undefined) throw new MisuseError(`this member has entered ${this.path} already`);
     // A waiting member holds nothing yet, so after a session expiry it can simply enter again.
     while (this.#own === undefined) {
@@ -91,7 +92,8 @@ export class DoubleBarrier {
       const stop = wakeup.notifyOnEnd(this.#client);
       try {
         while (!isOpen && !(await this.#isReady(watch, deadline))) {
-          if (!(await watchIfThere(this.#client, own.path, deadline, wakeup)) && !isOpen) return undefined;
+          const found = await readIfExists(this.#client, own.path, deadline, wakeup);
+          if (found === undefined && !isOpen) return undefined;
           if (isOpen || (await this.#complete(deadline, () => isOpen))) break;
           await wakeup.wait(deadline);
           if (!isOpen && !isSession(this.#client, own.stat.ephemeralOwner)) return undefined;
@@ -110,11 +112,8 @@ export class DoubleBarrier {
 
   async #isReady(watch: WatchCallback, deadline: Deadline): Promise<boolean> {
     const ready = childOf(this.path, READY);
-    return (
-      (await retryAcrossSessions(this.#client, () =>
-        this.#client.exists(ready, { watch, ...deadline.options }),
-      )) !== null
-    );
+    const probe = () => this.#client.exists(ready, { watch, ...deadline.options });
+    return (await retryAcrossSessions(this.#client, probe)) !== null;
   }
 
   /** If enough members have entered, creates `ready` to notify the others and returns true. */
@@ -142,20 +141,21 @@ export class DoubleBarrier {
     if (own === undefined) throw new MisuseError(`this member has not entered ${this.path}`);
     const deadline = new Deadline(`leaving ${this.path}`, provided);
     const ready = childOf(this.path, READY);
-    let isThere = true;
-    await this.#looping(deadline, async (wakeup) => {
+    let isPresent = true;
+    await waitUntil(this.#client, deadline, async (wakeup) => {
       const members = await this.#members(deadline);
       if (members.length === 0) return true;
       const lowest = members[0]!;
       const isLast = members.length === 1 && lowest === own.name;
-      if (isLast || (isThere && lowest !== own.name)) {
+      if (isLast || (isPresent && lowest !== own.name)) {
         await deleteEphemeral(this.#client, own.path, own.stat.ephemeralOwner);
-        isThere = false;
+        isPresent = false;
         if (isLast) return true;
       }
       const other = lowest === own.name ? members.at(-1)! : lowest;
       // If that member has already left, check again without waiting.
-      if (!(await watchIfThere(this.#client, childOf(this.path, other), deadline, wakeup))) wakeup.notify();
+      if ((await readIfExists(this.#client, childOf(this.path, other), deadline, wakeup)) === undefined)
+        wakeup.notify();
       return false;
     });
     // Delete `ready` last, even though kazoo deletes it first: a kazoo member that is still entering includes it in its
@@ -164,25 +164,8 @@ export class DoubleBarrier {
     this.#own = undefined;
   }
 
-  async #looping(deadline: Deadline, isDone: (wakeup: Wakeup) => Promise<boolean>): Promise<void> {
-    const wakeup = new Wakeup();
-    const stop = wakeup.notifyOnEnd(this.#client);
-    try {
-      while (!(await isDone(wakeup))) await wakeup.wait(deadline);
-    } finally {
-      stop();
-    }
-  }
-
   async #members(deadline: Deadline): Promise<string[]> {
-    try {
-      const { children } = await retryAcrossSessions(this.#client, () =>
-        this.#client.children(this.path, deadline.options),
-      );
-      return children.filter((name) => name !== READY).sort();
-    } catch (error) {
-      if (isCode(error, "NONODE")) return [];
-      throw error;
-    }
+    const children = (await childrenIfExists(this.#client, this.path, deadline)) ?? [];
+    return children.filter((name) => name !== READY).sort();
   }
 }

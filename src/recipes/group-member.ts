@@ -5,7 +5,7 @@ import { childOf } from "../protocol/path.ts";
 import type { CacheEvent } from "./cached-node.ts";
 import { ChildrenCache } from "./children-cache.ts";
 import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ERRORS } from "./internal/report.ts";
 import { PersistentNode } from "./persistent-node.ts";
 
@@ -56,7 +56,7 @@ export class GroupMember implements AsyncDisposable {
 
   /** Joins the group. Resolves once this process is a member and has loaded the member list. */
   async start(options: WaitOptions = {}): Promise<this> {
-    const deadline = new Deadline(`joining ${this.path}`, WAIT.validate(options, "GroupMember.start"));
+    const deadline = startDeadline(`joining ${this.path}`, options, "GroupMember.start");
     if (this.#isMember) await this.#node.start(deadline.options);
     await this.#cache.start(deadline.options);
     return this;

@@ -4,7 +4,7 @@ import { HOLD, type Hold } from "./hold.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Campaign } from "./internal/campaign.ts";
 import { nextLower } from "./internal/contention.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { Emitter } from "./internal/emitter.ts";
 import { ERRORS, report } from "./internal/report.ts";
 
@@ -110,7 +110,7 @@ export class LeaderLatch implements AsyncDisposable {
    * @throws MisuseError if the latch was closed
    */
   async lead(options: WaitOptions = {}): Promise<Hold> {
-    const deadline = new Deadline("the leadership", WAIT.validate(options, "LeaderLatch.lead"));
+    const deadline = startDeadline("the leadership", options, "LeaderLatch.lead");
     for (;;) {
       if (this.#hold?.isHeld === true) return this.#hold;
       if (this.#failure !== undefined) throw this.#failure.error;

@@ -1,10 +1,10 @@
 import { callable, type OptionsOf, options, string, typed } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
-import { isCode } from "../protocol/is-code.ts";
+import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, count, number } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { isConnectionLost, isSessionRenewed, retry } from "./internal/retry.ts";
+import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { isInterrupted, retry } from "./internal/retry.ts";
 import { textOf } from "./internal/znode-path.ts";
 import { Lock } from "./lock.ts";
 import { LostError } from "./lost-error.ts";
@@ -72,7 +72,7 @@ export class Lease {
    * holder has it.
    */
   async obtain(options: WaitOptions = {}): Promise<number | undefined> {
-    const deadline = new Deadline(`the lease ${this.path}`, WAIT.validate(options, "Lease.obtain"));
+    const deadline = startDeadline(`the lease ${this.path}`, options, "Lease.obtain");
     const lock = new Lock(this.#client, this.path, { layout: "kazoo", data: this.#options.holder });
     for (;;) {
       try {
@@ -89,7 +89,7 @@ export class Lease {
 
   #isLoss(error: unknown): boolean {
     if (error instanceof LostError) return error.reason !== "closed";
-    return isConnectionLost(error) || isSessionRenewed(this.#client, error);
+    return isInterrupted(this.#client, error);
   }
 
   async #obtainLocked(deadline: Deadline): Promise<number | undefined> {
@@ -97,37 +97,24 @@ export class Lease {
     const path = childOf(this.path, HOLDER);
     const now = wallClock();
     number.check(now, "Lease", "what `wallClock` returns");
-    const found = await this.#read(path, deadline);
+    const found = await retry(() => this.#client.get(path, deadline.options)).catch(ignoreCode("NONODE"));
     if (found !== undefined) {
+      const record = JSON.parse(textOf(found.data)) as HolderRecord;
       // An unknown format version was written by a newer program that may be using the lease, so treat it as taken.
-      if (found.record.version !== FORMAT_VERSION) return undefined;
-      if (found.record.holder !== holder && now < Date.parse(`${found.record.end}Z`)) return undefined;
+      if (record.version !== FORMAT_VERSION) return undefined;
+      if (record.holder !== holder && now < Date.parse(`${record.end}Z`)) return undefined;
     }
     const end = new Date(now + durationMs).toISOString().slice(0, 19);
     const text = `{"version": ${FORMAT_VERSION}, "holder": ${JSON.stringify(holder)}, "end": "${end}"}`;
     try {
       // Both writes are conditional, so if we have lost the lock in the meantime we cannot overwrite a newer holder.
       if (found === undefined) await this.#client.create(path, { data: text, ...deadline.options });
-      else await this.#client.set(path, text, { version: found.version, ...deadline.options });
+      else await this.#client.set(path, text, { version: found.stat.version, ...deadline.options });
     } catch (error) {
-      if (isCode(error, "NODEEXISTS") || isCode(error, "BADVERSION") || isCode(error, "NONODE"))
-        return undefined;
+      if (isCode(error, "NODEEXISTS", "BADVERSION", "NONODE")) return undefined;
       throw error;
     }
     return Date.parse(`${end}Z`);
-  }
-
-  async #read(
-    path: string,
-    deadline: Deadline,
-  ): Promise<{ readonly record: HolderRecord; readonly version: number } | undefined> {
-    try {
-      const { data, stat } = await retry(() => this.#client.get(path, deadline.options));
-      return { record: JSON.parse(textOf(data)) as HolderRecord, version: stat.version };
-    } catch (error) {
-      if (isCode(error, "NONODE")) return undefined;
-      throw error;
-    }
   }
 }
 
@@ -152,7 +139,7 @@ export class MultiLease {
   async obtain(
     options: WaitOptions = {},
   ): Promise<{ readonly path: string; readonly endMs: number } | undefined> {
-    const deadline = new Deadline("one of several leases", WAIT.validate(options, "MultiLease.obtain"));
+    const deadline = startDeadline("one of several leases", options, "MultiLease.obtain");
     for (const lease of this.#leases) {
       const endMs = await lease.obtain(deadline.options);
       if (endMs !== undefined) return { path: lease.path, endMs };

@@ -1,15 +1,10 @@
 import { aFunction, anything, type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
-import { isCode } from "../protocol/is-code.ts";
-import { childOf } from "../protocol/path.ts";
 import { HOLD, Hold, type HoldOptions } from "./hold.ts";
 import { checkClientAndPath, type Layout, layout } from "./internal/argument-schemas.ts";
 import { Contention, type ContentionRules, nextLower } from "./internal/contention.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { mapCalls } from "./internal/map-calls.ts";
-import { retry } from "./internal/retry.ts";
-import { textOf } from "./internal/znode-path.ts";
+import { Deadline, startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 
 export const LOCK = options({
   /** Whether to name the znodes as Curator or as kazoo does, to interoperate with that library. Default: "curator". */
@@ -119,7 +114,7 @@ export class Lock {
 
   /** Acquires the lock if it is free. Resolves with undefined if another contender holds it or is waiting for it. */
   async tryAcquire(options: WaitOptions = {}): Promise<Hold | undefined> {
-    const deadline = new Deadline(`the lock ${this.path}`, WAIT.validate(options, "Lock.tryAcquire"));
+    const deadline = startDeadline(`the lock ${this.path}`, options, "Lock.tryAcquire");
     const place = await this.#contention.tryAcquire(deadline);
     return place === undefined ? undefined : new Hold(this.#client, place, this.#hold);
   }
@@ -140,22 +135,7 @@ export class Lock {
 
   /** Resolves with each contender's `data` as a string: first the holder's, then the waiters' in order. */
   async contenders(options: WaitOptions = {}): Promise<string[]> {
-    const deadline = new Deadline(
-      `the contenders of ${this.path}`,
-      WAIT.validate(options, "Lock.contenders"),
-    );
-    const names = await this.#contention.contenders(deadline);
-    const texts = await mapCalls(names, (name) => this.#textOf(name, deadline));
-    return texts.filter((text) => text !== undefined);
-  }
-
-  async #textOf(name: string, deadline: Deadline): Promise<string | undefined> {
-    try {
-      const { data } = await retry(() => this.#client.get(childOf(this.path, name), deadline.options));
-      return textOf(data);
-    } catch (error) {
-      if (isCode(error, "NONODE")) return undefined;
-      throw error;
-    }
+    const deadline = startDeadline(`the contenders of ${this.path}`, options, "Lock.contenders");
+    return this.#contention.contenderTexts(deadline);
   }
 }

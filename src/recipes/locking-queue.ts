@@ -3,15 +3,15 @@ import type { Client, GetResult } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { ItemStore, PUT } from "./internal/item-store.ts";
 import { type Item, ItemValues } from "./internal/item-values.ts";
-import { childrenEnsured, type OwnedZnode } from "./internal/owned-znode.ts";
-import { tryCreateOwned } from "./internal/ownership-state.ts";
+import { type OwnedZnode, tryCreateOwned } from "./internal/owned-znode.ts";
 import { kazooPriorities, kazooQueue } from "./internal/queue-layout.ts";
 import { deleteEphemeral, isSessionRenewed, retry } from "./internal/retry.ts";
 import { OPTIONAL_VALUES, type ValueOptions } from "./internal/value-format.ts";
-import { Wakeup } from "./internal/wakeup.ts";
+import { waitFor } from "./internal/wakeup.ts";
+import { childrenEnsured } from "./internal/znode-calls.ts";
 import { hexGuid } from "./internal/znode-path.ts";
 import { TakenItem } from "./taken-item.ts";
 
@@ -52,40 +52,31 @@ export class LockingQueue<T = Uint8Array> {
   /** Adds an item; resolves with its path. */
   async put(data: Item<T>, options: LockingQueuePutOptions = {}): Promise<string> {
     const { priority, ...put } = LOCKING_QUEUE_PUT.read(options, "LockingQueue.put");
-    return this.#values.store("LockingQueue.put", data, (bytes) => this.#items.put(bytes, priority, put));
+    return this.#items.put("LockingQueue.put", data, priority, put);
   }
 
   /** Locks the first available item and resolves with it, waiting for one if there is none. */
   async take(options: WaitOptions = {}): Promise<TakenItem<T>> {
-    const deadline = new Deadline(`taking from ${this.path}`, WAIT.validate(options, "LockingQueue.take"));
-    const wakeup = new Wakeup();
-    const stop = wakeup.notifyOnEnd(this.#client);
-    try {
-      for (;;) {
-        const names = await this.#items.namesToTake(deadline, wakeup);
-        const isTaken = new Set(await childrenEnsured(this.#client, this.#taken, deadline, wakeup));
-        for (const name of names) {
-          const item = isTaken.has(name) ? undefined : await this.#lock(name, deadline);
-          if (item !== undefined) return item;
-        }
-        await wakeup.wait(deadline);
+    const deadline = startDeadline(`taking from ${this.path}`, options, "LockingQueue.take");
+    return waitFor(this.#client, deadline, async (wakeup) => {
+      const names = await this.#items.namesToTake(deadline, wakeup);
+      const isTaken = new Set(await childrenEnsured(this.#client, this.#taken, deadline, wakeup));
+      for (const name of names) {
+        const item = isTaken.has(name) ? undefined : await this.#lock(name, deadline);
+        if (item !== undefined) return item;
       }
-    } finally {
-      stop();
-    }
+      return undefined;
+    });
   }
 
   /** Resolves with the number of items, including those that are locked. */
   async size(options: WaitOptions = {}): Promise<number> {
-    const deadline = new Deadline(`the size of ${this.path}`, WAIT.validate(options, "LockingQueue.size"));
-    return (await this.#items.names(deadline)).length;
+    return this.#items.size("LockingQueue.size", this.path, options);
   }
 
   /** Resolves once every item has been consumed. */
   async drained(options: WaitOptions = {}): Promise<void> {
-    return this.#items.drained(
-      new Deadline(`draining ${this.path}`, WAIT.validate(options, "LockingQueue.drained")),
-    );
+    return this.#items.drained(startDeadline(`draining ${this.path}`, options, "LockingQueue.drained"));
   }
 
   async #lock(name: string, deadline: Deadline): Promise<TakenItem<T> | undefined> {

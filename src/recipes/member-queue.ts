@@ -4,10 +4,11 @@ import { znodeData } from "../protocol/argument-schemas.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, count } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { createOwned, type OwnedZnode, watchIfThere } from "./internal/owned-znode.ts";
+import { Deadline, startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { createOwned, type OwnedZnode } from "./internal/owned-znode.ts";
 import { deleteEphemeral, isSession, isSessionRenewed, retryAcrossSessions } from "./internal/retry.ts";
 import { Wakeup } from "./internal/wakeup.ts";
+import { childrenIfExists, deleteIfExists, readIfExists, readStat } from "./internal/znode-calls.ts";
 
 export const MEMBER_QUEUE = options({
   /** The number of members that must join before any of them proceeds. */
@@ -71,14 +72,8 @@ export class MemberQueue {
 
   /** Deletes the `start` znode so that the queue can be used again. Call it after all members have left. */
   async reset(options: WaitOptions = {}): Promise<void> {
-    const deadline = new Deadline(`resetting ${this.path}`, WAIT.validate(options, "MemberQueue.reset"));
-    try {
-      await retryAcrossSessions(this.#client, () =>
-        this.#client.delete(childOf(this.path, START), deadline.options),
-      );
-    } catch (error) {
-      if (!isCode(error, "NONODE")) throw error;
-    }
+    const deadline = startDeadline(`resetting ${this.path}`, options, "MemberQueue.reset");
+    await deleteIfExists(this.#client, childOf(this.path, START), deadline);
   }
 
   /** Waits until enough members have joined. Returns false if our znode was deleted, with the session or otherwise. */
@@ -89,18 +84,15 @@ export class MemberQueue {
     try {
       for (;;) {
         // Set the watch before counting, so that we are notified if a later member completes the group.
-        const call = { watch: wakeup.at(start), ...deadline.options };
-        const isStarted = () => this.#client.exists(start, call);
-        if ((await retryAcrossSessions(this.#client, isStarted)) !== null) return true;
-        if (!(await watchIfThere(this.#client, own.path, deadline, wakeup))) return false;
-        const list = () => this.#client.children(this.path, deadline.options);
-        const { children } = await retryAcrossSessions(this.#client, list);
+        if ((await readStat(this.#client, start, deadline, wakeup)) !== null) return true;
+        if ((await readIfExists(this.#client, own.path, deadline, wakeup)) === undefined) return false;
+        const children = await childrenIfExists(this.#client, this.path, deadline);
+        if (children === undefined) return false;
         if (children.filter((name) => name !== START).length >= this.#members) break;
         await wakeup.wait(deadline);
         if (!isSession(this.#client, own.stat.ephemeralOwner)) return false;
       }
     } catch (error) {
-      if (isCode(error, "NONODE")) return false;
       void leave().catch(() => {});
       throw error;
     } finally {

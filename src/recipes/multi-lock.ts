@@ -3,7 +3,7 @@ import type { Client } from "../client/index.ts";
 import { znodePath } from "../protocol/argument-schemas.ts";
 import type { Hold } from "./hold.ts";
 import { aClient } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
 import { LOCK, Lock, type LockOptions } from "./lock.ts";
 
@@ -27,7 +27,7 @@ export class MultiLock {
 
   /** Resolves with a {@link MultiHold} once all locks are held. On failure, the locks acquired so far are released. */
   async acquire(options: WaitOptions = {}): Promise<MultiHold> {
-    const deadline = new Deadline("the multi-lock", WAIT.validate(options, "MultiLock.acquire"));
+    const deadline = startDeadline("the multi-lock", options, "MultiLock.acquire");
     for (;;) {
       const holds = await this.#acquireEach(deadline);
       if (holds.every((hold) => hold.isHeld)) return new MultiHold(holds);
@@ -49,7 +49,7 @@ export class MultiLock {
 
   /** Acquires all locks if all are free. Otherwise resolves with undefined, without waiting. */
   async tryAcquire(options: WaitOptions = {}): Promise<MultiHold | undefined> {
-    const deadline = new Deadline("the multi-lock", WAIT.validate(options, "MultiLock.tryAcquire"));
+    const deadline = startDeadline("the multi-lock", options, "MultiLock.tryAcquire");
     const holds: Hold[] = [];
     try {
       for (const lock of this.#locks) {

@@ -1,12 +1,10 @@
 import { type OptionsOf, oneOf, options, string } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
-import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { mapCalls } from "./internal/map-calls.ts";
+import { startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ERRORS } from "./internal/report.ts";
-import { retryAcrossSessions } from "./internal/retry.ts";
+import { childrenIfExists, mapCalls, readIfExists } from "./internal/znode-calls.ts";
 import { hexGuid, textOf } from "./internal/znode-path.ts";
 import { PersistentNode } from "./persistent-node.ts";
 
@@ -73,39 +71,13 @@ export class Party implements AsyncDisposable {
 
   /** Resolves with the identifiers of all members, in no particular order. */
   async members(options: WaitOptions = {}): Promise<string[]> {
-    const deadline = new Deadline(`the party ${this.path}`, WAIT.validate(options, "Party.members"));
-    const names = await this.#names(deadline);
+    const deadline = startDeadline(`the party ${this.path}`, options, "Party.members");
+    const names = (await childrenIfExists(this.#client, this.path, deadline)) ?? [];
     if (this.#isShallow) return names.map((name) => name.slice(GUID_LENGTH + 1));
     const found = await mapCalls(
       names.filter((name) => name.includes(MARK)),
-      (name) => this.#identifierOf(name, deadline),
+      (name) => readIfExists(this.#client, childOf(this.path, name), deadline),
     );
-    return found.filter((identifier) => identifier !== undefined);
-  }
-
-  async #names(deadline: Deadline): Promise<string[]> {
-    try {
-      return (
-        await retryAcrossSessions(this.#client, () => this.#client.children(this.path, deadline.options))
-      ).children;
-    } catch (error) {
-      if (isCode(error, "NONODE")) return [];
-      throw error;
-    }
-  }
-
-  async #identifierOf(name: string, deadline: Deadline): Promise<string | undefined> {
-    try {
-      return textOf(
-        (
-          await retryAcrossSessions(this.#client, () =>
-            this.#client.get(childOf(this.path, name), deadline.options),
-          )
-        ).data,
-      );
-    } catch (error) {
-      if (isCode(error, "NONODE")) return undefined;
-      throw error;
-    }
+    return found.filter((member) => member !== undefined).map(({ data }) => textOf(data));
   }
 }

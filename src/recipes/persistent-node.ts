@@ -1,9 +1,9 @@
 import { type Complete, type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import { type Client, type Data, MisuseError, type Stat } from "../client/index.ts";
 import { aclEntries, znodeData } from "../protocol/argument-schemas.ts";
-import { isCode } from "../protocol/is-code.ts";
+import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import { checkClientAndPath, ownData } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { Deadline, startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ERRORS, report } from "./internal/report.ts";
 import {
   BUSY_PAUSE_MS,
@@ -83,7 +83,7 @@ export class PersistentNode implements AsyncDisposable {
 
   /** Resolves once the znode exists, as far as this process knows. */
   async created(options: WaitOptions = {}): Promise<void> {
-    const deadline = new Deadline(`creating ${this.path}`, WAIT.validate(options, "PersistentNode.created"));
+    const deadline = startDeadline(`creating ${this.path}`, options, "PersistentNode.created");
     while (!this.#isThere) {
       if (this.#failure !== undefined) throw this.#failure.error;
       await deadline.until(new Promise<void>((resolve) => this.#waiters.push(resolve)));
@@ -93,7 +93,7 @@ export class PersistentNode implements AsyncDisposable {
   /** Replaces the znode's data. The new data is also used whenever the znode is recreated. */
   async setData(data: Data, options: WaitOptions = {}): Promise<void> {
     znodeData.check(data, "PersistentNode.setData", "data");
-    const deadline = new Deadline(`setting ${this.path}`, WAIT.validate(options, "PersistentNode.setData"));
+    const deadline = startDeadline(`setting ${this.path}`, options, "PersistentNode.setData");
     const own = ownData(data);
     this.#data = own;
     for (;;) {
@@ -178,12 +178,8 @@ export class PersistentNode implements AsyncDisposable {
     this.#mayExist = true;
     const { mode, acl } = this.#options;
     const options = { data: this.#data, mode, acl, ...this.#deadline.options };
-    try {
-      await retry(() => this.#client.createAll(this.path, options));
-    } catch (error) {
-      // Either an attempt whose reply was lost or another client created it. The caller checks the owner next.
-      if (!isCode(error, "NODEEXISTS")) throw error;
-    }
+    // After NODEEXISTS, an attempt whose reply was lost or another client has created it. The caller checks the owner.
+    await retry(() => this.#client.createAll(this.path, options)).catch(ignoreCode("NODEEXISTS"));
   }
 
   #isKept(stat: Stat): boolean {

@@ -9,13 +9,13 @@ import {
 import type { Client } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { TTL_MS_MAX } from "../protocol/ephemeral-owner.ts";
-import { isCode } from "../protocol/is-code.ts";
+import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { ensureContainer } from "./internal/owned-znode.ts";
+import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { ERRORS, report } from "./internal/report.ts";
 import { retryAcrossSessions } from "./internal/retry.ts";
+import { ensureContainer } from "./internal/znode-calls.ts";
 
 export const PERSISTENT_TTL_NODE = options({
   /** How long the znode survives after its last refresh. It is refreshed every `ttlMs / 2`. */
@@ -60,7 +60,7 @@ export class PersistentTtlNode implements AsyncDisposable {
    * @throws KeeperError UNIMPLEMENTED if TTL znodes are not enabled on the servers
    */
   async start(options: WaitOptions = {}): Promise<this> {
-    const deadline = new Deadline(`creating ${this.path}`, WAIT.validate(options, "PersistentTtlNode.start"));
+    const deadline = startDeadline(`creating ${this.path}`, options, "PersistentTtlNode.start");
     await this.#touch(deadline);
     await retryAcrossSessions(this.#client, () =>
       this.#client.set(this.path, this.#options.data, deadline.options),
@@ -76,11 +76,9 @@ export class PersistentTtlNode implements AsyncDisposable {
     clearTimeout(this.#timer);
     await this.#touching;
     if (removal === "byTtl") return;
-    try {
-      await retryAcrossSessions(this.#client, () => this.#client.deleteAll(this.path));
-    } catch (error) {
-      if (!isCode(error, "NONODE")) throw error;
-    }
+    await retryAcrossSessions(this.#client, () => this.#client.deleteAll(this.path)).catch(
+      ignoreCode("NONODE"),
+    );
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -101,15 +99,9 @@ export class PersistentTtlNode implements AsyncDisposable {
 
   async #touch(deadline: Deadline): Promise<void> {
     const touch = childOf(this.path, TOUCH);
-    for (;;) {
-      try {
-        await retryAcrossSessions(this.#client, () => this.#client.set(touch, "", deadline.options));
-        return;
-      } catch (error) {
-        if (!isCode(error, "NONODE")) throw error;
-      }
+    const write = () => this.#client.set(touch, "", deadline.options);
+    while ((await retryAcrossSessions(this.#client, write).catch(ignoreCode("NONODE"))) === undefined)
       await this.#create(touch, deadline);
-    }
   }
 
   async #create(touch: string, deadline: Deadline): Promise<void> {
@@ -121,7 +113,7 @@ export class PersistentTtlNode implements AsyncDisposable {
       );
       await retryAcrossSessions(this.#client, () => this.#client.set(this.path, data, deadline.options));
     } catch (error) {
-      if (!isCode(error, "NODEEXISTS") && !isCode(error, "NONODE")) throw error;
+      if (!isCode(error, "NODEEXISTS", "NONODE")) throw error;
     }
   }
 }

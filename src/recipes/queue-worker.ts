@@ -3,7 +3,7 @@ import { TIMEOUT_MS_MAX } from "../base/real-time.ts";
 import type { Client, Zxid } from "../client/index.ts";
 import { nameOf } from "../protocol/path.ts";
 import type { DeadLetters } from "./internal/dead-letters.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { Emitter } from "./internal/emitter.ts";
 import { type ErrorOptions, report } from "./internal/report.ts";
 import { isEnded, isSessionExpired, isSessionRenewed } from "./internal/retry.ts";
@@ -110,9 +110,10 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
    * their signals and rejects. Each job stays locked until its handler returns or the client is closed.
    */
   async stop(options: WaitOptions = {}): Promise<void> {
-    const deadline = new Deadline(
+    const deadline = startDeadline(
       `stopping a worker of ${this.#queue.items.path}`,
-      WAIT.validate(options, "QueueWorker.stop"),
+      options,
+      "QueueWorker.stop",
     );
     this.#stop.abort();
     for (const delay of this.#delayed) delay.abort();

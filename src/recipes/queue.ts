@@ -1,7 +1,7 @@
 import { integer, type OptionsOf, oneOf, options, type Schema } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import type { WaitOptions } from "./internal/deadline.ts";
 import { ItemStore, PUT, type PutOptions, TAKE, type TakeOptions } from "./internal/item-store.ts";
 import { type Item, ItemValues } from "./internal/item-values.ts";
 import {
@@ -47,21 +47,18 @@ export interface QueueOptions<T = Uint8Array>
 export class Queue<T = Uint8Array> {
   /** The parent path of the items' znodes. */
   readonly path: string;
-  readonly #values: ItemValues<T>;
   readonly #items: ItemStore<T>;
 
   constructor(client: Client, path: string, options: QueueOptions<T> = {}) {
     checkClientAndPath("Queue", client, path);
     this.path = path;
     const { layout, ...values } = QUEUE.read(options, "Queue");
-    this.#values = new ItemValues(path, values);
-    this.#items = new ItemStore(client, path, FIFO_LAYOUTS[layout], this.#values);
+    this.#items = new ItemStore(client, path, FIFO_LAYOUTS[layout], new ItemValues(path, values));
   }
 
   /** Appends an item; resolves with its path. */
   async put(data: Item<T>, options: PutOptions = {}): Promise<string> {
-    const provided = PUT.validate(options, "Queue.put");
-    return this.#values.store("Queue.put", data, (bytes) => this.#items.put(bytes, KAZOO_PRIORITY, provided));
+    return this.#items.put("Queue.put", data, KAZOO_PRIORITY, PUT.validate(options, "Queue.put"));
   }
 
   /** Removes the first item and resolves with it, waiting for an item if the queue is empty. */
@@ -76,8 +73,7 @@ export class Queue<T = Uint8Array> {
 
   /** Resolves with the number of items in the queue. */
   async size(options: WaitOptions = {}): Promise<number> {
-    const deadline = new Deadline(`the size of ${this.path}`, WAIT.validate(options, "Queue.size"));
-    return (await this.#items.names(deadline)).length;
+    return this.#items.size("Queue.size", this.path, options);
   }
 }
 
@@ -108,7 +104,6 @@ export class PriorityQueue<T = Uint8Array> {
   /** The parent path of the items' znodes. */
   readonly path: string;
   readonly #priorities: Schema<number>;
-  readonly #values: ItemValues<T>;
   readonly #items: ItemStore<T>;
 
   constructor(client: Client, path: string, options: PriorityQueueOptions<T> = {}) {
@@ -116,8 +111,7 @@ export class PriorityQueue<T = Uint8Array> {
     const { layout, ...values } = PRIORITY_QUEUE.read(options, "PriorityQueue");
     this.path = path;
     this.#priorities = PRIORITIES[layout];
-    this.#values = new ItemValues(path, values);
-    this.#items = new ItemStore(client, path, PRIORITY_LAYOUTS[layout], this.#values);
+    this.#items = new ItemStore(client, path, PRIORITY_LAYOUTS[layout], new ItemValues(path, values));
   }
 
   /**
@@ -126,10 +120,7 @@ export class PriorityQueue<T = Uint8Array> {
    */
   async put(data: Item<T>, priority: number, options: PutOptions = {}): Promise<string> {
     this.#priorities.check(priority, "PriorityQueue.put", "priority");
-    const provided = PUT.validate(options, "PriorityQueue.put");
-    return this.#values.store("PriorityQueue.put", data, (bytes) =>
-      this.#items.put(bytes, priority, provided),
-    );
+    return this.#items.put("PriorityQueue.put", data, priority, PUT.validate(options, "PriorityQueue.put"));
   }
 
   /** Removes the first item and resolves with it, waiting for an item if the queue is empty. */
@@ -144,7 +135,6 @@ export class PriorityQueue<T = Uint8Array> {
 
   /** Resolves with the number of items in the queue. */
   async size(options: WaitOptions = {}): Promise<number> {
-    const deadline = new Deadline(`the size of ${this.path}`, WAIT.validate(options, "PriorityQueue.size"));
-    return (await this.#items.names(deadline)).length;
+    return this.#items.size("PriorityQueue.size", this.path, options);
   }
 }

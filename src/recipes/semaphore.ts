@@ -1,13 +1,14 @@
 import { type Complete, type OptionsOf, options } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
-import { isCode } from "../protocol/is-code.ts";
+import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { Hold } from "./hold.ts";
 import { checkClientAndPath, count } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { createOwned, ensurePersistent, type OwnedZnode } from "./internal/owned-znode.ts";
+import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { createOwned, type OwnedZnode } from "./internal/owned-znode.ts";
 import { deleteEphemeral, isSessionExpired, retryAcrossSessions } from "./internal/retry.ts";
-import { Wakeup } from "./internal/wakeup.ts";
+import { type Wakeup, waitFor } from "./internal/wakeup.ts";
+import { childrenIfExists, ensurePersistent, readZnode } from "./internal/znode-calls.ts";
 import { hexGuid, textOf } from "./internal/znode-path.ts";
 import { LOCK, Lock } from "./lock.ts";
 
@@ -64,7 +65,7 @@ export class Semaphore {
 
   /** Waits for a free lease and resolves with a {@link Hold}, which the caller must release. */
   async acquire(options: WaitOptions = {}): Promise<Hold> {
-    const deadline = new Deadline(`the semaphore ${this.path}`, WAIT.validate(options, "Semaphore.acquire"));
+    const deadline = startDeadline(`the semaphore ${this.path}`, options, "Semaphore.acquire");
     for (;;) {
       try {
         await this.#check(deadline);
@@ -81,10 +82,7 @@ export class Semaphore {
 
   /** Acquires a lease if one is free and no other process is waiting. Otherwise resolves with undefined. */
   async tryAcquire(options: WaitOptions = {}): Promise<Hold | undefined> {
-    const deadline = new Deadline(
-      `the semaphore ${this.path}`,
-      WAIT.validate(options, "Semaphore.tryAcquire"),
-    );
+    const deadline = startDeadline(`the semaphore ${this.path}`, options, "Semaphore.tryAcquire");
     await this.#check(deadline);
     const guard = await this.#guard.tryAcquire(deadline.options);
     if (guard === undefined) return undefined;
@@ -114,22 +112,16 @@ export class Semaphore {
 
   /** Resolves with the number of leases currently held. */
   async held(options: WaitOptions = {}): Promise<number> {
-    return this.#count(new Deadline(`the leases of ${this.path}`, WAIT.validate(options, "Semaphore.held")));
+    return this.#count(startDeadline(`the leases of ${this.path}`, options, "Semaphore.held"));
   }
 
   /** Waits for a free lease and takes it, while holding the guard. Resolves with undefined if the guard is lost. */
   async #lease(deadline: Deadline, guard: Hold): Promise<OwnedZnode | undefined> {
-    const wakeup = new Wakeup();
-    const stop = wakeup.notifyOnEnd(this.#client);
-    try {
-      for (;;) {
-        if (!guard.isHeld) return undefined;
-        if ((await this.#count(deadline, wakeup)) < this.#options.maxLeases) break;
-        await wakeup.wait(deadline);
-      }
-    } finally {
-      stop();
-    }
+    const hasSlot = await waitFor(this.#client, deadline, async (wakeup) => {
+      if (!guard.isHeld) return false;
+      return (await this.#count(deadline, wakeup)) < this.#options.maxLeases || undefined;
+    });
+    if (!hasSlot) return undefined;
     const lease = await this.#create(deadline);
     if (guard.isHeld) return lease;
     // We lost the guard, so another process may have taken the same free slot. Give our lease back.
@@ -138,14 +130,7 @@ export class Semaphore {
   }
 
   async #count(deadline: Deadline, wakeup?: Wakeup): Promise<number> {
-    const options = { ...deadline.options, watch: wakeup?.at(this.#places.leases) };
-    try {
-      const list = () => this.#client.children(this.#places.leases, options);
-      return (await retryAcrossSessions(this.#client, list)).children.length;
-    } catch (error) {
-      if (isCode(error, "NONODE")) return 0;
-      throw error;
-    }
+    return (await childrenIfExists(this.#client, this.#places.leases, deadline, wakeup))?.length ?? 0;
   }
 
   #create(deadline: Deadline): Promise<OwnedZnode> {
@@ -163,22 +148,15 @@ export class Semaphore {
     const wanted = String(this.#options.maxLeases);
     await ensurePersistent(this.#client, this.path, deadline);
     for (;;) {
-      const { data, stat } = await retryAcrossSessions(this.#client, () =>
-        this.#client.get(this.path, deadline.options),
-      );
+      const { data, stat } = await readZnode(this.#client, this.path, deadline);
       const found = textOf(data);
       if (found === wanted) return;
       if (found !== "")
         throw new MisuseError(
           `${this.path} has ${found} leases, not ${wanted}: all participants must use the same maxLeases`,
         );
-      try {
-        await retryAcrossSessions(this.#client, () =>
-          this.#client.set(this.path, wanted, { version: stat.version, ...deadline.options }),
-        );
-      } catch (error) {
-        if (!isCode(error, "BADVERSION")) throw error;
-      }
+      const store = () => this.#client.set(this.path, wanted, { version: stat.version, ...deadline.options });
+      await retryAcrossSessions(this.#client, store).catch(ignoreCode("BADVERSION"));
     }
   }
 }

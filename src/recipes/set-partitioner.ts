@@ -14,13 +14,13 @@ import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import type { Hold } from "./hold.ts";
 import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { Emitter } from "./internal/emitter.ts";
-import { ensurePersistent } from "./internal/owned-znode.ts";
 import { ERRORS, report } from "./internal/report.ts";
 import { BUSY_PAUSE_MS, isSessionExpired, isTransient, retry } from "./internal/retry.ts";
 import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
 import { Wakeup } from "./internal/wakeup.ts";
+import { ensurePersistent } from "./internal/znode-calls.ts";
 import { Lock } from "./lock.ts";
 import { Party } from "./party.ts";
 
@@ -141,10 +141,7 @@ export class SetPartitioner implements AsyncDisposable {
 
   /** Resolves with this member's partition, which may be empty, once all its items are locked. */
   async acquired(options: WaitOptions = {}): Promise<Partition> {
-    const deadline = new Deadline(
-      `the partition of ${this.path}`,
-      WAIT.validate(options, "SetPartitioner.acquired"),
-    );
+    const deadline = startDeadline(`the partition of ${this.path}`, options, "SetPartitioner.acquired");
     for (;;) {
       const { current } = this;
       if (current !== undefined) return current;

@@ -3,6 +3,7 @@ import { queueMicrotask } from "../base/real-time.ts";
 import {
   type Client,
   type Data,
+  type GetResult,
   MisuseError,
   type Stat,
   type Watch,
@@ -10,13 +11,14 @@ import {
   type Zxid,
 } from "../client/index.ts";
 import { version, znodeData } from "../protocol/argument-schemas.ts";
-import { isCode } from "../protocol/is-code.ts";
+import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import type { ValueCodec } from "./codecs.ts";
 import { checkClientAndPath, ownData } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { ERRORS, type ErrorOptions, report } from "./internal/report.ts";
-import { isConnectionLost, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./internal/retry.ts";
+import { isInterrupted, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./internal/retry.ts";
 import { aCodec, VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
+import { readIfExists, readStat } from "./internal/znode-calls.ts";
 
 /** A value together with its version. */
 export interface Versioned<T> {
@@ -73,20 +75,20 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
 
   /** Resolves with the value and version as the connected server sees them. Creates the znode if it is missing. */
   async get(options: WaitOptions = {}): Promise<Versioned<T>> {
-    return this.#read(new Deadline(`reading ${this.path}`, WAIT.validate(options, "SharedValue.get")));
+    return this.#read(startDeadline(`reading ${this.path}`, options, "SharedValue.get"));
   }
 
   /** Sets the value if the znode still has the version `expected`. Resolves with whether it was set. */
   async trySet(value: T, expected: number, options: WaitOptions = {}): Promise<boolean> {
     version.check(expected, "SharedValue.trySet", "version");
-    const deadline = new Deadline(`setting ${this.path}`, WAIT.validate(options, "SharedValue.trySet"));
+    const deadline = startDeadline(`setting ${this.path}`, options, "SharedValue.trySet");
     const data = this.#encoded(value);
     return (await this.#write(data instanceof Promise ? await data : data, expected, deadline)) !== undefined;
   }
 
   /** Sets the value unconditionally and resolves with it and its new version. */
   async set(value: T, options: WaitOptions = {}): Promise<Versioned<T>> {
-    const deadline = new Deadline(`setting ${this.path}`, WAIT.validate(options, "SharedValue.set"));
+    const deadline = startDeadline(`setting ${this.path}`, options, "SharedValue.set");
     const data = this.#encoded(value);
     if (data instanceof Promise) await data;
     const own = (this.#codec as unknown) === RAW ? (ownData(value as Data) as T) : value;
@@ -103,7 +105,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     options: WaitOptions = {},
   ): Promise<{ readonly before: Versioned<T>; readonly after: Versioned<T> }> {
     aFunction.check(change, "SharedValue.update", "change");
-    const deadline = new Deadline(`changing ${this.path}`, WAIT.validate(options, "SharedValue.update"));
+    const deadline = startDeadline(`changing ${this.path}`, options, "SharedValue.update");
     return this.#update(change, deadline);
   }
 
@@ -202,26 +204,18 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     return data;
   }
 
-  async #load(deadline: Deadline): Promise<{ readonly data: Uint8Array | null; readonly stat: Stat }> {
+  async #load(deadline: Deadline): Promise<GetResult> {
     for (;;) {
-      try {
-        return await retryAcrossSessions(this.#client, () => this.#client.get(this.path, deadline.options));
-      } catch (error) {
-        if (!isCode(error, "NONODE")) throw error;
-      }
+      const found = await readIfExists(this.#client, this.path, deadline);
+      if (found !== undefined) return found;
       await this.#create(deadline);
     }
   }
 
   async #create(deadline: Deadline): Promise<void> {
     const data = await this.#encoded(this.#initial);
-    try {
-      await retryAcrossSessions(this.#client, () =>
-        this.#client.createAll(this.path, { data, ...deadline.options }),
-      );
-    } catch (error) {
-      if (!isCode(error, "NODEEXISTS")) throw error;
-    }
+    const create = () => this.#client.createAll(this.path, { data, ...deadline.options });
+    await retryAcrossSessions(this.#client, create).catch(ignoreCode("NODEEXISTS"));
   }
 
   /** Writes if the version matches. Resolves with undefined if the write certainly did not happen. */
@@ -229,9 +223,9 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     try {
       return await this.#client.set(this.path, data, { version, ...deadline.options });
     } catch (error) {
-      if (isCode(error, "BADVERSION") || isCode(error, "NONODE")) return undefined;
+      if (isCode(error, "BADVERSION", "NONODE")) return undefined;
       if (isSessionRenewed(this.#client, error) && outcomeOf(error) === "not-applied") return undefined;
-      if (!isConnectionLost(error) && !isSessionRenewed(this.#client, error)) throw error;
+      if (!isInterrupted(this.#client, error)) throw error;
       if ((await this.#versionNow(deadline)) === version) return undefined;
       // The version has changed, but we cannot tell whether our write or another client's changed it.
       throw error;
@@ -242,8 +236,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
   async #versionNow(deadline: Deadline): Promise<number | undefined> {
     try {
       await retryAcrossSessions(this.#client, () => this.#client.sync(this.path, deadline.options));
-      return (await retryAcrossSessions(this.#client, () => this.#client.exists(this.path, deadline.options)))
-        ?.version;
+      return (await readStat(this.#client, this.path, deadline))?.version;
     } catch (error) {
       throw error instanceof ZooKeeperError ? error.withOutcome("unknown") : error;
     }

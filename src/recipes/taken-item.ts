@@ -1,9 +1,10 @@
 import { type Client, type KeeperError, op, type Stat, type WriteOp, type Zxid } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { Hold } from "./hold.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import type { OwnedZnode } from "./internal/owned-znode.ts";
-import { isConnectionLost, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./internal/retry.ts";
+import { isInterrupted, outcomeOf } from "./internal/retry.ts";
+import { readStat } from "./internal/znode-calls.ts";
 
 /** An item as it was read after locking it. */
 interface Entry<T> {
@@ -58,10 +59,7 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
    *   gone. Either this call or another consumer removed it.
    */
   async consume(options: WaitOptions = {}): Promise<boolean> {
-    return this.consumeWith(
-      [],
-      new Deadline(`consuming ${this.path}`, WAIT.validate(options, "TakenItem.consume")),
-    );
+    return this.consumeWith([], startDeadline(`consuming ${this.path}`, options, "TakenItem.consume"));
   }
 
   /** @internal Like {@link consume}, with further operations in the same txn. */
@@ -74,7 +72,7 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
     for (;;) {
       // Our lock ended with its session. A lock znode with the same name now belongs to another consumer.
       if (!this.#hold.isOurSession) {
-        if (unsure === undefined || (await this.#isThere(deadline))) return false;
+        if (unsure === undefined || (await this.#exists(deadline))) return false;
         throw unsure;
       }
       try {
@@ -93,9 +91,9 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
         if (isReplaced || (isCode(error, "NONODE") && (error as KeeperError).index !== undefined)) {
           await this.#hold.release();
           // If an earlier reply was lost and the item is gone too, that earlier attempt succeeded.
-          return unsure !== undefined && !(await this.#isThere(deadline));
+          return unsure !== undefined && !(await this.#exists(deadline));
         }
-        if (!isConnectionLost(error) && !isSessionRenewed(this.#client, error)) throw error;
+        if (!isInterrupted(this.#client, error)) throw error;
         if (outcomeOf(error) === "unknown") unsure = error;
       }
     }
@@ -114,15 +112,13 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
       this.#version = this.stat.version + 1;
       return this.#hold.isHeld;
     } catch (error) {
-      const isOvertaken = isCode(error, "NONODE") || isCode(error, "BADVERSION");
-      if (isOvertaken || isConnectionLost(error) || isSessionRenewed(this.#client, error)) return false;
+      if (isCode(error, "NONODE", "BADVERSION") || isInterrupted(this.#client, error)) return false;
       throw error;
     }
   }
 
-  async #isThere(deadline: Deadline): Promise<boolean> {
-    const probe = () => this.#client.exists(this.path, deadline.options);
-    return (await retryAcrossSessions(this.#client, probe)) !== null;
+  async #exists(deadline: Deadline): Promise<boolean> {
+    return (await readStat(this.#client, this.path, deadline)) !== null;
   }
 
   /** Unlocks the item without removing it, so that another consumer can take it. */

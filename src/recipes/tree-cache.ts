@@ -2,17 +2,17 @@ import { isNumber, type OptionsOf, options, string, typed } from "../base/argume
 import { batches } from "../base/batches.ts";
 import { inParallel, readAhead } from "../base/concurrency.ts";
 import { type Client, type GapEvent, MisuseError, type Watch, type WatchEvent } from "../client/index.ts";
-import { isCode } from "../protocol/is-code.ts";
+import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import type { CachedNode, CacheEvent, NodeOf, TypedNode } from "./cached-node.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { Emitter } from "./internal/emitter.ts";
-import { mapCalls } from "./internal/map-calls.ts";
 import { DECODE_WITH, typedNode } from "./internal/node-decoder.ts";
 import type { ErrorOptions } from "./internal/report.ts";
 import { retryAcrossSessions } from "./internal/retry.ts";
 import { OPTIONAL_VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
+import { mapCalls } from "./internal/znode-calls.ts";
 
 const levels = typed<number>("a number of levels from 0", isNumber);
 
@@ -80,7 +80,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
   async start(options: WaitOptions = {}): Promise<this> {
     if (this.#watch !== undefined)
       throw new MisuseError(`the cache of ${this.path} has been started already`);
-    const deadline = new Deadline(`filling the cache of ${this.path}`, WAIT.validate(options, "start"));
+    const deadline = startDeadline(`filling the cache of ${this.path}`, options, "start");
     // Add the watch before reading, so that no change during the initial load is missed.
     const mode = this.#depth === 0 ? "persistent" : "persistent-recursive";
     // Do not pass the caller's signal: aborting it later would close the watch of a running cache.
@@ -243,16 +243,12 @@ export class TreeCache<T = never> implements AsyncDisposable {
   }
 
   async #list(path: string): Promise<string[]> {
-    try {
-      return await retryAcrossSessions(this.#client, async () => {
-        const pages: string[][] = [];
-        for await (const { children } of this.#client.childrenPages(path, LARGE_PAGES)) pages.push(children);
-        return pages.flat();
-      });
-    } catch (error) {
-      if (isCode(error, "NONODE")) return [];
-      throw error;
-    }
+    const list = async (): Promise<string[]> => {
+      const pages: string[][] = [];
+      for await (const { children } of this.#client.childrenPages(path, LARGE_PAGES)) pages.push(children);
+      return pages.flat();
+    };
+    return (await retryAcrossSessions(this.#client, list).catch(ignoreCode("NONODE"))) ?? [];
   }
 
   async #repair(): Promise<void> {

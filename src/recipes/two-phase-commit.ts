@@ -1,13 +1,13 @@
 import { listOf, oneOf, type Schema } from "../base/arguments/index.ts";
 import { AbortedError, type Client, type Data, DeadlineError, MisuseError, op } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
-import { isCode } from "../protocol/is-code.ts";
+import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, checkNoOptions, znodeName } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { mapCalls } from "./internal/map-calls.ts";
-import { isConnectionLost, isSessionRenewed, retryAcrossSessions } from "./internal/retry.ts";
-import { Wakeup } from "./internal/wakeup.ts";
+import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { isInterrupted, retryAcrossSessions } from "./internal/retry.ts";
+import { waitFor } from "./internal/wakeup.ts";
+import { mapCalls, readIfExists, readStat, readZnode } from "./internal/znode-calls.ts";
 import { textOf } from "./internal/znode-path.ts";
 
 /** A site's vote, or the final decision. */
@@ -48,7 +48,7 @@ export class TwoPhaseCommit {
     if (sites.length === 0)
       throw new MisuseError("TwoPhaseCommit.begin: a transaction needs at least one site");
     znodeData.check(data, "TwoPhaseCommit.begin", "data");
-    const deadline = new Deadline(`beginning ${this.path}`, WAIT.validate(options, "TwoPhaseCommit.begin"));
+    const deadline = startDeadline(`beginning ${this.path}`, options, "TwoPhaseCommit.begin");
     const parent = this.path.slice(0, this.path.lastIndexOf("/"));
     if (parent !== "")
       await retryAcrossSessions(this.#client, () => this.#client.ensurePath(parent, deadline.options));
@@ -60,11 +60,8 @@ export class TwoPhaseCommit {
 
   /** Resolves with the proposal that the coordinator passed to {@link begin}. A site calls this before voting. */
   async proposal(options: WaitOptions = {}): Promise<Uint8Array> {
-    const deadline = new Deadline(`reading ${this.path}`, WAIT.validate(options, "TwoPhaseCommit.proposal"));
-    return (
-      (await retryAcrossSessions(this.#client, () => this.#client.get(this.path, deadline.options))).data ??
-      new Uint8Array(0)
-    );
+    const deadline = startDeadline(`reading ${this.path}`, options, "TwoPhaseCommit.proposal");
+    return (await readZnode(this.#client, this.path, deadline)).data ?? new Uint8Array(0);
   }
 
   /**
@@ -74,19 +71,17 @@ export class TwoPhaseCommit {
   async vote(site: string, vote: Vote, options: WaitOptions = {}): Promise<void> {
     znodeName.check(site, "TwoPhaseCommit.vote", "site");
     aVote.check(vote, "TwoPhaseCommit.vote", "vote");
-    const deadline = new Deadline(`voting in ${this.path}`, WAIT.validate(options, "TwoPhaseCommit.vote"));
+    const deadline = startDeadline(`voting in ${this.path}`, options, "TwoPhaseCommit.vote");
     const path = this.#siteOf(site);
     for (;;) {
       try {
         await this.#client.set(path, vote, { version: 0, ...deadline.options });
         return;
       } catch (error) {
-        if (isConnectionLost(error) || isSessionRenewed(this.#client, error)) continue;
+        if (isInterrupted(this.#client, error)) continue;
         if (!isCode(error, "BADVERSION")) throw error;
       }
-      const found = textOf(
-        (await retryAcrossSessions(this.#client, () => this.#client.get(path, deadline.options))).data,
-      );
+      const found = textOf((await readZnode(this.#client, path, deadline)).data);
       if (found === vote) return;
       throw new MisuseError(`${site} has voted ${found} already`);
     }
@@ -97,10 +92,7 @@ export class TwoPhaseCommit {
    * its signal is aborted, the decision is `abort`. A vote whose znode was deleted counts as not yet cast.
    */
   async decide(options: WaitOptions = {}): Promise<Vote> {
-    const deadline = new Deadline(
-      `the votes of ${this.path}`,
-      WAIT.validate(options, "TwoPhaseCommit.decide"),
-    );
+    const deadline = startDeadline(`the votes of ${this.path}`, options, "TwoPhaseCommit.decide");
     try {
       return await this.#write(await this.#count(deadline), deadline);
     } catch (error) {
@@ -111,27 +103,18 @@ export class TwoPhaseCommit {
 
   /** Waits for the coordinator's decision and resolves with it. A site calls this after voting. */
   async outcome(options: WaitOptions = {}): Promise<Vote> {
-    const deadline = new Deadline(
-      `the outcome of ${this.path}`,
-      WAIT.validate(options, "TwoPhaseCommit.outcome"),
-    );
-    return this.#pollUntil(async (wakeup) => {
-      const decision = childOf(this.path, DECISION);
-      const call = { watch: wakeup.at(decision), ...deadline.options };
-      if ((await retryAcrossSessions(this.#client, () => this.#client.exists(decision, call))) === null)
-        return undefined;
-      return this.#read(deadline).catch(unlessDeleted);
-    }, deadline);
+    const deadline = startDeadline(`the outcome of ${this.path}`, options, "TwoPhaseCommit.outcome");
+    return waitFor(this.#client, deadline, async (wakeup) => {
+      const stat = await readStat(this.#client, childOf(this.path, DECISION), deadline, wakeup);
+      return stat === null ? undefined : this.#read(deadline).catch(ignoreCode("NONODE"));
+    });
   }
 
   /** Deletes the transaction's znodes. Call it after all sites have acted on the decision. */
   async forget(options: WaitOptions = {}): Promise<void> {
-    const deadline = new Deadline(`forgetting ${this.path}`, WAIT.validate(options, "TwoPhaseCommit.forget"));
-    try {
-      await retryAcrossSessions(this.#client, () => this.#client.deleteAll(this.path, deadline.options));
-    } catch (error) {
-      if (!isCode(error, "NONODE")) throw error;
-    }
+    const deadline = startDeadline(`forgetting ${this.path}`, options, "TwoPhaseCommit.forget");
+    const remove = () => this.#client.deleteAll(this.path, deadline.options);
+    await retryAcrossSessions(this.#client, remove).catch(ignoreCode("NONODE"));
   }
 
   #siteOf(site: string): string {
@@ -139,9 +122,7 @@ export class TwoPhaseCommit {
   }
 
   async #read(deadline: Deadline): Promise<Vote> {
-    const { data } = await retryAcrossSessions(this.#client, () =>
-      this.#client.get(childOf(this.path, DECISION), deadline.options),
-    );
+    const { data } = await readZnode(this.#client, childOf(this.path, DECISION), deadline);
     const text = textOf(data);
     aVote.check(text, this.path, DECISION);
     return text;
@@ -169,47 +150,25 @@ export class TwoPhaseCommit {
     };
     // A site is never removed from this set, or deleting its znode would make the other votes unanimous.
     const sites = new Set(await list());
-    return this.#pollUntil(async (wakeup) => {
+    return waitFor(this.#client, deadline, async (wakeup) => {
       const read = async (site: string): Promise<string> => {
         const path = this.#siteOf(site);
-        const call = { watch: wakeup.at(path), ...deadline.options };
-        const found = await retryAcrossSessions(this.#client, () => this.#client.get(path, call)).catch(
-          unlessDeleted,
-        );
+        const found = await readIfExists(this.#client, path, deadline, wakeup);
         if (found !== undefined) return textOf(found.data);
-        if ((await retryAcrossSessions(this.#client, () => this.#client.exists(path, call))) !== null)
-          wakeup.notify();
+        if ((await readStat(this.#client, path, deadline, wakeup)) !== null) wakeup.notify();
         return "";
       };
       const votes = await mapCalls([...sites], read);
       // The transaction may have been deleted and begun again with more sites.
-      for (const site of (await list().catch(unlessDeleted)) ?? []) sites.add(site);
+      for (const site of (await list().catch(ignoreCode("NONODE"))) ?? []) sites.add(site);
       if (sites.size > votes.length) {
         wakeup.notify();
         return undefined;
       }
       if (votes.includes("abort")) return "abort";
       return votes.every((vote) => vote === "commit") ? "commit" : undefined;
-    }, deadline);
+    });
   }
-
-  async #pollUntil<T>(probe: (wakeup: Wakeup) => Promise<T | undefined>, deadline: Deadline): Promise<T> {
-    const wakeup = new Wakeup();
-    const stop = wakeup.notifyOnEnd(this.#client);
-    try {
-      for (;;) {
-        const found = await probe(wakeup);
-        if (found !== undefined) return found;
-        await wakeup.wait(deadline);
-      }
-    } finally {
-      stop();
-    }
-  }
-}
-
-function unlessDeleted(error: unknown): undefined {
-  if (!isCode(error, "NONODE")) throw error;
 }
 
 const DECISION = "decision";

@@ -1,14 +1,14 @@
 import { integer, type OptionsOf, options } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
-import { isCode } from "../protocol/is-code.ts";
+import { ignoreCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { INT64 } from "./counter.ts";
 import { HOLD, Hold, type HoldOptions } from "./hold.ts";
 import { checkClientAndPath, count, znodeName } from "./internal/argument-schemas.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { childrenEnsured, createOwned } from "./internal/owned-znode.ts";
-import { tryCreateOwned } from "./internal/ownership-state.ts";
-import { isConnectionLost, isSessionRenewed } from "./internal/retry.ts";
+import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { createOwned, tryCreateOwned } from "./internal/owned-znode.ts";
+import { isInterrupted } from "./internal/retry.ts";
+import { childrenEnsured } from "./internal/znode-calls.ts";
 import { hexGuid } from "./internal/znode-path.ts";
 import { SharedValue } from "./shared-value.ts";
 
@@ -46,7 +46,7 @@ export class UniqueIds {
 
   /** Resolves with the next id. A timeout or abort affects only this call, not others that wait for the same block. */
   async next(options: WaitOptions = {}): Promise<bigint> {
-    const deadline = new Deadline(`an id of ${this.path}`, WAIT.validate(options, "UniqueIds.next"));
+    const deadline = startDeadline(`an id of ${this.path}`, options, "UniqueIds.next");
     while (this.#next >= this.#end) await deadline.until(this.#reserved());
     return this.#next++;
   }
@@ -73,7 +73,7 @@ export class UniqueIds {
         return;
       } catch (error) {
         // If the lost write succeeded, retrying skips a block. That is fine: ids must be unique, but may have gaps.
-        if (!isConnectionLost(error) && !isSessionRenewed(this.#client, error)) throw error;
+        if (!isInterrupted(this.#client, error)) throw error;
       }
     }
   }
@@ -114,14 +114,11 @@ export class WorkerIds {
    * @throws MisuseError if all ids are taken
    */
   async claim(options: WaitOptions = {}): Promise<{ readonly id: number; readonly hold: Hold }> {
-    const deadline = new Deadline(`a worker id of ${this.path}`, WAIT.validate(options, "WorkerIds.claim"));
+    const deadline = startDeadline(`a worker id of ${this.path}`, options, "WorkerIds.claim");
     for (;;) {
-      try {
-        return await this.#claim(deadline);
-      } catch (error) {
-        // The parent was deleted after it had been listed.
-        if (!isCode(error, "NONODE")) throw error;
-      }
+      // NONODE means that the parent was deleted after it had been listed.
+      const claimed = await this.#claim(deadline).catch(ignoreCode("NONODE"));
+      if (claimed !== undefined) return claimed;
     }
   }
 
@@ -149,7 +146,7 @@ export async function uniqueName(
 ): Promise<Hold> {
   checkClientAndPath("uniqueName", client, path);
   if (prefix !== "") znodeName.check(prefix, "uniqueName", "prefix");
-  const deadline = new Deadline(`a unique name in ${path}`, WAIT.validate(options, "uniqueName"));
+  const deadline = startDeadline(`a unique name in ${path}`, options, "uniqueName");
   const create = { prefix: `${prefix}${hexGuid()}-`, mode: "ephemeral-sequential", data: "" } as const;
   return new Hold(client, await createOwned(client, path, create, deadline));
 }

@@ -3,7 +3,7 @@ import { type Client, MisuseError } from "../client/index.ts";
 import { nameOf } from "../protocol/path.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { type DeadLetter, DeadLetters } from "./internal/dead-letters.ts";
-import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import type { ErrorOptions } from "./internal/report.ts";
 import { VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
 import { LOCKING_QUEUE_PUT, LockingQueue, type LockingQueuePutOptions } from "./locking-queue.ts";
@@ -87,21 +87,14 @@ export class WorkerQueue<T = unknown> {
   /** Resolves with the dead letters, oldest first. */
   async deadLetters(options: WaitOptions = {}): Promise<DeadLetter<T>[]> {
     return this.#deadLetters.list(
-      new Deadline(
-        `listing the dead letters of ${this.path}`,
-        WAIT.validate(options, "WorkerQueue.deadLetters"),
-      ),
+      startDeadline(`listing the dead letters of ${this.path}`, options, "WorkerQueue.deadLetters"),
     );
   }
 
   /** Puts a dead letter back as a new job with the same priority, and resolves with false if there is no such letter. */
   async retry(id: string, options: WaitOptions = {}): Promise<boolean> {
     string.check(id, "WorkerQueue.retry", "id");
-    return this.#deadLetters.remove(
-      id,
-      true,
-      new Deadline(`retrying ${id}`, WAIT.validate(options, "WorkerQueue.retry")),
-    );
+    return this.#deadLetters.remove(id, true, startDeadline(`retrying ${id}`, options, "WorkerQueue.retry"));
   }
 
   /** Deletes a dead letter, and resolves with false if there is no such letter. */
@@ -110,7 +103,7 @@ export class WorkerQueue<T = unknown> {
     return this.#deadLetters.remove(
       id,
       false,
-      new Deadline(`discarding ${id}`, WAIT.validate(options, "WorkerQueue.discard")),
+      startDeadline(`discarding ${id}`, options, "WorkerQueue.discard"),
     );
   }
 }

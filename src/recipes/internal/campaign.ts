@@ -1,13 +1,9 @@
 import type { Client } from "../../client/index.ts";
-import { isCode } from "../../protocol/is-code.ts";
-import { childOf } from "../../protocol/path.ts";
 import { Hold, type HoldOptions } from "../hold.ts";
 import { Contention, type ContentionRules, PositionLostError } from "./contention.ts";
 import { Deadline } from "./deadline.ts";
-import { mapCalls } from "./map-calls.ts";
 import type { OwnedZnode } from "./owned-znode.ts";
-import { BUSY_PAUSE_MS, isSessionExpired, isTransient, retry } from "./retry.ts";
-import { textOf } from "./znode-path.ts";
+import { BUSY_PAUSE_MS, isSession, isSessionExpired, isTransient, retry } from "./retry.ts";
 
 export interface CampaignOptions extends HoldOptions {
   readonly id: string;
@@ -89,28 +85,13 @@ export class Campaign {
 
   async #isThere(place: OwnedZnode, deadline: Deadline): Promise<boolean> {
     const stat = await retry(() => this.#client.exists(place.path, deadline.options));
-    return (
-      stat !== null &&
-      stat.czxid === place.stat.czxid &&
-      this.#client.session?.id.equals(stat.ephemeralOwner) === true
-    );
+    return stat?.czxid === place.stat.czxid && isSession(this.#client, stat.ephemeralOwner);
   }
 
   /** Resolves with the ids of all candidates, the leader first. */
   async participants(): Promise<string[]> {
     const deadline = new Deadline(`the participants of ${this.#base}`, { deadlineMs: 60_000 });
-    const names = await this.#contention.contenders(deadline);
-    const ids = await mapCalls(names, async (name) => {
-      try {
-        return textOf(
-          (await retry(() => this.#client.get(childOf(this.#base, name), deadline.options))).data,
-        );
-      } catch (error) {
-        if (isCode(error, "NONODE")) return undefined;
-        throw error;
-      }
-    });
-    return ids.filter((id) => id !== undefined);
+    return this.#contention.contenderTexts(deadline);
   }
 }
 

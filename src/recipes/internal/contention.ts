@@ -1,5 +1,5 @@
-import type { Client, Data } from "../../client/index.ts";
-import { isCode } from "../../protocol/is-code.ts";
+import type { Client, Data, GetResult } from "../../client/index.ts";
+import { ignoreCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import type { Layout } from "./argument-schemas.ts";
 import type { Deadline } from "./deadline.ts";
@@ -7,7 +7,8 @@ import { createOwned, type OwnedZnode } from "./owned-znode.ts";
 import { deleteEphemeral, isSessionExpired, retry } from "./retry.ts";
 import { isEndSuffix, sequenceEndError } from "./sequence-end.ts";
 import { Wakeup } from "./wakeup.ts";
-import { hexGuid, sequenceOf } from "./znode-path.ts";
+import { mapCalls } from "./znode-calls.ts";
+import { hexGuid, sequenceOf, textOf } from "./znode-path.ts";
 
 /** Defines how the contenders below a znode are named and which of them block each other. */
 export interface ContentionRules {
@@ -113,7 +114,7 @@ export class Contention {
     try {
       let blocker = await this.#blocker(place, deadline, listed);
       while (blocker !== undefined) {
-        if (await this.#watch(blocker, wakeup, deadline)) await wakeup.wait(deadline);
+        if ((await this.#read(blocker, deadline, wakeup)) !== undefined) await wakeup.wait(deadline);
         blocker = await this.#blocker(place, deadline);
       }
       return place;
@@ -132,13 +133,15 @@ export class Contention {
 
   /** Resolves with the names of all contenders in queue order. */
   async contenders(deadline: Deadline): Promise<string[]> {
-    try {
-      const { children } = await retry(() => this.#client.children(this.#base, deadline.options));
-      return bySequence(children.filter(this.#rules.isContender));
-    } catch (error) {
-      if (isCode(error, "NONODE")) return [];
-      throw error;
-    }
+    const list = () => this.#client.children(this.#base, deadline.options);
+    const listed = await retry(list).catch(ignoreCode("NONODE"));
+    return bySequence(listed?.children.filter(this.#rules.isContender) ?? []);
+  }
+
+  /** Resolves with the data of all contenders as text, in queue order. */
+  async contenderTexts(deadline: Deadline): Promise<string[]> {
+    const found = await mapCalls(await this.contenders(deadline), (name) => this.#read(name, deadline));
+    return found.filter((each) => each !== undefined).map(({ data }) => textOf(data));
   }
 
   async #blocker(
@@ -154,18 +157,13 @@ export class Contention {
   }
 
   /**
-   * Watches the blocker's znode, or returns false if it is already gone. It uses `get` because `exists` would leave a
-   * watch on a name that is never created again.
+   * Reads a contender's znode, or resolves with undefined if it is gone. With `wakeup` it also watches the znode. That
+   * uses `get` because `exists` would leave a watch on a name that is never created again.
    */
-  async #watch(blocker: string, wakeup: Wakeup, deadline: Deadline): Promise<boolean> {
-    const path = childOf(this.#base, blocker);
-    try {
-      await retry(() => this.#client.get(path, { watch: wakeup.at(path), ...deadline.options }));
-      return true;
-    } catch (error) {
-      if (isCode(error, "NONODE")) return false;
-      throw error;
-    }
+  #read(name: string, deadline: Deadline, wakeup?: Wakeup): Promise<GetResult | undefined> {
+    const path = childOf(this.#base, name);
+    const read = () => this.#client.get(path, { watch: wakeup?.at(path), ...deadline.options });
+    return retry(read).catch(ignoreCode("NONODE"));
   }
 }
 

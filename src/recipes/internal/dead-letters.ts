@@ -3,10 +3,9 @@ import { isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
 import type { TakenItem } from "../taken-item.ts";
 import type { Deadline } from "./deadline.ts";
-import { mapCalls } from "./map-calls.ts";
-import { ensurePersistent } from "./owned-znode.ts";
-import { isConnectionLost, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./retry.ts";
+import { isInterrupted, outcomeOf } from "./retry.ts";
 import type { ValueFormat } from "./value-format.ts";
+import { childrenIfExists, ensurePersistent, mapCalls, readIfExists } from "./znode-calls.ts";
 import { textOf } from "./znode-path.ts";
 
 /** A job that has failed too often, or whose data is invalid. */
@@ -55,8 +54,8 @@ export class DeadLetters<T> {
   }
 
   async list(deadline: Deadline): Promise<DeadLetter<T>[]> {
-    const listed = await this.#unlessMissing(() => this.#client.children(this.#path, deadline.options));
-    const ids = listed?.children.filter((id) => ID.test(id)) ?? [];
+    const listed = await childrenIfExists(this.#client, this.#path, deadline);
+    const ids = listed?.filter((id) => ID.test(id)) ?? [];
     const letters = await mapCalls(ids, (id) => this.#read(id, deadline));
     return letters
       .filter((letter) => letter !== undefined)
@@ -68,7 +67,7 @@ export class DeadLetters<T> {
     const prefix = ID.exec(id)?.[1];
     if (prefix === undefined) return false;
     const path = childOf(this.#path, id);
-    const stored = await this.#unlessMissing(() => this.#client.get(path, deadline.options));
+    const stored = await readIfExists(this.#client, path, deadline);
     if (stored === undefined) return false;
     const entry = op.create(childOf(this.#entries, prefix), {
       data: stored.data,
@@ -83,7 +82,7 @@ export class DeadLetters<T> {
       } catch (error) {
         if (isCode(error, "NONODE") && (error as KeeperError).index! < deletions.length) return isUncertain;
         if (isCode(error, "NONODE")) await ensurePersistent(this.#client, this.#entries, deadline);
-        else if (!isConnectionLost(error) && !isSessionRenewed(this.#client, error)) throw error;
+        else if (!isInterrupted(this.#client, error)) throw error;
         isUncertain ||= outcomeOf(error) === "unknown";
       }
     }
@@ -92,24 +91,13 @@ export class DeadLetters<T> {
   async #read(id: string, deadline: Deadline): Promise<DeadLetter<T> | undefined> {
     const path = childOf(this.#path, id);
     const [failure, stored] = await Promise.all(
-      [childOf(path, FAILURE), path].map((at) =>
-        this.#unlessMissing(() => this.#client.get(at, deadline.options)),
-      ),
+      [childOf(path, FAILURE), path].map((at) => readIfExists(this.#client, at, deadline)),
     );
     if (stored === undefined) return undefined;
     const data = stored.data ?? new Uint8Array(0);
     const { attempts = 0, error = "" } = (await unlessInvalid(() => JSON.parse(textOf(failure!.data)))) ?? {};
     const value = await unlessInvalid(() => this.#format.decode(path, data));
     return { id, value, data, attempts, error, failedAtMs: stored.stat.ctime };
-  }
-
-  async #unlessMissing<R>(read: () => Promise<R>): Promise<R | undefined> {
-    try {
-      return await retryAcrossSessions(this.#client, read);
-    } catch (error) {
-      if (isCode(error, "NONODE")) return undefined;
-      throw error;
-    }
   }
 }
 

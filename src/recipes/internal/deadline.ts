@@ -17,6 +17,11 @@ export const WAIT = options({
 /** Options that limit how long a recipe's method may wait. */
 export interface WaitOptions extends OptionsOf<typeof WAIT> {}
 
+/** Validates the options of the public method `call`, and starts their deadline. */
+export function startDeadline(what: string, options: WaitOptions, call: string): Deadline {
+  return new Deadline(what, WAIT.validate(options, call));
+}
+
 /** Applies one deadline and one AbortSignal to all the client calls and waits that make up a recipe operation. */
 export class Deadline {
   readonly #what: string;

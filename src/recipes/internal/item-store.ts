@@ -4,13 +4,13 @@ import type { Data } from "../../protocol/argument-schemas.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { ownData } from "./argument-schemas.ts";
-import { Deadline, WAIT } from "./deadline.ts";
+import { Deadline, startDeadline, WAIT, type WaitOptions } from "./deadline.ts";
 import type { ItemValues } from "./item-values.ts";
-import { childrenEnsured, ensurePersistent } from "./owned-znode.ts";
 import { itemBytes, type QueueLayout } from "./queue-layout.ts";
-import { deleteOnce, isConnectionLost, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./retry.ts";
+import { deleteOnce, isInterrupted, isSessionRenewed, outcomeOf } from "./retry.ts";
 import { isCounterAtEnd, isEndSuffix, sequenceEndError } from "./sequence-end.ts";
-import { Wakeup } from "./wakeup.ts";
+import { type Wakeup, waitFor, waitUntil } from "./wakeup.ts";
+import { childrenEnsured, childrenIfExists, ensurePersistent, readStat, readZnode } from "./znode-calls.ts";
 
 export const PUT = options({
   /**
@@ -55,7 +55,11 @@ export class ItemStore<T> {
    * Resolves with the item's path when it is in the queue.
    * @throws MisuseError if the queue's sequence counter has reached its end
    */
-  async put(data: Data, priority: number, options: PutOptions): Promise<string> {
+  put(call: string, item: unknown, priority: number, options: PutOptions): Promise<string> {
+    return this.#values.store(call, item, (data) => this.#put(data, priority, options));
+  }
+
+  async #put(data: Data, priority: number, options: PutOptions): Promise<string> {
     const deadline = new Deadline(`putting into ${this.path}`, options);
     const path = childOf(this.path, this.#layout.prefixOf(priority));
     const bytes = this.#layout.encode(itemBytes(ownData(data ?? "")));
@@ -80,32 +84,20 @@ export class ItemStore<T> {
   }
 
   async #isAtEnd(deadline: Deadline): Promise<boolean> {
-    const stat = await retryAcrossSessions(this.#client, () =>
-      this.#client.exists(this.path, deadline.options),
-    );
+    const stat = await readStat(this.#client, this.path, deadline);
     return stat !== null && isCounterAtEnd(stat);
   }
 
   /** Whether a failed put may be retried: either it was certainly not applied, or the caller accepts duplicates. */
   #mayRetry(error: unknown, { onLoss }: PutOptions): boolean {
     if (isSessionRenewed(this.#client, error) && outcomeOf(error) === "not-applied") return true;
-    return onLoss === "again" && (isConnectionLost(error) || isSessionRenewed(this.#client, error));
+    return onLoss === "again" && isInterrupted(this.#client, error);
   }
 
   /** Removes and returns the first item, waiting for one if the queue is empty. */
   async take(options: TakeOptions): Promise<T> {
     const deadline = new Deadline(`taking from ${this.path}`, options);
-    const wakeup = new Wakeup();
-    const stop = wakeup.notifyOnEnd(this.#client);
-    try {
-      for (;;) {
-        const item = await this.#takeNow(deadline, options, wakeup);
-        if (item !== undefined) return item;
-        await wakeup.wait(deadline);
-      }
-    } finally {
-      stop();
-    }
+    return waitFor(this.#client, deadline, (wakeup) => this.#takeNow(deadline, options, wakeup));
   }
 
   /** Removes and returns the first item, or undefined if the queue is empty. */
@@ -113,13 +105,12 @@ export class ItemStore<T> {
     return this.#takeNow(new Deadline(`taking from ${this.path}`, options), options);
   }
 
-  /** Lists the names of the items in queue order. */
-  async names(deadline: Deadline): Promise<string[]> {
-    return this.#itemsOf(await this.#children(deadline));
+  async size(call: string, queue: string, options: WaitOptions): Promise<number> {
+    return this.#itemsOf(await this.#children(startDeadline(`the size of ${queue}`, options, call))).length;
   }
 
   /**
-   * Like {@link names}, for a consumer. With `wakeup`, also watches the list.
+   * Lists the names of the items in queue order. With `wakeup`, also watches the list.
    * @throws MisuseError if only items from after the end of the sequence counter are left
    */
   async namesToTake(deadline: Deadline, wakeup?: Wakeup): Promise<string[]> {
@@ -142,25 +133,13 @@ export class ItemStore<T> {
 
   /** Resolves once the queue has no items. */
   async drained(deadline: Deadline): Promise<void> {
-    const wakeup = new Wakeup();
-    const stop = wakeup.notifyOnEnd(this.#client);
-    try {
-      while ((await this.namesToTake(deadline, wakeup)).length > 0) await wakeup.wait(deadline);
-    } finally {
-      stop();
-    }
+    const isEmpty = async (wakeup: Wakeup) => (await this.namesToTake(deadline, wakeup)).length === 0;
+    await waitUntil(this.#client, deadline, isEmpty);
   }
 
   async #children(deadline: Deadline, wakeup?: Wakeup): Promise<readonly string[]> {
     if (wakeup !== undefined) return childrenEnsured(this.#client, this.path, deadline, wakeup);
-    try {
-      return (
-        await retryAcrossSessions(this.#client, () => this.#client.children(this.path, deadline.options))
-      ).children;
-    } catch (error) {
-      if (isCode(error, "NONODE")) return [];
-      throw error;
-    }
+    return (await childrenIfExists(this.#client, this.path, deadline)) ?? [];
   }
 
   async #takeNow(deadline: Deadline, options: TakeOptions, wakeup?: Wakeup): Promise<T | undefined> {
@@ -179,9 +158,7 @@ export class ItemStore<T> {
   async #remove(path: string, deadline: Deadline, options: TakeOptions): Promise<T[]> {
     let isUncertain = false;
     try {
-      const { data, stat } = await retryAcrossSessions(this.#client, () =>
-        this.#client.get(path, deadline.options),
-      );
+      const { data, stat } = await readZnode(this.#client, path, deadline);
       const items = (): Uint8Array[] => this.#layout.decode(data ?? new Uint8Array(0));
       // A typed item is decoded before its znode is deleted, so an invalid one is not lost.
       const values = this.#values.isTyped ? await this.#values.read(path, stat.mzxid, items) : undefined;
@@ -192,7 +169,7 @@ export class ItemStore<T> {
           break;
         } catch (error) {
           if (isCode(error, "NONODE") && isUncertain && options.onLoss !== "drop") break;
-          if (!isConnectionLost(error) && !isSessionRenewed(this.#client, error)) throw error;
+          if (!isInterrupted(this.#client, error)) throw error;
           isUncertain ||= outcomeOf(error) === "unknown";
         }
       }

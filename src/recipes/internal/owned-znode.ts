@@ -6,20 +6,12 @@ import {
   type Stat,
   ZooKeeperError,
 } from "../../client/index.ts";
-import { isCode } from "../../protocol/is-code.ts";
+import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
-import type { Deadline } from "./deadline.ts";
-import { mapCalls } from "./map-calls.ts";
-import {
-  deleteOnce,
-  isConnectionLost,
-  isEnded,
-  isSessionExpired,
-  retry,
-  retryAcrossSessions,
-} from "./retry.ts";
-import type { Wakeup } from "./wakeup.ts";
-import { parentPath } from "./znode-path.ts";
+import { Deadline } from "./deadline.ts";
+import { deleteEphemeral, deleteOnce, isConnectionLost, isEnded, isSessionExpired, retry } from "./retry.ts";
+import { ensureContainer, ensurePersistent, mapCalls } from "./znode-calls.ts";
+import { textOf } from "./znode-path.ts";
 
 /** A znode that this process created and can recognise by a GUID. */
 export interface OwnedZnode {
@@ -68,7 +60,7 @@ export async function createOwned(
     }
   } catch (error) {
     const mayExist = !isSessionExpired(error) && !isEnded(error) && error instanceof ZooKeeperError;
-    if (mayExist) void abandon(client, parent, prefix).catch(ignore);
+    if (mayExist) void abandon(client, parent, prefix).catch(() => {});
     throw error;
   }
 }
@@ -82,17 +74,12 @@ async function findOwned(
 ): Promise<OwnedZnode | undefined> {
   // Sync first, because the new server may not yet have applied a create that the previous server accepted.
   await retry(() => client.sync(parent, deadline.options));
-  try {
-    const { children } = await retry(() => client.children(parent, deadline.options));
-    const name = children.find((child) => child.startsWith(prefix));
-    if (name === undefined) return undefined;
-    const path = childOf(parent, name);
-    const stat = await retry(() => client.exists(path, deadline.options));
-    return stat === null ? undefined : { path, name, stat };
-  } catch (error) {
-    if (isCode(error, "NONODE")) return undefined;
-    throw error;
-  }
+  const listed = await retry(() => client.children(parent, deadline.options)).catch(ignoreCode("NONODE"));
+  const name = listed?.children.find((child) => child.startsWith(prefix));
+  if (name === undefined) return undefined;
+  const path = childOf(parent, name);
+  const stat = await retry(() => client.exists(path, deadline.options));
+  return stat === null ? undefined : { path, name, stat };
 }
 
 async function abandon(client: Client, parent: string, prefix: string): Promise<void> {
@@ -105,68 +92,53 @@ async function abandon(client: Client, parent: string, prefix: string): Promise<
 }
 
 /**
- * Creates `path` and its ancestors if they are missing. `path` becomes a container if the server supports them, so that
- * it is deleted when the recipe is no longer used.
+ * Tries to create an ephemeral znode that other clients compete for, and resolves with undefined if one of them owns
+ * it. The unique `id` is stored as its data and identifies the owner after a lost reply. The parent must exist.
  */
-export async function ensureContainer(client: Client, path: string, deadline: Deadline): Promise<void> {
-  if (path === "/") {
-    await retry(() => client.ensurePath("/", deadline.options));
-    return;
-  }
-  let mode: CreateMode = "container";
-  for (;;) {
-    try {
-      await client.create(path, { mode, ...deadline.options });
-      return;
-    } catch (error) {
-      if (isCode(error, "NODEEXISTS")) return;
-      if (isCode(error, "NONODE")) await retry(() => client.ensurePath(parentPath(path), deadline.options));
-      else if (isCode(error, "UNIMPLEMENTED")) mode = "persistent";
-      else if (!isConnectionLost(error)) throw error;
-    }
-  }
-}
-
-/** Creates `path` and its ancestors as persistent znodes if they are missing, as kazoo does. */
-export async function ensurePersistent(client: Client, path: string, deadline: Deadline): Promise<void> {
-  await retryAcrossSessions(client, () => client.ensurePath(path, deadline.options));
-}
-
-/** Lists the children of `path`, which is created again whenever it is missing. With `wakeup`, also watches the list. */
-export async function childrenEnsured(
+export async function tryCreateOwned(
   client: Client,
   path: string,
+  id: string,
   deadline: Deadline,
-  wakeup?: Wakeup,
-): Promise<string[]> {
-  for (;;) {
-    try {
-      const list = () => client.children(path, { ...deadline.options, watch: wakeup?.at(path) });
-      return (await retryAcrossSessions(client, list)).children;
-    } catch (error) {
-      if (!isCode(error, "NONODE")) throw error;
-      await ensurePersistent(client, path, deadline);
-    }
-  }
-}
-
-/** Resolves with whether a znode with a unique name exists, and watches it if so. */
-export async function watchIfThere(
-  client: Client,
-  path: string,
-  deadline: Deadline,
-  wakeup: Wakeup,
-): Promise<boolean> {
+): Promise<OwnedZnode | undefined> {
+  let wasReplyLost = false;
   try {
-    // `exists` would leave a watch on a name that is never created again.
-    await retryAcrossSessions(client, () =>
-      client.get(path, { ...deadline.options, watch: wakeup.at(path) }),
-    );
-    return true;
+    for (;;) {
+      try {
+        const { stat } = await client.create(path, { data: id, mode: "ephemeral", ...deadline.options });
+        return { path, name: nameOf(path), stat };
+      } catch (error) {
+        if (isCode(error, "NODEEXISTS")) return await readOwned(client, path, id, deadline);
+        if (!isConnectionLost(error)) throw error;
+        wasReplyLost = true;
+      }
+    }
   } catch (error) {
-    if (isCode(error, "NONODE")) return false;
+    if (wasReplyLost || (error instanceof ZooKeeperError && error.outcome === "unknown"))
+      void abandonClaim(client, path, id);
     throw error;
   }
 }
 
-function ignore(): void {}
+async function readOwned(
+  client: Client,
+  path: string,
+  id: string,
+  deadline: Deadline,
+): Promise<OwnedZnode | undefined> {
+  const found = await retry(() => client.get(path, deadline.options)).catch(ignoreCode("NONODE"));
+  if (found === undefined || textOf(found.data) !== id) return undefined;
+  return { path, name: nameOf(path), stat: found.stat };
+}
+
+/** Cleans up after a claim with an unknown outcome, whose znode would otherwise remain until the session ends. */
+async function abandonClaim(client: Client, path: string, id: string): Promise<void> {
+  try {
+    const deadline = new Deadline(`giving ${path} back`);
+    await retry(() => client.sync(path, deadline.options));
+    const znode = await readOwned(client, path, id, deadline);
+    if (znode !== undefined) await deleteEphemeral(client, path, znode.stat.ephemeralOwner);
+  } catch {
+    // If the cleanup fails, the znode is still deleted when the session ends.
+  }
+}

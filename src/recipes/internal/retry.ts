@@ -10,7 +10,7 @@ import {
   SessionExpiredError,
   ZooKeeperError,
 } from "../../client/index.ts";
-import { isCode } from "../../protocol/is-code.ts";
+import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 
 /** Whether the connection broke while the call was in flight, so that it may or may not have been executed. */
 export function isConnectionLost(error: unknown): boolean {
@@ -59,6 +59,11 @@ export function isSessionRenewed(client: Client, error: unknown): boolean {
   return isSessionExpired(error) && client.state !== "expired";
 }
 
+/** Whether a call failed only because its connection or its session ended, and the client continues. */
+export function isInterrupted(client: Client, error: unknown): boolean {
+  return isConnectionLost(error) || isSessionRenewed(client, error);
+}
+
 /**
  * Like {@link retry}, but also retries after a session expiry. Use it for calls that do not depend on the session.
  */
@@ -77,11 +82,7 @@ export async function retryAcrossSessions<T>(client: Client, call: () => Promise
  * returns the options for each attempt.
  */
 export async function deleteOnce(client: Client, path: string, call: () => CallOptions): Promise<void> {
-  try {
-    await retry(() => client.delete(path, call()));
-  } catch (error) {
-    if (!isCode(error, "NONODE")) throw error;
-  }
+  await retry(() => client.delete(path, call())).catch(ignoreCode("NONODE"));
 }
 
 /**

@@ -53,3 +53,31 @@ export class Wakeup {
     };
   }
 }
+
+/** Calls `probe`, and again after each notification, until it has a result. Then removes the watches that it has set. */
+export async function waitFor<T>(
+  client: Client,
+  deadline: Deadline,
+  probe: (wakeup: Wakeup) => Promise<T | undefined>,
+): Promise<T> {
+  const wakeup = new Wakeup();
+  const stop = wakeup.notifyOnEnd(client);
+  try {
+    for (;;) {
+      const result = await probe(wakeup);
+      if (result !== undefined) return result;
+      await wakeup.wait(deadline);
+    }
+  } finally {
+    stop();
+  }
+}
+
+/** Like {@link waitFor}, for a condition without a result. */
+export async function waitUntil(
+  client: Client,
+  deadline: Deadline,
+  isDone: (wakeup: Wakeup) => Promise<boolean>,
+): Promise<void> {
+  await waitFor(client, deadline, async (wakeup) => (await isDone(wakeup)) || undefined);
+}

@@ -1,9 +1,3 @@
-/** `/a/b` → `/a`, `/a` → `/`. */
-export function parentPath(path: string): string {
-  const slash = path.lastIndexOf("/");
-  return slash <= 0 ? "/" : path.slice(0, slash);
-}
-
 /** Returns the sequence number that the server appended to a name, or undefined if the name has none. */
 export function sequenceOf(name: string): number | undefined {
   const match = /([-_]-)?(\d{10})$/.exec(name);
