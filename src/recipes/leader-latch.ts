@@ -6,7 +6,8 @@ import { Campaign } from "./internal/campaign.ts";
 import { nextLower } from "./internal/contention.ts";
 import { startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { Emitter } from "./internal/emitter.ts";
-import { ERRORS, report } from "./internal/report.ts";
+import { ERRORS } from "./internal/report.ts";
+import { Waiters } from "./internal/waiters.ts";
 
 export const LEADER_LATCH = options({
   /** The id under which this candidate appears in {@link LeaderLatch.participants}. Default: a random UUID. */
@@ -48,10 +49,9 @@ export class LeaderLatch implements AsyncDisposable {
   readonly #options: LeaderLatchOptions;
   readonly #campaign: Campaign;
   readonly #events = new Emitter<LeaderEvent>();
+  readonly #waiters = new Waiters();
   #hold: Hold | undefined;
   #running: Promise<void> | undefined;
-  #failure: { readonly error: unknown } | undefined;
-  #wake: (() => void)[] = [];
 
   constructor(client: Client, path: string, options: LeaderLatchOptions = {}) {
     checkClientAndPath("LeaderLatch", client, path);
@@ -80,12 +80,10 @@ export class LeaderLatch implements AsyncDisposable {
       throw new MisuseError("a leader latch can be started only once: create a new one");
     this.#running = this.#campaign
       .run((hold) => this.#serve(hold))
-      .catch((error) => {
-        this.#failure = { error };
-        if (this.#wake.length === 0)
-          report(`the election ${this.path} goes on without ${this.id}`, error, this.#options);
-      })
-      .finally(() => this.#notify());
+      .catch((error) =>
+        this.#waiters.fail(`the election ${this.path} goes on without ${this.id}`, error, this.#options),
+      )
+      .finally(() => this.#waiters.notify());
     return this;
   }
 
@@ -113,9 +111,9 @@ export class LeaderLatch implements AsyncDisposable {
     const deadline = startDeadline("the leadership", options, "LeaderLatch.lead");
     for (;;) {
       if (this.#hold?.isHeld === true) return this.#hold;
-      if (this.#failure !== undefined) throw this.#failure.error;
-      if (this.#campaign.isStopped) throw new MisuseError("the leader latch was closed");
-      await deadline.until(new Promise<void>((resolve) => this.#wake.push(resolve)));
+      if (this.#campaign.isStopped && !this.#waiters.hasFailed)
+        throw new MisuseError("the leader latch was closed");
+      await this.#waiters.wait(deadline);
     }
   }
 
@@ -130,7 +128,7 @@ export class LeaderLatch implements AsyncDisposable {
     // The leader's work must be notified before the next candidate takes over.
     this.#hold?.lose("closed");
     await this.#running;
-    this.#notify();
+    this.#waiters.notify();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -142,7 +140,7 @@ export class LeaderLatch implements AsyncDisposable {
     if (hold.isHeld) {
       this.#hold = hold;
       this.#events.emit({ type: "lead", hold });
-      this.#notify();
+      this.#waiters.notify();
       await new Promise<void>((resolve) => {
         hold.signal.addEventListener("abort", () => resolve(), { once: true });
         if (hold.signal.aborted) resolve();
@@ -151,9 +149,5 @@ export class LeaderLatch implements AsyncDisposable {
       this.#events.emit({ type: "loss", hold });
     }
     return this.#campaign.isStopped ? "end" : "again";
-  }
-
-  #notify(): void {
-    for (const wake of this.#wake.splice(0)) wake();
   }
 }

@@ -4,7 +4,7 @@ import { aclEntries, znodeData } from "../protocol/argument-schemas.ts";
 import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import { checkClientAndPath, ownData } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { ERRORS, report } from "./internal/report.ts";
+import { ERRORS } from "./internal/report.ts";
 import {
   BUSY_PAUSE_MS,
   deleteEphemeral,
@@ -16,6 +16,7 @@ import {
   retry,
   withinSession,
 } from "./internal/retry.ts";
+import { Waiters } from "./internal/waiters.ts";
 import { Wakeup } from "./internal/wakeup.ts";
 
 export const PERSISTENT_NODE = options({
@@ -52,12 +53,11 @@ export class PersistentNode implements AsyncDisposable {
   readonly #wakeup = new Wakeup();
   readonly #stop = new AbortController();
   readonly #deadline: Deadline;
+  readonly #waiters = new Waiters();
   #data: Data;
   #running: Promise<void> | undefined;
-  #failure: { readonly error: unknown } | undefined;
-  #isThere = false;
+  #exists = false;
   #mayExist = false;
-  #waiters: (() => void)[] = [];
 
   constructor(client: Client, path: string, options: PersistentNodeOptions = {}) {
     checkClientAndPath("PersistentNode", client, path);
@@ -84,10 +84,7 @@ export class PersistentNode implements AsyncDisposable {
   /** Resolves once the znode exists, as far as this process knows. */
   async created(options: WaitOptions = {}): Promise<void> {
     const deadline = startDeadline(`creating ${this.path}`, options, "PersistentNode.created");
-    while (!this.#isThere) {
-      if (this.#failure !== undefined) throw this.#failure.error;
-      await deadline.until(new Promise<void>((resolve) => this.#waiters.push(resolve)));
-    }
+    while (!this.#exists) await this.#waiters.wait(deadline);
   }
 
   /** Replaces the znode's data. The new data is also used whenever the znode is recreated. */
@@ -103,7 +100,7 @@ export class PersistentNode implements AsyncDisposable {
         return;
       } catch (error) {
         if (!isCode(error, "NONODE") && !isSessionExpired(error)) throw error;
-        this.#isThere = false;
+        this.#exists = false;
         this.#wakeup.notify();
       }
     }
@@ -114,7 +111,7 @@ export class PersistentNode implements AsyncDisposable {
     this.#stop.abort();
     await this.#running;
     if (this.#options.onClose === "leave" && this.#options.mode === "persistent") return;
-    this.#isThere = false;
+    this.#exists = false;
     // `mayExist` also covers a create that was aborted before its reply arrived.
     if (!this.#mayExist) return;
     if (this.#options.mode === "persistent") await deleteOnce(this.#client, this.path, () => ({}));
@@ -130,29 +127,24 @@ export class PersistentNode implements AsyncDisposable {
     try {
       while (!this.#stop.signal.aborted) {
         try {
-          this.#isThere = await this.#ensure();
-          if (this.#isThere) this.#notify();
+          this.#exists = await this.#ensure();
+          if (this.#exists) this.#waiters.notify();
           await this.#wakeup.wait(this.#deadline);
         } catch (error) {
           if (!isSessionExpired(error) && !isTransient(error)) throw error;
-          this.#isThere = false;
+          this.#exists = false;
           if (isTransient(error)) await this.#deadline.pause(BUSY_PAUSE_MS);
           await this.#deadline.until(this.#client.when("connected"));
         }
       }
     } catch (error) {
-      if (!this.#stop.signal.aborted) this.#fail(error);
+      if (this.#stop.signal.aborted) return;
+      this.#exists = false;
+      this.#waiters.fail(`${this.path} is no longer maintained`, error, this.#options);
     } finally {
       stop();
-      this.#notify();
+      this.#waiters.notify();
     }
-  }
-
-  /** Records a fatal error. Pending `created` calls reject with it; if there are none, it goes to `onError`. */
-  #fail(error: unknown): void {
-    this.#failure = { error };
-    this.#isThere = false;
-    if (this.#waiters.length === 0) report(`${this.path} is no longer maintained`, error, this.#options);
   }
 
   /** Creates the znode if needed and sets a watch on it. Returns false if another session owns it and we must wait. */
@@ -197,9 +189,5 @@ export class PersistentNode implements AsyncDisposable {
       // If the session has ended, the server deletes the znode.
       if (!isSessionExpired(error) && !isEnded(error)) throw error;
     }
-  }
-
-  #notify(): void {
-    for (const waiter of this.#waiters.splice(0)) waiter();
   }
 }

@@ -16,9 +16,10 @@ import type { Hold } from "./hold.ts";
 import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { Emitter } from "./internal/emitter.ts";
-import { ERRORS, report } from "./internal/report.ts";
+import { ERRORS } from "./internal/report.ts";
 import { BUSY_PAUSE_MS, isSessionExpired, isTransient, retry } from "./internal/retry.ts";
 import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
+import { Waiters } from "./internal/waiters.ts";
 import { Wakeup } from "./internal/wakeup.ts";
 import { ensurePersistent } from "./internal/znode-calls.ts";
 import { Lock } from "./lock.ts";
@@ -96,10 +97,9 @@ export class SetPartitioner implements AsyncDisposable {
   readonly #stop = new AbortController();
   readonly #partitions = new Emitter<Partition>();
   readonly #changed = new Wakeup();
+  readonly #waiters = new Waiters();
   #current: Partition | undefined;
   #running: Promise<void> | undefined;
-  #failure: { readonly error: unknown } | undefined;
-  #waiters: (() => void)[] = [];
 
   constructor(client: Client, path: string, options: SetPartitionerOptions) {
     checkClientAndPath("SetPartitioner", client, path);
@@ -125,7 +125,7 @@ export class SetPartitioner implements AsyncDisposable {
     this.#running = this.#run().catch((error) => {
       if (!this.#stop.signal.aborted) this.#fail(error);
     });
-    void this.#running.finally(() => this.#notify());
+    void this.#running.finally(() => this.#waiters.notify());
     return this;
   }
 
@@ -145,8 +145,7 @@ export class SetPartitioner implements AsyncDisposable {
     for (;;) {
       const { current } = this;
       if (current !== undefined) return current;
-      if (this.#failure !== undefined) throw this.#failure.error;
-      await deadline.until(new Promise<void>((resolve) => this.#waiters.push(resolve)));
+      await this.#waiters.wait(deadline);
     }
   }
 
@@ -183,12 +182,9 @@ export class SetPartitioner implements AsyncDisposable {
     }
   }
 
-  /** Stops after a fatal error. Pending `acquired` calls reject with it; if there are none, it goes to `onError`. */
   #fail(error: unknown): void {
-    this.#failure = { error };
+    this.#waiters.fail(`${this.path} is partitioned without ${this.identifier}`, error, this.#options);
     this.#stop.abort();
-    if (this.#waiters.length === 0)
-      report(`${this.path} is partitioned without ${this.identifier}`, error, this.#options);
   }
 
   /** Runs one round: waits for a stable membership, locks our items, and holds them until the membership changes. */
@@ -217,7 +213,7 @@ export class SetPartitioner implements AsyncDisposable {
         signal: selfCheckingSignal(signal, () => void holds.every((hold) => hold.isHeld)),
       };
       this.#partitions.emit(this.#current);
-      this.#notify();
+      this.#waiters.notify();
       await isStale;
     } catch (error) {
       if (!controller.signal.aborted) throw error;
@@ -267,9 +263,5 @@ export class SetPartitioner implements AsyncDisposable {
       await ensurePersistent(this.#client, this.#partyPath, deadline);
       return this.#members(deadline);
     }
-  }
-
-  #notify(): void {
-    for (const waiter of this.#waiters.splice(0)) waiter();
   }
 }
