@@ -164,6 +164,11 @@ export class ConnectionError extends ZooKeeperError {
   }
 }
 
+/** Whether the connection broke while the call was in flight. @internal */
+export function isConnectionLost(error: unknown): boolean {
+  return error instanceof ConnectionError && error.kind === "lost";
+}
+
 /** The session has expired and its ephemeral znodes are gone. Calls waiting for a connection reject with this. */
 export class SessionExpiredError extends ZooKeeperError {
   override readonly name = "SessionExpiredError";

@@ -4,7 +4,7 @@ import { ANY_VERSION } from "../protocol/any-version.ts";
 import { aclEntries, type Data, znodeData } from "../protocol/argument-schemas.ts";
 import { isCode } from "../protocol/is-code.ts";
 import type { ACL, Stat } from "../protocol/records/data.ts";
-import { BulkCalls } from "./bulk/bulk-calls.ts";
+import * as bulk from "./bulk/bulk-calls.ts";
 import type {
   ChildrenPage,
   ChildrenWithDataResult,
@@ -12,6 +12,8 @@ import type {
   DeleteAllOptions,
   PageOptions,
 } from "./bulk/bulk-options.ts";
+import { ServerOffer } from "./bulk/server-offer.ts";
+import type { CallContext } from "./call-context.ts";
 import type { CallDispatcher } from "./call-dispatcher.ts";
 import {
   type AclVersionOptions,
@@ -27,7 +29,7 @@ import {
   type VersionOptions,
   type WatchableOptions,
 } from "./call-options.ts";
-import { CreationCalls } from "./calls/creation-calls.ts";
+import * as creates from "./calls/creation-calls.ts";
 import { multi, multiRead } from "./calls/multi-calls.ts";
 import { put } from "./calls/put.ts";
 import { dataBytes } from "./client-paths.ts";
@@ -38,16 +40,14 @@ import * as requests from "./path-request.ts";
 import { SessionMethods } from "./session-methods.ts";
 import type { ClientScope } from "./shared-connection.ts";
 import type { AclResult, ChildrenResult, CreateResult, GetResult } from "./types.ts";
-import { type Updater, ValueCalls, type ValueResult } from "./values/value-calls.ts";
+import type { Updater, ValueResult } from "./values/value-calls.ts";
+import * as values from "./values/value-calls.ts";
 import type { GetJsonOptions, UpdateJsonOptions, UpdateOptions } from "./values/value-options.ts";
 
 /** The members of a `Client` that read and write znodes. */
 export abstract class ZnodeMethods extends SessionMethods {
   readonly #dispatcher: CallDispatcher;
-  readonly #requestBytesMax: number;
-  readonly #bulk: BulkCalls;
-  readonly #creates: CreationCalls;
-  readonly #values: ValueCalls;
+  readonly #context: CallContext;
 
   /** @internal */
   constructor(scope: object) {
@@ -55,10 +55,8 @@ export abstract class ZnodeMethods extends SessionMethods {
     const { shared, dispatcher } = scope as ClientScope;
     const { machine, options, ports } = shared;
     this.#dispatcher = dispatcher;
-    this.#requestBytesMax = options.requestBytesMax;
-    this.#values = new ValueCalls(this, dispatcher, ports, options.requestDeadlineMs);
-    this.#bulk = new BulkCalls(this, dispatcher, () => machine.sendingLink, options);
-    this.#creates = new CreationCalls(this, dispatcher, this.#bulk, ports.rng);
+    const offer = new ServerOffer(dispatcher, () => machine.sendingLink, options.replyBytesMax);
+    this.#context = { client: this, dispatcher, offer, ports, settings: options };
   }
 
   /**
@@ -71,12 +69,12 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   create(path: string, options?: CreateOptions): Promise<CreateResult> {
-    return this.#creates.create("create", path, options);
+    return creates.create(this.#context, "create", path, options);
   }
 
   /** Like {@link create}, with `value` as the data, written as JSON. */
   createJson(path: string, value: unknown, options?: Omit<CreateOptions, "data">): Promise<CreateResult> {
-    return this.#creates.createJson(path, value, options);
+    return creates.createJson(this.#context, path, value, options);
   }
 
   /**
@@ -87,7 +85,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   createAll(path: string, options?: CreateOptions): Promise<CreateResult> {
-    return this.#creates.createAll(path, options);
+    return creates.createAll(this.#context, path, options);
   }
 
   /**
@@ -96,12 +94,12 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws KeeperError NONODE (no parent), NOAUTH, NOCHILDRENFOREPHEMERALS, INVALIDACL, QUOTAEXCEEDED
    */
   createIfAbsent(path: string, options?: CreateIfAbsentOptions): Promise<void> {
-    return this.#creates.createIfAbsent(path, options);
+    return creates.createIfAbsent(this.#context, path, options);
   }
 
   /** Creates the znode and its ancestors if they do not exist. `ensurePath("/")` creates the chroot itself. */
   ensurePath(path: string, options?: EnsureOptions): Promise<void> {
-    return this.#creates.ensurePath(path, options);
+    return creates.ensurePath(this.#context, path, options);
   }
 
   /**
@@ -141,7 +139,7 @@ export abstract class ZnodeMethods extends SessionMethods {
 
   /** Like {@link set}, with `value` as the data, written as JSON. */
   setJson(path: string, value: unknown, options?: VersionOptions): Promise<Stat> {
-    return this.#values.setJson(path, value, options);
+    return values.setJson(this.#context, path, value, options);
   }
 
   /**
@@ -155,7 +153,7 @@ export abstract class ZnodeMethods extends SessionMethods {
     update: Updater<string>,
     options?: UpdateOptions<string>,
   ): Promise<ValueResult<string>> {
-    return this.#values.updateText(path, update, options);
+    return values.updateText(this.#context, path, update, options);
   }
 
   /**
@@ -167,7 +165,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws {@link InvalidDataError} if the old or the new value does not match the schema
    */
   updateJson<T>(path: string, update: Updater<T>, options?: UpdateJsonOptions<T>): Promise<ValueResult<T>> {
-    return this.#values.updateJson(path, update, options);
+    return values.updateJson(this.#context, path, update, options);
   }
 
   /**
@@ -203,7 +201,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws MisuseError if `path` is "/"
    */
   deleteAll(path: string, options?: DeleteAllOptions): Promise<void> {
-    return this.#bulk.deleteAll(path, options);
+    return bulk.deleteAll(this.#context, path, options);
   }
 
   /**
@@ -243,7 +241,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws {@link InvalidDataError} if the data is not UTF-8
    */
   getText(path: string, options?: WatchableOptions): Promise<ValueResult<string>> {
-    return this.#values.getText(path, options);
+    return values.getText(this.#context, path, options);
   }
 
   /**
@@ -256,7 +254,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws {@link InvalidDataError} if the data is not JSON or does not match the schema
    */
   getJson<T = unknown>(path: string, options?: GetJsonOptions<T>): Promise<ValueResult<T>> {
-    return this.#values.getJson(path, options);
+    return values.getJson(this.#context, path, options);
   }
 
   /**
@@ -282,12 +280,12 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws MisuseError synchronously for an invalid argument; KeeperError NONODE, NOAUTH from the iteration
    */
   childrenPages(path: string, options?: PageOptions): AsyncIterableIterator<ChildrenPage> {
-    return this.#bulk.childrenPages(path, options);
+    return bulk.childrenPages(this.#context, path, options);
   }
 
   /** Resolves with one page of {@link childrenPages}. Pass its `cursor` to get the next one. */
   childrenPage(path: string, options?: PageOptions): Promise<ChildrenPage> {
-    return this.#bulk.childrenPage(path, options);
+    return bulk.childrenPage(this.#context, path, options);
   }
 
   /**
@@ -296,7 +294,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws KeeperError NONODE, NOAUTH (also for a child that may not be read)
    */
   childrenWithData(path: string, options?: CallOptions): Promise<ChildrenWithDataResult> {
-    return this.#bulk.childrenWithData(path, options);
+    return bulk.childrenWithData(this.#context, path, options);
   }
 
   /**
@@ -304,7 +302,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * requests as it needs, so the results may be from different times.
    */
   getMany(paths: readonly string[], options?: CallOptions): Promise<ReadResult<GetOp>[]> {
-    return this.#bulk.getMany(paths, options);
+    return bulk.getMany(this.#context, paths, options);
   }
 
   /** Resolves with the number of znodes below `path`, at any depth. Requires ZooKeeper 3.6 or later. */
@@ -364,7 +362,7 @@ export abstract class ZnodeMethods extends SessionMethods {
   ): Generator<T[], void, undefined> {
     WRITES.check(operations, "batches", "operations");
     const { operationsMax } = BATCHES.read(options, "batches");
-    return operationBatches(operations, operationsMax, this.#requestBytesMax, this.chroot);
+    return operationBatches(operations, operationsMax, this.#context.settings.requestBytesMax, this.chroot);
   }
 
   /**

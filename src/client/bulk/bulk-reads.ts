@@ -1,22 +1,25 @@
+import { isCode } from "../../protocol/is-code.ts";
 import type { MultiResult } from "../../protocol/multi.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import { ListFilter } from "../../protocol/operations/bulk/reads.ts";
 import { childOf } from "../../protocol/path.ts";
+import type { CallContext } from "../call-context.ts";
 import type { CallOptions } from "../call-options.ts";
 import { withChroot } from "../client-paths.ts";
+import type { KeeperError } from "../errors.ts";
 import { Call } from "../machine/call.ts";
 import { type ReadResult, readResults, wireOp } from "../multi-op.ts";
 import { type GetOp, op } from "../operations.ts";
-import { type BulkContext, forEachPath, requestBatches } from "./bulk-context.ts";
 import type { ChildrenWithDataResult, ChildWithData } from "./bulk-options.ts";
-import { childrenPages } from "./children-pages.ts";
-import { hasCode, NOT_OFFERED } from "./server-offer.ts";
+import { listPages } from "./children-pages.ts";
+import { forEachPath, requestBatches } from "./path-batches.ts";
+import { NOT_OFFERED } from "./server-offer.ts";
 
 const PAGE_SIZE = 1000;
 
 /** Reads any number of znodes of any size. */
-export async function getMany(
-  context: BulkContext,
+export async function readMany(
+  context: CallContext,
   paths: readonly string[],
   options: CallOptions,
 ): Promise<ReadResult<GetOp>[]> {
@@ -31,7 +34,7 @@ export async function getMany(
  * Apache would send it, and the connection would be lost.
  */
 async function getBatch(
-  context: BulkContext,
+  context: CallContext,
   paths: readonly string[],
   options: CallOptions,
 ): Promise<ReadResult<GetOp>[]> {
@@ -45,7 +48,7 @@ async function getBatch(
       const results = await offer.submit<readonly MultiResult[]>(call, options, OpCode.listWithData);
       if (results !== NOT_OFFERED) return readResults(operations, results, call.zxid) as ReadResult<GetOp>[];
     } catch (error) {
-      if (!hasCode(error, "MARSHALLINGERROR")) throw error;
+      if (!isCode(error, "MARSHALLINGERROR")) throw error;
       const first = await getBatch(context, paths.slice(0, paths.length >> 1), options);
       return first.concat(await getBatch(context, paths.slice(first.length), options));
     }
@@ -55,15 +58,15 @@ async function getBatch(
       const { data, stat } = await client.get(path, options);
       return { isOk: true, type: "get", data, stat };
     } catch (error) {
-      if (hasCode(error, "NONODE", "NOAUTH")) return { isOk: false, error };
+      if (isCode(error, "NONODE", "NOAUTH")) return { isOk: false, error: error as KeeperError };
       throw error;
     }
   });
 }
 
 /** Reads the children in one request if the server can and the reply fits, and otherwise page by page. */
-export async function childrenWithData(
-  context: BulkContext,
+export async function readChildren(
+  context: CallContext,
   path: string,
   options: CallOptions,
 ): Promise<ChildrenWithDataResult> {
@@ -75,14 +78,14 @@ export async function childrenWithData(
     if (result !== NOT_OFFERED) return result;
   } catch (error) {
     // After NOAUTH the single reads find out which znode it is.
-    if (!hasCode(error, "MARSHALLINGERROR", "NOAUTH")) throw error;
+    if (!isCode(error, "MARSHALLINGERROR", "NOAUTH")) throw error;
   }
   // A child that is deleted and created again is in two pages.
   const children = new Map<string, ChildWithData>();
   let stat: ChildrenWithDataResult["stat"] | undefined;
-  for await (const page of childrenPages(context, path, undefined, PAGE_SIZE, options)) {
+  for await (const page of listPages(context, path, undefined, PAGE_SIZE, options)) {
     stat ??= page.stat;
-    const results = await getMany(
+    const results = await readMany(
       context,
       page.children.map((name) => childOf(path, name)),
       options,

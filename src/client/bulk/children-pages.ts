@@ -1,14 +1,16 @@
 import { misuse } from "../../base/arguments/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import { LAST_PAGE } from "../../protocol/operations/bulk/reads.ts";
 import { childOf } from "../../protocol/path.ts";
 import type { Stat } from "../../protocol/records/data.ts";
+import type { CallContext } from "../call-context.ts";
 import type { CallOptions } from "../call-options.ts";
 import { withChroot } from "../client-paths.ts";
 import { Call } from "../machine/call.ts";
-import { type BulkContext, forEachPath } from "./bulk-context.ts";
 import type { ChildrenPage } from "./bulk-options.ts";
-import { hasCode, NOT_OFFERED } from "./server-offer.ts";
+import { forEachPath } from "./path-batches.ts";
+import { NOT_OFFERED } from "./server-offer.ts";
 
 /**
  * Where a listing continues. One that began on Menagerie is ordered by age, and one that began on Apache by name. The
@@ -35,8 +37,8 @@ export function positionOf(cursor: string | undefined, call: string): ListPositi
 }
 
 /** Yields at least one page. A child that exists during the whole listing is in exactly one of them. */
-export async function* childrenPages(
-  context: BulkContext,
+export async function* listPages(
+  context: CallContext,
   path: string,
   from: ListPosition | undefined,
   pageSize: number,
@@ -70,7 +72,7 @@ export async function* childrenPages(
 
 /** Reads a page that ends between two czxids. */
 async function pageByAge(
-  { client, offer }: BulkContext,
+  { client, offer }: CallContext,
   path: string,
   fromCzxid: number,
   pageSize: number,
@@ -100,7 +102,7 @@ async function pageByAge(
 
 /** Finishes a listing by age on a server without pages. A child whose age cannot be read is repeated rather than lost. */
 async function createdSince(
-  context: BulkContext,
+  context: CallContext,
   parent: string,
   names: readonly string[],
   czxid: number,
@@ -111,7 +113,7 @@ async function createdSince(
     try {
       return ((await context.client.exists(path, options))?.czxid ?? -1) >= czxid;
     } catch (error) {
-      if (hasCode(error, "NOAUTH")) return true;
+      if (isCode(error, "NOAUTH")) return true;
       throw error;
     }
   });

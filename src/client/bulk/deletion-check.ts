@@ -1,12 +1,13 @@
 import { batches } from "../../base/batches.ts";
+import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, parentOf, ZOOKEEPER_PATH } from "../../protocol/path.ts";
 import { formatAcl, Perms } from "../acl.ts";
+import type { BasicCalls, CallContext } from "../call-context.ts";
 import type { CallOptions } from "../call-options.ts";
 import { withChroot } from "../client-paths.ts";
 import { KeeperError } from "../errors.ts";
-import { type BulkContext, forEachPath } from "./bulk-context.ts";
-import { childrenPages } from "./children-pages.ts";
-import { hasCode } from "./server-offer.ts";
+import { listPages } from "./children-pages.ts";
+import { forEachPath } from "./path-batches.ts";
 
 const PAGE_SIZE = 1000;
 
@@ -31,7 +32,7 @@ export interface Subtree {
  * @throws KeeperError the error that the deletion would meet
  */
 export async function checkDeletion(
-  context: BulkContext,
+  context: CallContext,
   root: string,
   requireReadable: boolean,
   options: CallOptions,
@@ -40,12 +41,12 @@ export async function checkDeletion(
   const levels: Parent[][] = [];
   let [size, next]: [number, Parent[]] = [0, []];
   const visit = async (path: string): Promise<void> => {
-    const page = await childrenPages(context, path, undefined, 1, options)
+    const page = await listPages(context, path, undefined, 1, options)
       .next()
       .then(
         ({ value }) => value!,
         async (error: unknown) => {
-          if (requireReadable || !hasCode(error, "NOAUTH") || (await permissions.probe(path)) === "NOTEMPTY")
+          if (requireReadable || !isCode(error, "NOAUTH") || (await permissions.probe(path)) === "NOTEMPTY")
             throw error;
         },
       );
@@ -60,14 +61,14 @@ export async function checkDeletion(
     levels.push(next);
     next = [];
     for await (const paths of childPaths(context, levels.at(-1)!, options))
-      await forEachPath(context, paths, (path) => visit(path).catch(unlessGone));
+      await forEachPath(context, paths, (path) => visit(path).catch(ignoreCode("NONODE")));
   }
   return { size, levels };
 }
 
 /** Yields the children of the parents. Small parents are listed together, and a large one in pages. */
 export async function* childPaths(
-  context: BulkContext,
+  context: CallContext,
   parents: readonly Parent[],
   options: CallOptions,
 ): AsyncGenerator<string[]> {
@@ -87,30 +88,30 @@ export async function* childPaths(
 }
 
 async function* pagesOf(
-  context: BulkContext,
+  context: CallContext,
   parent: string,
   options: CallOptions,
 ): AsyncGenerator<string[]> {
   let left: number | undefined;
   try {
-    for await (const { children, stat } of childrenPages(context, parent, undefined, PAGE_SIZE, options)) {
+    for await (const { children, stat } of listPages(context, parent, undefined, PAGE_SIZE, options)) {
       yield children.map((name) => childOf(parent, name));
       // Without this bound, a client that keeps creating children could keep the listing going forever.
       left = (left ?? stat.numChildren) - children.length;
       if (left <= 0) return;
     }
   } catch (error) {
-    unlessGone(error);
+    if (!isCode(error, "NONODE")) throw error;
   }
 }
 
 /** Only the server knows its schemes and super users, so it is probed with a multi that is rolled back, once per ACL. */
 class DeletePermissions {
-  readonly #client: BulkContext["client"];
+  readonly #client: BasicCalls;
   readonly #options: CallOptions;
   readonly #allowedAcls = new Set<string>();
 
-  constructor({ client }: BulkContext, options: CallOptions) {
+  constructor({ client }: CallContext, options: CallOptions) {
     this.#client = client;
     this.#options = options;
   }
@@ -143,12 +144,8 @@ class DeletePermissions {
       // A masked password hash hides whether two ACLs are equal.
       return acl.some(({ id }) => id.id?.endsWith(":x")) ? undefined : formatAcl(acl);
     } catch (error) {
-      if (hasCode(error, "NOAUTH", "NONODE")) return undefined;
+      if (isCode(error, "NOAUTH", "NONODE")) return undefined;
       throw error;
     }
   }
-}
-
-function unlessGone(error: unknown): void {
-  if (!hasCode(error, "NONODE")) throw error;
 }

@@ -1,4 +1,5 @@
 import { decodeOffer, OFFER_PATH_PREFIX } from "../../protocol/bulk-discovery.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import type { CallDispatcher } from "../call-dispatcher.ts";
 import { type CallOptions, callOptionsOf } from "../call-options.ts";
@@ -8,10 +9,6 @@ import type { GetResult } from "../types.ts";
 
 /** Stands for the reply of a call that was not executed, because the server does not offer its operation. */
 export const NOT_OFFERED: unique symbol = Symbol("not offered");
-
-export function hasCode(error: unknown, ...codes: string[]): error is KeeperError {
-  return error instanceof KeeperError && codes.includes(error.code);
-}
 
 /**
  * Sends bulk operations only on a connection whose server has offered them. Apache would close the connection, and the
@@ -71,7 +68,7 @@ export class ServerOffer {
     try {
       return await this.#dispatcher.submit<T>(call, options);
     } catch (error) {
-      if (!hasCode(error, "UNIMPLEMENTED")) throw error;
+      if (!isCode(error, "UNIMPLEMENTED")) throw error;
       // The server now follows a leader that does not know the operation.
       if (this.#known === known)
         this.#known = { ...known, opcodes: new Set([...known.opcodes].filter((other) => other !== opcode)) };

@@ -1,12 +1,14 @@
+import { isCode } from "../../protocol/is-code.ts";
 import { OpCode } from "../../protocol/opcode.ts";
+import type { CallContext } from "../call-context.ts";
 import type { CallOptions } from "../call-options.ts";
 import { withChroot } from "../client-paths.ts";
 import { type KeeperError, MisuseError } from "../errors.ts";
 import { Call } from "../machine/call.ts";
-import { type BulkContext, forEachPath, requestBatches } from "./bulk-context.ts";
 import type { DeleteAllOptions } from "./bulk-options.ts";
 import { checkDeletion, childPaths, type Subtree } from "./deletion-check.ts";
-import { hasCode, NOT_OFFERED } from "./server-offer.ts";
+import { forEachPath, requestBatches } from "./path-batches.ts";
+import { NOT_OFFERED } from "./server-offer.ts";
 
 /** The maximum number of passes while other clients keep creating znodes in the subtree. */
 const ROUNDS_MAX = 10;
@@ -23,7 +25,7 @@ type Settings = Pick<DeleteAllOptions, "onProgress"> & {
  * first, and then deleted in multis, deepest level first.
  */
 export class SubtreeDeletion {
-  readonly #context: BulkContext;
+  readonly #context: CallContext;
   readonly #options: CallOptions;
   readonly #settings: Settings;
   /** Whether every znode must have a given version. Only single deletes check that. */
@@ -31,7 +33,7 @@ export class SubtreeDeletion {
   #deleted = 0;
   #total = 0;
 
-  constructor(context: BulkContext, options: CallOptions, settings: Settings) {
+  constructor(context: CallContext, options: CallOptions, settings: Settings) {
     this.#context = context;
     this.#options = options;
     this.#settings = settings;
@@ -47,7 +49,7 @@ export class SubtreeDeletion {
       try {
         subtree = await checkDeletion(this.#context, root, this.#settings.requireReadable, this.#options);
       } catch (error) {
-        if (round > 1 && hasCode(error, "NONODE")) return;
+        if (round > 1 && isCode(error, "NONODE")) return;
         throw error;
       }
       this.#total = this.#deleted + subtree.size;
@@ -86,7 +88,7 @@ export class SubtreeDeletion {
       const operations = paths.map((path) => ({ type: "delete", path }) as const);
       await this.#context.client.multi(operations, this.#options);
     } catch (error) {
-      if (hasCode(error, "NONODE", "NOTEMPTY")) return false;
+      if (isCode(error, "NONODE", "NOTEMPTY")) return false;
       throw error;
     }
     this.#count(paths.length);
@@ -102,10 +104,10 @@ export class SubtreeDeletion {
       ),
     );
     this.#count(errors.filter((error) => error === undefined).length);
-    const fatal = errors.find((error) => error !== undefined && !hasCode(error, "NONODE", "NOTEMPTY"));
+    const fatal = errors.find((error) => error !== undefined && !isCode(error, "NONODE", "NOTEMPTY"));
     if (fatal !== undefined) throw fatal;
     const last = errors.at(-1);
-    return hasCode(last, "NOTEMPTY") ? last : undefined;
+    return isCode(last, "NOTEMPTY") ? (last as KeeperError) : undefined;
   }
 
   /** Resolves with false, and deletes nothing, unless the server accepts the subtree and all of it may be read. */
@@ -129,7 +131,7 @@ export class SubtreeDeletion {
     try {
       return await offer.submit<T>(call, this.#options);
     } catch (error) {
-      if (hasCode(error, "NONODE", "NOAUTH", "NOTEMPTY", "BADARGUMENTS", "MARSHALLINGERROR"))
+      if (isCode(error, "NONODE", "NOAUTH", "NOTEMPTY", "BADARGUMENTS", "MARSHALLINGERROR"))
         return NOT_OFFERED;
       throw error;
     }

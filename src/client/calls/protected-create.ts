@@ -1,8 +1,9 @@
+import { Buffer } from "node:buffer";
 import type { Rng } from "../../base/ports.ts";
 import { childOf, nameOf, parentOf } from "../../protocol/path.ts";
-import type { BasicCalls } from "../basic-calls.ts";
+import type { BasicCalls } from "../call-context.ts";
 import { type CreateOptions, callOptionsOf } from "../call-options.ts";
-import { ConnectionError, MisuseError, ZooKeeperError } from "../errors.ts";
+import { isConnectionLost, MisuseError, ZooKeeperError } from "../errors.ts";
 import type { CreateResult } from "../types.ts";
 
 /** The start of Curator's prefix for protected names, `_c_<guid>-`. */
@@ -13,12 +14,9 @@ export function randomGuid(rng: Rng): string {
   const bytes = rng.bytes(16);
   bytes[6] = (bytes[6]! & 0x0f) | 0x40;
   bytes[8] = (bytes[8]! & 0x3f) | 0x80;
-  const hex = [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
-  const cuts = [0, 8, 12, 16, 20, 32];
-  return cuts
-    .slice(1)
-    .map((end, i) => hex.slice(cuts[i], end))
-    .join("-");
+  return Buffer.from(bytes)
+    .toString("hex")
+    .replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 }
 
 /**
@@ -41,15 +39,11 @@ export async function createProtected(
     try {
       return await client.create(childOf(parent, prefix + nameOf(path)), plain);
     } catch (error) {
-      if (!isLost(error)) throw error;
+      if (!isConnectionLost(error)) throw error;
     }
     const found = await findCreated(client, parent, prefix, plain);
     if (found !== undefined) return found;
   }
-}
-
-function isLost(error: unknown): boolean {
-  return error instanceof ConnectionError && error.kind === "lost";
 }
 
 async function findCreated(
@@ -71,7 +65,8 @@ async function findCreated(
       return stat === null ? undefined : { path, stat, zxid: stat.czxid };
     } catch (error) {
       // The caller needs the outcome of the create, which is still unknown, rather than that of this lookup.
-      if (!isLost(error)) throw error instanceof ZooKeeperError ? error.withOutcome("unknown") : error;
+      if (!isConnectionLost(error))
+        throw error instanceof ZooKeeperError ? error.withOutcome("unknown") : error;
     }
   }
 }

@@ -1,29 +1,15 @@
 import { type Data, znodeData, znodePath } from "../../protocol/argument-schemas.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import type { Stat } from "../../protocol/records/data.ts";
-import type { BasicCalls } from "../basic-calls.ts";
-import {
-  type CallOptions,
-  callOptionsOf,
-  PUT,
-  type PutOptions,
-  type VersionOptions,
-} from "../call-options.ts";
+import type { BasicCalls } from "../call-context.ts";
+import { callOptionsOf, PUT, type PutOptions } from "../call-options.ts";
 import { asCall } from "../call-site.ts";
 import { ownBytes } from "../client-paths.ts";
-import { op, type WriteOp } from "../operations.ts";
-import type { AclResult, Session } from "../types.ts";
-
-interface PutCalls extends BasicCalls {
-  readonly session: Session | undefined;
-  set(path: string, data: Data, options: VersionOptions): Promise<Stat>;
-  getAcl(path: string, options: CallOptions): Promise<AclResult>;
-  multi(operations: readonly WriteOp[], options: CallOptions): Promise<unknown>;
-}
+import { op } from "../operations.ts";
 
 /** Creates a znode or replaces its data, and starts again if another client creates or deletes it in between. */
 export async function put(
-  client: PutCalls,
+  client: BasicCalls,
   method: string,
   path: string,
   data: Data,
@@ -34,7 +20,7 @@ export async function put(
   return asCall(method, path, write(client, path, ownBytes(data), PUT.read(options, method)));
 }
 
-async function write(client: PutCalls, path: string, data: Data, options: PutOptions): Promise<Stat> {
+async function write(client: BasicCalls, path: string, data: Data, options: PutOptions): Promise<Stat> {
   for (;;) {
     try {
       const stat = await replace(client, path, data, options);
@@ -53,7 +39,7 @@ async function write(client: PutCalls, path: string, data: Data, options: PutOpt
 
 /** Resolves with null if the znode is missing. */
 async function replace(
-  client: PutCalls,
+  client: BasicCalls,
   path: string,
   data: Data,
   options: PutOptions,

@@ -1,10 +1,11 @@
 import { aFunction, oneOf, type Schema } from "../../base/arguments/index.ts";
 import { znodePath } from "../../protocol/argument-schemas.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import type { CallDispatcher } from "../call-dispatcher.ts";
 import { CALL, type CallOptions, WATCH, type WatchOptions } from "../call-options.ts";
 import { withChroot } from "../client-paths.ts";
-import { ConnectionError, KeeperError } from "../errors.ts";
+import { isConnectionLost } from "../errors.ts";
 import type { Host } from "../host.ts";
 import { Call } from "../machine/call.ts";
 import { WatcherType } from "../machine/client-watch-manager.ts";
@@ -64,7 +65,7 @@ export class WatchCalls {
         await this.#dispatcher.submit(call, provided);
         break;
       } catch (error) {
-        if (!(error instanceof ConnectionError && error.kind === "lost")) throw error;
+        if (!isConnectionLost(error)) throw error;
       }
     }
     this.#keep(watch, table, watcher, provided.signal);
@@ -112,7 +113,7 @@ export class WatchCalls {
       await this.#dispatcher.request(CHECK_WATCHES, path, options, WATCH_KINDS[kind].type);
       return true;
     } catch (error) {
-      if (error instanceof KeeperError && error.code === "NOWATCHER") return false;
+      if (isCode(error, "NOWATCHER")) return false;
       throw error;
     }
   }

@@ -1,21 +1,16 @@
 import { InvalidDataError } from "../../base/values/invalid-data-error.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import type { Stat } from "../../protocol/records/data.ts";
-import type { CallOptions, CreateOptions, VersionOptions } from "../call-options.ts";
+import type { BasicCalls, CallContext } from "../call-context.ts";
+import type { CallOptions } from "../call-options.ts";
 import { asCall, attributeError } from "../call-site.ts";
-import type { ClientPorts } from "../client-ports.ts";
-import { AbortedError, ConnectionError, DeadlineError, KeeperError } from "../errors.ts";
-import type { CreateResult, GetResult } from "../types.ts";
+import { AbortedError, DeadlineError, isConnectionLost } from "../errors.ts";
+import type { GetResult } from "../types.ts";
 
 /** The longest random delay after a conflict. Without delays, the client nearest to the leader would always win. */
 const PAUSE_MS_MAX = 100;
 
-export interface CompareAndSetCalls {
-  get(path: string, options: CallOptions): Promise<GetResult>;
-  set(path: string, data: string, options: VersionOptions): Promise<Stat>;
-  create(path: string, options: CreateOptions): Promise<CreateResult>;
-}
-
-export interface CompareAndSet<T> {
+export interface CompareAndSet<T> extends CallOptions {
   /** The name of the application's call. */
   readonly method: string;
   readonly path: string;
@@ -23,9 +18,6 @@ export interface CompareAndSet<T> {
   readonly next: (data: Uint8Array | null | undefined) => Promise<{ value: T; text: string }>;
   readonly mayCreate: boolean;
   readonly attemptsMax: number;
-  readonly deadlineMs: number;
-  readonly signal: AbortSignal | undefined;
-  readonly retry: CallOptions["retry"];
 }
 
 /**
@@ -33,11 +25,11 @@ export interface CompareAndSet<T> {
  * repeated, because the change could then be applied twice.
  */
 export async function compareAndSet<T>(
-  client: CompareAndSetCalls,
-  { clock, timer, rng }: Pick<ClientPorts, "clock" | "timer" | "rng">,
+  { client, ports, settings }: CallContext,
   { method, path, next, mayCreate, attemptsMax, deadlineMs, signal, retry }: CompareAndSet<T>,
 ): Promise<{ value: T; stat: Stat }> {
-  const endMs = clock.now().elapsedMs + deadlineMs;
+  const { clock, timer, rng } = ports;
+  const endMs = clock.now().elapsedMs + (deadlineMs ?? settings.requestDeadlineMs);
   const limits = (): CallOptions => {
     if (signal?.aborted === true)
       throw new AbortedError("the call was aborted", "not-applied", signal.reason);
@@ -58,7 +50,7 @@ export async function compareAndSet<T>(
       return { value, stat: await client.set(path, text, { version: current.stat.version, ...limits() }) };
     } catch (error) {
       const conflicts = current === undefined ? ["NODEEXISTS"] : ["BADVERSION", "NONODE"];
-      if (!(error instanceof KeeperError && conflicts.includes(error.code)) || attempt >= attemptsMax) {
+      if (!isCode(error, ...conflicts) || attempt >= attemptsMax) {
         attributeError(error, method, path);
         throw error;
       }
@@ -69,7 +61,7 @@ export async function compareAndSet<T>(
 }
 
 async function read(
-  client: CompareAndSetCalls,
+  client: BasicCalls,
   path: string,
   mayBeMissing: boolean,
   limits: () => CallOptions,
@@ -78,8 +70,8 @@ async function read(
     try {
       return await client.get(path, limits());
     } catch (error) {
-      if (mayBeMissing && error instanceof KeeperError && error.code === "NONODE") return undefined;
-      if (!(error instanceof ConnectionError && error.kind === "lost")) throw error;
+      if (mayBeMissing && isCode(error, "NONODE")) return undefined;
+      if (!isConnectionLost(error)) throw error;
     }
   }
 }
