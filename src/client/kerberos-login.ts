@@ -2,7 +2,7 @@ import { type AsyncSaslInitiator, TemporaryLoginError } from "../transport/async
 import type { KerberosUser } from "../transport/kerberos/kerberos-user.ts";
 import type { ExternalLogin } from "./client-ports.ts";
 import type { KerberosOptions } from "./kerberos-options.ts";
-import { NO_SASL_TOKEN } from "./machine/authentication.ts";
+import { NO_SASL_TOKEN } from "./machine/digest-login.ts";
 import type { LoginResult, LoginStep } from "./machine/ready.ts";
 
 /** Runs a Kerberos exchange on each connection of a client. It loads the Kerberos code at the first one. */

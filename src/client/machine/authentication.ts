@@ -1,9 +1,9 @@
 import { Fifo } from "../../base/fifo.ts";
-import { type Reason, reasonFor } from "../../base/setting-problem.ts";
+import type { Reason } from "../../base/setting-problem.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { OpCode, Xid } from "../../protocol/opcode.ts";
-import type { SaslInitiator } from "../../protocol/sasl/mechanism.ts";
+import { ReplyHeader } from "../../protocol/records/proto.ts";
 import { AuthFailedError, type ConnectionError } from "../errors.ts";
 import { Call, CallState } from "./call.ts";
 import { deadlineError } from "./pending-calls.ts";
@@ -12,12 +12,6 @@ import { authFailure, type RequestFlow, unwritable } from "./request-flow.ts";
 
 /** Any positive xid works, because no other request is in flight during a SASL exchange. */
 const SASL_XID = 1;
-
-/** A server sends no token if it has no SASL login, or if `allowSaslFailedClients` hides the failure. */
-export const NO_SASL_TOKEN: Reason = reasonFor({ code: "NO_SASL_TOKEN" });
-
-export const SASL_REJECTED =
-  "the server refused the credentials of the SASL login: wrong password, unknown user, or it expects Kerberos";
 
 /** The state of authentication after a reply. A `failure` is permanent. */
 export type Verdict = "done" | "wait" | { readonly failure: Reason };
@@ -30,7 +24,6 @@ export class Authentication {
   readonly #flow: RequestFlow;
   readonly #credentials: Call[] = [];
   readonly #awaited: Fifo<Call> = new Fifo();
-  #sasl: SaslInitiator | undefined;
 
   constructor(flow: RequestFlow) {
     this.#flow = flow;
@@ -101,23 +94,6 @@ export class Authentication {
     return this.isAwaited ? "wait" : "done";
   }
 
-  startSasl(exchange: SaslInitiator, nowMs: number): void {
-    this.#sasl = exchange;
-    this.sendToken(exchange.initial, nowMs);
-  }
-
-  /** Any frame that comes during the exchange is its reply (client-protocol 6.6). @throws JuteError */
-  saslAnswered(frame: Uint8Array, nowMs: number): Verdict {
-    const { err, token } = readSaslReply(frame);
-    if (err !== ErrorCode.OK) return { failure: { message: SASL_REJECTED } };
-    if (token === null) return { failure: NO_SASL_TOKEN };
-    const next = this.#sasl!.respond(token);
-    if (next instanceof Error) return { failure: { message: next.message } };
-    if (next === undefined) return "done";
-    this.sendToken(next, nowMs);
-    return "wait";
-  }
-
   /** Sends the next token of the SASL exchange. */
   sendToken(token: Uint8Array, nowMs: number): void {
     this.#flow.encode(new Call(OpCode.sasl, null, { data: token }), SASL_XID, nowMs);
@@ -126,21 +102,17 @@ export class Authentication {
   /** Resets the state after a connection is lost. The credentials are sent again on the next one. */
   lost(): void {
     this.#awaited.drain();
-    this.#sasl = undefined;
   }
 }
 
-/** Decodes a SASL reply for the host. The token is copied, because the frame's memory is reused. */
+/**
+ * Decodes a SASL reply. The token is copied, because the frame's memory is reused.
+ * @throws JuteError
+ */
 export function loginStepOf(frame: Uint8Array): LoginStep {
-  const { err, token } = readSaslReply(frame);
-  return { kind: err === ErrorCode.OK ? "answered" : "refused", token: token && new Uint8Array(token) };
-}
-
-/** A reply with an error code may lack the token field. */
-function readSaslReply(frame: Uint8Array): { readonly err: number; readonly token: Uint8Array | null } {
   const reader = new JuteReader(frame);
-  reader.readInt();
-  reader.readZxid();
-  const err = reader.readInt();
-  return { err, token: reader.remaining > 0 ? reader.readBuffer() : null };
+  const { err } = ReplyHeader.read(reader);
+  // A reply with an error code may lack the token field.
+  const token = reader.remaining > 0 ? reader.readBuffer() : null;
+  return { kind: err === ErrorCode.OK ? "answered" : "refused", token: token && new Uint8Array(token) };
 }

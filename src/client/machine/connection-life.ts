@@ -7,8 +7,9 @@ import { formatAddress, type ServerAddress } from "../connect-string.ts";
 import { AuthFailedError, type Outcome, SessionExpiredError, type ZooKeeperError } from "../errors.ts";
 import type { ClientState, Session } from "../types.ts";
 import type { Attempts } from "./attempts.ts";
-import { type Authentication, loginStepOf, type Verdict } from "./authentication.ts";
+import { type Authentication, loginStepOf } from "./authentication.ts";
 import { Call } from "./call.ts";
+import { digestLogin, type SynchronousLogin } from "./digest-login.ts";
 import { garbageFailure, REJECTED, undecodableFailure } from "./link-failures.ts";
 import { Liveness } from "./liveness.ts";
 import type { ClientMachineOptions } from "./machine-options.ts";
@@ -47,6 +48,8 @@ export class ConnectionLife {
   readonly #flow: RequestFlow;
   readonly #attempts: Attempts;
   readonly #auth: Authentication;
+  /** Undefined without SASL, and if the host performs the steps. */
+  readonly #digest: SynchronousLogin | undefined;
   readonly #liveness = new Liveness();
   readonly #search = new ReadOnlySearch();
   #frames: FrameReader;
@@ -74,6 +77,7 @@ export class ConnectionLife {
     this.#flow = flow;
     this.#attempts = attempts;
     this.#auth = auth;
+    this.#digest = typeof options.startSasl === "function" ? digestLogin(options.startSasl) : undefined;
     this.#frames = new FrameReader(options.replyBytesMax);
     this.session = options.session;
     this.#hasSeenReadWrite = options.session !== undefined;
@@ -275,23 +279,22 @@ export class ConnectionLife {
       return;
     }
     this.#phase = "authenticating";
-    if (this.#options.startSasl === "external")
-      this.#requestFromHost({ kind: "start", host: this.#server!.host });
-    else this.#auth.startSasl(this.#options.startSasl(), nowMs);
+    this.#stepLogin({ kind: "start", host: this.#server!.host }, nowMs);
   }
 
+  /** Any frame that comes during the exchange is its reply (client-protocol 6.6). */
   #saslAnswered(frame: Uint8Array, nowMs: number): void {
-    if (this.#options.startSasl !== "external") this.#proceed(this.#auth.saslAnswered(frame, nowMs), nowMs);
-    else if (this.#awaitsLoginStep) this.#drop({ kind: "protocol", message: "answered out of order" }, nowMs);
-    else this.#requestFromHost(loginStepOf(frame));
+    if (this.#awaitsLoginStep) this.#drop({ kind: "protocol", message: "answered out of order" }, nowMs);
+    else this.#stepLogin(loginStepOf(frame), nowMs);
   }
 
-  #requestFromHost(step: LoginStep): void {
+  #stepLogin(step: LoginStep, nowMs: number): void {
     this.#awaitsLoginStep = true;
-    this.login = { link: this.#link, step };
+    if (this.#digest === undefined) this.login = { link: this.#link, step };
+    else this.loginStepped(this.#digest.step(step), nowMs);
   }
 
-  /** Takes the result of the login step that the host has performed for the current link. */
+  /** Takes the result of the login step for the current link. */
   loginStepped(result: LoginResult, nowMs: number): void {
     this.#awaitsLoginStep = false;
     if (result.kind === "send") this.#auth.sendToken(result.token, nowMs);
@@ -300,14 +303,11 @@ export class ConnectionLife {
     else this.#drop({ kind: "lost", message: `was left because ${result.message}` }, nowMs);
   }
 
-  /**
-   * A finished SASL exchange lets the client start sending. Accepted auth packets let it report that it is connected.
-   */
-  #proceed(verdict: Verdict, nowMs: number): void {
-    if (verdict === "wait") return;
-    if (verdict !== "done") this.#endUnauthenticated(verdict.failure);
-    else if (this.#phase === "authenticating") this.#serve(nowMs);
-    else this.#announce();
+  /** The client reports that it is connected once its auth packets are accepted. */
+  #authAnswered(): void {
+    const verdict = this.#auth.answered(this.#flow.lastErr);
+    if (verdict === "done") this.#announce();
+    else if (verdict !== "wait") this.#endUnauthenticated(verdict.failure);
   }
 
   /** Sends credentials, then watches, then the waiting calls, in the order of client-protocol 10.1. */
@@ -338,7 +338,7 @@ export class ConnectionLife {
         if (this.#isMoving && this.#flow.calls.sent.length === 0) this.#move(nowMs);
         break;
       case "auth":
-        this.#proceed(this.#auth.answered(this.#flow.lastErr), nowMs);
+        this.#authAnswered();
         break;
       case "closed":
         this.#end("closed", closedError);

@@ -1,7 +1,7 @@
 import type { ClientLink, ClientPorts } from "../client-ports.ts";
 import type { ClientMachine } from "../machine/client-machine.ts";
+import { digestLogin } from "../machine/digest-login.ts";
 import type { DialTarget } from "../machine/server-list.ts";
-import { digestLogin } from "./digest-login.ts";
 import { MovingLink, type MovingLinkHandler, type MovingLinkOptions } from "./moving-link.ts";
 
 /** A server takes twice as much from all arriving sessions together. */
