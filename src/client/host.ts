@@ -118,7 +118,7 @@ export class Host {
         this.#observer.session();
         break;
       case "notice":
-        this.#ports.log[delivery.level](delivery.fields ?? {}, delivery.message);
+        this.#ports.log.info(delivery.fields ?? {}, delivery.message);
         break;
     }
   }
@@ -139,7 +139,7 @@ export class Host {
   /** Sends `isro` on a separate connection. The server answers `rw`, `ro`, `null` or nothing. */
   #probe(server: DialTarget): void {
     this.#endProbe?.();
-    let answer = "";
+    let reply = "";
     const end = (): void => {
       cancel();
       link.close();
@@ -147,14 +147,14 @@ export class Host {
     };
     const done = (): void => {
       end();
-      this.#arrived({ kind: "probed", server, isReadWrite: answer === "rw" });
+      this.#arrived({ kind: "probed", server, isReadWrite: reply === "rw" });
     };
     const cancel = this.#ports.timer.after(PROBE_MS, done);
     const link = this.#ports.dial(server, {
       opened: () => link.write(ISRO),
       received: (bytes) => {
-        answer += String.fromCharCode(...bytes.subarray(0, 16));
-        if (answer === "rw") done();
+        reply += String.fromCharCode(...bytes.subarray(0, 16));
+        if (reply === "rw") done();
       },
       closed: done,
     });

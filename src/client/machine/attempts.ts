@@ -2,7 +2,6 @@ import { formatAddress, type ServerAddress } from "../connect-string.ts";
 import { ConnectionError } from "../errors.ts";
 import type { ClientMachineOptions } from "./machine-options.ts";
 import type { LinkFailure } from "./ready.ts";
-import { ReconnectDelay } from "./reconnect-delay.ts";
 import { ServerList } from "./server-list.ts";
 
 /**
@@ -11,20 +10,22 @@ import { ServerList } from "./server-list.ts";
  */
 const ATTEMPT_MS_MIN = 1_000;
 const ATTEMPT_MS_MAX = 10_000;
+/** The maximum random delay after a connection loss, so that a dead server's clients do not all reconnect at once. */
+const LOSS_JITTER_MS = 100;
 
 /** Tracks connection attempts: which server to try next, how long to wait first, and why earlier attempts failed. */
 export class Attempts {
   readonly list: ServerList;
-  readonly #delay: ReconnectDelay;
-  readonly #sessionTimeoutMs: number;
+  readonly #options: ClientMachineOptions;
   readonly #failures = new Map<string, ConnectionError>();
+  /** The number of rounds in which every server has failed. */
+  #rounds = 0;
   /** The error of the most recent failed attempt or lost connection. */
   lastFailure: ConnectionError | undefined;
 
   constructor(options: ClientMachineOptions) {
     this.list = new ServerList(options.servers, options.rng, options.isShuffled);
-    this.#delay = new ReconnectDelay(options.rng, options.backoffInitialMs, options.backoffMaxMs);
-    this.#sessionTimeoutMs = options.sessionTimeoutMs;
+    this.#options = options;
   }
 
   /** The latest error for each server. A successful connection clears that server's entry. */
@@ -34,12 +35,15 @@ export class Attempts {
 
   /** How long one attempt may take. */
   get timeoutMs(): number {
-    return Math.min(ATTEMPT_MS_MAX, Math.max(ATTEMPT_MS_MIN, this.#sessionTimeoutMs / this.list.size));
+    return Math.min(
+      ATTEMPT_MS_MAX,
+      Math.max(ATTEMPT_MS_MIN, this.#options.sessionTimeoutMs / this.list.size),
+    );
   }
 
   succeeded(server: ServerAddress): void {
     this.list.succeeded();
-    this.#delay.reset();
+    this.#rounds = 0;
     this.#failures.delete(formatAddress(server));
   }
 
@@ -51,7 +55,11 @@ export class Attempts {
     const name = formatAddress(server);
     this.lastFailure = new ConnectionError(kind, `${name} ${message}`, { server: name, cause });
     this.#failures.set(name, this.lastFailure);
-    if (wasServing) return this.#delay.afterLossMs();
-    return this.list.isRoundDone ? this.#delay.afterRoundMs() : 0;
+    const { rng, backoffInitialMs, backoffMaxMs } = this.#options;
+    if (wasServing) return rng.below(Math.min(LOSS_JITTER_MS, backoffInitialMs) + 1);
+    if (!this.list.isRoundDone) return 0;
+    // The backoff doubles each round. A random 50 to 100 % of it keeps clients from retrying in lockstep.
+    const backoffMs = Math.min(backoffMaxMs, backoffInitialMs * 2 ** Math.min(this.#rounds++, 20));
+    return backoffMs / 2 + rng.below(Math.floor(backoffMs / 2) + 1);
   }
 }

@@ -1,5 +1,5 @@
 import type { JuteReader } from "../../protocol/jute-reader.ts";
-import { OpCode, Xid } from "../../protocol/opcode.ts";
+import { OpCode } from "../../protocol/opcode.ts";
 import { withoutChroot } from "../../protocol/path.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { GapEvent, WatchEvent, WatchEventType } from "../types.ts";
@@ -84,7 +84,7 @@ export class ClientWatchManager {
     const isOneShot = table !== "persistent" && table !== "recursive";
     if (!isOneShot || call.number !== 0 || !this.registry.needsServerWatch(table, path)) return undefined;
     this.#awaited++;
-    return reRegistrationOf(table, path, call.zxid, Xid.setWatches);
+    return reRegistrationOf(table, path, call.zxid);
   }
 
   /**
@@ -112,16 +112,13 @@ export class ClientWatchManager {
     this.#coming.persistent.clear();
     this.#coming.recursive.clear();
     // Consecutive losses merge into one gap that starts at the first. "newSession" takes precedence over "reconnected".
-    this.#gap = { afterZxid: this.#gap?.afterZxid ?? afterZxid, reason: this.#gapReason(reason) };
-  }
-
-  #gapReason(reason: "reconnected" | "newSession"): GapEvent["reason"] {
-    return this.#gap?.reason === "newSession" ? "newSession" : reason;
+    const first = this.#gap ?? { afterZxid, reason };
+    this.#gap = reason === "newSession" ? { ...first, reason } : first;
   }
 
   /** Returns the requests that restore the watches on a new connection. */
   reRegister(relativeZxid: Zxid): readonly Call[] {
-    const calls = reRegistration(this.registry, relativeZxid, Xid.setWatches, this.#requestBytesMax);
+    const calls = reRegistration(this.registry, relativeZxid, this.#requestBytesMax);
     this.#awaited = calls.length;
     if (calls.length === 0) this.#gap = undefined;
     return calls;

@@ -202,13 +202,7 @@ export class ConnectionLife {
     this.#phase = "handshaking";
     // A session that began on a read-only server is known there only (client-protocol 8.4).
     const session = this.#hasSeenReadWrite ? this.session : undefined;
-    writeConnectRequest(this.#flow.out, {
-      lastZxidSeen: this.#flow.lastZxid,
-      sessionTimeoutMs: this.#options.sessionTimeoutMs,
-      session,
-      allowsReadOnly: this.#options.allowsReadOnly,
-      clientName: this.#options.clientName,
-    });
+    writeConnectRequest(this.#flow.out, this.#options, session, this.#flow.lastZxid);
   }
 
   received(bytes: Uint8Array, nowMs: number): void {
@@ -369,7 +363,6 @@ export class ConnectionLife {
     const pauseMs = this.#attempts.failed(this.#server!, failure, wasServing);
     this.#flow.calls.deliver({
       kind: "notice",
-      level: "info",
       message: `${server} ${failure.message}`,
       ...(problem && { fields: { server, problem } }),
     });
@@ -386,8 +379,8 @@ export class ConnectionLife {
 
   /** Discards the state of the current connection. */
   #disconnect(): void {
-    if (this.#phase === "serving") this.#flow.lost("reconnected");
-    else this.#flow.out.reset();
+    if (this.#phase === "serving") this.#flow.watches.lost(this.#flow.lastZxid, "reconnected");
+    this.#flow.out.reset();
     this.#link++;
     this.#auth.lost();
     this.login = null;
@@ -404,7 +397,7 @@ export class ConnectionLife {
 
   linkMoved(server: DialTarget, pauseMs: number): void {
     const message = `the session has moved from ${formatAddress(this.#server!)} to ${formatAddress(server)} in ${Math.round(pauseMs)} ms`;
-    this.#flow.calls.deliver({ kind: "notice", level: "info", message });
+    this.#flow.calls.deliver({ kind: "notice", message });
     this.#server = server;
     this.#attempts.list.continueAfter(server);
   }

@@ -147,14 +147,12 @@ export class PendingCalls {
 
   /** Fails all sent calls after a connection loss. Calls that were not sent keep waiting. */
   loseSent(server: string | undefined, { message: cause, problem }: Reason): void {
-    this.#own = 0;
-    for (const call of this.sent.drain()) {
-      const outcome = outcomeOf(call);
+    this.failSent((outcome) => {
       const what =
         outcome === "unknown" ? "it may or may not have been executed" : "it was a read and can be retried";
       const message = `the connection to ${server} was lost before the answer (${cause}): ${what}`;
-      this.fail(call, new ConnectionError("lost", message, { server, outcome }).withProblem(problem));
-    }
+      return new ConnectionError("lost", message, { server, outcome }).withProblem(problem);
+    });
   }
 
   failSent(make: (outcome: Outcome) => ZooKeeperError): void {

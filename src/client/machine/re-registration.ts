@@ -27,18 +27,13 @@ const TABLES: readonly WatchTableName[] = ["data", "exist", "child", "persistent
  * Builds the requests that restore all watches on a new connection (client-protocol 5.8). A batch without persistent
  * watches uses setWatches, which servers before 3.6 also support.
  */
-export function reRegistration(
-  registry: WatchRegistry,
-  relativeZxid: Zxid,
-  xid: number,
-  requestBytesMax: number,
-): Call[] {
+export function reRegistration(registry: WatchRegistry, relativeZxid: Zxid, requestBytesMax: number): Call[] {
   const limits = {
     count: Number.POSITIVE_INFINITY,
     bytes: Math.min(PATH_BYTES_MAX, requestBytesMax - FRAME_BYTES),
     bytesOf: ([, path]: WatchedPath) => LENGTH_BYTES + Buffer.byteLength(path),
   };
-  return Array.from(batches(watchedPaths(registry), limits), (paths) => request(paths, relativeZxid, xid));
+  return Array.from(batches(watchedPaths(registry), limits), (paths) => request(paths, relativeZxid));
 }
 
 type WatchedPath = readonly [WatchTableName, string];
@@ -48,11 +43,11 @@ function* watchedPaths(registry: WatchRegistry): Generator<WatchedPath> {
 }
 
 /** Builds the request that registers a single watch as of `zxid`. The watch fires for any change since that zxid. */
-export function reRegistrationOf(table: WatchTableName, path: string, zxid: Zxid, xid: number): Call {
-  return request([[table, path]], zxid, xid);
+export function reRegistrationOf(table: WatchTableName, path: string, zxid: Zxid): Call {
+  return request([[table, path]], zxid);
 }
 
-function request(paths: readonly WatchedPath[], relativeZxid: Zxid, xid: number): Call {
+function request(paths: readonly WatchedPath[], relativeZxid: Zxid): Call {
   const lists: Record<WatchTableName, string[]> = {
     data: [],
     exist: [],
@@ -65,9 +60,7 @@ function request(paths: readonly WatchedPath[], relativeZxid: Zxid, xid: number)
   const isPersistent = persistent.length + recursive.length > 0;
   const oneShot = { relativeZxid, dataWatches: data, existWatches: exist, childWatches: child };
   const both = { ...oneShot, persistentWatches: persistent, persistentRecursiveWatches: recursive };
-  const call = new Call(isPersistent ? OpCode.setWatches2 : OpCode.setWatches, null, {
+  return new Call(isPersistent ? OpCode.setWatches2 : OpCode.setWatches, null, {
     extra: isPersistent ? both : oneShot,
   });
-  call.xid = xid;
-  return call;
 }

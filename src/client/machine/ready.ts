@@ -68,7 +68,6 @@ export type Delivery =
   | { readonly kind: "session" }
   | {
       readonly kind: "notice";
-      readonly level: "debug" | "info" | "warn";
       readonly message: string;
       readonly fields?: { readonly server: string; readonly problem: SettingProblem };
     };

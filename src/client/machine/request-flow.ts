@@ -3,6 +3,7 @@ import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { OpCode, opName, Xid } from "../../protocol/opcode.ts";
+import { byOpcode } from "../../protocol/operations/by-opcode.ts";
 import { withoutChroot } from "../../protocol/path.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import { chrootWarning } from "../connect-string.ts";
@@ -16,7 +17,6 @@ import {
 } from "../errors.ts";
 import { Call, CallState } from "./call.ts";
 import { ClientWatchManager } from "./client-watch-manager.ts";
-import { decodeReply } from "./decode-reply.ts";
 import { encodeCall, XID_AT } from "./encode-call.ts";
 import type { ClientMachineOptions } from "./machine-options.ts";
 import { outcomeOf, PendingCalls } from "./pending-calls.ts";
@@ -29,6 +29,9 @@ const OUTPUT_BYTES_MIN = 512;
 const OUTPUT_BYTES_MAX = 256 * 1024;
 
 const XID_MAX = 0x7fff_ffff;
+
+/** Decodes the body of a successful reply into the value that the call resolves with. */
+const readerOf = byOpcode(({ read }) => read);
 
 /** The result of processing a reply. Anything but "handled" affects the whole connection and is left to the caller. */
 export type ReplyKind = "handled" | "auth" | "closed" | "authRequired" | "outOfOrder";
@@ -164,11 +167,6 @@ export class RequestFlow {
     if (removal !== undefined && canSend) this.request(removal, nowMs);
   }
 
-  lost(reason: "reconnected" | "newSession"): void {
-    this.out.reset();
-    this.watches.lost(this.lastZxid, reason);
-  }
-
   /**
    * Processes one frame received after the handshake.
    * @throws JuteError if the frame is malformed
@@ -194,7 +192,7 @@ export class RequestFlow {
       this.watches.answered(call);
       // Dequeue the call only after decoding. If decoding throws, the connection closes and fails every queued call,
       // which must include this one.
-      this.#answer(call, zxid, err);
+      this.#settle(call, zxid, err);
       this.calls.answered();
       return call.op === OpCode.closeSession ? "closed" : isAuthRequired(err) ? "authRequired" : "handled";
     }
@@ -224,23 +222,23 @@ export class RequestFlow {
   #failUnknown(xid: number, zxid: Zxid): boolean {
     for (const call of this.calls.sent) {
       if (call.xid !== xid) continue;
-      this.calls.fail(call, this.errorOf(call, ErrorCode.UNIMPLEMENTED, zxid));
+      this.calls.fail(call, this.#errorOf(call, ErrorCode.UNIMPLEMENTED, zxid));
       return true;
     }
     return false;
   }
 
-  #answer(call: Call, zxid: Zxid, err: number): void {
+  #settle(call: Call, zxid: Zxid, err: number): void {
     // The call was aborted or timed out. Do not register its watch, because the caller no longer expects events.
     if (call.state === CallState.settled) return;
     call.zxid = zxid;
     if (call.sync?.error) {
       this.calls.fail(call, call.sync.error);
     } else if (err === ErrorCode.OK) {
-      const value = decodeReply(call, this.#reader, call.chroot ?? this.#options.chroot);
+      const value = readerOf(call.op)?.(this.#reader, zxid, call.chroot ?? this.#options.chroot);
       const partial = partialHint(call, value);
       if (partial !== undefined) {
-        this.calls.fail(call, this.errorOf(call, ErrorCode.RUNTIMEINCONSISTENCY, zxid, partial));
+        this.calls.fail(call, this.#errorOf(call, ErrorCode.RUNTIMEINCONSISTENCY, zxid, partial));
         return;
       }
       if (call.watcher !== null) this.#register(call, call.op === OpCode.exists ? "data" : call.watchTable);
@@ -252,7 +250,7 @@ export class RequestFlow {
     } else if (err === ErrorCode.NOWATCHER && call.op === OpCode.removeWatches && this.#forget(call)) {
       this.calls.succeed(call, undefined, zxid);
     } else {
-      this.calls.fail(call, this.errorOf(call, err, zxid));
+      this.calls.fail(call, this.#errorOf(call, err, zxid));
     }
   }
 
@@ -272,7 +270,7 @@ export class RequestFlow {
   }
 
   /** Converts a reply's error code into an error. `hint` replaces the code's standard hint. */
-  errorOf(call: Call, err: number, zxid: Zxid, hint?: string): ZooKeeperError {
+  #errorOf(call: Call, err: number, zxid: Zxid, hint?: string): ZooKeeperError {
     if (err === ErrorCode.SESSIONEXPIRED)
       return new SessionExpiredError("the server reports that the session has expired", outcomeOf(call));
     if (isAuthRequired(err)) {

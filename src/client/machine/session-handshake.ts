@@ -5,28 +5,26 @@ import { ConnectRequest } from "../../protocol/records/proto.ts";
 import { NO_SESSION } from "../../protocol/session-id.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { Session } from "../types.ts";
-
-export interface ConnectFields {
-  readonly lastZxidSeen: Zxid;
-  readonly sessionTimeoutMs: number;
-  readonly session: Session | undefined;
-  readonly allowsReadOnly: boolean;
-  readonly clientName?: string | undefined;
-}
+import type { ClientMachineOptions } from "./machine-options.ts";
 
 /** Appends the first frame of a connection, which asks for a session (client-protocol 2.1). */
-export function writeConnectRequest(writer: JuteWriter, fields: ConnectFields): void {
+export function writeConnectRequest(
+  writer: JuteWriter,
+  options: ClientMachineOptions,
+  session: Session | undefined,
+  lastZxidSeen: Zxid,
+): void {
   const start = writer.length;
   writer.writeInt(0);
   ConnectRequest.write(writer, {
     protocolVersion: 0,
-    lastZxidSeen: fields.lastZxidSeen,
-    timeOut: fields.sessionTimeoutMs,
-    sessionId: fields.session?.id ?? NO_SESSION,
-    passwd: fields.session?.password ?? new Uint8Array(PASSWORD_BYTES),
-    readOnly: fields.allowsReadOnly,
+    lastZxidSeen,
+    timeOut: options.sessionTimeoutMs,
+    sessionId: session?.id ?? NO_SESSION,
+    passwd: session?.password ?? new Uint8Array(PASSWORD_BYTES),
+    readOnly: options.allowsReadOnly,
   });
-  if (fields.clientName) writeClientName(writer, fields.clientName);
+  if (options.clientName) writeClientName(writer, options.clientName);
   writer.setInt(start, writer.length - start - 4);
 }
 

@@ -53,11 +53,6 @@ export class WatchRegistry {
     return this.has("data", path) || this.has("exist", path) || this.has("child", path);
   }
 
-  get isEmpty(): boolean {
-    const { data, exist, child, persistent, recursive } = this.#tables;
-    return data.size + exist.size + child.size + persistent.size + recursive.size === 0;
-  }
-
   /**
    * Whether a one-shot watch has to be set on the server. Servers before 3.9 would let it replace a persistent watch on
    * the same path (client-protocol 5.1), so it is not set if a persistent watch delivers the same events.
