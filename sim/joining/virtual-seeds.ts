@@ -42,7 +42,7 @@ export function virtualSeeds(network: Network, process: VirtualProcess, rng: Rng
       });
       const md5 = (bytes: Uint8Array) => createHash("md5").update(bytes).digest();
       const ports = { clock: process, timer: process, rng, log: SILENT, dial, md5 };
-      return openClient(new Client(parseConnectString(seeds.join()), options, ports), options, process);
+      return openClient(new Client(parseConnectString(seeds.join()), options, ports), options);
     },
   };
 }

@@ -114,7 +114,7 @@ export async function connectBy(
 ): Promise<Client> {
   const resolved = resolveOptions(options, "connect");
   const { client, srv } = open(time, servers, resolved, "connect");
-  return await openClient(client, resolved, time.timer, () => srv?.failure);
+  return await openClient(client, resolved, () => srv?.failure);
 }
 
 /**

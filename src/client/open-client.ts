@@ -1,36 +1,24 @@
-import type { Timer } from "../base/ports.ts";
 import type { Client } from "./client.ts";
-import { AbortedError, ConnectionError } from "./errors.ts";
+import { AbortedError, ConnectionError, DeadlineError } from "./errors.ts";
 import type { ResolvedOptions } from "./options.ts";
 
 /** Waits until the client is connected, and closes it if that fails. */
 export async function openClient(
   client: Client,
   options: ResolvedOptions,
-  timer: Timer,
+
   lookupFailure: () => ConnectionError | undefined = () => undefined,
 ): Promise<Client> {
-  const deadline = new AbortController();
   const { signal, connectDeadlineMs } = options;
-  const cancel =
-    connectDeadlineMs === Number.POSITIVE_INFINITY
-      ? undefined
-      : timer.after(connectDeadlineMs, () => deadline.abort());
-  const giveUp = (): void => deadline.abort();
-  signal?.addEventListener("abort", giveUp);
-  if (signal?.aborted === true) giveUp();
   try {
-    await client.when(CONNECTED, { signal: deadline.signal });
+    await client.when(CONNECTED, { signal, deadlineMs: connectDeadlineMs });
     return client;
   } catch (error) {
     const failures = [...client.connectionFailures, lookupFailure() ?? []].flat();
     await client.close();
     if (signal?.aborted === true)
       throw new AbortedError("connecting was aborted", "not-applied", signal.reason);
-    throw deadline.signal.aborted ? unreachable(failures, connectDeadlineMs) : error;
-  } finally {
-    cancel?.();
-    signal?.removeEventListener("abort", giveUp);
+    throw error instanceof DeadlineError ? unreachable(failures, connectDeadlineMs) : error;
   }
 }
 

@@ -1,4 +1,4 @@
-import { aFunction, bytes, nonEmptyString, oneOf, type Schema, string } from "../base/arguments/index.ts";
+import { bytes, nonEmptyString, oneOf, type Schema, string } from "../base/arguments/index.ts";
 import { OpCode } from "../protocol/opcode.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { CallDispatcher } from "./call-dispatcher.ts";
@@ -38,7 +38,7 @@ export abstract class SessionMethods {
 
   /** Id, password and timeout of the session; undefined before the first connection and after an expiry. */
   get session(): Session | undefined {
-    return this.#shared.sessions.current;
+    return this.#shared.session;
   }
 
   /**
@@ -93,8 +93,7 @@ export abstract class SessionMethods {
     listener: ((state: ClientState) => void) | ((session: Session) => void),
   ): () => void {
     anEvent.check(event, "on", "event");
-    aFunction.check(listener, "on", "listener");
-    if (event === "state") return this.#shared.states.on(listener as (state: ClientState) => void);
+    if (event === "state") return this.#shared.states.changes.on(listener as (state: ClientState) => void);
     return this.#shared.sessions.on(listener as (session: Session) => void);
   }
 

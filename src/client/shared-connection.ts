@@ -1,3 +1,4 @@
+import { Emitter } from "../base/emitter.ts";
 import { CallDispatcher, type DispatchContext } from "./call-dispatcher.ts";
 import { CallTracing } from "./call-tracing.ts";
 import type { OpenWatches } from "./calls/watch-calls.ts";
@@ -10,9 +11,8 @@ import { ClientMachine } from "./machine/client-machine.ts";
 import { machineOptionsOf } from "./machine-options-of.ts";
 import type { ResolvedOptions } from "./options.ts";
 import { RetryPolicy } from "./retry-policy.ts";
-import { SessionNotifier } from "./session-notifier.ts";
 import { StateTracker } from "./state-tracker.ts";
-import type { ClientState } from "./types.ts";
+import type { ClientState, Session } from "./types.ts";
 
 /** The session and the connection of a client, which its views share. */
 export class SharedConnection implements DispatchContext {
@@ -25,9 +25,10 @@ export class SharedConnection implements DispatchContext {
   readonly tracing: CallTracing;
   readonly retries: RetryPolicy;
   readonly states: StateTracker;
-  readonly sessions: SessionNotifier;
+  readonly sessions = new Emitter<Session>();
   readonly feeds: ClientFeeds;
   readonly watches: OpenWatches = new Map();
+  #shown: { readonly own: Session; readonly copy: Session } | undefined;
 
   /** @param openClient creates the second client that the change feeds need */
   constructor(
@@ -42,10 +43,9 @@ export class SharedConnection implements DispatchContext {
     this.deadlineMs = options.requestDeadlineMs;
     this.machine = new ClientMachine(machineOptionsOf(where, options, ports));
     this.states = new StateTracker(ports.timer, () => this.machine.endError);
-    this.sessions = new SessionNotifier(this.machine);
     this.host = new Host(this.machine, ports, where.chroot, {
       state: (state) => this.#stateChanged(state),
-      session: () => this.sessions.changed(),
+      session: () => this.#sessionChanged(),
     });
     this.tracing = new CallTracing(() => this.machine.session?.id);
     this.retries = new RetryPolicy(ports, options, this.machine);
@@ -65,10 +65,24 @@ export class SharedConnection implements DispatchContext {
     });
   }
 
+  /** A copy, because the application may transfer the password's buffer to a thread that resumes the session. */
+  get session(): Session | undefined {
+    const own = this.machine.session;
+    if (own === undefined) return undefined;
+    if (this.#shown?.own !== own)
+      this.#shown = { own, copy: { ...own, password: new Uint8Array(own.password) } };
+    return this.#shown.copy;
+  }
+
   async close(keepsSession: boolean): Promise<void> {
     const ended = this.states.when(FINAL_STATES).catch(() => {});
     this.host.step({ kind: "close", keepsSession });
     await Promise.all([ended, this.feeds.endAll()]);
+  }
+
+  #sessionChanged(): void {
+    const { session } = this;
+    if (session !== undefined) this.sessions.emit(session);
   }
 
   #stateChanged(state: ClientState): void {

@@ -1,11 +1,11 @@
 import { type OptionsOf, options, string } from "../base/arguments/index.ts";
+import { Emitter } from "../base/emitter.ts";
 import { type Client, MisuseError, type Zxid } from "../client/index.ts";
 import { HOLD, type Hold } from "./hold.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Campaign } from "./internal/campaign.ts";
 import { nextLower } from "./internal/contention.ts";
 import { startDeadline, type WaitOptions } from "./internal/deadline.ts";
-import { Emitter } from "./internal/emitter.ts";
 import { ERRORS } from "./internal/report.ts";
 import { Waiters } from "./internal/waiters.ts";
 

@@ -1,9 +1,9 @@
 import { Buffer } from "node:buffer";
 import { aFunction, anything, options } from "../base/arguments/index.ts";
+import { Emitter } from "../base/emitter.ts";
 import { type Client, InvalidDataError } from "../client/index.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { Emitter } from "./internal/emitter.ts";
 import { type ErrorOptions, report } from "./internal/report.ts";
 import { VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
 import { NodeCache } from "./node-cache.ts";

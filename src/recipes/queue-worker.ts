@@ -1,10 +1,10 @@
 import { type Complete, integer, type OptionsOf, options } from "../base/arguments/index.ts";
+import { Emitter } from "../base/emitter.ts";
 import { TIMEOUT_MS_MAX } from "../base/real-time.ts";
 import type { Client, Zxid } from "../client/index.ts";
 import { nameOf } from "../protocol/path.ts";
 import type { DeadLetters } from "./internal/dead-letters.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
-import { Emitter } from "./internal/emitter.ts";
 import { type ErrorOptions, report } from "./internal/report.ts";
 import { isEnded, isSessionExpired, isSessionRenewed } from "./internal/retry.ts";
 import { selfCheckingSignal } from "./internal/self-checking-signal.ts";

@@ -9,13 +9,13 @@ import {
   string,
   typed,
 } from "../base/arguments/index.ts";
+import { Emitter } from "../base/emitter.ts";
 import { type Client, MisuseError } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import type { Hold } from "./hold.ts";
 import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
-import { Emitter } from "./internal/emitter.ts";
 import { ERRORS } from "./internal/report.ts";
 import { BUSY_PAUSE_MS, isSessionExpired, isTransient, retry } from "./internal/retry.ts";
 import { selfCheckingSignal } from "./internal/self-checking-signal.ts";

@@ -1,13 +1,13 @@
 import { isNumber, type OptionsOf, options, string, typed } from "../base/arguments/index.ts";
 import { batches } from "../base/batches.ts";
 import { inParallel, readAhead } from "../base/concurrency.ts";
+import { Emitter } from "../base/emitter.ts";
 import { type Client, type GapEvent, MisuseError, type Watch, type WatchEvent } from "../client/index.ts";
 import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import type { CachedNode, CacheEvent, NodeOf, TypedNode } from "./cached-node.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { startDeadline, type WaitOptions } from "./internal/deadline.ts";
-import { Emitter } from "./internal/emitter.ts";
 import { DECODE_WITH, typedNode } from "./internal/node-decoder.ts";
 import type { ErrorOptions } from "./internal/report.ts";
 import { retryAcrossSessions } from "./internal/retry.ts";

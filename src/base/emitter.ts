@@ -1,5 +1,5 @@
-import { aFunction } from "../../base/arguments/index.ts";
-import { queueMicrotask } from "../../base/real-time.ts";
+import { aFunction } from "./arguments/index.ts";
+import { queueMicrotask } from "./real-time.ts";
 
 /** A minimal event emitter. Each listener runs in its own microtask, so one that throws cannot affect the others. */
 export class Emitter<T> {
