@@ -20,6 +20,8 @@ import {
 
 const CREDENTIAL_BYTES_MAX = 256 * 1024;
 const WATCH_FRAME_BYTES = 128 * 1024;
+/** A request that has been through this many moves may be what makes the servers close the connection. */
+const FRUITLESS_MOVES_MAX = 3;
 
 interface SentRequest {
   readonly frame: Uint8Array;
@@ -41,8 +43,7 @@ export class ConnectionTracker implements WatchChanges {
   isPinned = false;
   /** The size of the unanswered requests. */
   bytes = 0;
-  /** The number of replies so far. */
-  replies = 0;
+
   /** All events, and the replies to all writes, have been received up to this zxid. */
   position: Zxid = ZXID_ZERO;
   readonly #watchBytesMax: number;
@@ -60,6 +61,8 @@ export class ConnectionTracker implements WatchChanges {
   #missed: SeenEvent[] = [];
   #isKeeperDialect = false;
   #replyBytesMax = 0;
+  /** The moves with unanswered requests since the last reply. */
+  #fruitlessMoves = 0;
 
   constructor(watchBytesMax: number) {
     this.#watchBytesMax = watchBytesMax;
@@ -120,12 +123,12 @@ export class ConnectionTracker implements WatchChanges {
     if (xid === Xid.notification) return this.#notified(frame, zxid);
     const request = (xid === Xid.ping ? this.#pings : this.#sent).shift();
     const err = intAt(frame, 12);
-    const isRefused = err === ErrorCode.AUTHFAILED || err === ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH;
-    if (request === undefined || isRefused || (xid !== Xid.ping && xid !== intAt(request.frame, 0))) {
+    const isRejected = err === ErrorCode.AUTHFAILED || err === ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH;
+    if (request === undefined || isRejected || (xid !== Xid.ping && xid !== intAt(request.frame, 0))) {
       this.pin();
       return true;
     }
-    this.replies++;
+    this.#fruitlessMoves = 0;
     this.bytes -= request.frame.length;
     this.#count(request.kind, -1);
     this.advance(zxid);
@@ -207,8 +210,16 @@ export class ConnectionTracker implements WatchChanges {
     return this.#credentials;
   }
 
-  /** Describes the connection to the next server, in frames of at most `frameBytesMax`. */
-  writeResume(out: JuteWriter, frameBytesMax: number): void {
+  /** Counts a move that begins. Returns false if too many in a row have brought no reply. */
+  countMove(): boolean {
+    this.#fruitlessMoves = this.isQuiet ? 0 : this.#fruitlessMoves + 1;
+    return this.#fruitlessMoves <= FRUITLESS_MOVES_MAX;
+  }
+
+  /** Describes the connection to the next server, credentials first, in frames of at most `frameBytesMax`. */
+  encodeResume(frameBytesMax: number): Uint8Array {
+    const out = new JuteWriter();
+    for (const frame of this.credentials) out.writeBuffer(frame);
     this.#repeated = new Map();
     for (const key of this.#partial.map(keyOf)) this.#repeated.set(key, (this.#repeated.get(key) ?? 0) + 1);
     this.#writeWatches(out, Math.min(frameBytesMax, WATCH_FRAME_BYTES));
@@ -227,6 +238,7 @@ export class ConnectionTracker implements WatchChanges {
       replyBytesMax: this.#replyBytesMax,
     });
     out.writeBuffer(frame.bytes());
+    return out.bytes();
   }
 
   #writeWatches(out: JuteWriter, frameBytesMax: number): void {
@@ -243,10 +255,11 @@ export class ConnectionTracker implements WatchChanges {
     if (frame.length > headerBytes) out.writeBuffer(frame.bytes());
   }
 
-  /** Sends the requests and pings that the replay has not answered. */
-  writeUnanswered(out: JuteWriter): void {
-    for (const { frame } of this.#sent) out.writeBuffer(frame);
-    for (const { frame } of this.#pings) out.writeBuffer(frame);
+  /** The requests and pings that the replay has not answered, as whole frames. */
+  encodeUnanswered(): Uint8Array {
+    const out = new JuteWriter();
+    for (const { frame } of [...this.#sent, ...this.#pings]) out.writeBuffer(frame);
+    return out.bytes();
   }
 }
 

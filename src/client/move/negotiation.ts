@@ -15,18 +15,21 @@ import { ZXID_ZERO } from "../../protocol/zxid.ts";
 
 const EMPTY = new Uint8Array(0);
 
-/** Adds the extension to an application's handshake, and removes it from the server's answer. */
+/** Adds the extension to an application's handshake, and removes it from the server's reply. */
 export class Negotiation {
-  /** The payloads of the ConnectRequest for the first server, and of the ConnectResponse for the application. */
-  firstRequest: Uint8Array = EMPTY;
+  /** The payload of the ConnectResponse for the application. */
   response: Uint8Array = EMPTY;
   hasRequest = false;
   isOffered = false;
   /** The current server's limit for a request. */
   frameBytesMax = 0;
-  /** Handshakes without an answer. Each may still reach its server, and take the session there. */
+  /** Handshakes without a reply. Each may still reach its server, and take the session there. */
   unanswered = 0;
+  /** When the latest handshake was sent. */
+  sentMs = 0;
   readonly #marksResume: boolean;
+  /** The payload of the ConnectRequest for the first server. */
+  #firstRequest: Uint8Array = EMPTY;
   #hasReadOnlyByte = true;
   #session: ConnectResponse | undefined;
 
@@ -42,13 +45,14 @@ export class Negotiation {
     return this.#session?.timeOut ?? 0;
   }
 
-  /** The server does not need to have caught up yet, because it first waits for a txn of its own. */
-  get moveRequest(): Uint8Array {
-    return encodeMoveHandshake(
-      { ...this.#session!, lastZxidSeen: ZXID_ZERO, readOnly: false },
-      MoveIntent.move,
-      this.firstRequest,
-    );
+  /** Returns the payload of the ConnectRequest that is sent now. */
+  nextRequest(isMove: boolean, nowMs: number): Uint8Array {
+    this.unanswered++;
+    this.sentMs = nowMs;
+    if (!isMove) return this.#firstRequest;
+    // The server does not need to have caught up yet, because it first waits for a txn of its own.
+    const request = { ...this.#session!, lastZxidSeen: ZXID_ZERO, readOnly: false };
+    return encodeMoveHandshake(request, MoveIntent.move, this.#firstRequest);
   }
 
   /** Takes the application's first frame. @throws JuteError if it is not a ConnectRequest that can be relayed */
@@ -59,18 +63,18 @@ export class Negotiation {
       record.sessionId.isZero() || (this.#marksResume && record.passwd?.length === PASSWORD_BYTES);
     this.hasRequest = true;
     this.#hasReadOnlyByte = hasReadOnly;
-    this.firstRequest = isMarked ? encodeMoveHandshake(record, MoveIntent.negotiate, frame) : frame;
+    this.#firstRequest = isMarked ? encodeMoveHandshake(record, MoveIntent.negotiate, frame) : frame;
   }
 
   /** Takes a server's first frame. @throws JuteError if it is not a ConnectResponse */
-  answered(frame: Uint8Array, isMove: boolean): "offered" | "plain" | "refused" {
+  answered(frame: Uint8Array, isMove: boolean): "offered" | "plain" | "rejected" {
     const { record, hasReadOnly } = decodeConnectResponse(frame);
     this.unanswered--;
-    const isRefused = record.timeOut <= 0 || record.sessionId.isZero();
-    const offer = isRefused ? undefined : moveOfferOf(frame);
+    const isRejected = record.timeOut <= 0 || record.sessionId.isZero();
+    const offer = isRejected ? undefined : moveOfferOf(frame);
     this.frameBytesMax = offer ?? this.frameBytesMax;
     if (isMove) {
-      if (isRefused || !record.sessionId.equals(this.sessionId!)) return "refused";
+      if (isRejected || !record.sessionId.equals(this.sessionId!)) return "rejected";
       // The application relies on the timeout that it was told.
       return offer !== undefined && record.timeOut === this.timeoutMs ? "offered" : "plain";
     }
@@ -78,7 +82,7 @@ export class Negotiation {
     writeConnectResponse(writer, record, hasReadOnly && this.#hasReadOnlyByte);
     this.response = writer.bytes();
     this.isOffered = offer !== undefined;
-    if (isRefused) return "refused";
+    if (isRejected) return "rejected";
     this.#session = { ...record, passwd: Buffer.from(record.passwd!) };
     return this.isOffered ? "offered" : "plain";
   }

@@ -23,16 +23,16 @@ export class ServerProbes {
   send(server: DialTarget): void {
     const key = targetKeyOf(server);
     if (this.#open.has(key)) return;
-    let answer = Buffer.alloc(0);
+    let reply = Buffer.alloc(0);
     const end = (): void => {
       this.#open.delete(key);
-      this.#answered(server, answer.length < MOVE_NOTICE_BYTES ? undefined : journalStartOf(answer));
+      this.#answered(server, reply.length < MOVE_NOTICE_BYTES ? undefined : journalStartOf(reply));
     };
     const link = this.#dial(server, {
       opened: () => link.write(encodeMoveProbe()),
       received: (bytes) => {
-        answer = Buffer.concat([answer, bytes.subarray(0, MOVE_NOTICE_BYTES)]);
-        if (answer.length < MOVE_NOTICE_BYTES) return;
+        reply = Buffer.concat([reply, bytes.subarray(0, MOVE_NOTICE_BYTES)]);
+        if (reply.length < MOVE_NOTICE_BYTES) return;
         link.close();
         end();
       },

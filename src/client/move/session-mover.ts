@@ -1,8 +1,6 @@
-import { Fifo } from "../../base/fifo.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { FrameLengthError } from "../../protocol/frame.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
-import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { declinedBecause, intAt, MOVE_XID, MoveNotice } from "../../protocol/move-wire.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import { type Zxid, zxidFromHalves } from "../../protocol/zxid.ts";
@@ -13,16 +11,17 @@ import type { LinkFailure, LoginResult, LoginStep } from "../machine/ready.ts";
 import type { DialTarget } from "../machine/server-list.ts";
 import { ConnectionTracker } from "./connection-tracker.ts";
 import { FrameRelay } from "./frame-relay.ts";
+import { Move } from "./move.ts";
 import { MoveAttempts, targetKeyOf } from "./move-attempts.ts";
 import { MoveDeadlines } from "./move-deadlines.ts";
 import type { MoverOptions, MoverReady } from "./mover-io.ts";
 import { Negotiation, saslFrame } from "./negotiation.ts";
-import { type RequestKind, requestKindOf } from "./request-kind.ts";
+import { RequestGate } from "./request-gate.ts";
+import { requestKindOf } from "./request-kind.ts";
 import { REPLY_HEADER_BYTES } from "./watch-effects.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
-/** A request that has been through this many moves may be what makes the servers close the connection. */
-const FRUITLESS_MOVES_MAX = 3;
+
 /** Servers with little memory may all decline more watches, and a move by choice must not cost the connection. */
 const CHOSEN_WATCH_BYTES_MAX = 1024 * 1024;
 
@@ -40,17 +39,6 @@ type Phase =
   | "piping"
   | "ended";
 
-interface Move {
-  readonly attempts: MoveAttempts;
-  readonly cause: LinkFailure;
-  readonly startedMs: number;
-  endsMs: number;
-  isPreviousOpen: boolean;
-  /** Why the latest attempt has failed. */
-  obstacle: string;
-  silentServer?: DialTarget;
-}
-
 /**
  * Relays one connection of an application, and continues it on another server when its own stops or dies (decision 51).
  * The application gets only frames that a server has sent. It is pure: each input is given the time, and
@@ -63,9 +51,7 @@ export class SessionMover {
   readonly #deadlines = new MoveDeadlines();
   readonly #requests: FrameRelay;
   readonly #replies: FrameRelay;
-  /** Requests that have not been sent yet. */
-  readonly #held = new Fifo<Uint8Array>();
-  #heldBytes = 0;
+  readonly #gate: RequestGate;
   #phase: Phase = "dialing";
   #server: DialTarget;
   #isOpen = false;
@@ -75,11 +61,8 @@ export class SessionMover {
   /** A move that begins when every request has its reply. */
   #planned: { readonly server: DialTarget | undefined; readonly sinceMs: number } | undefined;
   #nowMs = 0;
-  #handshakeMs = 0;
-  #attemptEndsMs = NEVER;
   /** The replies that are due to repeated auth packets. */
   #ownReplies = 0;
-  #fruitless = { replies: 0, moves: 0 };
   #hangsUp = false;
   #dial: DialTarget | undefined;
   #probes: readonly DialTarget[] | undefined;
@@ -91,6 +74,10 @@ export class SessionMover {
     this.#options = options;
     this.#negotiation = new Negotiation(options.marksResume);
     this.#tracker = new ConnectionTracker(options.watchBytesMax);
+    const repeatsSasl = options.login?.onFirst === false;
+    this.#gate = new RequestGate(this.#tracker, (frame) =>
+      requestKindOf(frame, this.#negotiation.frameBytesMax, repeatsSasl),
+    );
     this.#requests = new FrameRelay(options.requestBytesMax);
     this.#replies = new FrameRelay(options.replyBytesMax);
     this.#dial = this.#server = options.server;
@@ -135,12 +122,12 @@ export class SessionMover {
 
   /** The size of the requests that are unanswered, not sent yet, or incomplete. */
   get bufferedBytes(): number {
-    return this.#tracker.bytes + this.#heldBytes + this.#requests.pendingBytes;
+    return this.#tracker.bytes + this.#gate.bytes + this.#requests.pendingBytes;
   }
 
   /** The monotonic time in milliseconds at which the next tick is due, or Infinity. */
   get nextDeadline(): number {
-    if (this.#move !== undefined) return Math.min(this.#attemptEndsMs, this.#move.endsMs);
+    if (this.#move !== undefined) return this.#move.nextDeadline;
     return this.#phase === "relaying" ? this.#deadlines.probeAtMs(this.#tracker.awaitedSinceMs) : NEVER;
   }
 
@@ -169,7 +156,7 @@ export class SessionMover {
     this.#nowMs = nowMs;
     // The application may have reconnected to a server that records no move, and must keep its session there.
     if (this.#options.isProxied === true && nowMs >= this.#deadlines.readTimeoutAtMs) {
-      if (this.#move !== undefined) this.#giveUp(this.#move.obstacle);
+      if (this.#move !== undefined) this.#end(this.#move.failure());
       else if (!this.#tracker.isPinned) this.#tracker.pin();
     }
     return this.#phase !== "ended";
@@ -192,54 +179,28 @@ export class SessionMover {
   readonly #request = (frame: Uint8Array): boolean => {
     if (!this.#negotiation.hasRequest) {
       this.#negotiation.requested(frame);
-      if (this.#isOpen) this.#shakeHands();
+      if (this.#isOpen) this.#sendHandshake();
       return false;
     }
-    if (this.#phase === "relaying") {
-      const kind = this.#kindOf(frame);
-      // A ping overtakes held requests, so that they cannot cost the session its life.
-      if (kind === "ping" || (this.#held.length === 0 && this.#admits(kind))) {
-        this.#tracker.sent(frame, kind, this.#nowMs);
-        return true;
-      }
-    }
-    this.#held.push(frame);
-    this.#heldBytes += frame.length;
+    if (this.#phase === "relaying") return this.#gate.passes(frame, this.#planned !== undefined, this.#nowMs);
+    this.#gate.hold(frame);
     return false;
   };
 
-  #kindOf(frame: Uint8Array): RequestKind {
-    return requestKindOf(frame, this.#negotiation.frameBytesMax, this.#options.login?.onFirst === false);
-  }
-
-  #admits(kind: RequestKind): boolean {
-    return this.#planned === undefined && this.#tracker.admits(kind);
-  }
-
-  /** Begins a planned move if it is due, and sends the held requests that may go now. */
-  #resume(): void {
+  /** Begins a planned move if it is due, or else sends the held requests that may go now. */
+  #proceed(): void {
     if (this.#phase !== "relaying") return;
-    const planned = this.#planned;
-    if (planned !== undefined && !this.#mayPlanMove) this.#planned = undefined;
-    else if (planned !== undefined && this.#tracker.isQuiet) {
-      this.#begin({ kind: "lost", message: "was left for another server" }, planned.server, true);
-      return;
-    }
-    for (let frame = this.#held.peek(); frame !== undefined; frame = this.#held.peek()) {
-      const kind = this.#kindOf(frame);
-      if (!this.#admits(kind)) return;
-      this.#held.shift();
-      this.#heldBytes -= frame.length;
-      this.#tracker.sent(frame, kind, this.#nowMs);
-      this.#requests.addFrame(frame);
-    }
+    if (this.#planned !== undefined && !this.#mayPlanMove) this.#planned = undefined;
+    if (this.#planned === undefined) this.#gate.release(this.#requests, this.#nowMs);
+    else if (this.#tracker.isQuiet)
+      this.#begin({ kind: "lost", message: "was left for another server" }, this.#planned.server, true);
   }
 
   /** Moves to `server` as soon as no request is in flight. Returns false, and stays, if the session cannot move. */
   moveTo(server: DialTarget, nowMs: number): boolean {
     if (!this.#advance(nowMs) || !this.mayChooseToMove || !this.#mayPlanMove) return false;
     this.#planned = { server, sinceMs: this.#planned?.sinceMs ?? nowMs };
-    this.#resume();
+    this.#proceed();
     return true;
   }
 
@@ -275,10 +236,8 @@ export class SessionMover {
 
   /** The connection of {@link keepsPrevious} has closed. */
   previousLost(nowMs: number): void {
-    const move = this.#move;
-    if (!this.#advance(nowMs) || move === undefined) return;
-    move.isPreviousOpen = false;
-    move.endsMs = Math.min(move.endsMs, this.#deadlines.moveEndsMs(nowMs, false));
+    if (!this.#advance(nowMs) || this.#move === undefined) return;
+    this.#move.previousLost(nowMs);
     this.tick(nowMs);
   }
 
@@ -288,15 +247,12 @@ export class SessionMover {
   opened(nowMs: number): void {
     if (!this.#advance(nowMs)) return;
     this.#isOpen = true;
-    if (this.#negotiation.hasRequest) this.#shakeHands();
+    if (this.#negotiation.hasRequest) this.#sendHandshake();
   }
 
-  #shakeHands(): void {
+  #sendHandshake(): void {
     this.#phase = "handshaking";
-    this.#handshakeMs = this.#nowMs;
-    const negotiation = this.#negotiation;
-    negotiation.unanswered++;
-    this.#requests.addFrame(this.#move === undefined ? negotiation.firstRequest : negotiation.moveRequest);
+    this.#requests.addFrame(this.#negotiation.nextRequest(this.#move !== undefined, this.#nowMs));
   }
 
   /** Takes bytes of the server. They must stay valid until the next `Ready` has been performed. */
@@ -315,7 +271,7 @@ export class SessionMover {
       else if (error instanceof JuteError) this.#unusable(undecodableFailure(error.message));
       else throw error;
     }
-    this.#resume();
+    this.#proceed();
   }
 
   #unusable(failure: LinkFailure): void {
@@ -342,15 +298,15 @@ export class SessionMover {
   };
 
   #handshakeAnswered(frame: Uint8Array): void {
-    const answer = this.#negotiation.answered(frame, this.#move !== undefined);
+    const outcome = this.#negotiation.answered(frame, this.#move !== undefined);
     const { login } = this.#options;
-    if (this.#move !== undefined && answer !== "offered") {
-      if (answer === "plain") this.#attemptFailed({ kind: "rejected", message: declinedBecause(0) }, true);
-      else this.#giveUp(`${formatAddress(this.#server)} reports that the session has expired`);
+    if (this.#move !== undefined && outcome !== "offered") {
+      if (outcome === "plain") this.#attemptFailed({ kind: "rejected", message: declinedBecause(0) }, true);
+      else this.#giveUp(this.#move, "reports that the session has expired");
       return;
     }
-    this.#attemptEndsMs = NEVER;
-    if (answer === "refused" || login === undefined || (this.#move === undefined && !login.onFirst))
+    this.#move?.accepted();
+    if (outcome === "rejected" || login === undefined || (this.#move === undefined && !login.onFirst))
       this.#loggedIn();
     else {
       this.#phase = "loggingIn";
@@ -364,18 +320,15 @@ export class SessionMover {
     if (result.kind === "send") this.#requests.addFrame(saslFrame(result.token));
     else if (result.kind === "done") this.#loggedIn();
     else this.#attemptFailed({ kind: "rejected", message: `was left because ${result.message}` }, true);
-    this.#resume();
+    this.#proceed();
   }
 
   #loggedIn(): void {
     const negotiation = this.#negotiation;
     if (this.#move !== undefined) {
       this.#phase = "resuming";
-      const out = new JuteWriter();
-      for (const frame of this.#tracker.credentials) out.writeBuffer(frame);
       this.#ownReplies = this.#tracker.credentials.length;
-      this.#tracker.writeResume(out, negotiation.frameBytesMax);
-      this.#requests.addBytes(out.bytes());
+      this.#requests.addBytes(this.#tracker.encodeResume(negotiation.frameBytesMax));
       return;
     }
     this.#replies.addFrame(negotiation.response);
@@ -385,8 +338,7 @@ export class SessionMover {
       return;
     }
     this.#replies.addBytes(this.#replies.restart());
-    for (const frame of this.#held.drain()) this.#requests.addFrame(frame);
-    this.#heldBytes = 0;
+    this.#gate.releaseUntracked(this.#requests);
     this.#requests.addBytes(this.#requests.restart());
   }
 
@@ -397,7 +349,7 @@ export class SessionMover {
       this.#attemptFailed({ kind: "rejected", message: declinedBecause(value) }, true);
     else if (notice === MoveNotice.stay) {
       if (this.#move === undefined) this.#tracker.pin();
-      else this.#giveUp(`${formatAddress(this.#server)} has closed the connection on purpose`);
+      else this.#giveUp(this.#move, "has closed the connection on purpose");
     } else if (notice === MoveNotice.displaced) {
       // Unless a stray handshake of our own explains it, another connection has resumed the session.
       if (this.#move === undefined && this.#negotiation.unanswered === 0) this.#tracker.pin();
@@ -410,7 +362,8 @@ export class SessionMover {
         this.#planned ??= { server: undefined, sinceMs: this.#nowMs };
     } else if (notice === MoveNotice.position || notice === MoveNotice.resumed) {
       this.#tracker.advance(zxidFromHalves(intAt(frame, 4), intAt(frame, 8)));
-      this.#deadlines.leased(this.#handshakeMs, Math.min(this.#tracker.awaitedSinceMs, this.#nowMs), value);
+      const requestMs = Math.min(this.#tracker.awaitedSinceMs, this.#nowMs);
+      this.#deadlines.leased(this.#negotiation.sentMs, requestMs, value);
       if (notice === MoveNotice.resumed && this.#phase === "resuming") this.#resumed();
     }
   }
@@ -419,9 +372,7 @@ export class SessionMover {
     this.#moved = { server: this.#server, pauseMs: this.#nowMs - this.#move!.startedMs };
     this.#move = undefined;
     this.#phase = "relaying";
-    const out = new JuteWriter();
-    this.#tracker.writeUnanswered(out);
-    this.#requests.addBytes(out.bytes());
+    this.#requests.addBytes(this.#tracker.encodeUnanswered());
   }
 
   /** The connection that was dialled last has failed or closed. */
@@ -442,7 +393,7 @@ export class SessionMover {
       return;
     }
     if (this.#phase === "dialing" || this.#phase === "handshaking") move.silentServer = this.#server;
-    if (nowMs >= move.endsMs) this.#giveUp(move.obstacle);
+    if (move.hasExpired(nowMs)) this.#end(move.failure());
     else if (this.#phase === "pausing") this.#tryNext(move);
     else this.#attemptFailed({ kind: "timeout", message: "did not answer in time" }, false);
   }
@@ -450,32 +401,22 @@ export class SessionMover {
   // The move
 
   #begin(cause: LinkFailure, preferred: DialTarget | undefined, isPreviousOpen: boolean): void {
-    const { replies, isQuiet } = this.#tracker;
-    const moves = isQuiet ? 0 : replies === this.#fruitless.replies ? this.#fruitless.moves + 1 : 1;
-    this.#fruitless = { replies, moves };
-    if (moves > FRUITLESS_MOVES_MAX) {
+    if (!this.#tracker.countMove()) {
       this.#end(cause);
       return;
     }
-    this.#move = {
-      attempts: new MoveAttempts(this.#options.servers, this.#server, preferred),
-      cause,
-      startedMs: this.#planned?.sinceMs ?? this.#nowMs,
-      endsMs: this.#deadlines.moveEndsMs(this.#nowMs, isPreviousOpen),
-      isPreviousOpen,
-      obstacle: "no server has answered in time",
-    };
+    const start = { cause, startedMs: this.#planned?.sinceMs ?? this.#nowMs, isPreviousOpen };
+    const attempts = new MoveAttempts(this.#options.servers, this.#server, preferred);
+    this.#move = new Move(start, attempts, this.#deadlines, this.#nowMs);
     this.#planned = undefined;
     this.#tryNext(this.#move);
   }
 
   /** @param isFinal whether another attempt with this server would fail in the same way */
   #attemptFailed(failure: LinkFailure, isFinal: boolean): void {
-    const move = this.#move;
-    if (move !== undefined) {
-      move.obstacle = `${formatAddress(this.#server)} ${failure.message}`;
-      if (isFinal) move.attempts.exclude(this.#server);
-      this.#tryNext(move);
+    if (this.#move !== undefined) {
+      this.#move.attemptFailed(this.#server, failure, isFinal);
+      this.#tryNext(this.#move);
       return;
     }
     if (this.#options.triesOthersFirst && this.#phase !== "loggingIn")
@@ -488,18 +429,10 @@ export class SessionMover {
 
   #tryNext(move: Move): void {
     // A replay that was cut short may have left the session in a state that cannot move.
-    const canMove = this.#tracker.canMove && this.#nowMs < move.endsMs;
-    const server = canMove ? move.attempts.next() : undefined;
-    const pauseMs =
-      canMove && server === undefined ? move.attempts.nextRound(move.isPreviousOpen) : undefined;
-    if (server !== undefined) {
-      this.#connect(server);
-      this.#attemptEndsMs =
-        this.#nowMs + Math.min((move.endsMs - move.startedMs) / 2, this.#deadlines.attemptMsMax);
-    } else if (pauseMs !== undefined) {
-      this.#hangUp("pausing");
-      this.#attemptEndsMs = this.#nowMs + pauseMs;
-    } else this.#giveUp(move.obstacle);
+    const step = this.#tracker.canMove ? move.nextStep(this.#nowMs) : undefined;
+    if (step === undefined) this.#end(move.failure());
+    else if (step === "pause") this.#hangUp("pausing");
+    else this.#connect(step);
   }
 
   #connect(server: DialTarget): void {
@@ -517,10 +450,9 @@ export class SessionMover {
     this.#replies.restart();
   }
 
-  #giveUp(obstacle: string): void {
-    const { cause, silentServer } = this.#move!;
-    const message = `${cause.message}, and the session could not move: ${obstacle}`;
-    this.#end({ ...cause, message, silentServer });
+  /** Ends the move because of what the current server has sent. */
+  #giveUp(move: Move, what: string): void {
+    this.#end(move.failure(`${formatAddress(this.#server)} ${what}`));
   }
 
   #end(failure: LinkFailure): void {
