@@ -8,20 +8,14 @@ import {
   listenForClients,
 } from "../transport/client-listener.ts";
 
-/** A pending `dropAll` call: the connections that have not closed yet, and the callback for when they all have. */
-interface Drop {
-  readonly left: Set<ClientConnection>;
-  readonly done: () => void;
-}
-
 /** Sits between a test server and its client sockets, so that a test can drop connections or delay their requests. */
 export class ClientSide {
-  readonly #connections = new Set<ClientConnection>();
+  /** The open connections, each with the callbacks that wait for its close. */
+  readonly #connections = new Map<ClientConnection, (() => void)[]>();
   readonly #heldCallbacks: (() => void)[] = [];
   #isStopped = false;
   /** The frames buffered since {@link holdFrames}, or undefined while frames are delivered normally. */
   #undelivered: (() => void)[] | undefined;
-  readonly #drops = new Set<Drop>();
   readonly #asksToMove = new WeakMap<ClientConnection, boolean>();
 
   get connectionCount(): number {
@@ -36,16 +30,15 @@ export class ClientSide {
    * Drops all open connections and resolves once the server has seen them close. Clients may reconnect before then.
    * @param forbidsMoves whether the server offers moves, and the clients must see the loss nevertheless
    */
-  dropAll(forbidsMoves = false): Promise<void> {
-    const left = new Set(this.#connections);
-    if (left.size === 0) return Promise.resolve();
-    return new Promise((resolve) => {
-      this.#drops.add({ left, done: resolve });
-      for (const connection of [...left]) {
-        if (forbidsMoves && this.#asksToMove.get(connection) === true) connection.send(stayNotice(), true);
-        else connection.destroy();
-      }
-    });
+  async dropAll(forbidsMoves = false): Promise<void> {
+    const closes = [...this.#connections.values()].map(
+      (waiting) => new Promise<void>((resolve) => waiting.push(resolve)),
+    );
+    for (const connection of [...this.#connections.keys()]) {
+      if (forbidsMoves && this.#asksToMove.get(connection) === true) connection.send(stayNotice(), true);
+      else connection.destroy();
+    }
+    await Promise.all(closes);
   }
 
   /** Holds back four-letter words until {@link go}. They bypass the state machine, so pausing it does not stop them. */
@@ -55,7 +48,7 @@ export class ClientSide {
 
   go(): void {
     this.#isStopped = false;
-    for (const answer of this.#heldCallbacks.splice(0)) answer();
+    for (const deliver of this.#heldCallbacks.splice(0)) deliver();
   }
 
   /** Buffers client frames until {@link releaseFrames}. The server keeps running and can still send to its clients. */
@@ -74,7 +67,7 @@ export class ClientSide {
   observe(handler: ClientHandler): ClientHandler {
     return {
       opened: (connection) => {
-        this.#connections.add(connection);
+        this.#connections.set(connection, []);
         handler.opened(connection);
       },
       frame: (connection, bytes) => {
@@ -90,19 +83,14 @@ export class ClientSide {
       },
       command: (connection, word, argument) => {
         const bytes = Buffer.from(argument);
-        const answer = (): void => handler.command(connection, word, bytes);
-        if (this.#isStopped) this.#heldCallbacks.push(answer);
-        else answer();
+        const deliver = (): void => handler.command(connection, word, bytes);
+        if (this.#isStopped) this.#heldCallbacks.push(deliver);
+        else deliver();
       },
       closed: (connection) => {
+        for (const resolve of this.#connections.get(connection) ?? []) resolve();
         this.#connections.delete(connection);
         handler.closed(connection);
-        for (const drop of this.#drops) {
-          drop.left.delete(connection);
-          if (drop.left.size > 0) continue;
-          this.#drops.delete(drop);
-          drop.done();
-        }
       },
     };
   }

@@ -8,7 +8,6 @@ import type { SessionId } from "../protocol/session-id.ts";
 import { dial } from "../transport/dialer.ts";
 import type { Link } from "../transport/socket-link.ts";
 
-const FRAME_BYTES_MAX = 0xfffff;
 /** The session timeout requested in the takeover. Its value is irrelevant, because the session is closed at once. */
 const TIMEOUT_MS = 10_000;
 
@@ -22,7 +21,7 @@ const TIMEOUT_MS = 10_000;
  */
 export function endSession(host: string, port: number, id: SessionId): Promise<void> {
   return new Promise((resolve, reject) => {
-    const frames = new FrameReader(FRAME_BYTES_MAX);
+    const frames = new FrameReader();
     let isTakenOver = false;
     const finish = (error?: Error): void => {
       link.close();
@@ -30,9 +29,9 @@ export function endSession(host: string, port: number, id: SessionId): Promise<v
       else reject(error);
     };
     const take = (frame: Uint8Array): void => {
-      const isAnswerToClose = isTakenOver;
+      const isReplyToClose = isTakenOver;
       isTakenOver ||= decodeConnectResponse(frame).record.sessionId.equals(id);
-      if (isAnswerToClose) finish();
+      if (isReplyToClose) finish();
       else if (!isTakenOver) finish(new Error(`the server has no session ${id}`));
     };
     const link: Link = dial(
@@ -61,14 +60,8 @@ function takeOverAndClose(id: SessionId): Uint8Array {
     passwd: sessionPassword(id),
     readOnly: false,
   });
-  const close = new JuteWriter(16);
-  RequestHeader.write(close, { xid: 1, type: OpCode.closeSession });
-  return Buffer.concat([framed(connect), framed(close.take(0))]);
-}
-
-function framed(payload: Uint8Array): Buffer {
-  const frame = Buffer.alloc(4 + payload.length);
-  frame.writeInt32BE(payload.length);
-  frame.set(payload, 4);
-  return frame;
+  const frames = new JuteWriter();
+  frames.writeBuffer(connect);
+  frames.writeBuffer(RequestHeader.encode({ xid: 1, type: OpCode.closeSession }));
+  return frames.bytes();
 }

@@ -107,7 +107,10 @@ export class FaultProxy implements AsyncDisposable {
 
   /** Breaks all connections on both sides and discards data in transit. New connections are still accepted. */
   cut(): void {
-    this.#cut();
+    for (const pair of [...this.#pairs]) {
+      if (!pair.client.destroyed) breakOff(pair.client);
+      pair.end();
+    }
   }
 
   /** Resets every new connection immediately, until {@link heal}. */
@@ -154,20 +157,13 @@ export class FaultProxy implements AsyncDisposable {
   /** Breaks all connections and stops listening. Faults that are set afterwards have nothing to act on. */
   close(): Promise<void> {
     return this.#life.end(async () => {
-      this.#cut();
+      this.cut();
       await new Promise((resolve) => this.#server.close(resolve));
     });
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
-  }
-
-  #cut(): void {
-    for (const pair of [...this.#pairs]) {
-      if (!pair.client.destroyed) breakOff(pair.client);
-      pair.end();
-    }
   }
 
   #each(call: string, way: Direction, change: (fault: Fault) => void): void {
@@ -215,12 +211,12 @@ export async function startFaultProxy(options: FaultProxyOptions): Promise<Fault
   try {
     await proxy.listen(port);
   } catch (error) {
-    throw portRefused(port, error as NodeJS.ErrnoException);
+    throw listenError(port, error as NodeJS.ErrnoException);
   }
   return proxy;
 }
 
-function portRefused(port: number, error: NodeJS.ErrnoException): Error {
+function listenError(port: number, error: NodeJS.ErrnoException): Error {
   const advice = "choose another port, or none: then the system finds a free one";
   const message = `startFaultProxy: ${cannotListen(HOST, port, error)}; ${advice}`;
   return Object.assign(new Error(message, { cause: error }), { code: error.code });

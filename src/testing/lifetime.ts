@@ -4,7 +4,7 @@ import { MisuseError } from "../base/misuse-error.ts";
 export class Lifetime {
   readonly #what: string;
   readonly #starter: string;
-  #over = new AbortController();
+  #ended = new AbortController();
   #end: Promise<void> = Promise.resolve();
 
   /**
@@ -18,7 +18,7 @@ export class Lifetime {
 
   /** Aborted as soon as {@link end} is called. */
   get signal(): AbortSignal {
-    return this.#over.signal;
+    return this.#ended.signal;
   }
 
   /** @throws MisuseError if {@link end} has been called */
@@ -36,7 +36,7 @@ export class Lifetime {
   async begin(start: () => Promise<void>): Promise<void> {
     if (this.hasEnded) {
       await this.#end;
-      if (this.hasEnded) this.#over = new AbortController();
+      if (this.hasEnded) this.#ended = new AbortController();
     }
     await start();
   }
@@ -44,7 +44,7 @@ export class Lifetime {
   /** Runs the cleanup `work` on the first call. Later calls return the same promise. */
   end(work: () => Promise<void>): Promise<void> {
     if (!this.signal.aborted) {
-      this.#over.abort();
+      this.#ended.abort();
       this.#end = work();
     }
     return this.#end;

@@ -3,13 +3,6 @@ import type { NetLink, NetLinkHandler, NetListener, Network, PeerDialOptions, Ti
 
 type Accept = (link: NetLink) => NetLinkHandler;
 
-/** A dial that has not been answered. */
-interface PendingDial {
-  readonly from: string;
-  readonly to: string;
-  answer(): void;
-}
-
 /**
  * An in-memory network between the servers of one process, addressed by host name. A partition behaves like a failed
  * switch: no data passes and neither side is notified. After healing, pending data reaches the links that are still
@@ -19,7 +12,8 @@ export class MemoryNetwork {
   readonly #timer: Timer;
   readonly #listeners = new Map<string, Accept>();
   readonly #links = new Set<MemoryLink>();
-  readonly #pendingDials = new Set<PendingDial>();
+  /** Each function completes a dial if its target can be reached. */
+  readonly #pendingDials = new Set<() => void>();
   #group: (host: string) => unknown = () => 0;
 
   constructor(timer: Timer) {
@@ -38,7 +32,7 @@ export class MemoryNetwork {
   split(group: (host: string) => unknown): void {
     this.#group = group;
     for (const link of this.#links) link.pump();
-    for (const dial of [...this.#pendingDials]) dial.answer();
+    for (const dial of [...this.#pendingDials]) dial();
   }
 
   heal(): void {
@@ -78,23 +72,19 @@ export class MemoryNetwork {
       stop();
       this.#pendingDials.delete(dial);
     };
-    const dial: PendingDial = {
-      from,
-      to: to.host,
-      answer: () => {
-        if (!this.#pendingDials.has(dial) || !this.reaches(from, to.host)) return;
-        end();
-        const accepted = this.#listeners.get(where);
-        if (accepted === undefined) failed(`${where} refuses connections`);
-        else this.#connect(from, to.host, where, accepted, opened);
-      },
+    const dial = (): void => {
+      if (!this.#pendingDials.has(dial) || !this.reaches(from, to.host)) return;
+      end();
+      const accepted = this.#listeners.get(where);
+      if (accepted === undefined) failed(`${where} refuses connections`);
+      else this.#connect(from, to.host, where, accepted, opened);
     };
     const stop = this.#timer.after(timeoutMs, () => {
       end();
       failed(`${where} did not answer within ${timeoutMs} ms`);
     });
     this.#pendingDials.add(dial);
-    this.#timer.soon(dial.answer);
+    this.#timer.soon(dial);
     return end;
   }
 
@@ -218,7 +208,7 @@ class MemoryLink implements NetLink {
       this.#sent.shift();
       if (typeof next === "string") {
         this.#context.ended(this);
-        other.#over(next);
+        other.#closed(next);
         this.#context.ended(other);
         return;
       }
@@ -234,10 +224,10 @@ class MemoryLink implements NetLink {
     if (!this.#isOpen) return;
     this.#sent.push(reported);
     this.pump();
-    this.#over("closed here");
+    this.#closed("closed here");
   }
 
-  #over(reason: string): void {
+  #closed(reason: string): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
     this.#whenDrained = [];

@@ -13,11 +13,11 @@ import type { Lifetime } from "./lifetime.ts";
 import { MemoryDisk } from "./memory-disk.ts";
 import type { MemoryNetwork } from "./memory-network.ts";
 import { ObservedDisk } from "./observed-disk.ts";
+import { RestartableServer } from "./restartable-server.ts";
 import type { TestClients } from "./test-clients.ts";
 import { ensembleEntriesOf, hostOf, type TestEnsembleOptions } from "./test-ensemble-options.ts";
 import { testConfig } from "./test-settings.ts";
 import type { TestTime } from "./test-time.ts";
-import { Turns } from "./turns.ts";
 
 /** What the members of a test ensemble share. */
 export interface MemberEnvironment {
@@ -39,8 +39,7 @@ export class TestMember {
   readonly disk: ObservedDisk;
   readonly #environment: MemberEnvironment;
   readonly #side = new ClientSide();
-  readonly #turns = new Turns();
-  #server: RunningServer | undefined;
+  readonly #server: RestartableServer;
   #oraclePath: string | null = null;
 
   /** @internal */
@@ -48,6 +47,7 @@ export class TestMember {
     this.sid = sid;
     this.#dataDir = dataDir;
     this.#environment = environment;
+    this.#server = new RestartableServer(environment.life, () => this.#launch());
     this.disk = new ObservedDisk(
       environment.options.storage === "disk" ? createNodeDisk() : new MemoryDisk(),
     );
@@ -65,7 +65,7 @@ export class TestMember {
 
   /** Whether it is started and has not been stopped. */
   get isRunning(): boolean {
-    return this.#server !== undefined;
+    return this.#server.running !== undefined;
   }
 
   /**
@@ -73,20 +73,20 @@ export class TestMember {
    * has no leader.
    */
   get role(): Exclude<ServerState, "standalone"> | null {
-    const view = this.#server?.view;
+    const view = this.#server.running?.view;
     const state = view?.isServing() ? view.serverState() : "standalone";
     return state === "standalone" ? null : state;
   }
 
   /** The id of the leader according to this server, or null if it knows of none. */
   get leaderSid(): number | null {
-    const sid = this.#server?.view.quorum()?.leaderId ?? -1;
+    const sid = this.#server.running?.view.quorum()?.leaderId ?? -1;
     return sid < 0 ? null : sid;
   }
 
   /** The zxid of the last applied transaction, or 0 while the server is not serving. */
   get lastZxid(): number {
-    return this.role === null ? 0 : this.#server!.view.statistics().lastProcessedZxid;
+    return this.role === null ? 0 : this.#server.running!.view.statistics().lastProcessedZxid;
   }
 
   /** The number of open client connections. */
@@ -120,31 +120,30 @@ export class TestMember {
 
   /** @internal Starts the server with the data on its disk. */
   start(): Promise<void> {
-    return this.#environment.life.begin(() => this.#turns.take(() => this.#start()));
+    return this.#server.start();
   }
 
   /** @internal Stops the server gracefully. */
   stop(): Promise<void> {
-    return this.#turns.take(() => this.#stop());
+    return this.#server.stop();
   }
 
   /** @internal Stops the server gracefully if it is running, then starts it. */
   restart(): Promise<void> {
-    return this.#environment.life.begin(() =>
-      this.#turns.take(async () => {
-        await this.#stop();
-        await this.#start();
-      }),
-    );
+    return this.#server.restart();
   }
 
   /** @internal Simulates a crash: the server stops answering clients and peers at once. Data on its disk is kept. */
   kill(): Promise<void> {
-    return this.#turns.take(() => this.#kill());
+    return this.#server.stop(async (server) => {
+      const abandoned = server.abandon();
+      this.#environment.network.crash(hostOf(this.sid));
+      await this.#side.dropAll();
+      await abandoned;
+    });
   }
 
-  async #start(): Promise<void> {
-    if (this.#server !== undefined) return;
+  async #launch(): Promise<RunningServer> {
     const { options, ports, network, time } = this.#environment;
     const entries = ensembleEntriesOf(options, this.#dataDir, ports);
     const config = testConfig(entries, (path) =>
@@ -153,7 +152,7 @@ export class TestMember {
     this.#oraclePath = config.ensemble.oraclePath;
     const log: Log | undefined = options.log?.(this.sid);
     if (log !== undefined) aLog.check(log, "startTestEnsemble", `what log(${this.sid}) returns`);
-    this.#server = await startServer(config, {
+    return await startServer(config, {
       disk: this.disk,
       clock: time,
       timer: time,
@@ -161,21 +160,5 @@ export class TestMember {
       listen: this.#side.listen,
       ...(log === undefined ? {} : { log: withAllLevels(log) }),
     });
-  }
-
-  async #stop(): Promise<void> {
-    const server = this.#server;
-    this.#server = undefined;
-    await server?.close();
-  }
-
-  async #kill(): Promise<void> {
-    const server = this.#server;
-    if (server === undefined) return;
-    this.#server = undefined;
-    const abandoned = server.abandon();
-    this.#environment.network.crash(hostOf(this.sid));
-    await this.#side.dropAll();
-    await abandoned;
   }
 }

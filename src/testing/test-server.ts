@@ -11,13 +11,13 @@ import { endSession } from "./end-session.ts";
 import { Lifetime } from "./lifetime.ts";
 import { MemoryDisk } from "./memory-disk.ts";
 import { ObservedDisk } from "./observed-disk.ts";
+import { RestartableServer } from "./restartable-server.ts";
 import { settle } from "./settle.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
 import { TestClients } from "./test-clients.ts";
 import { entriesOf, readOptions, type TestServerOptions } from "./test-server-options.ts";
 import { testConfig } from "./test-settings.ts";
 import { TestTime } from "./test-time.ts";
-import { Turns } from "./turns.ts";
 
 const HOST = "127.0.0.1";
 const MEMORY_DIRECTORY = "/data";
@@ -40,10 +40,9 @@ export class TestServer implements AsyncDisposable {
   readonly #storage: TestStorage;
   readonly #time = new TestTime(nodeClock);
   readonly #life = new Lifetime("test server", "startTestServer");
-  readonly #turns = new Turns();
   readonly #clients = new TestClients(this.#life);
   readonly #side = new ClientSide();
-  #server: RunningServer | undefined;
+  readonly #server = new RestartableServer(this.#life, () => this.#launch());
   #port: number;
 
   /** @internal */
@@ -114,29 +113,25 @@ export class TestServer implements AsyncDisposable {
 
   /** Ends a {@link pause}. Queued requests are answered, and sessions that timed out in the meantime expire. */
   resume(): void {
-    this.#go();
+    this.#time.go();
+    this.#side.go();
   }
 
   /** Stops the server gracefully: it finishes the accepted requests and closes its port. The data is kept. */
   async stop(): Promise<void> {
-    this.#go();
-    await this.#turns.take(() => this.#stop());
+    this.resume();
+    await this.#server.stop();
   }
 
   /** Starts the server again after {@link stop}, with the same data and port. Does nothing if it is running. */
   async start(): Promise<void> {
-    await this.#life.begin(() => this.#turns.take(() => this.#start()));
+    await this.#server.start();
   }
 
   /** Stops and starts the server. Connections are dropped, but sessions, znodes and the clock are kept. */
   async restart(): Promise<void> {
-    this.#go();
-    await this.#life.begin(() =>
-      this.#turns.take(async () => {
-        await this.#stop();
-        await this.#start();
-      }),
-    );
+    this.resume();
+    await this.#server.restart();
   }
 
   /**
@@ -156,9 +151,9 @@ export class TestServer implements AsyncDisposable {
    */
   close(): Promise<void> {
     return this.#life.end(async () => {
-      this.#go();
+      this.resume();
       await this.#clients.close();
-      await this.#turns.take(() => this.#stop());
+      await this.#server.stop();
       await this.#storage.remove();
     });
   }
@@ -167,29 +162,18 @@ export class TestServer implements AsyncDisposable {
     return this.close();
   }
 
-  #go(): void {
-    this.#time.go();
-    this.#side.go();
-  }
-
-  async #stop(): Promise<void> {
-    const server = this.#server;
-    this.#server = undefined;
-    await server?.close();
-  }
-
-  async #start(): Promise<void> {
-    if (this.#server !== undefined) return;
+  async #launch(): Promise<RunningServer> {
     const { disk, dataDir } = this.#storage;
     const { log } = this.#options;
-    this.#server = await startServer(testConfig(entriesOf(this.#options, dataDir, this.#port)), {
+    const server = await startServer(testConfig(entriesOf(this.#options, dataDir, this.#port)), {
       disk,
       clock: this.#time,
       timer: this.#time,
       listen: this.#side.listen,
       ...(log === undefined ? {} : { log: withAllLevels(log) }),
     });
-    this.#port = this.#server.clientPort!;
+    this.#port = server.clientPort!;
+    return server;
   }
 }
 
