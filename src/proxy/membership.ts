@@ -1,14 +1,10 @@
+import { isLoopback } from "../base/hosts.ts";
 import type { Log } from "../base/ports.ts";
 import type { Client } from "../client/client.ts";
 import { connectLazily } from "../client/connect.ts";
 import { formatAddress, type ServerAddress } from "../client/connect-string.ts";
 import type { EnsembleConfig } from "../client/ensemble-config.ts";
 import type { ConnectOptions } from "../client/options.ts";
-
-/** Whether only this machine can reach `host`. */
-export function isLoopback(host: string): boolean {
-  return /^(localhost|127(\.\d+){3}|::1|0:0:0:0:0:0:0:1)$/i.test(host);
-}
 
 /**
  * Returns the client addresses of all members, or none if the configuration cannot replace the given servers: it lacks

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
+import { isLoopback } from "../../base/hosts.ts";
 import type { Log } from "../../base/ports.ts";
 import { dialOptions } from "../../client/connect.ts";
 import { formatAddress, parseConnectString, type ServerAddress } from "../../client/connect-string.ts";
-import { isLoopback } from "../../proxy/membership.ts";
 import { type ProxyCredentials, SessionProxy } from "../../proxy/proxy.ts";
 import { ProcessLog } from "../../server/logging/process-log.ts";
 import { nodeClock, nodeRng, nodeTimer } from "../../server/node-ports.ts";
