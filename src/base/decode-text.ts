@@ -53,9 +53,9 @@ export class TextLines {
   #isRecognized = false;
   #utf16: Utf16 | undefined;
   /** The incomplete last line. Unless the encoding is UTF-16, it holds one character per raw byte. */
-  #begun = "";
+  #partialLine = "";
   /** Whether the last chunk ended in CR, so that a following LF is part of the same line ending. */
-  #isBehindReturn = false;
+  #isAfterReturn = false;
 
   push(piece: Uint8Array): string[] {
     this.#bytes = Buffer.concat([this.#bytes, piece]);
@@ -66,7 +66,7 @@ export class TextLines {
   /** Ends the stream and returns the remaining lines, including an unterminated last one. */
   end(): string[] {
     const lines = this.#take();
-    return this.#begun === "" ? lines : [...lines, this.#decoded(this.#begun)];
+    return this.#partialLine === "" ? lines : [...lines, this.#decoded(this.#partialLine)];
   }
 
   #take(): string[] {
@@ -80,9 +80,11 @@ export class TextLines {
     this.#bytes = this.#bytes.subarray(bytes.length);
     const text = this.#utf16 === undefined ? bytes.toString("latin1") : decodeUtf16(bytes, this.#utf16);
     if (text === "") return [];
-    const lines = (this.#begun + (this.#isBehindReturn ? text.replace(/^\n/, "") : text)).split(LINE_END);
-    this.#isBehindReturn = text.endsWith("\r");
-    this.#begun = lines.pop() ?? "";
+    const lines = (this.#partialLine + (this.#isAfterReturn ? text.replace(/^\n/, "") : text)).split(
+      LINE_END,
+    );
+    this.#isAfterReturn = text.endsWith("\r");
+    this.#partialLine = lines.pop() ?? "";
     return lines.map((line) => this.#decoded(line));
   }
 

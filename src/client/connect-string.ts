@@ -1,4 +1,5 @@
 import { integer, listOf, nonEmptyString, parts, type Schema, string } from "../base/arguments/index.ts";
+import { hostAndPort } from "../base/hosts.ts";
 import { validatePath } from "../protocol/path.ts";
 import { MisuseError } from "./errors.ts";
 
@@ -33,8 +34,7 @@ const SRV_SCHEME = /^dns-srv:\/\//i;
 /** Formats an address as `host:port`, with brackets around an IPv6 address. */
 export function formatAddress(server: ServerAddress): string {
   address.check(server, "formatAddress", "server");
-  const { host, port } = server;
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+  return hostAndPort(server.host, server.port);
 }
 
 /**

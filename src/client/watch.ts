@@ -88,9 +88,8 @@ export class Watch implements AsyncIterable<WatchEvent | GapEvent>, AsyncDisposa
 
   #keep(event: WatchEvent | GapEvent): void {
     if (this.#events.length >= EVENTS_MAX) {
-      const afterZxid = undefined;
       this.#events.length = 0;
-      this.#events.push({ type: "gap", path: this.path, reason: "overflow", afterZxid });
+      this.#events.push({ type: "gap", path: this.path, reason: "overflow", afterZxid: undefined });
     }
     this.#events.push(event);
   }

@@ -68,13 +68,13 @@ export function decodeInitialMessage(bytes: Uint8Array): readonly [InitialMessag
   const foreign = foreignHello(reader.readInt());
   if (foreign !== undefined) throw new ElectionWireError(foreign);
   reader.position = 0;
-  const version = readLong(reader, "sid");
+  const version = readLong(reader);
   if (version >= 0) return [{ sid: version, addresses: [] }, 8]; // Servers before 3.5 send only their id.
   if (version !== VERSION_1 && version !== VERSION_2) {
     throw new ElectionWireError(`an initial message of version ${version}`);
   }
   if (reader.remaining < HEADER_BYTES - 8) return undefined;
-  const sid = readLong(reader, "sid");
+  const sid = readLong(reader);
   const length = reader.readInt();
   if (length < 1 || length > ADDRESS_BYTES_MAX) {
     throw new ElectionWireError(`an initial message with ${length} bytes of addresses`);
@@ -84,12 +84,11 @@ export function decodeInitialMessage(bytes: Uint8Array): readonly [InitialMessag
   return [{ sid, addresses: text.split("|").map(parseAddress).filter(isDialable) }, HEADER_BYTES + length];
 }
 
-function readLong(reader: JuteReader, what: string): number {
+function readLong(reader: JuteReader): number {
   const { hi, lo } = reader.readInt64();
   const value = hi * 0x1_0000_0000 + (lo >>> 0);
   if (hi === NO_SID_HI) throw new ElectionWireError("an observer without an id: give it a myid of its own");
-  if (!Number.isSafeInteger(value))
-    throw new ElectionWireError(`an initial message with a ${what} out of range`);
+  if (!Number.isSafeInteger(value)) throw new ElectionWireError("an initial message with a sid out of range");
   return value;
 }
 

@@ -71,15 +71,15 @@ export function encodeFeedRequest(request: FeedRequest): Uint8Array {
 }
 
 /** Returns the whole frame of a reply. */
-export function encodeFeedReply(feed: number, answer: FeedPage | FeedEndedError): Uint8Array {
+export function encodeFeedReply(feed: number, outcome: FeedPage | FeedEndedError): Uint8Array {
   const fields =
-    answer instanceof FeedEndedError
-      ? { endCode: answer.code, endMessage: answer.message, from: "", events: [] }
+    outcome instanceof FeedEndedError
+      ? { endCode: outcome.code, endMessage: outcome.message, from: "", events: [] }
       : {
           endCode: "",
           endMessage: "",
-          from: answer.from,
-          events: answer.events.map((event) => ({ reason: "", ...event })),
+          from: outcome.from,
+          events: outcome.events.map((event) => ({ reason: "", ...event })),
         };
   return reservedFrame(FEED_XID, (writer) => {
     writer.writeZxid(ZXID_ZERO);
@@ -89,11 +89,11 @@ export function encodeFeedReply(feed: number, answer: FeedPage | FeedEndedError)
 }
 
 /** Reads what follows the reply header. The result shares no memory with the frame. @throws JuteError */
-export function readFeedReply(reader: JuteReader): { feed: number; answer: FeedPage | FeedEndedError } {
+export function readFeedReply(reader: JuteReader): { feed: number; outcome: FeedPage | FeedEndedError } {
   const { feed, endCode, endMessage, from, events } = FeedReply.read(reader);
   if (endCode !== "")
-    return { feed, answer: new FeedEndedError(endCode as FeedEndedError["code"], endMessage) };
-  return { feed, answer: { from, events: (events ?? []).map(eventOf) } };
+    return { feed, outcome: new FeedEndedError(endCode as FeedEndedError["code"], endMessage) };
+  return { feed, outcome: { from, events: (events ?? []).map(eventOf) } };
 }
 
 function eventOf({ reason, ...fields }: ValueOf<typeof Event>): ChangeEvent {

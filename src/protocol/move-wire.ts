@@ -79,9 +79,9 @@ export function isMoveProbe({ sessionId, passwd }: ConnectRequest): boolean {
 }
 
 /** Returns the lowest position that a server can replay from, if this whole frame accepts a probe. */
-export function journalStartOf(answer: Uint8Array): Zxid | undefined {
-  const isReady = intAt(answer, 4) === MOVE_XID && intAt(answer, 16) === MoveNotice.ready;
-  return isReady ? zxidFromHalves(intAt(answer, 8), intAt(answer, 12)) : undefined;
+export function journalStartOf(reply: Uint8Array): Zxid | undefined {
+  const isReady = intAt(reply, 4) === MOVE_XID && intAt(reply, 16) === MoveNotice.ready;
+  return isReady ? zxidFromHalves(intAt(reply, 8), intAt(reply, 12)) : undefined;
 }
 
 /** Whether a client's first frame, which may be malformed, uses the extension. */

@@ -34,12 +34,12 @@ export function answerWord(
   word: string,
   argument: Buffer,
 ): void {
-  const answer = ownAnswer(context, word);
-  if (answer === undefined) forward(context, client, Buffer.concat([Buffer.from(word), argument]));
-  else client.send(Buffer.from(answer), true);
+  const reply = ownReply(context, word);
+  if (reply === undefined) forward(context, client, Buffer.concat([Buffer.from(word), argument]));
+  else client.send(Buffer.from(reply), true);
 }
 
-function ownAnswer(context: WordContext, word: string): string | undefined {
+function ownReply(context: WordContext, word: string): string | undefined {
   if (word === "srvr") return srvrText(context.status());
   if (word === "ruok") return context.status().isReady ? "imok" : `${NOT_SERVING}\n`;
   if (word === "isro")
@@ -48,9 +48,9 @@ function ownAnswer(context: WordContext, word: string): string | undefined {
 }
 
 function forward({ pool, dialer, timer }: WordContext, client: ClientConnection, command: Buffer): void {
-  let isAnswered = false;
+  let hasReply = false;
   const end = (): void => {
-    client.send(Buffer.from(isAnswered ? "" : `${NOT_SERVING}\n`), true);
+    client.send(Buffer.from(hasReply ? "" : `${NOT_SERVING}\n`), true);
   };
   const [server] = pool.ranked();
   if (server === undefined) {
@@ -64,7 +64,7 @@ function forward({ pool, dialer, timer }: WordContext, client: ClientConnection,
   const link = dialer.dial(server.target, {
     opened: () => link.write(command),
     received(bytes) {
-      isAnswered = true;
+      hasReply = true;
       const taken = client.sendPart(Buffer.from(bytes));
       if (taken === undefined) return;
       link.pause();

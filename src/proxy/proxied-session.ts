@@ -57,14 +57,14 @@ export class ProxiedSession {
   readonly #sasl: ExternalLogin | undefined;
   readonly #replies: FrameReader;
   #link: MovingLink;
-  /** The server's answer to the handshake, while the client may still replace the proxy's SASL login by its own. */
+  /** The server's reply to the handshake, while the client may still replace the proxy's SASL login by its own. */
   #granted: Buffer | undefined;
   #server: PooledServer<ProxiedSession> | undefined;
   /** The server that has last accepted the session. A failed move is reported as its loss. */
   #home: PooledServer<ProxiedSession> | undefined;
   #socket: SocketLink | undefined;
   /** Whether the current server has sent anything. */
-  #hasHeard = false;
+  #hasReceived = false;
   /** The server to which the session was last asked to move. */
   #destination: DialTarget | undefined;
   #phase: "new" | "connecting" | "reconnecting" | "connected" | "closing" | "ended" = "new";
@@ -123,16 +123,16 @@ export class ProxiedSession {
     return this.#link.mayChooseToMove;
   }
 
-  /** Whether the server owes the session an answer. */
+  /** Whether the server owes the session a reply. */
   get isWaiting(): boolean {
     return (
-      !this.#hasHeard || ((this.#unanswered > 0 || this.#awaitsPing) && this.#socket?.isPaused === false)
+      !this.#hasReceived || ((this.#unanswered > 0 || this.#awaitsPing) && this.#socket?.isPaused === false)
     );
   }
 
   /** Leaves a server that has failed its health check, unless the client could notice that. */
   leaveSilentServer(): void {
-    if (this.#hasHeard) this.#link.suspectServer();
+    if (this.#hasReceived) this.#link.suspectServer();
     else this.#socket?.abort({ kind: "timeout", message: "does not answer" });
   }
 
@@ -283,7 +283,7 @@ export class ProxiedSession {
     const socket = dialer.dial(target, {
       opened: () => handler.opened(),
       received: (bytes) => {
-        if (socket === this.#socket) this.#hasHeard = true;
+        if (socket === this.#socket) this.#hasReceived = true;
         if (server !== undefined) server.hasSent = true;
         handler.received(bytes);
       },
@@ -296,7 +296,7 @@ export class ProxiedSession {
     if (hasFailed && this.#server !== undefined) this.#context.pool.suspect(this.#server);
     this.#server?.sessions.delete(this);
     this.#server = this.#socket = undefined;
-    this.#hasHeard = this.#awaitsDrain = false;
+    this.#hasReceived = this.#awaitsDrain = false;
   }
 
   #moved(pauseMs: number): void {
@@ -328,7 +328,7 @@ export class ProxiedSession {
     this.#phase = "ended";
     this.#link.close();
     this.#sasl?.close();
-    this.#leaveServer(!this.#hasHeard);
+    this.#leaveServer(!this.#hasReceived);
     this.#context.replies.flush();
     this.#client.release();
   }

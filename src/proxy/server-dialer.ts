@@ -43,7 +43,7 @@ export class ServerDialer {
   /** Sends `srvr`, which is the only four-letter word that servers allow by default. Never rejects. */
   check(server: DialTarget): Promise<CheckResult> {
     return new Promise((resolve) => {
-      let answer = "";
+      let reply = "";
       let cancel: () => void;
       const done = (result: CheckResult): void => {
         cancel();
@@ -52,28 +52,26 @@ export class ServerDialer {
       };
       const wait = (steps: number): void => {
         if (steps > 0) cancel = this.#timer.after(CHECK_MS / CHECK_STEPS, () => wait(steps - 1));
-        else done(answer === "" ? { health: "silent", problem: "does not answer" } : resultOf(answer));
+        else done(reply === "" ? { health: "silent", problem: "does not answer" } : resultOf(reply));
       };
       wait(CHECK_STEPS);
       const link = this.dial(server, {
         opened: () => link.write(Buffer.from("srvr")),
         received(bytes) {
-          answer += Buffer.from(bytes).toString();
-          if (answer.length > CHECK_CHARACTERS_MAX) done(resultOf(answer));
+          reply += Buffer.from(bytes).toString();
+          if (reply.length > CHECK_CHARACTERS_MAX) done(resultOf(reply));
         },
-        closed: ({ message }) =>
-          done(answer === "" ? { health: "down", problem: message } : resultOf(answer)),
+        closed: ({ message }) => done(reply === "" ? { health: "down", problem: message } : resultOf(reply)),
       });
     });
   }
 }
 
-function resultOf(answer: string): CheckResult {
-  const mode = /^Mode: (\S+)/m.exec(answer)?.[1];
+function resultOf(reply: string): CheckResult {
+  const mode = /^Mode: (\S+)/m.exec(reply)?.[1];
   if (mode === "proxy") return { health: "proxy", problem: "is a proxy, not a server" };
   if (mode === "read-only") return { health: "readOnly", problem: "is read-only" };
-  // A server that refuses the word is at least running, and a handshake will show the rest.
-  if (mode !== undefined || answer.includes("not in the whitelist"))
-    return { health: "serving", problem: "" };
+  // A server that rejects the word is at least running, and a handshake will show the rest.
+  if (mode !== undefined || reply.includes("not in the whitelist")) return { health: "serving", problem: "" };
   return { health: "down", problem: "is not serving requests" };
 }

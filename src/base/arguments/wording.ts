@@ -33,7 +33,7 @@ export function literal(value: string | number | bigint | boolean): string {
 export function describeValue(value: unknown, isSecret = false): string {
   switch (typeof value) {
     case "string":
-      if (!value.isWellFormed()) return `a string with ${halfLetter(value)}`;
+      if (!value.isWellFormed()) return `a string with ${describeLoneSurrogate(value)}`;
       return `a string${isSecret ? "" : ` (${literal(value)})`}`;
     case "number":
     case "bigint":
@@ -50,7 +50,7 @@ export function describeValue(value: unknown, isSecret = false): string {
 }
 
 /** Describes the position of the first lone surrogate in `text`. */
-function halfLetter(text: string): string {
+function describeLoneSurrogate(text: string): string {
   const at = text.search(/\p{Surrogate}/u);
   return `half a surrogate pair at offset ${at}, which UTF-8 cannot hold: was it cut there?`;
 }

@@ -46,7 +46,7 @@ export interface FeedClient {
 export class FeedConnection {
   readonly client: FeedClient;
   readonly #frameBytesMax: number;
-  readonly #waiting = new Map<number, (answer: FeedOutcome) => void>();
+  readonly #waiting = new Map<number, (outcome: FeedOutcome) => void>();
   /** The history queries that are open on the current link, each with the callback of its latest request. */
   readonly #queries = new Map<number, (outcome: HistoryOutcome) => void>();
   #current: { readonly link: ClientLink; readonly handler: ClientLinkHandler } | undefined;
@@ -77,7 +77,7 @@ export class FeedConnection {
 
   /** Closes one feed or history query. */
   forget(id: number): void {
-    this.#answer(id, "lost");
+    this.#settle(id, "lost");
     this.#queries.get(id)?.("lost");
     this.#send(
       this.#queries.delete(id)
@@ -133,7 +133,7 @@ export class FeedConnection {
     } catch (cause) {
       const message = `a reply of the change feed is malformed or over replyBytesMax: ${(cause as Error).message}`;
       const error = new ConnectionError("protocol", message, { server: this.client.server, cause });
-      this.#answerAll(error);
+      this.#settleAll(error);
       this.#endQueries(error);
       this.moveOn(message);
       return;
@@ -151,12 +151,12 @@ export class FeedConnection {
     if (xid === HISTORY_XID) return this.#takeHistory(err, reader);
     if (err === ErrorCode.UNIMPLEMENTED) {
       const message = `${this.client.server} has no change feed, so it is Apache ZooKeeper or an older Menagerie. Use watch() there.`;
-      this.#answerAll(new FeedError("UNIMPLEMENTED", message));
+      this.#settleAll(new FeedError("UNIMPLEMENTED", message));
       return true;
     }
     if (err !== ErrorCode.OK) return false;
-    const { feed, answer } = readFeedReply(reader);
-    this.#answer(feed, answer);
+    const { feed, outcome } = readFeedReply(reader);
+    this.#settle(feed, outcome);
     return true;
   }
 
@@ -178,16 +178,16 @@ export class FeedConnection {
 
   #lost(): void {
     this.#current = undefined;
-    this.#answerAll("lost");
+    this.#settleAll("lost");
     this.#endQueries("lost");
   }
 
-  #answerAll(answer: FeedOutcome): void {
-    for (const feed of this.#waiting.keys()) this.#answer(feed, answer);
+  #settleAll(outcome: FeedOutcome): void {
+    for (const feed of this.#waiting.keys()) this.#settle(feed, outcome);
   }
 
-  #answer(feed: number, answer: FeedOutcome): void {
-    this.#waiting.get(feed)?.(answer);
+  #settle(feed: number, outcome: FeedOutcome): void {
+    this.#waiting.get(feed)?.(outcome);
     this.#waiting.delete(feed);
   }
 }

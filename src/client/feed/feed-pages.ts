@@ -18,23 +18,23 @@ export async function* feedPages(
   let rejections = 0;
   let pagesInARow = 0;
   while (!signal.aborted) {
-    const answer = await connection.sendRequest({ ...request, from }, signal);
-    if (answer instanceof ConnectionError) throw answer;
-    if (answer === "lost" || answer instanceof Error) {
+    const outcome = await connection.sendRequest({ ...request, from }, signal);
+    if (outcome instanceof ConnectionError) throw outcome;
+    if (outcome === "lost" || outcome instanceof Error) {
       pagesInARow = 0;
-      if (answer === "lost" || answer.code === "TOOSLOW") continue;
-      if (++rejections >= attemptsMax(answer.code, serverCount()))
-        throw answer instanceof FeedEndedError ? new FeedError(answer.code, answer.message) : answer;
-      connection.moveOn(answer.message);
-    } else if (from !== "state" && isReset(answer) && ++rejections < serverCount()) {
+      if (outcome === "lost" || outcome.code === "TOOSLOW") continue;
+      if (++rejections >= attemptsMax(outcome.code, serverCount()))
+        throw outcome instanceof FeedEndedError ? new FeedError(outcome.code, outcome.message) : outcome;
+      connection.moveOn(outcome.message);
+    } else if (from !== "state" && isReset(outcome) && ++rejections < serverCount()) {
       // A server that was synchronised by a snapshot lacks changes that the others still have.
       pagesInARow = 0;
       connection.moveOn("it no longer has the changes that a feed needs");
     } else {
       // A server sends its first page before it knows whether it can serve the feed.
-      if (++pagesInARow > 1 || answer.events.length > 0) rejections = 0;
-      from = answer.from;
-      yield answer;
+      if (++pagesInARow > 1 || outcome.events.length > 0) rejections = 0;
+      from = outcome.from;
+      yield outcome;
     }
   }
 }

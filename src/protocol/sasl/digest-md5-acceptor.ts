@@ -26,7 +26,7 @@ export interface DigestAcceptorOptions {
 export class DigestMd5Acceptor implements SaslAcceptor {
   readonly #options: DigestAcceptorOptions;
   readonly #nonce: string;
-  #phase: "new" | "challenged" | "over" = "new";
+  #phase: "new" | "challenged" | "done" = "new";
 
   constructor(options: DigestAcceptorOptions) {
     this.#options = options;
@@ -35,10 +35,10 @@ export class DigestMd5Acceptor implements SaslAcceptor {
 
   /** The first token may hold anything, as with Java. */
   answer(token: Uint8Array): SaslStep {
-    if (this.#phase === "over") return rejected("the exchange is over, and its nonce is used up");
+    if (this.#phase === "done") return rejected("the exchange is over, and its nonce is used up");
     if (this.#phase === "challenged") {
-      this.#phase = "over";
-      return this.#judge(token);
+      this.#phase = "done";
+      return this.#verify(token);
     }
     this.#phase = "challenged";
     const { realm } = this.#options;
@@ -51,7 +51,7 @@ export class DigestMd5Acceptor implements SaslAcceptor {
     return { kind: "challenge", token: Buffer.from(fields.join(","), "utf8") };
   }
 
-  #judge(token: Uint8Array): SaslStep {
+  #verify(token: Uint8Array): SaslStep {
     if (token.length > RESPONSE_BYTES_MAX)
       return rejected(`the response has ${token.length} bytes, more than ${RESPONSE_BYTES_MAX}`);
     const fields = parseDirectives(token);

@@ -70,7 +70,7 @@ export class Campaign {
     for (;;) {
       try {
         await deadline.until(connectedAgain(this.#client));
-        if (before !== undefined && (await this.#isThere(before, deadline)))
+        if (before !== undefined && (await this.#isStillOurs(before, deadline)))
           return await this.#contention.waitTurn(before, deadline);
         return await this.#contention.acquire(deadline);
       } catch (error) {
@@ -83,7 +83,7 @@ export class Campaign {
     }
   }
 
-  async #isThere(place: OwnedZnode, deadline: Deadline): Promise<boolean> {
+  async #isStillOurs(place: OwnedZnode, deadline: Deadline): Promise<boolean> {
     const stat = await retry(() => this.#client.exists(place.path, deadline.options));
     return stat?.czxid === place.stat.czxid && isSession(this.#client, stat.ephemeralOwner);
   }
