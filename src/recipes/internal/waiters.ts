@@ -13,7 +13,13 @@ export class Waiters {
   /** Resolves at the next {@link notify}. Rejects at once if the work has failed. */
   async wait(deadline: Deadline): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure.error;
-    await deadline.until(new Promise<void>((resolve) => this.#waiting.add(resolve)));
+    let wake = (): void => {};
+    try {
+      await deadline.until(new Promise<void>((resolve) => this.#waiting.add((wake = resolve))));
+    } finally {
+      // A call that has given up must not count as the recipient of an error.
+      this.#waiting.delete(wake);
+    }
   }
 
   notify(): void {

@@ -190,6 +190,22 @@ describe("a znode that can no longer be maintained is reported", () => {
     await eventually(() => errors.length > 0);
     expect(errors[0]).toMatchObject({ code: "NOAUTH" });
   });
+
+  it("also after a call has given up waiting for it", async () => {
+    await using world = await RecipeWorld.start();
+    const [zk, other] = await Promise.all([world.client(), world.client()]);
+    await other.createAll("/r/n", { mode: "ephemeral" });
+    await close(other, "/r");
+    const errors: unknown[] = [];
+    await using node = new PersistentNode(zk, "/r/n", { onError: (error) => errors.push(error) });
+    const abort = new AbortController();
+    const started = node.start({ signal: abort.signal });
+    abort.abort();
+    await expect(started).rejects.toMatchObject({ name: "AbortError" });
+    await other.delete("/r/n");
+    await eventually(() => errors.length > 0);
+    expect(errors).toMatchObject([{ code: "NOAUTH" }]);
+  });
 });
 
 it("closing the client is not an error for its recipes", async () => {
