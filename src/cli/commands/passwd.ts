@@ -8,7 +8,7 @@ import {
   renameSync,
   rmSync,
   statSync,
-  writeSync,
+  writeFileSync,
 } from "node:fs";
 import { decodeText } from "../../base/decode-text.ts";
 import type { Secret } from "../../base/secret.ts";
@@ -100,7 +100,7 @@ function replace(file: string, text: string): void {
   const descriptor = openSync(temporary, "wx", old === undefined ? NEW_FILE_MODE : old.mode & 0o777);
   try {
     try {
-      writeSync(descriptor, text);
+      writeFileSync(descriptor, text);
       fsyncSync(descriptor);
     } finally {
       closeSync(descriptor);
