@@ -1,5 +1,7 @@
 // The dashboard's pages use this file too, so it must not depend on Node.js.
 
+import { isCode } from "../protocol/is-code.ts";
+
 /** An action has foreseen that it would fail, and has changed nothing. */
 export class ActionError extends Error {
   override readonly name: string = "ActionError";
@@ -10,6 +12,11 @@ export class ActionError extends Error {
     super(message);
     this.code = code;
   }
+}
+
+/** Waits for a call whose rejection with `code` is as good as its success. */
+export async function tolerating(code: string, call: Promise<unknown>): Promise<void> {
+  await call.catch((error) => (isCode(error, code) ? undefined : Promise.reject(error)));
 }
 
 /** How far an action has come. */

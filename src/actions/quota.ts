@@ -1,8 +1,8 @@
-import type { Client, Stat } from "../client/index.ts";
+import type { Client } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf, parentOf, QUOTA_PATH, ZOOKEEPER_PATH } from "../protocol/path.ts";
 import type { QuotaNumbers } from "../protocol/quota-text.ts";
-import type { ChildLister } from "./walk/list-children.ts";
+import { tolerating } from "./action-error.ts";
 import { walk } from "./walk/walk.ts";
 
 const LIMITS_NAME = "zookeeper_limits";
@@ -26,14 +26,8 @@ export function limitsText({ count, bytes, countHardLimit, byteHardLimit }: Quot
 /** The text of a new stats znode. The server counts the usage when the znode is created. */
 const INITIAL_STATS = "count=0,bytes=0";
 
-/** The calls that the quota functions need. */
-export interface QuotaClient extends ChildLister {
-  exists(path: string): Promise<Stat | null>;
-  delete(path: string): Promise<void>;
-}
-
 /** A descendant of `path` that has a quota. Quotas cannot be nested. */
-export async function quotaBelow(client: ChildLister, path: string): Promise<string | undefined> {
+export async function quotaBelow(client: Client, path: string): Promise<string | undefined> {
   const root = QUOTA_PATH + path;
   try {
     for (const { path: at, children } of (await walk(client, root)).values())
@@ -45,7 +39,7 @@ export async function quotaBelow(client: ChildLister, path: string): Promise<str
 }
 
 /** The highest ancestor of `path` that has a quota. */
-export async function quotaAbove(client: QuotaClient, path: string): Promise<string | undefined> {
+export async function quotaAbove(client: Client, path: string): Promise<string | undefined> {
   let at = "/";
   for (const name of path.split("/").slice(1, -1)) {
     at = childOf(at, name);
@@ -55,25 +49,18 @@ export async function quotaAbove(client: QuotaClient, path: string): Promise<str
 }
 
 /** Gives `path` its first quota. The caller has checked that it nests with no other. */
-export async function createQuota(
-  client: Pick<Client, "create" | "exists">,
-  path: string,
-  limits: QuotaNumbers,
-): Promise<void> {
+export async function createQuota(client: Client, path: string, limits: QuotaNumbers): Promise<void> {
   let at = ZOOKEEPER_PATH;
   for (const name of (QUOTA_PATH + path).split("/").slice(2)) {
     at = childOf(at, name);
-    if ((await client.exists(at)) !== null) continue;
-    await client.create(at, { data: null }).catch((error: unknown) => {
-      if (!isCode(error, "NODEEXISTS")) throw error;
-    });
+    if ((await client.exists(at)) === null) await tolerating("NODEEXISTS", client.create(at, { data: null }));
   }
   await client.create(limitsPath(path), { data: limitsText(limits) });
   await client.create(statsPath(path), { data: INITIAL_STATS });
 }
 
 /** Removes the quota of `path`, and the znodes of the quota tree that become empty. */
-export async function removeQuota(client: QuotaClient, path: string): Promise<void> {
+export async function removeQuota(client: Client, path: string): Promise<void> {
   const root = QUOTA_PATH + path;
   for (const name of (await client.children(root)).children) await client.delete(childOf(root, name));
   for (let at: string | undefined = root; at !== undefined && at !== QUOTA_PATH; at = parentOf(at)) {

@@ -18,12 +18,7 @@ import {
   type Suggestion,
   WRITERS_REPORT_PATH,
 } from "../protocol/rules.ts";
-import { ActionError } from "./action-error.ts";
-
-export type RuleClientCalls = Pick<
-  Client,
-  "get" | "getAcl" | "setAcl" | "children" | "create" | "delete" | "multi" | "whoAmI" | "sync"
->;
+import { ActionError, tolerating } from "./action-error.ts";
 
 const NEEDS_ADMINISTRATOR =
   "Only an administrator may see and change the rules: a super user, or a user to whom the ACL of / gives all " +
@@ -33,16 +28,16 @@ const NEEDS_LEADER =
   "server the leader, or log in as a super user.";
 
 /** The report of the client's server. Undefined if that server does not know rules. @throws ActionError */
-export async function readRules(client: RuleClientCalls): Promise<RulesReport | undefined> {
+export async function readRules(client: Client): Promise<RulesReport | undefined> {
   return readReport(client, RULES_REPORT_PATH);
 }
 
 /** The writers that the client's server has seen. Undefined if it does not know rules. @throws ActionError */
-export function readWriters(client: RuleClientCalls): Promise<SubtreeWriters[] | undefined> {
+export function readWriters(client: Client): Promise<SubtreeWriters[] | undefined> {
   return readReport(client, WRITERS_REPORT_PATH);
 }
 
-async function readReport<T>(client: RuleClientCalls, path: string): Promise<T | undefined> {
+async function readReport<T>(client: Client, path: string): Promise<T | undefined> {
   try {
     return JSON.parse(new TextDecoder().decode((await client.get(path)).data!));
   } catch (error) {
@@ -52,9 +47,9 @@ async function readReport<T>(client: RuleClientCalls, path: string): Promise<T |
 }
 
 /** The rules as they are now, from a server that must know them. @throws ActionError */
-export async function currentRules(client: RuleClientCalls): Promise<RulesReport> {
+export async function currentRules(client: Client): Promise<RulesReport> {
   // A blocked client may not even sync, and the read then explains what is needed.
-  await client.sync("/").catch((error) => (isCode(error, "NOAUTH") ? undefined : Promise.reject(error)));
+  await tolerating("NOAUTH", client.sync("/"));
   const report = await readRules(client);
   if (report !== undefined) return report;
   throw new ActionError("This is an Apache or older server, which does not know rules.", "UNIMPLEMENTED");
@@ -67,7 +62,7 @@ export async function currentRules(client: RuleClientCalls): Promise<RulesReport
  * @throws ActionError
  */
 export async function addRule(
-  client: RuleClientCalls,
+  client: Client,
   rule: Omit<StoredRule, "by">,
   replaced?: RuleStatus,
 ): Promise<string> {
@@ -100,7 +95,7 @@ export async function addRule(
 }
 
 /** Replaces a report-only rule with one that is enforced. Resolves with the new id. @throws ActionError */
-export async function enforceRule(client: RuleClientCalls, id: string): Promise<string> {
+export async function enforceRule(client: Client, id: string): Promise<string> {
   const old = storedRule(await currentRules(client), id);
   if (old.reportOnly !== true)
     throw new ActionError(`Rule ${id} is not in report-only mode.`, "BADARGUMENTS");
@@ -108,7 +103,7 @@ export async function enforceRule(client: RuleClientCalls, id: string): Promise<
 }
 
 /** Removes all of these rules, or none. Resolves with them. @throws ActionError */
-export async function removeRules(client: RuleClientCalls, ids: readonly string[]): Promise<RuleStatus[]> {
+export async function removeRules(client: Client, ids: readonly string[]): Promise<RuleStatus[]> {
   const report = await currentRules(client);
   const rules = [...new Set(ids)].map((id) => storedRule(report, id));
   await explained(() => client.multi(rules.map(({ znode }) => op.delete(znode!))));
@@ -171,20 +166,16 @@ export function suggestRules(
   });
 }
 
-async function authorOf(client: RuleClientCalls): Promise<string> {
+async function authorOf(client: Client): Promise<string> {
   const names = (await client.whoAmI()).map(({ scheme, user }) => `${scheme}:${user}`);
   return names.find((name) => !/^(ip|super):/.test(name)) ?? names[0]!;
 }
 
 /** Menagerie admits administrators whatever this ACL says. It is for members that know only ACLs. */
-async function administratorsAcl(client: RuleClientCalls): Promise<readonly ACL[]> {
+async function administratorsAcl(client: Client): Promise<readonly ACL[]> {
   const { acl } = await client.getAcl("/");
   const named = acl.filter(({ id, perms }) => id.scheme !== "world" && (perms & Perms.admin) !== 0);
   return named.length > 0 ? named : CREATOR_ACL;
-}
-
-async function tolerating(code: "NODEEXISTS" | "NONODE", write: Promise<unknown>): Promise<void> {
-  await write.catch((error) => (isCode(error, code) ? undefined : Promise.reject(error)));
 }
 
 /** The caller is known to be an administrator, so only a leader that goes by the ACLs can deny its write. */
