@@ -14,6 +14,8 @@ const HEADLINES: Readonly<Record<string, (path: string) => string>> = {
   BADVERSION: (path) => `The version of ${path} is not the expected one`,
   INVALIDACL: (path) => `Invalid ACL for ${path}`,
   BADARGUMENTS: (path) => `Invalid arguments for ${path}`,
+  APIERROR: (path) =>
+    `The server rejected the request${path && ` for ${path}`} with APIERROR: the tree has reached the memory limit of the servers (treeMemoryLimit): delete znodes`,
   QUOTAEXCEEDED: (path) => `Quota exceeded: ${path}`,
   NOAUTH: (path) =>
     `Insufficient permission: ${path}\nPass credentials with --auth-file, --auth or MENAGERIE_AUTH. If you have, an administrator can check the ACL and \`menagerie rule list\`.`,

@@ -134,6 +134,8 @@ test("a write to a full tree is rejected with the limit, through every front end
     expect(await importAll(full, { root: "/b", znodes: [{ path: "", data: text }] }), name).toContain(
       "treeMemoryLimit",
     );
+  const entries = Array.from({ length: 5000 }, (_, index) => `ip:10.0.${index >> 8}.${index & 255}:r`);
+  expect(await ACL_CHANGES.menagerie!(full, "/a", entries.join())).toContain("treeMemoryLimit");
 });
 
 test("tree --json prints branches of any depth", async () => {
