@@ -1,4 +1,6 @@
 import { Argument, Command, CommanderError, InvalidArgumentError, Option } from "commander";
+import { terminalSafeJson } from "../../base/text.ts";
+import { printableData } from "../../tools/printable.ts";
 import type { Output } from "../output.ts";
 import { CliError, CliExit } from "./cli-error.ts";
 import {
@@ -53,7 +55,11 @@ export async function runCommandLine(
     const known = error instanceof CliError ? error : (await import("./wording.ts")).menagerieError(error);
     if (known === undefined) throw error;
     const { message, code, exitCode } = known;
-    context.output.err(`${isJson ? JSON.stringify({ error: { message, code, exitCode } }) : message}\n`);
+    // A message may quote a name from a file or a server.
+    const text = isJson
+      ? terminalSafeJson(JSON.stringify({ error: { message, code, exitCode } }))
+      : message.split(/\r?\n/).map(printableData).join("\n");
+    context.output.err(`${text}\n`);
     return exitCode;
   }
 }

@@ -5,6 +5,7 @@ import type { BeforeAndAfter, ChangeLine, HistoricalZnodeJson, HistoryLine } fro
 import { printableData } from "../../tools/printable.ts";
 import { hexRows } from "../print/hex-dump.ts";
 import type { Painter } from "../print/painter.ts";
+import { jsonLine } from "../views/view-context.ts";
 import type { HistoricalContext } from "./historical-context.ts";
 
 /** Comparing can take quadratic time. After this time the whole text counts as replaced. */
@@ -22,7 +23,7 @@ export function printLine(
   authorName?: string,
 ): void {
   const isResult = line.type !== "note" && line.type !== "range" && line.type !== "hidden";
-  for (const text of isJson ? [JSON.stringify(line)] : textOf(line, paint, authorName))
+  for (const text of isJson ? [jsonLine(line)] : textOf(line, paint, authorName))
     console[isResult ? "out" : "err"](text);
 }
 
@@ -85,7 +86,7 @@ function author(
   name: string | undefined,
 ): string {
   if (session === "0x0") return "the server";
-  const client = clientName === undefined ? "" : `, client ${JSON.stringify(clientName)}`;
+  const client = clientName === undefined ? "" : `, client ${jsonLine(clientName)}`;
   const user = users.length > 0 ? `, user ${users.join(" or ")}` : "";
   return printableData(
     `${name === undefined ? "" : `${name}, `}session ${session}${client}${user}${addresses.length > 0 ? `, from ${addresses.join(" or ")}` : ""}`,

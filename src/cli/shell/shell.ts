@@ -1,8 +1,9 @@
 import { parseConnectTarget } from "../../client/connect-string.ts";
+import { printableData } from "../../tools/printable.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { HISTORY_COMMANDS, type HistoryCommandName, isHistorical } from "../history/usage.ts";
 import { guardedClient } from "../session/guarded-client.ts";
-import { viewOutput } from "../views/view-context.ts";
+import { jsonLine, viewOutput } from "../views/view-context.ts";
 import type { CommandContext, ShellCommand, ShellControl, ShellOptions } from "./command.ts";
 import { COMMANDS, type CommandRow, commandNamed, historicalRow } from "./command-table.ts";
 import { adviceFor, isLibraryName, withQuotedData } from "./output/advice.ts";
@@ -164,8 +165,10 @@ export class Shell implements ShellControl {
 
   #printError({ message, code, exitCode }: CliError, isJson: boolean): void {
     const { console, paint } = this.options;
-    if (isJson) console.err(JSON.stringify({ error: { message, code, exitCode } }));
-    else for (const line of message.split("\n")) console.err(line === "" ? line : paint.red(line));
+    if (isJson) console.err(jsonLine({ error: { message, code, exitCode } }));
+    else
+      for (const line of message.split("\n"))
+        console.err(line && paint.red(paint.isTerminal ? printableData(line) : line));
   }
 
   /** Prints a suggested correction after Apache's error message. */

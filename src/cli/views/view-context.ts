@@ -1,3 +1,4 @@
+import { terminalSafeJson } from "../../base/text.ts";
 import type { Client } from "../../client/client.ts";
 import type { Console } from "../output.ts";
 import type { Painter } from "../print/painter.ts";
@@ -40,5 +41,5 @@ export class JsonText {
 
 /** The line that `--json` prints for a command's result. */
 export function jsonLine(result: unknown): string {
-  return result instanceof JsonText ? result.text : JSON.stringify(result);
+  return terminalSafeJson(result instanceof JsonText ? result.text : JSON.stringify(result));
 }

@@ -543,3 +543,20 @@ test("an import spends no more on a sequence counter than its size allows, and w
   });
   expect((await zk.exists(root))!.cversion).toBeLessThan(10);
 });
+
+test("control characters of a value or of an imported file are never printed raw", async () => {
+  const [root, controls] = [await newTree(0), "\x1b[2J\x9b2J"];
+  await zk.set(root, controls);
+  const exported = { root, znodes: [{ path: "/a", data: null, acl: [`digest:${controls}:x:r`] }] };
+  const { isTTY } = process.stdout;
+  onTestFinished(() => void Object.assign(process.stdout, { isTTY }));
+  process.stdout.isTTY = true;
+  const printed = [
+    (await menagerie("get", root, "--json")).out,
+    (await menagerie("history", root, "--json")).out,
+    await IMPORTS.menagerie!(at, exported),
+    await IMPORTS.shell!(at, exported),
+  ];
+  const isEscaped = (text = "") => text.includes("2J") && !text.includes("\x1b[2J") && !text.includes("\x9b");
+  expect(printed.map(isEscaped)).toEqual([true, true, true, true]);
+});
