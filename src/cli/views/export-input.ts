@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { readFile } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
 import { parseExport, type SubtreeExport } from "../../actions/export/export-format.ts";
-import { decodeFile } from "../../base/decode-text.ts";
+import { type DecodedText, decodeFile } from "../../base/decode-text.ts";
 import { CliError } from "../frame/cli-error.ts";
 
 /** A string cannot be much longer. */
@@ -19,7 +19,7 @@ export async function readExport(file: string, warn?: (line: string) => void): P
  */
 export function decodeExport(bytes: Uint8Array, file: string, warn?: (line: string) => void): SubtreeExport {
   const plain = unzipped(bytes, file);
-  const { text, encoding } = decodeFile(plain);
+  const { text, encoding } = decoded(plain, file);
   if (!encoding.startsWith("utf16") && !isUtf8(plain))
     warn?.(
       `${file} is not saved as UTF-8: it is read as Western European text. If characters are wrong, save it as UTF-8 and import it again, overwriting the data`,
@@ -33,6 +33,15 @@ export async function readBytes(file: string): Promise<Uint8Array> {
     return await readFile(file);
   } catch (error) {
     throw new CliError(`cannot read ${file}: ${(error as Error).message}`);
+  }
+}
+
+function decoded(bytes: Uint8Array, file: string): DecodedText {
+  try {
+    return decodeFile(bytes);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ERR_STRING_TOO_LONG") throw error;
+    throw new CliError(`${file} exceeds the limit of 512 MiB of JSON. Import smaller subtrees`);
   }
 }
 

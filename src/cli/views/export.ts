@@ -23,7 +23,15 @@ export async function exportToFile(
     context.err(
       `The server hides the password hashes in ${masked} of the ACLs, so import cannot create those znodes. Log in as a user with the admin permission and export again`,
     );
-  const text = terminalSafeJson(JSON.stringify(exported, null, 2));
+  let text: string;
+  try {
+    text = terminalSafeJson(JSON.stringify(exported, null, 2));
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    throw new CliError(
+      `The export of ${path} exceeds the limit of 512 MiB of JSON. Export smaller subtrees, or use menagerie copy or backup`,
+    );
+  }
   if (file === undefined || file === "-") {
     context.out(text);
     return exported;

@@ -1,6 +1,8 @@
 // Cost follows the job, through every front end. The server counts requests and bytes, so nothing is timed.
 
+import { constants } from "node:buffer";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { decodeExport } from "../../../src/cli/views/export-input.ts";
 import { showTree } from "../../../src/cli/views/tree.ts";
 import { jsonLine } from "../../../src/cli/views/view-context.ts";
 import { ServerOffer } from "../../../src/client/bulk/server-offer.ts";
@@ -146,4 +148,21 @@ test("tree --json prints branches of any depth", async () => {
   const text = jsonLine(await showTree("/", { levels: undefined, stat: false }, context));
   const chain = `${'{"name":"a","children":['.repeat(3000)}${"]}".repeat(3000)}`;
   expect(text === `{"name":"/","children":[${chain},{"name":"b","children":[]}]}`).toBe(true);
+});
+
+test("an export or an import that does not fit into a string is rejected with the limit", async () => {
+  // A real subtree of that size would take too long.
+  const { stringify } = JSON;
+  const spy = vi.spyOn(JSON, "stringify").mockImplementation((value, ...rest) => {
+    if (value?.znodes !== undefined) throw new RangeError("Invalid string length");
+    return stringify(value, ...rest);
+  });
+  onTestFinished(() => spy.mockRestore());
+  expect(await at.menagerie("export", "/zookeeper/quota")).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("512 MiB"),
+  });
+  expect(() => decodeExport(Buffer.alloc(constants.MAX_STRING_LENGTH + 1).fill("{}", 0, 2), "f")).toThrow(
+    "512 MiB",
+  );
 });
