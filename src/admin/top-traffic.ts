@@ -62,10 +62,16 @@ export interface TrafficView {
    */
   visiblePath(path: string, isMissingOpen: boolean): string;
   showsIdentity(client: ClientLabel): boolean;
+  /** Whether the rules let the caller read the path, whatever its ACL says. */
+  rulesAllow(path: string): boolean;
 }
 
 /** The view of a caller who may not access the data at all. */
-export const NO_ACCESS: TrafficView = { visiblePath: () => "/", showsIdentity: () => false };
+export const NO_ACCESS: TrafficView = {
+  visiblePath: () => "/",
+  showsIdentity: () => false,
+  rulesAllow: () => false,
+};
 
 /** The default and the highest number of entries for each measure. */
 export const TOP_ENTRIES_DEFAULT = 10;

@@ -42,7 +42,7 @@ const FRESH_MS = 2000;
 /** Names rarely change, so pages that only label sessions accept an older list. */
 const NAMES_FRESH_MS = 10_000;
 
-/** Gives the viewer's permissions for identities. Only a dashboard inside a server is sent any that need them. */
+/** Gives the viewer's permissions for identities and paths. Only a dashboard inside a server needs them. */
 export type ViewSource = () => Promise<TrafficView | undefined>;
 
 /** What the members have reported about all sessions. */
@@ -117,6 +117,7 @@ export class SessionDirectory {
 
   /**
    * One session. The servers' lists ignore ACLs, so a name is only passed on if the visitor may list its parent.
+   * A dashboard inside a server also gets the paths that rules hide, so it has to leave those out itself.
    *
    * @param listable picks the paths whose children the visitor may see
    */
@@ -130,11 +131,15 @@ export class SessionDirectory {
       const allowed = await listable(items.map(pathOf));
       return items.filter((item) => allowed.has(pathOf(item)));
     };
-    const parent = (path: string): string => parentOf(path) ?? "/";
+    const visiblePaths = async (all: readonly string[] | undefined): Promise<string[]> => {
+      const paths = await visible(all, (path) => parentOf(path) ?? "/");
+      const view = paths.length > 0 ? await viewOf?.() : undefined;
+      return paths.filter((path) => view?.rulesAllow(path) ?? true).sort();
+    };
     return {
       summary,
-      ephemerals: (await visible(inventory.ephemerals?.get(id), parent)).sort(),
-      watches: (await visible(watchesOf(inventory, id), parent)).sort(),
+      ephemerals: await visiblePaths(inventory.ephemerals?.get(id)),
+      watches: await visiblePaths(watchesOf(inventory, id)),
       waitsFor: await visible(othersIn(inventory, inventory.waiting.get(id), "holders"), ({ path }) => path),
       holdsUp: await visible(othersIn(inventory, inventory.holding.get(id), "waiters"), ({ path }) => path),
       elections: await visible(inventory.elections.get(id), ({ path }) => path),

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { connect } from "../../../src/client/index.ts";
+import { addRule } from "../../../src/actions/rules.ts";
+import { CREATOR_ACL, connect, OPEN_ACL } from "../../../src/client/index.ts";
 import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
@@ -181,4 +182,23 @@ test("the listings of ephemerals and watches show a restricted subtree only to i
       "/open",
     ]);
   }
+});
+
+test("the dashboard's page of a session leaves out the top of a restricted subtree too", async () => {
+  await using server = await startWithDashboard();
+  await initAdmin(server.address);
+  const owner = await clientOf(server.address, "root");
+  for (const path of ["/hidden", "/open", "/private"]) {
+    await owner.create(path, { mode: "ephemeral", acl: path === "/private" ? CREATOR_ACL : OPEN_ACL });
+    await owner.get(path, { watch() {} });
+  }
+  await addRule(owner, { rule: "subtree /hidden read=nobody" });
+  const api = new DashboardCaller(server.port);
+  await until("the server is read", async () => (await api.call("overview")).members[0]!.zxid, 30_000);
+  const detail = () => api.call("session", { id: String(owner.session!.id) });
+  // An ACL does not hide the name of its own znode.
+  const shown = ["/open", "/private"];
+  expect(await detail()).toMatchObject({ ephemerals: shown, watches: shown });
+  await api.signIn({ user: "root", password: "s3cr3t" });
+  expect(await detail()).toMatchObject({ ephemerals: ["/hidden", ...shown], watches: ["/hidden", ...shown] });
 });

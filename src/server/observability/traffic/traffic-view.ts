@@ -31,6 +31,7 @@ export function trafficView(
   return {
     visiblePath,
     mayRead,
+    rulesAllow: (path) => policy.rulesAllow(path),
     showsIdentity: ({ private_paths: paths }) =>
       paths === undefined || isAdministrator || (paths.length > 0 && paths.every(mayRead)),
   };
