@@ -8,7 +8,6 @@ import { isCode } from "../protocol/is-code.ts";
 import { childOf, parentOf } from "../protocol/path.ts";
 import { RULES_PATH } from "../protocol/rules.ts";
 import { ZXID_NONE } from "../protocol/zxid.ts";
-import { isMasked } from "./acl-entry.ts";
 import type { RejectedWrite } from "./import/import-target.ts";
 import { absence } from "./walk/paced-walk.ts";
 import { aclToEntries } from "./znode-values.ts";
@@ -66,10 +65,7 @@ export class Permissions {
   /** Whether the caller may change the ACL that a znode has now. */
   async allowsSetAcl(path: string, acl: readonly ACL[], aversion: number): Promise<boolean> {
     if (grantsAnyone(acl, Perms.admin)) return true;
-    const entries = aclToEntries(acl);
-    // The server hides password hashes only from those who lack the permission.
-    if (entries.some(isMasked)) return false;
-    const key = `setAcl ${entries}`;
+    const key = `setAcl ${aclToEntries(acl)}`;
     if (!this.#known.has(key)) {
       try {
         await this.#client.setAcl(path, acl, { aversion: (aversion ^ 0x4000_0000) & 0x7fff_ffff });

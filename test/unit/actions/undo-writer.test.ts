@@ -4,7 +4,7 @@ import { addToPlan, dropReachedCounters, emptyPlan } from "../../../src/actions/
 import { scheduleUndo, type Write } from "../../../src/actions/undo/undo-schedule.ts";
 import { batchesOf, StalePlanError, UndoWriter } from "../../../src/actions/undo/undo-writer.ts";
 import { aclToEntries } from "../../../src/actions/znode-values.ts";
-import { op } from "../../../src/client/index.ts";
+import { op, parseAcl } from "../../../src/client/index.ts";
 import type { StepLine } from "../../../src/protocol/history.ts";
 import { ABORTED, actionWorld, NEVER_ABORTED } from "../../support/clients/action-world.ts";
 
@@ -98,6 +98,14 @@ test.each([
   const failure = await run().catch(({ message }: Error) => message);
   expect(failure).toEqual(reason && expect.stringContaining(reason));
   expect(await world.ann.exists(root)).toMatchObject(reason ? { aversion: 0 } : { aversion: 1, version: 1 });
+});
+
+test("an undo replaces an ACL that really holds a masked hash", async () => {
+  const [root, old] = [await world.plant("/a"), stateOf()];
+  await world.ann.setAcl(root, parseAcl("digest:bob:x:cdrwa,auth::cdrwa"));
+  const steps = [await changing("setData", `${root}/a`, old), await changing("setACL", root, old)];
+  await (await prepared(steps)).run();
+  expect(aclToEntries((await world.zk.getAcl(root)).acl)).toEqual(OPEN);
 });
 
 test("batches that must be split never separate writes that belong together", () => {
