@@ -11,7 +11,7 @@ import {
   sortedByPath,
 } from "../export/export-format.ts";
 import { countersFor } from "./import-counters.ts";
-import { checkQuotas, type Growth } from "./import-quotas.ts";
+import { type Growth, quotaExcess } from "./import-quotas.ts";
 import { type Existing, IMPORT_BATCH_MAX, type ImportTarget, type ImportWrite } from "./import-target.ts";
 import { charsOf, tryWrites } from "./import-trial.ts";
 
@@ -81,7 +81,9 @@ export async function planImport(
   const growths = levelsOf(writes)
     .flat()
     .map((write) => growthOf(write, oldLengths.get(write.path)));
-  await checkQuotas(target, growths, signal);
+  const excess = await quotaExcess(target, growths, signal);
+  if (excess !== undefined)
+    throw new ImportError(`${excess}. Raise or delete the quota, or make room`, "QUOTAEXCEEDED");
   const warnings = otherAcls.length === 0 ? [] : [otherAclWarning(otherAcls)];
   if (exposing.size > 0)
     warnings.push(

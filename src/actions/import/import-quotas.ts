@@ -1,6 +1,5 @@
 import { batches } from "../../base/batches.ts";
 import { parentOf, QUOTA_PATH } from "../../protocol/path.ts";
-import { ImportError } from "../export/export-format.ts";
 import { type Existing, IMPORT_BATCH_MAX, type ImportTarget } from "./import-target.ts";
 
 /** What one write adds to the usage of a quota. */
@@ -24,15 +23,15 @@ const MEASURES = [
 /**
  * Compares writes with the hard quotas. A trial cannot, because the server checks each write of a multi on its own.
  * @param growths in the order of the writes
- * @throws {@link ImportError} if the usage would exceed a hard limit at any point
+ * @returns a sentence about the first hard limit that the usage would exceed at any point
  */
-export async function checkQuotas(
+export async function quotaExcess(
   target: ImportTarget,
   growths: readonly Growth[],
   signal: AbortSignal,
-): Promise<void> {
+): Promise<string | undefined> {
   const quotas = await quotasAbove(target, growths, signal);
-  if (quotas.size === 0) return;
+  if (quotas.size === 0) return undefined;
   // A write counts only towards the deepest quota. Cutting the paths keeps the search short in a deep tree.
   const lengthMax = [...quotas.keys()].reduce((most, { length }) => Math.max(most, length), 0);
   const owned = new Map([...quotas.keys()].map((path): [string, Growth[]] => [path, []]));
@@ -50,12 +49,10 @@ export async function checkQuotas(
         if (growth[measure] > 0) peak = Math.max(peak, total);
       }
       if (peak > limit)
-        throw new ImportError(
-          `${path} would grow from ${used} to ${peak} ${unit}, and its hard quota is ${limit}. Raise or delete the quota, or make room`,
-          "QUOTAEXCEEDED",
-        );
+        return `${path} would grow from ${used} to ${peak} ${unit}, and its hard quota is ${limit}`;
     }
   }
+  return undefined;
 }
 
 /** Descends the quota tree along the written paths, so that an import without quotas costs one lookup. */

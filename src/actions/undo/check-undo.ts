@@ -3,32 +3,29 @@ import type { StepLine } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
 import { ActionError } from "../action-error.ts";
 import { clientTarget } from "../import/client-target.ts";
-import { checkQuotas, type Growth } from "../import/import-quotas.ts";
+import { type Growth, quotaExcess } from "../import/import-quotas.ts";
 import { checkRules, guardOf, Permissions } from "../permissions.ts";
 import { aclFromEntries } from "../znode-values.ts";
-import type { Schedule, UndoTxn } from "./undo-schedule.ts";
-import { batchesOf } from "./undo-writer.ts";
+import type { UndoTxn } from "./undo-schedule.ts";
 
 const VERBS = { create: "create", delete: "delete", set: "write" } as const;
 
 /**
- * Splits a schedule into txns. Unless it is one atomic txn, the ACLs, rules and hard quotas must allow all of them.
- * @throws {@link ActionError} or KeeperError if the undo would stop midway
+ * Checks the txns of an undo against the ACLs, rules and hard quotas, and resolves with warnings.
+ * @throws {@link ActionError} or KeeperError if the server would reject one of them
  */
 export async function checkUndo(
   client: Client,
-  { early, acls, late, finalAcls }: Schedule,
+  txns: readonly UndoTxn[],
   signal: AbortSignal,
-): Promise<UndoTxn[]> {
-  const txns = [...batchesOf(early, client), ...acls, ...batchesOf(late, client), ...finalAcls];
-  if (txns.length <= 1) return txns;
-  const steps = [...early, ...acls, ...late, ...finalAcls].flatMap(({ step }) => step ?? []);
+): Promise<string[]> {
+  if (txns.length === 0) return [];
+  const steps = txns.flat().flatMap(({ step }) => step ?? []);
   await checkRules(client, "undo", () => steps.flatMap(({ path }) => parentOf(path) ?? []));
   await checkAcls(client, txns, steps, signal);
-  await checkQuotas(clientTarget(client), steps.map(growthOf), signal).catch((error: unknown) => {
-    throw error instanceof ActionError ? rejected(error.message, error.code) : error;
-  });
-  return txns;
+  // A client cannot see whether quotas are enforced, and by default they are not.
+  const excess = await quotaExcess(clientTarget(client), steps.map(growthOf), signal);
+  return excess === undefined ? [] : [`${excess}. With enforceQuota, the undo may stop there`];
 }
 
 /** Follows the ACLs through the txns, because a restored ACL can take away a permission that a later txn needs. */
@@ -45,7 +42,7 @@ async function checkAcls(
   const requireRestored = async (path: string, perms: number, verb: string): Promise<void> => {
     const { acl, near } = restored.get(path)!;
     if (!(await permissions.wouldGrant(acl, perms, near)))
-      throw rejected(`The old ACL of ${path} would not let you ${verb}`, "NOAUTH");
+      throw new ActionError(`The old ACL of ${path} would not let you ${verb}`, "NOAUTH");
   };
   for (const txn of txns) {
     signal.throwIfAborted();
@@ -54,7 +51,7 @@ async function checkAcls(
       const before = present.get(path)!;
       if (restored.has(path)) await requireRestored(path, Perms.admin, "change its ACL");
       else if (!(await permissions.allowsSetAcl(path, aclFromEntries(before.acl), before.stat.aversion)))
-        throw rejected(`You may not change the ACL of ${path}`, "NOAUTH");
+        throw new ActionError(`You may not change the ACL of ${path}`, "NOAUTH");
       restored.set(path, { acl, near: path });
       continue;
     }
@@ -69,7 +66,7 @@ async function checkAcls(
       const before = present.get(guard.path);
       if (restored.has(guard.path)) await requireRestored(guard.path, guard.perms, verb);
       else if (!(await permissions.allows(operation, before && aclFromEntries(before.acl))))
-        throw rejected(`You may not ${verb}`, "NOAUTH");
+        throw new ActionError(`You may not ${verb}`, "NOAUTH");
       if (operation.type === "create")
         restored.set(operation.path, {
           acl: operation.acl!,
@@ -82,8 +79,4 @@ async function checkAcls(
 function growthOf({ op, path, before, after }: StepLine): Growth {
   const bytes = op === "setACL" ? 0 : (after?.stat.dataLength ?? 0) - (before?.stat.dataLength ?? 0);
   return { path, count: Number(op === "create") - Number(op === "delete"), bytes };
-}
-
-function rejected(reason: string, code: string | undefined): ActionError {
-  return new ActionError(`${reason}. Nothing was changed.`, code);
 }

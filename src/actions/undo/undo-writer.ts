@@ -6,7 +6,14 @@ import { parentOf } from "../../protocol/path.ts";
 import type { Stat } from "../../protocol/records/data.ts";
 import { asOneOperation } from "../operation.ts";
 import { ADVANCE_MAX, advanceCounter, isDenied, statOf } from "../sequence-counter.ts";
-import { opens, type Raise, type UndoAclStep, type UndoTxn, type Write } from "./undo-schedule.ts";
+import {
+  opens,
+  type Raise,
+  type Schedule,
+  type UndoAclStep,
+  type UndoTxn,
+  type Write,
+} from "./undo-schedule.ts";
 
 /** The most operations in one batch of a phase that does not fit into one multi. */
 const BATCH_OPERATIONS = 1000;
@@ -27,6 +34,11 @@ interface Expected {
   version?: number;
   /** The sequence counter of a znode that gains readers. It reveals that a child was created. */
   counter?: number;
+}
+
+/** The txns of a schedule, in their order. */
+export function txnsOf({ early, acls, late, finalAcls }: Schedule, client: Client): UndoTxn[] {
+  return [...batchesOf(early, client), ...acls, ...batchesOf(late, client), ...finalAcls];
 }
 
 /** Splits writes into multis. They stay together if they fit into one, so that a small undo is atomic. */

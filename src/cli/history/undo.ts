@@ -1,8 +1,6 @@
-import { checkParents } from "../../actions/undo/check-parents.ts";
-import { checkUndo } from "../../actions/undo/check-undo.ts";
-import { addToPlan, dropReachedCounters, emptyPlan, type UndoPlan } from "../../actions/undo/undo-plan.ts";
-import { type Raise, scheduleUndo } from "../../actions/undo/undo-schedule.ts";
-import { StalePlanError, UndoWriter } from "../../actions/undo/undo-writer.ts";
+import { applyUndo, dryRunUndo, planUndo, type UndoPlan, UndoStoppedError } from "../../actions/undo/undo.ts";
+import type { Raise } from "../../actions/undo/undo-schedule.ts";
+import { StalePlanError } from "../../actions/undo/undo-writer.ts";
 import { counted } from "../../base/text.ts";
 import { KeeperError } from "../../client/errors.ts";
 import { trailingSequence } from "../../protocol/counter-marker.ts";
@@ -26,17 +24,17 @@ export async function undo(
   options: HistoricalOptions,
   context: HistoricalContext,
 ): Promise<void> {
-  const { client, console, isJson } = context;
+  const { client, console, isJson, signal } = context;
   const plan = await showPlan(query, isJson || options.dryRun === true, context);
-  const { steps, counters, conflicts, hasHidden } = plan;
-  if (client !== undefined) await dropReachedCounters(plan, client);
-  const schedule = scheduleUndo(steps, counters);
+  const { steps, schedule } = plan;
+  const { conflict: conflicts, hidden } = plan.counts;
   const raises = new Set([...schedule.early, ...schedule.late].flatMap(({ raise }) => raise ?? []));
-  for (const text of notesAbout(plan, [...raises])) printLine({ type: "note", text }, context);
+  const note = (text: string) => printLine({ type: "note", text }, context);
+  for (const text of notesAbout(plan, [...raises])) note(text);
   // An interrupted undo may have left nothing but counters.
   const count = steps.length || raises.size;
-  const finish = (applied: number, text: string) =>
-    console.out(isJson ? JSON.stringify({ type: "result", applied, conflicts, text }) : text);
+  const finish = (applied: number, text: string, rejection?: string) =>
+    console.out(isJson ? JSON.stringify({ type: "result", applied, conflicts, rejection, text }) : text);
   if (conflicts > 0 && (count === 0 || !options.partial)) {
     const advice = count > 0 ? " Add --partial to undo the rest." : "";
     throw new CliError(
@@ -45,35 +43,38 @@ export async function undo(
       "CONFLICT",
     );
   }
-  if (count === 0) return finish(0, `There is nothing to undo${hasHidden ? " in what you may read" : ""}.`);
-  if (options.dryRun) return finish(0, `${UNCHANGED}, because of --dry-run.`);
+  if (count === 0) return finish(0, `There is nothing to undo${hidden > 0 ? " in what you may read" : ""}.`);
+  if (options.dryRun) {
+    // The exit code stays 0, because somebody who may only read can list a plan for somebody who may write.
+    const { warnings = [], rejection } = client ? await dryRunUndo(client, plan, signal) : {};
+    warnings.forEach(note);
+    return finish(0, `${UNCHANGED}, because of --dry-run.`, rejection);
+  }
   if (client === undefined) {
     const text = `${UNCHANGED}, because a data directory is only read. Add --server HOST:PORT to make these changes there.`;
     if (options.yes) throw new CliError(text);
     return finish(0, text);
   }
-  const txns = await checkUndo(client, schedule, context.signal);
   const resume = resumeAdvice(query, plan);
-  if (txns.length > 1)
-    printLine(
-      { type: "note", text: `This takes ${txns.length} txns. If it is interrupted, ${resume}` },
-      context,
-    );
-  if (!options.yes) await confirm(count, context);
-  const isLong =
-    txns.length > LINES_MAX || txns.some((txn, at) => Array.isArray(txn) && Array.isArray(txns[at + 1]));
-  const progress = await progressOf(isLong, steps.length, context);
-  const writer = new UndoWriter(client, context.signal, progress.update);
-  try {
-    await writer.verify(steps);
-    await writer.run(query.path, txns);
-  } catch (error) {
-    throw failureOf(error, writer, steps.length, resume);
-  } finally {
-    progress.end();
-  }
-  reportCounters(writer, context);
-  const applied = steps.length || raises.size - writer.failedRaises.length;
+  let progress: Awaited<ReturnType<typeof progressOf>> | undefined;
+  const done = await applyUndo(client, query.path, plan, {
+    signal,
+    async confirm(txns, warnings) {
+      warnings.forEach(note);
+      if (txns.length > 1) note(`This takes ${txns.length} txns. If it is interrupted, ${resume}`);
+      if (!options.yes) await confirm(count, context);
+      const isLong =
+        txns.length > LINES_MAX || txns.some((txn, at) => Array.isArray(txn) && Array.isArray(txns[at + 1]));
+      progress = await progressOf(isLong, steps.length, context);
+    },
+    onProgress: (applied) => progress!.update(applied),
+  })
+    .catch((error: unknown) => {
+      throw error instanceof UndoStoppedError ? failureOf(error, steps.length, resume) : error;
+    })
+    .finally(() => progress?.end());
+  reportCounters(done.failedRaises, done.applied, context);
+  const applied = steps.length || raises.size - done.failedRaises.length;
   finish(applied, `Undone with ${counted(applied, "change")}.`);
 }
 
@@ -82,36 +83,24 @@ async function showPlan(
   showsAll: boolean,
   context: HistoricalContext,
 ): Promise<UndoPlan> {
-  const plan = emptyPlan();
   const totals = new Map<string, number>();
   const held: { line: HistoryLine; position: number }[] = [];
   const { client } = context;
   const lines = context.sendQuery(query);
-  for await (const line of client ? checkParents(applyRedactions(lines, client), client) : lines) {
-    addToPlan(plan, line);
-    if (!("counter" in line) && (line.type !== "range" || query.zxid === undefined)) {
-      const position = totals.get(line.type) ?? 0;
-      totals.set(line.type, position + 1);
-      if (showsAll) printLine(line, context);
-      else if (position < LINES_MAX) held.push({ line, position });
-    }
-  }
+  const plan = await planUndo(client, client ? applyRedactions(lines, client) : lines, (line) => {
+    if (line.type === "range" && query.zxid !== undefined) return;
+    const position = totals.get(line.type) ?? 0;
+    totals.set(line.type, position + 1);
+    if (showsAll) printLine(line, context);
+    else if (position < LINES_MAX) held.push({ line, position });
+  });
   for (const { line, position } of held)
     if (position < SAMPLE_LINES || totals.get(line.type)! <= LINES_MAX) printLine(line, context);
-  if (!context.isJson && [...totals.values()].some((total) => total > LINES_MAX))
-    context.console.out(summaryOf(plan, totals) + (showsAll ? "" : " Add --dry-run to list them all."));
+  if (!context.isJson && [...totals.values()].some((total) => total > LINES_MAX)) {
+    const counts = Object.entries(plan.counts).flatMap(([name, count]) => (count ? `${count} ${name}` : []));
+    context.console.out(`In all: ${counts.join(", ")}.${showsAll ? "" : " Add --dry-run to list them all."}`);
+  }
   return plan;
-}
-
-function summaryOf({ steps }: UndoPlan, totals: ReadonlyMap<string, number>): string {
-  const counts = [
-    ...["create", "delete", "setData", "setACL"].map((name) => [
-      name,
-      steps.filter(({ op }) => op === name).length,
-    ]),
-    ...["conflict", "skipped", "hidden"].map((name) => [name, totals.get(name)]),
-  ];
-  return `In all: ${counts.flatMap(([name, count]) => (count ? `${count} ${name}` : [])).join(", ")}.`;
 }
 
 function* notesAbout({ steps, counters }: UndoPlan, raises: readonly Raise[]): Generator<string> {
@@ -164,12 +153,8 @@ async function progressOf(
   };
 }
 
-function failureOf(
-  error: unknown,
-  { applied, hasWritten }: UndoWriter,
-  total: number,
-  resume: string,
-): CliError {
+function failureOf({ cause: error, progress }: UndoStoppedError, total: number, resume: string): CliError {
+  const { applied, hasWritten } = progress;
   const isRejected = error instanceof KeeperError;
   const isConflict = isRejected && ["BADVERSION", "NODEEXISTS", "NONODE", "NOTEMPTY"].includes(error.code);
   const cause = isConflict ? new StalePlanError(error.path) : (error as Error);
@@ -187,7 +172,7 @@ function failureOf(
 }
 
 /** @throws CliError if restored sequential children are left with a counter that is too low */
-function reportCounters({ failedRaises, applied }: UndoWriter, context: HistoricalContext): void {
+function reportCounters(failedRaises: readonly Raise[], applied: number, context: HistoricalContext): void {
   for (const { path, counter } of failedRaises) {
     const text = `The sequence counter of ${path} could not be raised to ${counter}. That needs the permissions CREATE and DELETE on it, and for a large counter ADMIN and a Menagerie leader`;
     printLine({ type: "note", text }, context);

@@ -1,15 +1,13 @@
-// Restores a znode or a subtree with the plan, the schedule and the writer of `menagerie undo`.
+// Restores a znode or a subtree with the action of `menagerie undo`.
 
 import { createHash } from "node:crypto";
-import { checkParents } from "../../actions/undo/check-parents.ts";
-import { checkUndo } from "../../actions/undo/check-undo.ts";
 import { lastDeletion } from "../../actions/undo/last-deletion.ts";
-import { addToPlan, dropReachedCounters, emptyPlan, type UndoPlan } from "../../actions/undo/undo-plan.ts";
-import { scheduleUndo } from "../../actions/undo/undo-schedule.ts";
-import { StalePlanError, UndoWriter } from "../../actions/undo/undo-writer.ts";
+import { applyUndo, dryRunUndo, planUndo, type UndoPlan, UndoStoppedError } from "../../actions/undo/undo.ts";
+import type { Raise } from "../../actions/undo/undo-schedule.ts";
+import { StalePlanError } from "../../actions/undo/undo-writer.ts";
 import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
 import type { Client } from "../../client/index.ts";
-import type { StepLine } from "../../protocol/history.ts";
+import type { ChangeLine, StepLine } from "../../protocol/history.ts";
 import { CallRejectedError, failureOf } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import { EXAMPLES_MAX, type Omission, type Pieces, type RestorePreview } from "../shared/api.ts";
@@ -35,15 +33,15 @@ export async function* previewRestore(
     ...target
   }: Target & { readonly from?: string | undefined; readonly zxid?: string | undefined },
 ): AsyncIterable<RestorePreview> {
-  if (zxid !== undefined) yield (await planRestore(client, target, { zxid })).preview;
-  else if (from !== undefined) yield (await planRestore(client, target, { from, to: "now" })).preview;
-  else {
-    const deletion = await lastDeletion((query) => sendHistoryQuery(client, query), target.path);
-    const { range } = (await planRestore(client, { ...target, scope: "znode" }, { zxid: deletion.zxid }))
-      .plan;
-    const { preview } = await planRestore(client, target, { from: range!.from, to: "now" });
-    yield { ...preview, fromTime: deletion.time };
+  let deletion: ChangeLine | undefined;
+  if (zxid === undefined && from === undefined) {
+    deletion = await lastDeletion((query) => sendHistoryQuery(client, query), target.path);
+    from = (await planRestore(client, { ...target, scope: "znode" }, { zxid: deletion.zxid })).preview.from;
   }
+  const reverted = zxid === undefined ? { from: from!, to: "now" } : { zxid };
+  const { plan, preview } = await planRestore(client, target, reverted);
+  const { warnings } = await dryRunUndo(client, plan, new AbortController().signal);
+  yield { ...preview, fromTime: deletion?.time ?? preview.fromTime, notes: [...preview.notes, ...warnings] };
 }
 
 /** Applies the plan that was previewed. It is computed again, so that the dashboard holds nothing between the calls. */
@@ -59,33 +57,29 @@ export async function* restore(
       "CONFLICT",
       `${request.path} has changed since the preview. Nothing was restored.`,
     );
-  const schedule = scheduleUndo(plan.steps, plan.counters);
-  let writer: UndoWriter | undefined;
+  let failedRaises: readonly Raise[] = [];
   const progress = withProgress(0, async (onProgress, signal) => {
-    const txns = await checkUndo(client, schedule, signal);
-    writer = new UndoWriter(client, signal, onProgress);
-    await writer.verify(plan.steps);
-    await writer.run(request.path, txns);
+    ({ failedRaises } = await applyUndo(client, request.path, plan, { signal, onProgress }));
   });
   try {
     for await (const applied of progress) yield { applied, warnings: [] };
   } catch (error) {
-    if (writer === undefined) throw error;
+    if (!(error instanceof UndoStoppedError)) throw error;
     const failure =
-      error instanceof StalePlanError
-        ? { code: "CONFLICT", message: `The restore stopped, because ${error.message}.` }
-        : failureOf(error);
-    if (failure === undefined) throw error;
-    const made = `${writer.applied} of ${plan.steps.length} changes are confirmed. Repeat the restore to finish it.`;
+      error.cause instanceof StalePlanError
+        ? { code: "CONFLICT", message: `The restore stopped, because ${error.cause.message}.` }
+        : failureOf(error.cause);
+    if (failure === undefined) throw error.cause;
+    const made = `${error.progress.applied} of ${plan.steps.length} changes are confirmed. Repeat the restore to finish it.`;
     throw new CallRejectedError(failure.code, `${failure.message} ${made}`);
   }
-  const warnings = writer!.failedRaises
+  const warnings = failedRaises
     .slice(0, EXAMPLES_MAX)
     .map(
       ({ path }) =>
         `The sequence counter of ${path} could not be restored, so new sequential children may collide with old ones. Repeat the restore with all permissions on it`,
     );
-  yield { applied: writer!.applied, warnings };
+  yield { applied: plan.steps.length, warnings };
 }
 
 async function planRestore(
@@ -93,51 +87,35 @@ async function planRestore(
   { path, scope }: Target,
   reverted: Reverted,
 ): Promise<{ plan: UndoPlan; preview: RestorePreview }> {
-  const plan = emptyPlan();
-  const counts = {
-    create: 0,
-    delete: 0,
-    setData: 0,
-    setACL: 0,
-    conflict: 0,
-    skipped: 0,
-    hidden: 0,
-    counter: 0,
-  };
   const [omissions, notes]: [Omission[], string[]] = [[], []];
   const hash = createHash("sha256");
-  let bytes = 0;
+  const listed = { conflict: 0, skipped: 0 };
+  let [size, bytes] = [0, 0];
   const lines = sendHistoryQuery(client, {
     queryType: "undo",
     path,
     depth: scope === "znode" ? 0 : -1,
     ...reverted,
   });
-  for await (const line of checkParents(lines, client)) {
-    addToPlan(plan, line);
+  const plan = await planUndo(client, lines, (line) => {
     if (line.type === "step") {
-      counts[line.op]++;
+      size++;
       bytes += line.path.length + bytesOf(line);
       hash.update(JSON.stringify([line.op, line.path, line.before?.stat.mzxid, line.before?.stat.aversion]));
-    } else if (line.type === "hidden") counts.hidden++;
-    else if (line.type === "conflict" || line.type === "skipped") {
-      if (counts[line.type]++ < EXAMPLES_MAX) omissions.push({ path: line.path, reason: line.reason });
-    } else if (line.type === "note" && !("counter" in line)) notes.push(line.text);
-    if (plan.steps.length > LIMITS.subtreeZnodesMax || bytes > LIMITS.subtreeBytesMax)
+    } else if (line.type === "conflict" || line.type === "skipped") {
+      if (listed[line.type]++ < EXAMPLES_MAX) omissions.push({ path: line.path, reason: line.reason });
+    } else if (line.type === "note") notes.push(line.text);
+    if (size > LIMITS.subtreeZnodesMax || bytes > LIMITS.subtreeBytesMax)
       throw tooLarge(path, "menagerie undo");
-  }
-  await dropReachedCounters(plan, client);
-  counts.counter = plan.counters.size;
+  });
   const steps = plan.steps
     .slice(0, EXAMPLES_MAX)
     .map((step) =>
       scope === "znode" && bytesOf(step) <= COMPARED_BYTES ? step : { op: step.op, path: step.path },
     );
   const range = { from: plan.range!.from, fromTime: plan.range!.fromTime ?? null, to: plan.range!.to };
-  return {
-    plan,
-    preview: { ...range, fingerprint: hash.digest("base64url"), counts, steps, omissions, notes },
-  };
+  const summary = { counts: { ...plan.counts, counter: plan.counters.size }, steps, omissions, notes };
+  return { plan, preview: { ...range, fingerprint: hash.digest("base64url"), ...summary } };
 }
 
 function bytesOf({ before, after }: StepLine): number {

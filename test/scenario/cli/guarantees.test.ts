@@ -22,6 +22,7 @@ import {
   MOVES,
   READS,
   startFrontEnds,
+  UNDO_DRY_RUNS,
   UNDOS,
   WRITES,
 } from "../../support/cli/front-ends.ts";
@@ -230,16 +231,33 @@ describe.each(rowsOf(UNDOS))("an undo through the %s", (name, undo) => {
     if (perms !== "cdrwa") await protect(`${root}/b0`, perms);
     const from = await overwriteLarge(root);
     await change(root);
+    expect(await UNDO_DRY_RUNS[name]!(at, root, from)).toMatch(/would be rejected: You may not .*\/b0/);
     expect(await UNDOS[name]!(at, root, { from })).toMatch(/You may not .*\/b0.* Nothing was changed/);
     expect((await zk.getText(root)).value).toBe("new");
   });
 
-  test("of several txns changes nothing if it would exceed a hard quota", async () => {
+  test("of several txns warns of a hard quota, and passes one that is not enforced", async () => {
     const root = await newTree(1);
     const from = await overwriteLarge(root);
     await createQuota(zk, root, { count: -1, bytes: -1, countHardLimit: -1, byteHardLimit: 1_000_000 });
-    expect(await UNDOS[name]!(at, root, { from })).toMatch(/hard quota is 1000000.* Nothing was changed/);
-    expect((await zk.getText(root)).value).toBe("new");
+    expect(await UNDO_DRY_RUNS[name]!(at, root, from)).toMatch(/hard quota is 1000000.*enforceQuota/);
+    expect([await undo(root, { from }), (await zk.exists(root))!.dataLength]).toEqual([true, 600_000]);
+    await zk.multi([root, `${root}/a`].map((path) => op.set(path, "new")));
+    expect((await menagerie("undo", root, "--from", from, "--yes")).err).toContain("With enforceQuota");
+  });
+
+  test("of one txn reports in a dry run whether it would be rejected, and changes no znode", async () => {
+    const root = await newTree(1);
+    const from = zxidText(zk.lastZxid);
+    await zk.set(root, "new");
+    const before = await zk.exists(root);
+    expect(await UNDO_DRY_RUNS[name]!(at, root, from)).not.toContain("rejected");
+    expect(await zk.exists(root)).toEqual(before);
+    const locked = await newTree(1);
+    await protect(locked, "cdra");
+    const since = zxidText(zk.lastZxid);
+    await zk.set(locked, "new");
+    expect(await UNDO_DRY_RUNS[name]!(at, locked, since)).toContain(`rejected: You may not write ${locked}`);
   });
 
   test("reverts only one of the creates of an ordinary client", async () => {
@@ -315,6 +333,8 @@ test("an action changes nothing if a rule restricts a part of its subtree", asyn
   const before = await state();
   for (const [index, fail] of failures.entries())
     expect([await fail(), await state()], `action ${index}`).toEqual([expect.any(String), before]);
+  const { code, out } = await ruled.menagerie("undo", "/t", "--from", from, "--dry-run", "--json");
+  expect([code, JSON.parse(out.trim().split("\n").at(-1)!).rejection]).toEqual([0, "NOAUTH"]);
   expect(await DELETES.menagerie!(ruled, "/t/a")).toBeUndefined();
 });
 

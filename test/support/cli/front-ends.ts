@@ -140,6 +140,20 @@ export const UNDOS: Table<[path: string, what?: { zxid?: string | undefined; fro
   },
 };
 
+/** Each resolves with the notes about the undo, unless the front end fails. */
+export const UNDO_DRY_RUNS: Table<[path: string, from: string], Promise<string>> = {
+  menagerie: (at, path, from) => notesOf(at.menagerie("undo", path, "--from", from, "--dry-run")),
+  shell: (at, path, from) => notesOf(at.shell("undo", path, "--from", from, "--dry-run")),
+  dashboard: async ({ dashboard }, path, from) =>
+    (await dashboard.pieces("restorePlan", { path, scope: "subtree", from }))[0]!.notes.join(),
+};
+
+async function notesOf(run: Promise<{ code: number; err: string }>): Promise<string> {
+  const { code, err } = await run;
+  if (code !== 0) throw new Error(err);
+  return err;
+}
+
 function undoLine(path: string, { zxid, from }: { zxid?: string | undefined; from?: string } = {}): string[] {
   return ["undo", ...(from === undefined ? [] : ["--from", from]), zxid ?? path, "--yes"];
 }

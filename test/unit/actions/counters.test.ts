@@ -2,13 +2,14 @@
 import { describe, expect, test, vi } from "vitest";
 import { clientTarget } from "../../../src/actions/import/client-target.ts";
 import { advanceCounter, raiseCounter } from "../../../src/actions/sequence-counter.ts";
-import { checkUndo } from "../../../src/actions/undo/check-undo.ts";
+import { applyUndo } from "../../../src/actions/undo/undo.ts";
 import { scheduleUndo } from "../../../src/actions/undo/undo-schedule.ts";
-import { StalePlanError, UndoWriter } from "../../../src/actions/undo/undo-writer.ts";
+import { StalePlanError } from "../../../src/actions/undo/undo-writer.ts";
 import { aclToEntries } from "../../../src/actions/znode-values.ts";
-import type { Client } from "../../../src/client/index.ts";
+import type { Client, WriteOp } from "../../../src/client/index.ts";
 import { COUNTER_MAX, counterOf } from "../../../src/protocol/counter-marker.ts";
 import type { StepLine } from "../../../src/protocol/history.ts";
+import { MARKER_CHECKS } from "../../../src/protocol/operation-marker.ts";
 import { actionWorld, intercept, LOST, lose, NEVER_ABORTED } from "../../support/clients/action-world.ts";
 
 const world = actionWorld();
@@ -81,10 +82,11 @@ test.each([
 
 describe("an undo", () => {
   async function undo(client: Client, steps: StepLine[], counters: Record<string, number> = {}) {
-    const schedule = scheduleUndo(steps, new Map(Object.entries(counters)));
-    const writer = new UndoWriter(client, NEVER_ABORTED, () => {});
-    await writer.verify(steps);
-    await writer.run("/", await checkUndo(client, schedule, NEVER_ABORTED));
+    const byPath = new Map(Object.entries(counters));
+    const plan = { steps, schedule: scheduleUndo(steps, byPath) } as never;
+    const writer = await applyUndo(client, "/", plan, { signal: NEVER_ABORTED, onProgress() {} }).catch(
+      (error: Error) => Promise.reject(error.cause ?? error),
+    );
     return { applied: writer.applied, failed: writer.failedRaises.map(({ counter }) => counter) };
   }
 
@@ -152,11 +154,21 @@ describe("an undo", () => {
       await changingAcl(root, ["ip:127.0.0.1:ra"]),
       creating(`${root}/a`, { mode: "ttl", ttlMs: 60_000_000 }),
     ];
-    const [multis, setAcls] = [vi.fn(), vi.fn()];
-    const client = intercept(intercept(world.zk, "multi", multis), "setAcl", setAcls);
+    const [committed, setAcls] = [[] as (readonly WriteOp[])[], vi.fn()];
+    const multi = async (operations: readonly WriteOp[]) => {
+      const results = await world.zk.multi(operations);
+      committed.push(operations);
+      return results;
+    };
+    const client = new Proxy(intercept(world.zk, "setAcl", setAcls), {
+      get: (target, name) => (name === "multi" ? multi : target[name as keyof Client]),
+    });
     expect(await undo(client, steps)).toEqual({ applied: 2, failed: [] });
-    expect(multis).toHaveBeenCalledWith([
-      expect.objectContaining({ mode: "persistent-ttl", ttlMs: 60_000_000 }),
+    const marker = (length: number) => Array(length).fill({ type: "check" });
+    expect(committed).toMatchObject([
+      marker(MARKER_CHECKS.begin),
+      [{ path: `${root}/a`, mode: "persistent-ttl", ttlMs: 60_000_000 }],
+      marker(MARKER_CHECKS.end),
     ]);
     expect(setAcls.mock.calls.map(([, , options]) => options)).toEqual([{ aversion: 0 }, { aversion: 1 }]);
     expect(aclToEntries((await world.zk.getAcl(root)).acl)).toEqual(["ip:127.0.0.1:ra"]);

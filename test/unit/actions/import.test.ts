@@ -3,10 +3,11 @@ import type { ExportedZnode } from "../../../src/actions/export/export-format.ts
 import { clientTarget } from "../../../src/actions/import/client-target.ts";
 import { countersFor } from "../../../src/actions/import/import-counters.ts";
 import { applyImport, decide, planImport } from "../../../src/actions/import/import-plan.ts";
-import { checkQuotas } from "../../../src/actions/import/import-quotas.ts";
+import { quotaExcess } from "../../../src/actions/import/import-quotas.ts";
 import { type ImportSubtreeOptions, importSubtree } from "../../../src/actions/import/import-subtree.ts";
 import type { ImportTarget, ImportWrite } from "../../../src/actions/import/import-target.ts";
 import { tryWrites } from "../../../src/actions/import/import-trial.ts";
+import { createQuota } from "../../../src/actions/quota.ts";
 import { advanceCounter, raiseCounter } from "../../../src/actions/sequence-counter.ts";
 import type { Client } from "../../../src/client/index.ts";
 import {
@@ -154,7 +155,7 @@ test("an import checks its target path, and every step stops when it is interrup
   const steps = [
     () => plan("/"),
     () => tryWrites(target, many(1), ABORTED),
-    () => checkQuotas(target, [{ path: "/a", count: 1, bytes: 0 }], ABORTED),
+    () => quotaExcess(target, [{ path: "/a", count: 1, bytes: 0 }], ABORTED),
     () => planned({ writes: many(1) }),
     () => planned({ raises: many(1) }),
   ];
@@ -209,10 +210,17 @@ test.each([
       path.includes("/q/n") ? "missing" : { quotaText: path.endsWith("limits") ? limits : stats },
     );
   const growths = sizes.map((bytes, at) => ({ path: `/q/n${at}`, count: 1, bytes }));
-  const error = await checkQuotas({ inspect } as never, growths, signal).catch((thrown) => thrown);
-  expect(error).toEqual(
-    problem && expect.objectContaining({ code: "QUOTAEXCEEDED", message: expect.stringContaining(problem) }),
-  );
+  const excess = await quotaExcess({ inspect } as never, growths, signal);
+  expect(excess).toEqual(problem && expect.stringContaining(problem));
+});
+
+test("an import that would exceed a hard quota is rejected", async () => {
+  const root = await world.plant();
+  await createQuota(world.zk, root, { count: -1, bytes: -1, countHardLimit: 2, byteHardLimit: -1 });
+  await expect(run(world.zk, root, many(2))).rejects.toMatchObject({
+    code: "QUOTAEXCEEDED",
+    message: `${root} would grow from 1 to 3 znodes, and its hard quota is 2. Raise or delete the quota, or make room`,
+  });
 });
 
 describe("a sequence counter", () => {

@@ -1,8 +1,9 @@
+import { Readable } from "node:stream";
 import { describe, expect, test, vi } from "vitest";
 import { checkUndo } from "../../../src/actions/undo/check-undo.ts";
-import { addToPlan, dropReachedCounters, emptyPlan } from "../../../src/actions/undo/undo-plan.ts";
+import { planUndo } from "../../../src/actions/undo/undo.ts";
 import { scheduleUndo, type Write } from "../../../src/actions/undo/undo-schedule.ts";
-import { batchesOf, StalePlanError, UndoWriter } from "../../../src/actions/undo/undo-writer.ts";
+import { batchesOf, StalePlanError, txnsOf, UndoWriter } from "../../../src/actions/undo/undo-writer.ts";
 import { aclToEntries } from "../../../src/actions/znode-values.ts";
 import { op, parseAcl } from "../../../src/client/index.ts";
 import type { StepLine } from "../../../src/protocol/history.ts";
@@ -32,7 +33,11 @@ async function prepared(steps: StepLine[], signal = NEVER_ABORTED) {
   const [schedule, onProgress] = [scheduleUndo(steps, new Map()), vi.fn()];
   const writer = new UndoWriter(world.ann, signal, onProgress);
   await writer.verify(steps);
-  const run = async () => writer.run("/", await checkUndo(world.ann, schedule, signal));
+  const run = async () => {
+    const txns = txnsOf(schedule, world.ann);
+    await checkUndo(world.ann, txns, NEVER_ABORTED);
+    await writer.run("/", txns);
+  };
   return { writer, run, onProgress };
 }
 
@@ -122,14 +127,12 @@ test("batches that must be split never separate writes that belong together", ()
 
 test("a plan keeps only the counters that are still too low", async () => {
   const [low, reached] = [await world.plant(), await world.plant("/a")];
-  const plan = emptyPlan();
-  for (const path of [low, reached, "/gone", "/restored"])
-    addToPlan(plan, { type: "note", text: "", path, counter: 1 } as never);
-  const range = { type: "range", from: "0x1", to: "0x2" } as const;
-  for (const line of [creating("/restored"), range, { type: "hidden", path: "/h" }])
-    addToPlan(plan, line as never);
-  await dropReachedCounters(plan, world.zk);
-  expect([[...plan.counters.keys()], plan.range, plan.hasHidden]).toEqual([[low, "/restored"], range, true]);
+  const counters = [low, reached, "/gone", "/restored"].map((path) => ({ type: "note", path, counter: 1 }));
+  const [range, onLine] = [{ type: "range", from: "0x1", to: "0x2" }, vi.fn()];
+  const others = [creating("/restored"), range, { type: "hidden", path: "/h" }];
+  const plan = await planUndo(world.zk, Readable.from([...counters, ...others]), onLine);
+  expect([[...plan.counters.keys()], plan.range]).toEqual([[low, "/restored"], range]);
+  expect(onLine.mock.calls.flat()).toEqual(others);
 });
 
 describe("a schedule", () => {

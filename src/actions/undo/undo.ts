@@ -1,0 +1,109 @@
+import { inParallel } from "../../base/concurrency.ts";
+import { type Client, KeeperError } from "../../client/index.ts";
+import { counterOf } from "../../protocol/counter-marker.ts";
+import type { HistoryLine, RangeLine, StepLine } from "../../protocol/history.ts";
+import { ActionError } from "../action-error.ts";
+import { statOf } from "../sequence-counter.ts";
+import { checkParents } from "./check-parents.ts";
+import { checkUndo } from "./check-undo.ts";
+import { type Schedule, scheduleUndo, type UndoTxn } from "./undo-schedule.ts";
+import { StalePlanError, txnsOf, UndoWriter } from "./undo-writer.ts";
+
+export interface UndoPlan {
+  readonly steps: readonly StepLine[];
+  readonly counts: Readonly<Record<StepLine["op"] | "conflict" | "skipped" | "hidden", number>>;
+  /** The old sequence counters that are lower now, by path. */
+  readonly counters: ReadonlyMap<string, number>;
+  readonly schedule: Schedule;
+  readonly range: RangeLine | undefined;
+}
+
+export interface UndoOptions {
+  readonly signal: AbortSignal;
+  /** Called between the checks and the first write. It may throw to stop the undo. */
+  readonly confirm?: (txns: readonly UndoTxn[], warnings: readonly string[]) => Promise<void>;
+  readonly onProgress: (applied: number) => void;
+}
+
+/** An undo has stopped after its checks, because of `cause`. */
+export class UndoStoppedError extends Error {
+  override readonly name = "UndoStoppedError";
+  readonly progress: Pick<UndoWriter, "applied" | "hasWritten">;
+
+  constructor(cause: unknown, { applied, hasWritten }: UndoWriter) {
+    super(`the undo stopped after ${applied} changes`, { cause });
+    this.progress = { applied, hasWritten };
+  }
+}
+
+/** Turns the result of an undo query into a plan. Without a client it is not compared with a server. */
+export async function planUndo(
+  client: Client | undefined,
+  lines: AsyncIterable<HistoryLine>,
+  onLine: (line: HistoryLine) => void,
+): Promise<UndoPlan> {
+  const [steps, counters] = [[] as StepLine[], new Map<string, number>()];
+  const counts = { create: 0, delete: 0, setData: 0, setACL: 0, conflict: 0, skipped: 0, hidden: 0 };
+  let range: RangeLine | undefined;
+  for await (const line of client ? checkParents(lines, client) : lines) {
+    if (line.type === "step") steps.push(line);
+    const kind = line.type === "step" ? line.op : line.type;
+    if (kind in counts) counts[kind as keyof typeof counts]++;
+    if (line.type === "range") range = line;
+    if ("counter" in line) counters.set(line.path, line.counter);
+    else onLine(line);
+  }
+  const created = new Set(steps.filter(({ op }) => op === "create").map(({ path }) => path));
+  await inParallel([...counters], async ([path, counter]) => {
+    if (client === undefined || created.has(path)) return;
+    const stat = await statOf(client, path);
+    if (stat === null || counterOf(stat) >= counter) counters.delete(path);
+  });
+  return { steps, counts, counters, schedule: scheduleUndo(steps, counters), range };
+}
+
+/** Makes the checks of {@link applyUndo}, and changes no znode. `rejection` is the code with which it would fail. */
+export async function dryRunUndo(
+  client: Client,
+  { steps, schedule }: UndoPlan,
+  signal: AbortSignal,
+): Promise<{ readonly warnings: readonly string[]; readonly rejection?: string | undefined }> {
+  try {
+    const warnings = await checkUndo(client, txnsOf(schedule, client), signal);
+    await new UndoWriter(client, signal, () => {}).verify(steps);
+    return { warnings };
+  } catch (error) {
+    const isStale = error instanceof StalePlanError;
+    if (!(isStale || error instanceof ActionError || error instanceof KeeperError)) throw error;
+    const warnings = [`The undo would be rejected: ${error.message}`];
+    return { warnings, rejection: isStale ? "CONFLICT" : error.code };
+  }
+}
+
+/**
+ * Checks a plan for the subtree at `root`, and writes it.
+ * @throws {@link ActionError} or KeeperError if it would stop midway. Nothing has been changed then.
+ * @throws {@link UndoStoppedError}
+ */
+export async function applyUndo(
+  client: Client,
+  root: string,
+  { steps, schedule }: UndoPlan,
+  { signal, confirm, onProgress }: UndoOptions,
+): Promise<Pick<UndoWriter, "applied" | "failedRaises">> {
+  const txns = txnsOf(schedule, client);
+  // One txn is atomic, so the server's own check is enough.
+  const warnings = await checkUndo(client, txns.length > 1 ? txns : [], signal).catch((error: unknown) => {
+    if (!(error instanceof ActionError)) throw error;
+    throw new ActionError(`${error.message}. Nothing was changed.`, error.code);
+  });
+  await confirm?.(txns, warnings);
+  const writer = new UndoWriter(client, signal, onProgress);
+  try {
+    await writer.verify(steps);
+    await writer.run(root, txns);
+    return writer;
+  } catch (error) {
+    throw new UndoStoppedError(error, writer);
+  }
+}
