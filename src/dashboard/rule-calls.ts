@@ -3,7 +3,7 @@ import { wallMs } from "../base/real-time.ts";
 import { parseRule, RuleError } from "../core/access/rules/rule.ts";
 import { ignoreFailure, queryCommand } from "../monitor/commands.ts";
 import { isServing } from "../monitor/health-rules.ts";
-import { membersWithoutRules } from "../monitor/rule-coverage.ts";
+import { coverageWarning, membersWithoutRules } from "../monitor/rule-coverage.ts";
 import type { RulesReport, SubtreeWriters } from "../protocol/rules.ts";
 import { ARGUMENTS } from "./call-arguments.ts";
 import { CallRejectedError } from "./failure.ts";
@@ -60,7 +60,5 @@ export async function addRuleOfPage(call: PageCall): Promise<Responses["addRule"
 
 async function coverageWarnings({ ensemble }: PageCall): Promise<string[]> {
   const members = (await ensemble.monitors()).map(({ status }) => status);
-  return membersWithoutRules(members).map(
-    ({ name }) => `${name} is an Apache or older server. It enforces no rule, so its clients can evade them.`,
-  );
+  return membersWithoutRules(members).map(({ name }) => coverageWarning(name));
 }

@@ -37,8 +37,10 @@ export const CONDITIONS = {
   },
   "no-quorum": {
     meaning: "No client of these servers can write or open a session.",
+    // Scripts match the first sentence in the output of `zkServer.sh status`.
     fix:
-      "Start the members that are down, and check the quorum and election ports between all of them. " +
+      "Start more of the other servers; more than half of the servers that may vote must reach each other, and their " +
+      "logs show why they cannot. Check their quorum and election ports. " +
       "If a majority is lost permanently, run menagerie recover.",
   },
   "server-not-joined": {
@@ -70,6 +72,10 @@ export const CONDITIONS = {
     meaning:
       "Its tree differs from the leader's. If all followers report this, the leader is the one that is wrong.",
     fix: `If several members report this, back up each and compare the trees first. For the wrong member: ${RESYNC}`,
+  },
+  "rules-not-enforced": {
+    meaning: "A client evades limits, blocks and restrictions by connecting to that member.",
+    fix: "Upgrade or migrate the member, or keep clients away from it.",
   },
   "server-disk-nearly-full": {
     meaning: "A server stops when it cannot write its log.",

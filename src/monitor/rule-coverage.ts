@@ -1,3 +1,4 @@
+import { CONDITIONS } from "./conditions.ts";
 import { isServing } from "./health-rules.ts";
 import { isApache } from "./server-state.ts";
 import type { MemberStatus } from "./types.ts";
@@ -15,4 +16,10 @@ export function membersWithoutRules<Member extends MemberStatus>(members: readon
       !("rule_count" in member.numbers) &&
       (isApache(member) || "watch_count" in member.numbers),
   );
+}
+
+/** The warning about one member that enforces no rule. */
+export function coverageWarning(name: string): string {
+  const { fix } = CONDITIONS["rules-not-enforced"];
+  return `${name} is an Apache or older server. It enforces no rule, so its clients can evade them. ${fix}`;
 }

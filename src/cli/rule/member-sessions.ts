@@ -2,6 +2,7 @@ import { readRules } from "../../actions/rules.ts";
 import type { Client } from "../../client/client.ts";
 import { connect } from "../../client/connect.ts";
 import { ZooKeeperError } from "../../client/errors.ts";
+import { coverageWarning } from "../../monitor/rule-coverage.ts";
 import { membershipIn } from "../../monitor/server-state.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
 import { addressesOf } from "../frame/admin-discovery.ts";
@@ -52,10 +53,7 @@ export async function withMemberSessions(
       attempts.flatMap(({ client, report }) => (report ? [[report.serverId, client!]] : [])),
     );
     const others = attempts.filter(({ client, report }) => client !== undefined && report === undefined);
-    const warnings = others.map(
-      ({ address }) =>
-        `${address} is an Apache or older server. It enforces no rule, so its clients can evade them.`,
-    );
+    const warnings = others.map(({ address }) => coverageWarning(address));
     if (clients.size === 0)
       throw new CliError(
         [...warnings, "No member that knows rules has answered."].join("\n"),

@@ -175,11 +175,9 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     find: (servers) => differences(servers, releaseOf),
   },
   {
-    id: "rules-not-enforced",
+    ...condition("rules-not-enforced"),
     level: "warning",
     when: "The ensemble has rules, and an Apache or older member.",
-    meaning: "A client evades limits, blocks and restrictions by connecting to that member.",
-    fix: "Upgrade or migrate the member, or keep clients away from it.",
     find: (servers) =>
       ruleCountOf(servers) > 0 &&
       membersWithoutRules(servers).map((server) => `${server.name} (${releaseOf(server)}) enforces no rule.`),
