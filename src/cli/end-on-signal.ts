@@ -44,9 +44,14 @@ export function endOnSignal(
         void server.close();
         return;
       }
-      // In a container the server is process 1, and Linux ignores a signal to process 1 that has no handler.
-      if (self.pid === 1) self.exit(128 + constants.signals[signal]);
-      self.kill(self.pid, signal);
+      endBySignal(signal, self);
     });
   }
+}
+
+/** Ends the process as `signal` does by default. The signal must have no listener left. */
+export function endBySignal(signal: NodeJS.Signals, self: SignalledProcess = process): void {
+  // In a container this is process 1, and Linux ignores a signal to process 1 that has no handler.
+  if (self.pid === 1) self.exit(128 + constants.signals[signal]);
+  self.kill(self.pid, signal);
 }

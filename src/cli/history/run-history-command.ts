@@ -75,6 +75,10 @@ async function run(name: HistoryCommandName, invocation: Invocation<HistoryFlags
       if (args.length > argsMax) context.err(`Ignored: ${args.slice(argsMax).join(" ")}`);
       return show(checkPath(args[0]!), flags, context, args[1]);
     }
+    if (name === "undo" && flags.yes && !flags.dryRun) context.deferTermination();
+    const { prompt } = terminal;
+    // Not before the reply: only Node.js's own handler restores the terminal's mode when SIGTERM ends a prompt.
+    terminal.prompt = prompt && ((query) => prompt(query).finally(context.deferTermination));
     if (files === undefined)
       return runOn(
         queryServer(connection, client, connectOptionsOf(flags, variables), signal),

@@ -66,7 +66,7 @@ export function callFailure(error: unknown, path?: string): CallFailure | undefi
   return new CallFailure("CONNECTIONLOSS", path, [{ ...reason, server }], outcome);
 }
 
-/** The error for a command that was interrupted with Ctrl-C. */
+/** The error for a command that was interrupted by Ctrl-C or SIGTERM. */
 export function interrupted(): CliError {
   return new CliError("Interrupted", CliExit.failed, "INTERRUPTED");
 }

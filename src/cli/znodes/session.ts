@@ -1,5 +1,6 @@
 import { connectLazily } from "../../client/connect.ts";
 import type { ConnectOptions } from "../../client/options.ts";
+import { endBySignal } from "../end-on-signal.ts";
 import { CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
@@ -12,10 +13,19 @@ import { type ViewContext, viewOutput } from "../views/view-context.ts";
 
 /** The session timeout, and how long a command waits for a connection. */
 const TIMEOUT_MS = 30_000;
+/** How long after SIGTERM a command waits for the replies to its writes. */
+const LAST_REPLIES_MS = 1000;
+/** How long after SIGTERM the process ends, even if it has not reported. */
+const TERMINATION_MS = 5000;
 
 /** The session of one command of `menagerie`. */
 export interface SessionContext extends ViewContext {
   readonly connection: CommandConnection;
+  /**
+   * From now on SIGTERM interrupts the command as Ctrl-C does, and ends the process only after the command has reported.
+   * It is for work that can stop midway. Other commands keep the default, which also ends a blocked process.
+   */
+  deferTermination(): void;
 }
 
 /** Runs `work` on a connection of its own, which is closed afterwards. A call fails once every server has been tried. */
@@ -52,12 +62,28 @@ export function withSession(
     // Ctrl-C closes the session properly. A second one exits the process.
     const abort = (): void => interrupt.abort();
     process.once("SIGINT", abort);
+    let isTerminated = false;
+    // This fails the pending calls at once. Closing the session would wait for the server.
+    const disconnect = () => connection.client.close({ session: "keep" });
+    const terminate = (): void => {
+      // timeout(1) sends its signal twice.
+      if (isTerminated) return;
+      isTerminated = true;
+      abort();
+      setTimeout(disconnect, LAST_REPLIES_MS);
+      setTimeout(() => process.exit(), TERMINATION_MS);
+      process.once("exit", () => {
+        process.removeListener("SIGTERM", terminate);
+        endBySignal("SIGTERM");
+      });
+    };
     const context = {
       ...viewOutput(plainConsole(output), flags.json === true, output.out),
       connection,
       client: guardedClient(connection, TIMEOUT_MS, signal),
       paint: painter(process.stdout.isTTY === true, variables),
       signal,
+      deferTermination: () => void process.on("SIGTERM", terminate),
     };
     try {
       const result = await work(context);
@@ -65,6 +91,8 @@ export function withSession(
       return CliExit.ok;
     } finally {
       process.removeListener("SIGINT", abort);
+      if (isTerminated) await disconnect();
+      else process.removeListener("SIGTERM", terminate);
     }
   });
 }

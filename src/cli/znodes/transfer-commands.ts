@@ -28,10 +28,10 @@ export async function importFile(invocation: Invocation<ImportFlags>): Promise<n
   // Parsing a large file blocks the thread, which would use up the time for connecting.
   const exported = decodeExport(bytes, file === "-" ? "The input" : file, err);
   const root = checkPath(path ?? exported.root);
-  return withSession(invocation, async (context) => ({
-    file,
-    ...(await runImport("import", exported, { ...flags, root }, context)),
-  }));
+  return withSession(invocation, async (context) => {
+    if (!flags.dryRun) context.deferTermination();
+    return { file, ...(await runImport("import", exported, { ...flags, root }, context)) };
+  });
 }
 
 /** `menagerie copy`. The whole source is read first, so the destination may lie inside it. */
@@ -54,10 +54,10 @@ export function copy(invocation: Invocation<ImportFlags>): Promise<number> {
       throw new CliError(
         "Nothing was copied: the source hides the password hashes in its ACLs. Authenticate as a user with the admin permission.",
       );
-    const write = async (context: SessionContext) => ({
-      source: from,
-      ...(await runImport("copy", subtree, { ...flags, root }, context)),
-    });
+    const write = async (context: SessionContext) => {
+      if (!flags.dryRun) context.deferTermination();
+      return { source: from, ...(await runImport("copy", subtree, { ...flags, root }, context)) };
+    };
     if (destination.server === undefined) return write(source);
     // The environment holds the source's credentials, so the destination gets none of it.
     await withSession({ ...invocation, flags: { ...destination, json }, variables: {} }, write);
@@ -75,8 +75,9 @@ function destinationOf(flags: object): ConnectionFlags {
 export function move(invocation: Invocation<ImportFlags>): Promise<number> {
   const { args, flags } = invocation;
   const { dryRun = false } = flags;
-  return withSession(invocation, async ({ client, signal, isJson, out, err }) => {
+  return withSession(invocation, async ({ client, signal, isJson, out, err, deferTermination }) => {
     const [source, path] = [checkPath(args[0]!), checkPath(args[1]!)];
+    if (!dryRun) deferTermination();
     const { total, kept, warnings } = await withProgressBar("move", isJson, (update) => {
       const onProgress = ({ ephemerals, copied, deleted, total }: MoveProgress): void => {
         if (ephemerals > 0)

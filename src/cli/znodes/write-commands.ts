@@ -111,7 +111,7 @@ function modeOf({ container, sequential, ttl }: CreateFlags): CreateMode {
 /** `menagerie delete`. */
 export function remove(invocation: Invocation<DeleteFlags>): Promise<number> {
   const { recursive, dryRun, ifVersion: version } = invocation.flags;
-  return withSession(invocation, async ({ client, out, signal, isJson }) => {
+  return withSession(invocation, async ({ client, out, signal, isJson, deferTermination }) => {
     const path = checkPath(invocation.args[0]!);
     if (path === "/" || (recursive && isServerPath(path))) throw new CliError(`${path} cannot be deleted.`);
     if (!recursive && !dryRun) return client.delete(path, { version }).then(() => ({ path, deleted: 1 }));
@@ -120,6 +120,7 @@ export function remove(invocation: Invocation<DeleteFlags>): Promise<number> {
       if (version !== undefined && version !== stat.version) throw new CallFailure("BADVERSION", path);
       if (children.length > 0) throw new CallFailure("NOTEMPTY", path);
     }
+    if (!dryRun) deferTermination();
     const deleted = await withProgressBar("delete", isJson, (onProgress) =>
       deleteSubtree(client, path, { signal, dryRun, onProgress }),
     );
@@ -131,7 +132,7 @@ export function remove(invocation: Invocation<DeleteFlags>): Promise<number> {
 /** `menagerie acl set`. Unlike the shell's `setAcl`, it rejects an ACL with any invalid part. */
 export function setAcl(invocation: Invocation<AclFlags>): Promise<number> {
   const { args, flags } = invocation;
-  return withSession(invocation, async ({ client, signal, isJson, err }) => {
+  return withSession(invocation, async ({ client, signal, isJson, err, deferTermination }) => {
     const [path, acl] = [checkPath(args[0]!), parseAcl(args[1]!)];
     const result = { path, acl: aclToEntries(acl) };
     if (!flags.recursive) {
@@ -140,6 +141,7 @@ export function setAcl(invocation: Invocation<AclFlags>): Promise<number> {
     }
     const { changed, rejected, since } = await withProgressBar("acl", isJson, async (onProgress) => {
       const targets = await planAclChange(client, path, { signal, partial: flags.partial });
+      deferTermination();
       return writeAcls(client, targets, acl, { signal, onProgress });
     });
     const [first] = rejected;
