@@ -6,6 +6,9 @@ import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { classArchive } from "../../support/servers/apache.ts";
 
 export default async function createClassArchives(): Promise<void> {
+  // With its module cache on, vitest's formatter throws for a stack with a frame of a global setup. A socket that times
+  // out on a slow JVM has such a stack, and would end the run.
+  Reflect.deleteProperty(Error, "prepareStackTrace");
   const kinds = ["apache-3.8", "apache-3.9"] as const;
   await Promise.all(kinds.filter((kind) => !existsSync(classArchive(kind))).map(record));
 }
