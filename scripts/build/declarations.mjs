@@ -41,7 +41,8 @@ export async function buildDeclarations(root, out) {
 
 function compile(root, outDir) {
   const tsc = join(root, "node_modules/typescript/bin/tsc");
-  const args = [tsc, "-p", "tsconfig.build.json", "--outDir", outDir];
+  // Checking is the job of `npm run typecheck`, and would triple the time of every installation from source.
+  const args = [tsc, "-p", "tsconfig.build.json", "--noCheck", "--outDir", outDir];
   return new Promise((resolve, reject) => {
     const child = spawn(process.execPath, args, { cwd: root, stdio: "inherit" });
     child.once("error", reject);
