@@ -89,7 +89,12 @@ describe.each<SubjectKind>(["menagerie", "apache-3.8", "apache-3.9"])(
       // The newer Apache version supports only TLS 1.3, and the older one only 1.2.
       for (const version of ["apache-3.8", "apache-3.9"] as const) {
         if (kind !== "menagerie" && kind !== version) continue;
-        const java = ["-cp", classPath(version), "org.apache.zookeeper.ZooKeeperMain"];
+        const java = [
+          "-XX:TieredStopAtLevel=1",
+          "-cp",
+          classPath(version),
+          "org.apache.zookeeper.ZooKeeperMain",
+        ];
         // Another thread prints the first watch event, sometimes in the middle of the listing.
         const output = (await run("java", [...java, ...args])).replace(
           /\s*(WATCHER::|WatchedEvent .*)\s*/g,

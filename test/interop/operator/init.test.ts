@@ -39,7 +39,12 @@ test("Java's client, kazoo and ours use the ensemble that init wrote", { timeout
     });
   const properties = join(directory, "client.properties");
   writeFileSync(properties, printed(/^Java.*:$/m));
-  const java = ["-cp", classPath("apache-3.9"), "org.apache.zookeeper.ZooKeeperMain"];
+  const java = [
+    "-XX:TieredStopAtLevel=1",
+    "-cp",
+    classPath("apache-3.9"),
+    "org.apache.zookeeper.ZooKeeperMain",
+  ];
   await run(
     "java",
     ...java,
