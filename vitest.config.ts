@@ -3,11 +3,9 @@ import { NO_EXTRA_CAS } from "./test/support/environment.ts";
 import { PACKAGE_NAMES } from "./test/support/package-names.ts";
 import { LongestFirst } from "./test/support/suites/longest-first.ts";
 import { NATIVE_SOURCES } from "./test/support/suites/native-sources.ts";
-import { filesOf, MODULE_CACHE, WORKERS } from "./test/support/suites/suites.ts";
+import { filesOf, MODULE_CACHE, SHARED_PROCESS, WORKERS } from "./test/support/suites/suites.ts";
 
-/** For files that change no global state: they share a process, so each worker loads the sources once. */
-const SHARED = { isolate: false };
-const ISOLATED = { globalSetup: ["test/support/suites/bundle-once.ts"] };
+const WITH_PROGRAMS = { globalSetup: ["test/support/suites/bundle-once.ts"] };
 
 /** Vitest does not pass `--exclude` on to projects. */
 const EXCLUDED = process.argv.flatMap((arg) => /^--exclude=(.+)/.exec(arg)?.[1] ?? []);
@@ -22,7 +20,7 @@ function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlin
       testTimeout: 60_000,
       hookTimeout: 60_000,
       env: NO_EXTRA_CAS,
-      setupFiles: ["test/support/secret-watch.ts"],
+      ...SHARED_PROCESS,
       experimental: MODULE_CACHE,
       ...test,
       exclude: [...(test?.exclude ?? []), ...EXCLUDED],
@@ -34,12 +32,12 @@ function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlin
 export default defineConfig({
   test: {
     projects: [
-      project({ name: "unit", ...filesOf("unit"), ...SHARED }),
-      project({ name: "components", ...filesOf("components"), ...SHARED }),
-      project({ name: "integration", ...filesOf("integration"), ...ISOLATED }),
-      project({ name: "processes", ...filesOf("processes"), ...ISOLATED }),
+      project({ name: "unit", ...filesOf("unit") }),
+      project({ name: "components", ...filesOf("components") }),
+      project({ name: "integration", ...filesOf("integration"), ...WITH_PROGRAMS }),
+      project({ name: "processes", ...filesOf("processes"), ...WITH_PROGRAMS }),
       // These only compute, and CI runs them beside other suites.
-      project({ name: "simulation", ...filesOf("simulation"), ...SHARED, testTimeout: 300_000 }),
+      project({ name: "simulation", ...filesOf("simulation"), testTimeout: 300_000 }),
     ],
     maxWorkers: WORKERS,
     sequence: { sequencer: LongestFirst },

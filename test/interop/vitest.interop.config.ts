@@ -1,23 +1,37 @@
-import { defineConfig } from "vitest/config";
+import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { PACKAGE_NAMES } from "../support/package-names.ts";
 import { LongestFirst } from "../support/suites/longest-first.ts";
 import { NATIVE_SOURCES } from "../support/suites/native-sources.ts";
-import { filesOf, MODULE_CACHE, WORKERS } from "../support/suites/suites.ts";
+import { filesOf, MODULE_CACHE, SHARED_PROCESS, WORKERS } from "../support/suites/suites.ts";
+
+const root = new URL("../..", import.meta.url).pathname;
+
+/** These load the Kerberos library, which keeps state for the life of its process. Each has a realm of its own. */
+const KERBEROS = ["test/interop/sasl/*.test.ts", "test/interop/ensemble/quorum-security.test.ts"];
+
+function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlineConfiguration {
+  const timeouts = { testTimeout: 240_000, hookTimeout: 240_000 };
+  return {
+    resolve: { alias: PACKAGE_NAMES },
+    plugins: NATIVE_SOURCES,
+    test: { root, ...SHARED_PROCESS, ...timeouts, experimental: MODULE_CACHE, ...test },
+  };
+}
 
 /** Real peers: servers, JVMs and native clients. Files run in parallel, so none may use a fixed port or path. */
 export default defineConfig({
   resolve: { alias: PACKAGE_NAMES },
   plugins: NATIVE_SOURCES,
   test: {
-    root: new URL("../..", import.meta.url).pathname,
-    ...filesOf("interop"),
+    root,
+    projects: [
+      project({ name: "interop", ...filesOf("interop"), exclude: KERBEROS }),
+      project({ name: "kerberos", include: KERBEROS, isolate: true }),
+    ],
     globalSetup: ["test/interop/support/class-archives.ts"],
-    setupFiles: ["test/support/secret-watch.ts"],
     // Each file runs several servers, so memory sets a limit where cores do not.
     maxWorkers: Math.min(WORKERS, 6),
     sequence: { sequencer: LongestFirst },
     experimental: MODULE_CACHE,
-    testTimeout: 240_000,
-    hookTimeout: 240_000,
   },
 });

@@ -63,3 +63,9 @@ export const WORKERS = availableParallelism() + 1;
 
 /** Keeps transformed sources between runs, and shares them among suites. Entries are keyed by content. */
 export const MODULE_CACHE = { fsModuleCache: true, fsModuleCachePath: ".cache/vitest" };
+
+/** Test files share their worker's process, because loading and compiling the sources costs more than most files do. */
+export const SHARED_PROCESS = {
+  isolate: false,
+  setupFiles: ["test/support/suites/global-state.ts", "test/support/secret-watch.ts"],
+};

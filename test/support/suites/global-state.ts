@@ -1,0 +1,15 @@
+// A vitest setup file. Test files share a process, so a file that leaves global state changed could break whichever file
+// runs next. This makes the file that is at fault fail instead.
+import { afterAll, expect, vi } from "vitest";
+
+function globalState(): object {
+  return {
+    environment: { ...process.env },
+    directory: process.cwd(),
+    platform: process.platform,
+    hasFakeTimers: vi.isFakeTimers(),
+  };
+}
+
+const before = globalState();
+afterAll(() => expect(globalState(), "the global state that this file leaves behind").toEqual(before));
