@@ -16,6 +16,8 @@ export const LONGEST = [
   "interop/operator/",
   "package/commands.test.ts",
   "docs/commands/",
+  "scenario/cli/flags.test.ts",
+  "scenario/cli/guarantees.test.ts",
   "scenario/server/server-ends.test.ts",
   "scenario/ensemble/self-repair.test.ts",
   "scenario/ensemble/recover.test.ts",
