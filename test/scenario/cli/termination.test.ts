@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
+import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { op } from "../../../src/client/index.ts";
@@ -25,8 +26,10 @@ async function terminate(line: string, isDue: () => Promise<boolean>, { isSilent
     const [host, port] = world.server.connectString.split(":");
     const server = connect({ host: host!, port: Number(port), noDelay: true });
     client.on("error", () => {}).on("close", () => server.end());
-    client.pipe(server);
-    for await (const bytes of server) {
+    // A reset at the end must not reject the loop below.
+    const replies = new PassThrough();
+    client.pipe(server).on("error", () => replies.end());
+    for await (const bytes of server.pipe(replies)) {
       if (!isSent && (await isDue())) isSent = child.kill("SIGTERM");
       // timeout(1) sends its signal twice: to the command, and to the process group.
       else if (isSent && !isSilent) child.kill("SIGTERM");
