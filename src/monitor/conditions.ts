@@ -71,7 +71,7 @@ export const CONDITIONS = {
   "digest-mismatch": {
     meaning:
       "Its tree differs from the leader's. If all followers report this, the leader is the one that is wrong.",
-    fix: `If several members report this, back up each and compare the trees first. For the wrong member: ${RESYNC}`,
+    fix: `An Apache member is healthy if a write does not raise its count. If several members report this, back up each and compare the trees first. For the wrong member: ${RESYNC}`,
   },
   "rules-not-enforced": {
     meaning: "A client evades limits, blocks and restrictions by connecting to that member.",

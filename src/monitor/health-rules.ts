@@ -107,9 +107,23 @@ export function hasReached(server: MemberStatus, leaderZxid = "0x0"): boolean {
   return BigInt.asUintN(32, BigInt(leaderZxid)) === 0n || BigInt(server.zxid ?? 0) >= BigInt(leaderZxid);
 }
 
-/** Whether the server's tree has differed from the leader's since its start. */
-export function hasDigestMismatch({ numbers }: MemberStatus): boolean {
-  return (numbers.digest_mismatches_count ?? 0) > 0;
+/** Whether the server has counted a digest mismatch, and is not known to have recovered from it. */
+export function hasDigestMismatch({ numbers, hasDigestRecovered }: MemberStatus): boolean {
+  return (numbers.digest_mismatches_count ?? 0) > 0 && hasDigestRecovered !== true;
+}
+
+/**
+ * Sets `hasDigestRecovered` by comparing two readings. A healthy Apache learner counts mismatches while it completes a
+ * fuzzy snapshot from its leader. A digest covers the whole tree, so a tree that really differs counts every txn.
+ */
+export function withDigestRecovery<T extends MemberStatus>(now: T, before: MemberStatus | undefined): T {
+  const count = now.numbers.digest_mismatches_count ?? 0;
+  if (count === 0 || count !== before?.numbers.digest_mismatches_count) return now;
+  if (now.version?.includes("menagerie") !== false || now.zxid === undefined || before.zxid === undefined)
+    return now;
+  // An Apache leader's zxid moves to the start of its epoch without a txn.
+  const hasAppliedTxn = BigInt(now.zxid) > BigInt(before.zxid) && BigInt.asUintN(32, BigInt(now.zxid)) > 0n;
+  return hasAppliedTxn || before.hasDigestRecovered ? { ...now, hasDigestRecovered: true } : now;
 }
 
 /** Whether the server uses over 85 % of its file descriptors. */

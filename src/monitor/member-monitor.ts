@@ -2,6 +2,7 @@ import { type DiskSpace, LOAD_SAMPLE_INTERVAL_MS, type TimelineEvent } from "../
 import { shared } from "../base/pacing.ts";
 import { wallMs } from "../base/real-time.ts";
 import { ignoreFailure, pairsOf, queryCommand, queryFourLetterWord } from "./commands.ts";
+import { withDigestRecovery } from "./health-rules.ts";
 import type { Member } from "./member.ts";
 import { inferredEvents, reachabilityEvents, type StatusReading, sampleBetween } from "./observations.ts";
 import { type Reading, readByCommands, readByFourLetterWords } from "./read-status.ts";
@@ -71,7 +72,8 @@ export class MemberMonitor {
       ? await this.#copyOwnRecords(reading.role === "standalone").catch(ignoreFailure)
       : undefined;
     const before = fresh(this.#last);
-    const now = { time: wallMs(), status: this.#statusOf(reading, disks ?? []) };
+    const status = withDigestRecovery(this.#statusOf(reading, disks ?? []), before?.status);
+    const now = { time: wallMs(), status };
     this.#recordRoles(now, this.#events.slice(known), disks !== undefined);
     this.#last = now;
     if (before !== undefined) {

@@ -49,8 +49,12 @@ export function migratePlan(invocation: Invocation<PlanFlags>): Promise<number> 
     const files = await Promise.all(
       flags.configFile.map((file) => readSetup(file, { variables, nowMs: wallMs() })),
     );
-    const observed = await observeServers(members, () => sleep(1000).then(() => 1));
-    const states = await serverPoolOf(members, client).read();
+    const pool = serverPoolOf(members, client);
+    // A read between the doctor's readings makes the write that tells a past digest mismatch from a present one.
+    const observed = await observeServers(members, () =>
+      Promise.all([pool.read(), sleep(1000)]).then(() => 1),
+    );
+    const states = await pool.read();
     const assessment = makePlan({ states, observed, files, templates: flags, accepted });
     const hasSteps = observed.some((server) => isApache(server));
     const isPossible = assessment.blockers.length === 0;

@@ -1,9 +1,9 @@
 import type { Client, ConnectOptions } from "../../client/index.ts";
 import type { Membership } from "../../core/quorum/membership.ts";
-import { isServing } from "../../monitor/health-rules.ts";
+import { hasDigestMismatch, isServing, withDigestRecovery } from "../../monitor/health-rules.ts";
 import type { Member } from "../../monitor/member.ts";
 import { inSession } from "../../monitor/remote-member.ts";
-import { membershipIn, readState, type ServerReport } from "../../monitor/server-state.ts";
+import { isApache, membershipIn, readState, type ServerReport } from "../../monitor/server-state.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
 
 /** The running servers, as a migration sees them. */
@@ -18,8 +18,14 @@ const DEADLINE_MS = 10_000;
 
 /** The pool of these members. */
 export function serverPoolOf(members: readonly Member[], options: ConnectOptions): ServerPool {
+  const probe = (address: string): Promise<void> => inSession(address, options, DEADLINE_MS, async () => {});
   const read = async (member: Member): Promise<ServerReport> => {
-    const state = await readState(member);
+    let state = await readState(member);
+    if (isApache(state) && hasDigestMismatch(state)) {
+      // Only a write shows whether the tree still differs. Without one, the mismatch stands.
+      await probe(member.address).catch(() => {});
+      state = withDigestRecovery(await readState(member), state);
+    }
     if (state.membership !== undefined || !isServing(state)) return state;
     // The four-letter word `conf` is disabled by default, and the AdminServer reports neither observers nor weights.
     return {
@@ -29,10 +35,7 @@ export function serverPoolOf(members: readonly Member[], options: ConnectOptions
       ),
     };
   };
-  return {
-    read: () => Promise.all(members.map(read)),
-    probe: (address) => inSession(address, options, DEADLINE_MS, async () => {}),
-  };
+  return { read: () => Promise.all(members.map(read)), probe };
 }
 
 async function readMembership(client: Client): Promise<Membership | undefined> {

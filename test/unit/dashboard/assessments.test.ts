@@ -3,6 +3,7 @@ import { healthOf } from "../../../dashboard-ui/values/health.ts";
 import { NOT_SERVING } from "../../../src/admin/not-serving.ts";
 import { remoteServers } from "../../../src/cli/frame/members.ts";
 import { findingsOf } from "../../../src/monitor/findings.ts";
+import { hasDigestMismatch, withDigestRecovery } from "../../../src/monitor/health-rules.ts";
 import { inferredEvents, sampleBetween } from "../../../src/monitor/observations.ts";
 import { readByCommands } from "../../../src/monitor/read-status.ts";
 import { roleSpans } from "../../../src/monitor/role-spans.ts";
@@ -40,6 +41,35 @@ test.each<[Partial<MemberStatus>, string[]]>([
   expect(findingsOf([leader, follower("b"), follower("c", more)], [], 0).map(({ title }) => title)).toEqual(
     titles,
   );
+});
+
+test.each<[string, Partial<MemberStatus>, Partial<MemberStatus>, boolean]>([
+  ["is past if Apache applies a txn without counting", {}, {}, false],
+  ["stays past while nothing is written", { hasDigestRecovered: true }, { zxid: "0x100000001" }, false],
+  [
+    "is present if the count rises",
+    { hasDigestRecovered: true },
+    { numbers: { digest_mismatches_count: 5 } },
+    true,
+  ],
+  ["stands without a txn", {}, { zxid: "0x100000001" }, true],
+  ["stands if an epoch only begins", {}, { zxid: "0x200000000" }, true],
+  ["stands without an earlier zxid", { zxid: undefined }, {}, true],
+  ["stands without a zxid", {}, { zxid: undefined }, true],
+  ["stands for an unknown product", {}, { version: undefined }, true],
+  [
+    "stands for our server, which never counts a fuzzy snapshot",
+    {},
+    { version: "3.9.4-menagerie-0.2.0" },
+    true,
+  ],
+])("a digest mismatch %s", (_, before, now, expected) => {
+  const apache = { version: "3.9.3-abc", numbers: { digest_mismatches_count: 4 } };
+  const status = withDigestRecovery(
+    follower("a", { ...apache, zxid: "0x100000002", ...now }),
+    follower("a", { ...apache, zxid: "0x100000001", ...before }),
+  );
+  expect(hasDigestMismatch(status)).toBe(expected);
 });
 
 test("counters become rates and events, unless they were reset", () => {

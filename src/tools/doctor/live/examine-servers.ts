@@ -1,4 +1,4 @@
-import { isServing } from "../../../monitor/health-rules.ts";
+import { isServing, withDigestRecovery } from "../../../monitor/health-rules.ts";
 import type { Member } from "../../../monitor/member.ts";
 import { readState } from "../../../monitor/server-state.ts";
 import { type Examination, forEachNamed, runChecks } from "../check.ts";
@@ -21,7 +21,11 @@ export async function observeServers(
   const before = await Promise.all(members.map(readState));
   const seconds = await wait();
   const after = await Promise.all(members.map(readDetails));
-  return after.map((details, at) => ({ ...details, before: before[at]!, seconds }));
+  return after.map((details, at) => ({
+    ...withDigestRecovery(details, before[at]),
+    before: before[at]!,
+    seconds,
+  }));
 }
 
 /** Runs all checks of running servers. */

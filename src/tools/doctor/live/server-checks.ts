@@ -25,7 +25,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
   {
     ...condition("digest-mismatch"),
     level: "error",
-    when: "A server has counted a digest mismatch since its start.",
+    when: "A server has counted a digest mismatch since its start. An Apache server is exempt if it applies a txn between the readings without counting another.",
     find: (server) =>
       hasDigestMismatch(server) && `digest_mismatches_count is ${server.numbers.digest_mismatches_count}.`,
   },

@@ -1,0 +1,87 @@
+import { execFile } from "node:child_process";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { connect } from "../../../src/client/index.ts";
+import { findingsOf } from "../../../src/monitor/findings.ts";
+import { MemberMonitor } from "../../../src/monitor/member-monitor.ts";
+import { memberAt } from "../../../src/monitor/remote-member.ts";
+import { adlerOf } from "../../../src/storage/checksum.ts";
+import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
+import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
+import { until } from "../../support/until.ts";
+import { REPOSITORY } from "../support/peers.ts";
+
+const MARK = "the original value";
+
+function logOf({ dataDir }: ProcessMember): string {
+  const directory = join(dataDir, "version-2");
+  return join(directory, readdirSync(directory).find((name) => name.startsWith("log."))!);
+}
+
+/** Changes the value in the log and corrects the record's checksum, so that only the digest can notice. */
+function falsify(file: string): void {
+  const log = readFileSync(file);
+  const at = log.indexOf(MARK);
+  log.write("THE", at);
+  let record = 16;
+  const end = () => record + 12 + log.readInt32BE(record + 8);
+  while (end() < at) record = end() + 1;
+  log.writeUInt32BE(adlerOf(log.subarray(record + 12, end())), record + 4);
+  writeFileSync(file, log);
+}
+
+// A fuzzy snapshot causes past mismatches only by chance, so this test makes them with a znode that it then deletes.
+it("an Apache member's digest mismatches count while its tree differs, and no longer", async () => {
+  await using ensemble = await EnsembleProcesses.create({ members: Array(3).fill("apache-3.9") });
+  const member = ensemble.member(1);
+  await ensemble.startMembers(2, 3);
+  await using zk = await connect(ensemble.member(3).address);
+  await ensemble.startMembers(1);
+  await zk.create("/differs", { data: MARK });
+  await until("the member logs it", () => readFileSync(logOf(member)).includes(MARK), 30_000);
+  await member.kill();
+  falsify(logOf(member));
+  await ensemble.startMembers(1);
+
+  const monitor = new MemberMonitor(
+    memberAt({ host: "127.0.0.1", port: member.clientPort, adminUrl: undefined }, {}),
+  );
+  const isShownAfterWrite = async () => {
+    await monitor.refresh();
+    const { zxid } = monitor.status;
+    await (await connect(member.address)).close();
+    await until("a new reading", () => monitor.refresh().then(() => monitor.status.zxid !== zxid), 30_000);
+    return findingsOf([monitor.status], [], 0).some(({ id }) => id === "digest-mismatch");
+  };
+  const blockers = async (): Promise<string[]> => {
+    const args = [
+      "migrate",
+      "plan",
+      ensemble.connectString,
+      "--json",
+      "--out",
+      join(member.directory, "plan"),
+    ];
+    const output = await new Promise<string>((resolve) =>
+      execFile(process.execPath, [join(REPOSITORY, "dist/bin/menagerie.js"), ...args], (_, text) =>
+        resolve(text),
+      ),
+    );
+    return JSON.parse(output).blockers.filter((text: string) => /digest|differs/.test(text));
+  };
+
+  expect(await blockers()).toEqual([
+    expect.stringContaining(`${member.address} differs from the leader's`),
+    expect.stringContaining("The doctor reports digest-mismatch"),
+  ]);
+  expect(await isShownAfterWrite()).toBe(true);
+  expect(await treeErrors(ensemble)).toContainEqual(expect.stringMatching(/^server 1 saw \d+ other digests/));
+
+  await zk.delete("/differs");
+
+  expect(await treeErrors(ensemble)).toEqual([]);
+  expect(Number(await member.monitored("zk_digest_mismatches_count"))).toBeGreaterThan(0);
+  expect(await blockers()).toEqual([]);
+  await until("the finding ends", async () => !(await isShownAfterWrite()), 30_000);
+});
