@@ -1,9 +1,10 @@
+import { connect } from "../../../src/client/index.ts";
 import { equalTrees } from "../consistency/checks-servers.ts";
 import { checkHistory, type Evidence } from "../consistency/consistency-checker.ts";
 import type { RecordedWorkload } from "../consistency/recorded-workload.ts";
 import { readServerTree, type ServerTree } from "../data/server-tree.ts";
 import { until } from "../until.ts";
-import type { EnsembleProcesses } from "./ensemble.ts";
+import type { EnsembleProcesses, ProcessMember } from "./ensemble.ts";
 
 /** How long abandoned sessions may take to expire. */
 const EXPIRY_DEADLINE_MS = 30_000;
@@ -66,9 +67,9 @@ async function digestErrors(ensemble: EnsembleProcesses): Promise<string[]> {
   const mismatches: string[] = [];
   const digests = new Map<string, { sid: number; digest: string }>();
   for (const member of ensemble.members.filter(({ isRunning }) => isRunning)) {
-    const count = await member.monitored("zk_digest_mismatches_count");
-    if (count !== undefined && Number(count) !== 0)
-      mismatches.push(`server ${member.sid} saw ${count} other digests`);
+    const count = await mismatchCount(member);
+    if (count > 0 && (await hasOnlyCompletedSnapshot(member, count))) continue;
+    if (count > 0) mismatches.push(`server ${member.sid} saw ${count} other digests`);
     for (const line of (await member.sendCommand("hash")).split("\n")) {
       const [, zxid, digest] = /^(0x[0-9a-f]+) (?:digest: )?(.+)$/.exec(line.trim()) ?? [];
       if (zxid === undefined || digest === undefined) continue;
@@ -81,4 +82,19 @@ async function digestErrors(ensemble: EnsembleProcesses): Promise<string[]> {
     }
   }
   return mismatches;
+}
+
+async function mismatchCount(member: ProcessMember): Promise<number> {
+  return Number((await member.monitored("zk_digest_mismatches_count")) ?? 0);
+}
+
+/**
+ * An Apache learner counts and remembers wrong digests while it completes a fuzzy snapshot, whichever product leads
+ * (quorum-protocol 7). They are harmless only if it has received a snapshot, and a new txn has the expected digest.
+ */
+async function hasOnlyCompletedSnapshot(member: ProcessMember, count: number): Promise<boolean> {
+  if (member.kind === "menagerie" || !member.log().includes("Getting a snapshot from leader")) return false;
+  const zxid = await member.zxid();
+  await (await connect(member.address)).close();
+  return (await member.zxid()) > zxid && (await mismatchCount(member)) === count;
 }
