@@ -36,8 +36,8 @@ export default defineConfig({
       project({ name: "components", ...filesOf("components") }),
       project({ name: "integration", ...filesOf("integration"), ...WITH_PROGRAMS }),
       project({ name: "processes", ...filesOf("processes"), ...WITH_PROGRAMS }),
-      // These only compute, and CI runs them beside other suites.
-      project({ name: "simulation", ...filesOf("simulation"), testTimeout: 300_000 }),
+      // These only compute, so inlining pays, and CI runs them beside other suites.
+      project({ name: "simulation", ...filesOf("simulation"), testTimeout: 300_000, execArgv: [] }),
     ],
     maxWorkers: WORKERS,
     sequence: { sequencer: LongestFirst },

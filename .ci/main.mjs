@@ -12,10 +12,15 @@ const OUTPUT = resolve(".cache/ci");
 const TAIL_LINES = 150;
 const PROGRESS_MS = 60_000;
 
-const selected = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(STEPS);
+const named = process.argv.slice(2).filter((arg) => arg !== "--full");
+const selected = named.length > 0 ? named : Object.keys(STEPS);
+const matrix = process.argv.includes("--full") ? "full" : "reduced";
+process.env.TEST_MATRIX = matrix;
 const unknown = selected.filter((name) => !Object.hasOwn(STEPS, name));
 if (unknown.length > 0) {
-  console.error(`unknown step: ${unknown.join(", ")}\nusage: .ci/run [${Object.keys(STEPS).join("] [")}]`);
+  console.error(
+    `unknown step: ${unknown.join(", ")}\nusage: .ci/run [--full] [${Object.keys(STEPS).join("] [")}]`,
+  );
   process.exit(2);
 }
 
@@ -64,7 +69,7 @@ function summarize() {
     console.log(`\n== ${name} failed; the end of ${resolve(OUTPUT, `${name}.log`)}`);
     console.log(output.split("\n").slice(-TAIL_LINES).join("\n"));
   }
-  console.log(`\n== summary after ${secondsSince(startMs)} s`);
+  console.log(`\n== summary after ${secondsSince(startMs)} s, with the ${matrix} matrix (test/README.md)`);
   for (const { name, seconds, failed } of results)
     console.log(`${name.padEnd(12)}${String(seconds).padStart(5)} s  ${failed === 0 ? "ok" : "FAILED"}`);
   for (const reason of results.flatMap(({ reasons }) => reasons)) console.log(`failed: ${reason}`);

@@ -22,7 +22,7 @@ const prebuilt = (step) => ({ ...step, command: step.command.toSpliced(2, 0, "--
 /** For suites that run alongside another, using the CPU while that one waits. */
 const HALF_THE_CORES = `--maxWorkers=${Math.ceil(availableParallelism() / 2)}`;
 
-/** The step `package` runs the same pages, on the oldest and the newest Node.js. */
+/** The step `package` runs the same pages. */
 const WITHOUT_PAGES = "--exclude=test/docs/commands/quick-pages.test.ts";
 
 /** These test pure code or the repository. `test` runs them, and GitHub's workflow does on every Node.js. */

@@ -78,4 +78,4 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - run: .ci/run install ${{ matrix.steps }}
+      - run: .ci/run --full install ${{ matrix.steps }}

@@ -1,14 +1,21 @@
 import { describe, expect, inject, test } from "vitest";
 import { pagesWithCommands } from "../docs/commands/pages.ts";
 import { runPage } from "../docs/commands/run-page.ts";
+import { inFullMatrix } from "../support/suites/matrix.ts";
 
 const { oldest, newest } = inject("place").nodes;
 const pages = pagesWithCommands("all");
+// The internals are not in the package, and their commands are contributors' tools.
+const internals = pages.filter((page) => page.startsWith("docs/internals/"));
+const manual = pages.filter((page) => !internals.includes(page));
 
 describe.each([
-  // The internals are not in the package, and their commands are contributors' tools.
-  ["oldest", oldest, pages.filter((page) => !page.startsWith("docs/internals/"))],
-  ["newest", newest, pages],
+  ["oldest", oldest, manual],
+  [
+    "newest",
+    newest,
+    [...internals, "README.md", ...inFullMatrix(...manual.filter((page) => page !== "README.md"))],
+  ],
 ])("on the %s Node", (_, node, selected) => {
   test.each(selected)("the commands of %s work as documented", async (page) => {
     await expect(runPage(page, node)).resolves.toBeUndefined();

@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
-import { NO_EXTRA_CAS } from "../support/environment.ts";
+import { CHEAP_COMPILER, NO_EXTRA_CAS } from "../support/environment.ts";
 import { RELEASES } from "../support/release/releases.ts";
 import { filesOf, WORKERS } from "../support/suites/suites.ts";
 import { extractTests, ownTests, ROOT } from "./support/released-tests.ts";
 
-const COMMON = { testTimeout: 60_000, hookTimeout: 60_000, env: NO_EXTRA_CAS };
+const COMMON = { testTimeout: 60_000, hookTimeout: 60_000, env: NO_EXTRA_CAS, execArgv: CHEAP_COMPILER };
 
 /** The tests and the stored files of the released commits, against today's build. */
 export default defineConfig({

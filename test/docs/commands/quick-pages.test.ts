@@ -1,4 +1,4 @@
-// `.ci/run` leaves this file out, because test/package runs the same pages on the oldest and the newest Node.js.
+// `.ci/run` leaves this file out, because test/package runs the same pages.
 import { expect, it } from "vitest";
 import { pagesWithCommands } from "./pages.ts";
 import { runPage } from "./run-page.ts";

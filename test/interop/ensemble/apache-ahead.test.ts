@@ -5,7 +5,7 @@ import { connect } from "../../../src/client/index.ts";
 import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import { until } from "../../support/until.ts";
-import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
+import { APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 import { untilLogsAreEqual } from "./equal-logs.ts";
 
 const MARK = "proposed and never committed";
@@ -35,7 +35,7 @@ async function leaveFirstUncommitted(ensemble: EnsembleProcesses): Promise<void>
   await Promise.all([client.close(), lost]);
 }
 
-describe.each(APACHE_KINDS)("%s, ahead of our leader", (apache) => {
+describe.each(APACHE_MATRIX)("%s, ahead of our leader", (apache) => {
   it("F28, F29: permanently discards the first txn of an epoch that no other server has", async () => {
     await using ensemble = await EnsembleProcesses.create({ members: [SUBJECT, SUBJECT, apache] });
     await ensemble.startAll(3);

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { connect, op } from "../../../src/client/index.ts";
 import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
-import { APACHE_KINDS } from "../support/suite.ts";
+import { APACHE_MATRIX } from "../support/suite.ts";
 import { untilLogsAreEqual } from "./equal-logs.ts";
 
 /** Uses the bulk calls through `member`, and returns how many txns and requests the recursive delete took. */
@@ -20,7 +20,7 @@ async function exercise(member: ProcessMember, base: string): Promise<{ txns: nu
   return { txns: zk.lastZxid - zxidBefore, requests };
 }
 
-describe.each(APACHE_KINDS)("bulk operations in an ensemble with %s", (apache) => {
+describe.each(APACHE_MATRIX)("bulk operations in an ensemble with %s", (apache) => {
   it("are logged as txns that it can follow and recover, and are not sent to it when it leads", async () => {
     await using ensemble = await EnsembleProcesses.start({ members: ["menagerie", apache, "menagerie"] }, 3);
     const underOurs = await exercise(ensemble.member(1), "/under-ours");

@@ -3,7 +3,7 @@ import { RecordedWorkload } from "../../support/consistency/recorded-workload.ts
 import { EnsembleProcesses, type MemberOptions } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
 import type { SubjectKind } from "../../support/servers/apache.ts";
-import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
+import { APACHE_KINDS, APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 
 interface Mix {
   readonly name: string;
@@ -30,10 +30,12 @@ const MIXES: readonly Mix[] = [
   {
     name: "ours leads, with observers of both kinds",
     members: (apache) => [apache, apache, SUBJECT, observer(apache), observer(SUBJECT)],
+    releases: APACHE_MATRIX,
   },
   {
     name: "Apache's leads, with observers of both kinds",
     members: (apache) => [SUBJECT, SUBJECT, apache, observer(SUBJECT), observer(apache)],
+    releases: APACHE_MATRIX,
   },
 ];
 

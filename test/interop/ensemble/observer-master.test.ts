@@ -5,7 +5,7 @@ import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
 import { freePort } from "../../support/free-port.ts";
 import type { SubjectKind } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
-import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
+import { APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 
 /** Server 1 is the observer master, and server 3 leads. */
 interface Mix {
@@ -13,7 +13,7 @@ interface Mix {
   readonly leader: SubjectKind;
 }
 
-const MIXES = APACHE_KINDS.flatMap((apache): Mix[] => [
+const MIXES = APACHE_MATRIX.flatMap((apache): Mix[] => [
   { master: SUBJECT, leader: apache },
   { master: apache, leader: SUBJECT },
 ]);

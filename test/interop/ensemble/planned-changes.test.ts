@@ -2,12 +2,12 @@ import { describe, expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { transferCommand, WITH_ADMIN_SERVER } from "../../support/ensemble/transfer-command.ts";
-import { APACHE_KINDS } from "../support/suite.ts";
+import { APACHE_MATRIX } from "../support/suite.ts";
 
 const OURS = { kind: "menagerie", config: WITH_ADMIN_SERVER } as const;
 const config = { tickTime: 2000 };
 
-describe.each(APACHE_KINDS)("with a member of kind %s", (apache) => {
+describe.each(APACHE_MATRIX)("with a member of kind %s", (apache) => {
   it("syncs are confirmed, and a transfer is directed where that is possible", {
     timeout: 180_000,
   }, async () => {

@@ -4,9 +4,9 @@ import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import type { SubjectKind } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
-import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
+import { APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 
-const MIXES = APACHE_KINDS.flatMap((apache): { leader: SubjectKind; others: SubjectKind }[] => [
+const MIXES = APACHE_MATRIX.flatMap((apache): { leader: SubjectKind; others: SubjectKind }[] => [
   { leader: SUBJECT, others: apache },
   { leader: apache, others: SUBJECT },
 ]);

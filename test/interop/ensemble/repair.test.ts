@@ -6,7 +6,7 @@ import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/en
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import { QuorumSecrets, SASL_REQUIRED } from "../../support/ensemble/quorum-secrets.ts";
 import { until } from "../../support/until.ts";
-import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
+import { APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 
 const VALUES = ["the first value", "the second value", "the third value"];
 const config = { preAllocSize: "64" };
@@ -119,7 +119,7 @@ describe("damaged members, as real processes", () => {
     expect(await treeErrors(ensemble)).toEqual([]);
   });
 
-  it.each(APACHE_KINDS)(
+  it.each(APACHE_MATRIX)(
     "get their data from a leader of %s, which cannot start on it before that",
     async (apache) => {
       await using ensemble = await EnsembleProcesses.start(

@@ -3,7 +3,7 @@ import { RecordedWorkload } from "../../support/consistency/recorded-workload.ts
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
 import type { SubjectKind } from "../../support/servers/apache.ts";
-import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
+import { APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 
 /** Writes that are acknowledged before the next server is replaced. */
 const BETWEEN = 100;
@@ -23,7 +23,7 @@ async function replaceAll(
 }
 
 describe("three servers are replaced one by one under load, and back (C12)", () => {
-  it.each(APACHE_KINDS)("from %s and back: no write is lost, no session expires", async (apache) => {
+  it.each(APACHE_MATRIX)("from %s and back: no write is lost, no session expires", async (apache) => {
     await using ensemble = await EnsembleProcesses.start({ members: [apache, apache, apache] });
     const servers = ensemble.members.map(({ address }) => address);
     await using workload = await RecordedWorkload.start({ servers, sessions: 6 });

@@ -2,13 +2,13 @@ import { expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { Lock } from "../../../src/recipes/index.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
-import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
+import { APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 
 /** The minimum with this tick, and far below syncLimit. */
 const SESSION = { sessionTimeoutMs: 4000 };
 const config = { tickTime: 2000, syncLimit: 10 };
 
-it.each([SUBJECT, ...APACHE_KINDS])(
+it.each([SUBJECT, ...APACHE_MATRIX])(
   "under a leader of kind %s, a follower keeps a lock holder connected until it is partitioned",
   async (leader) => {
     await using ensemble = await EnsembleProcesses.start(
@@ -39,7 +39,7 @@ it("the followers replace a frozen Apache leader without syncLimit, and it rejoi
     "leaderChange.holdTime": "20s",
   };
   await using ensemble = await EnsembleProcesses.start(
-    { members: [SUBJECT, SUBJECT, APACHE_KINDS.at(-1)!], config: patient },
+    { members: [SUBJECT, SUBJECT, APACHE_MATRIX.at(-1)!], config: patient },
     3,
   );
   await using client = await connect(ensemble.member(1).address, { sessionTimeoutMs: 60_000 });

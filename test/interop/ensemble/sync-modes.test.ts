@@ -6,7 +6,7 @@ import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/en
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import type { SubjectKind } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
-import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
+import { APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 import { untilLogsAreEqual } from "./equal-logs.ts";
 import { syncModeOf } from "./sync-mode.ts";
 
@@ -21,7 +21,7 @@ interface Direction {
   readonly third: SubjectKind;
 }
 
-const DIRECTIONS: readonly Direction[] = APACHE_KINDS.flatMap((apache) => [
+const DIRECTIONS: readonly Direction[] = APACHE_MATRIX.flatMap((apache) => [
   { leader: SUBJECT, learner: apache, third: apache },
   { leader: apache, learner: SUBJECT, third: SUBJECT },
 ]);

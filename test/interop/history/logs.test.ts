@@ -9,12 +9,13 @@ import { randomWrites } from "../../support/history/random-writes.ts";
 import { jsonLines, runHistoricalCommand } from "../../support/history/run-command.ts";
 import { freePort, type Subject, startSubject } from "../../support/servers/apache.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
+import { APACHE_MATRIX } from "../support/suite.ts";
 
 const WRITES = Number(process.env.HISTORY_WRITES ?? 600);
 const LONG_TIMEOUT = { timeout: 600_000 };
 
 /** Each server is an ensemble of one, so that it can be reconfigured, and begins a new epoch at its restart. */
-describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("the files of %s", LONG_TIMEOUT, (kind) => {
+describe.each(["menagerie", ...APACHE_MATRIX] as const)("the files of %s", LONG_TIMEOUT, (kind) => {
   const rng = createPrng(Number(process.env.HISTORY_SEED ?? 1));
   let server: Subject;
   let dataDir: string;

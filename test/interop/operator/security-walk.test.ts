@@ -20,7 +20,8 @@ async function keepWriting(servers: string, path: string, tls?: TlsOptions): Pro
         ({ version }) => versions.push(version),
         () => {},
       );
-      await new Promise(setImmediate);
+      // Paces the load, which would otherwise take a processor from the restarting servers.
+      await new Promise((next) => setTimeout(next, 10));
     }
   })();
   return async () => {

@@ -7,6 +7,7 @@ import {
   startSubject,
 } from "../../support/servers/apache.ts";
 import { ProxyProcess, USES_PROXY } from "../../support/servers/proxy-process.ts";
+import { inFullMatrix } from "../../support/suites/matrix.ts";
 import { DIVERGENCES, GENERAL_DIVERGENCES } from "../client-visible/divergences.ts";
 import { Comparison, explain } from "./compare.ts";
 import { runScenario, type Scenario, SUPER_DIGEST } from "./scenario.ts";
@@ -14,8 +15,11 @@ import { runScenario, type Scenario, SUPER_DIGEST } from "./scenario.ts";
 /** The server under test. Another kind validates the suite itself (INTEROP_SUBJECT=apache-3.9). */
 export const SUBJECT: SubjectKind = (process.env.INTEROP_SUBJECT as SubjectKind | undefined) ?? "menagerie";
 
-/** The Apache versions used in mixed ensembles. */
+/** The Apache versions that we compare with. */
 export const APACHE_KINDS: readonly SubjectKind[] = ["apache-3.8", "apache-3.9"];
+
+/** The Apache versions of the tests that start servers for each case, which are the costly ones. */
+export const APACHE_MATRIX: readonly SubjectKind[] = [...inFullMatrix("apache-3.8"), "apache-3.9"];
 
 export const COMMON_CONFIG = {
   extendedTypesEnabled: true,

@@ -56,7 +56,7 @@ export class LoadSession {
     });
   }
 
-  begin(depth: number, pauseMs: number): void {
+  begin(depth: number, pauseMs: () => number): void {
     for (let lane = 0; lane < depth; lane++) this.#lanes.push(this.#run(pauseMs));
   }
 
@@ -80,10 +80,10 @@ export class LoadSession {
     await this.client.close({ session: "keep" });
   }
 
-  async #run(pauseMs: number): Promise<void> {
+  async #run(pauseMs: () => number): Promise<void> {
     while (!this.#isStopping && !this.isExpired) {
       await this.#step();
-      await new Promise((next) => setTimeout(next, pauseMs));
+      await new Promise((next) => setTimeout(next, pauseMs()));
     }
   }
 

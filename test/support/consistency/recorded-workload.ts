@@ -2,6 +2,7 @@ import type { Rng } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { LoadSession } from "../clients/load-session.ts";
+import { IS_FULL_MATRIX } from "../suites/matrix.ts";
 import { until } from "../until.ts";
 import { COUNTERS, counterPath, LOAD_ROOT, OperationLog, QUEUE } from "./operation-log.ts";
 
@@ -12,7 +13,7 @@ export interface WorkloadOptions {
   readonly sessions?: number;
   /** Concurrent requests per session. Default: 4. */
   readonly depth?: number;
-  /** The pause between two requests of each worker, in ms. Default: 15. */
+  /** The pause between two requests of each worker, in ms. Default: 15, or 100 while throttled. */
   readonly pauseMs?: number;
   /** Default: 9000. A client waits a third of it for an unresponsive server. */
   readonly sessionTimeoutMs?: number;
@@ -25,6 +26,7 @@ export class RecordedWorkload implements AsyncDisposable {
   readonly #options: WorkloadOptions;
   readonly #rng: Rng;
   readonly #sessions: LoadSession[] = [];
+  #fullRateUntil = 0;
 
   private constructor(options: WorkloadOptions) {
     this.#options = options;
@@ -45,15 +47,23 @@ export class RecordedWorkload implements AsyncDisposable {
 
   /** Adds a session, by default with the same timeout as the others. */
   async addSession(sessionTimeoutMs?: number): Promise<LoadSession> {
-    const { depth = 4, pauseMs = 15 } = this.#options;
+    const { depth = 4, pauseMs } = this.#options;
     const client = await this.#connect(this.#sessions.length, sessionTimeoutMs);
     const home = `${LOAD_ROOT}/session-${this.#sessions.length}`;
     await client.createAll(home);
     await client.create(`${home}/state`);
     const session = new LoadSession(client, home, this.history, createPrng(this.#rng.uint32()));
     this.#sessions.push(session);
-    session.begin(depth, pauseMs);
+    session.begin(depth, () => pauseMs ?? (this.#isThrottled ? 100 : 15));
     return session;
+  }
+
+  /**
+   * On two cores, the load takes the processor from the starting servers that a test waits for. So the reduced matrix
+   * sends at full rate only while writes are awaited, and for the fault that follows.
+   */
+  get #isThrottled(): boolean {
+    return !IS_FULL_MATRIX && performance.now() > this.#fullRateUntil;
   }
 
   #connect(index: number, sessionTimeoutMs = this.#options.sessionTimeoutMs ?? 9_000): Promise<Client> {
@@ -81,7 +91,11 @@ export class RecordedWorkload implements AsyncDisposable {
   /** Resolves when this many more writes have been acknowledged. */
   async acknowledged(count: number, deadlineMs = 30_000): Promise<void> {
     const target = this.history.totals.acknowledged + count;
-    await until(`${count} acknowledged writes`, () => this.history.totals.acknowledged >= target, deadlineMs);
+    const isReached = (): boolean => {
+      this.#fullRateUntil = performance.now() + 500;
+      return this.history.totals.acknowledged >= target;
+    };
+    await until(`${count} acknowledged writes`, isReached, deadlineMs);
   }
 
   /** Stops sending, and resolves when the last reply has arrived. The sessions stay open. */

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, wri
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { NO_EXTRA_CAS } from "../environment.ts";
+import { CHEAP_COMPILER, NO_EXTRA_CAS } from "../environment.ts";
 import { freePort } from "../free-port.ts";
 import { freeze } from "../processes/freeze.ts";
 import { REPOSITORY } from "../repository/root.ts";
@@ -39,6 +39,8 @@ export interface SubjectOptions {
 
 /** Our server program; INTEROP_SERVER names another build of it. */
 const OUR_SERVER = process.env.INTEROP_SERVER ?? join(REPOSITORY, "dist/bin/zk-server.js");
+/** The proofs and measurements in reliability/ run outside vitest, and get the server as users run it. */
+const NODE = [process.execPath, ...(process.env.VITEST === undefined ? [] : CHEAP_COMPILER)];
 const READY_TIMEOUT_MS = 30_000;
 const STOP_TIMEOUT_MS = 15_000;
 
@@ -173,7 +175,7 @@ export class Subject {
   launch(): void {
     if (this.#process !== undefined) throw new Error(`${this.kind} runs already`);
     const flags = Object.entries(this.#options.systemProperties ?? {}).map(([k, v]) => `-D${k}=${v}`);
-    const ours = [process.execPath, this.#options.program ?? OUR_SERVER, "start-foreground", this.configFile];
+    const ours = [...NODE, this.#options.program ?? OUR_SERVER, "start-foreground", this.configFile];
     const command = this.kind === "menagerie" ? ours : javaCommand(this.kind, this.configFile, flags);
     const log = openSync(this.logFile, "a");
     const args = [...WITH_ITS_PARENT, ...(this.#options.launcher ?? []), ...command];

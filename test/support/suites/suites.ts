@@ -1,4 +1,5 @@
 import { availableParallelism } from "node:os";
+import { CHEAP_COMPILER } from "../environment.ts";
 
 /** A set of test files, chosen by folder. */
 export interface Suite {
@@ -67,5 +68,6 @@ export const MODULE_CACHE = { fsModuleCache: true, fsModuleCachePath: ".cache/vi
 /** Test files share their worker's process, because loading and compiling the sources costs more than most files do. */
 export const SHARED_PROCESS = {
   isolate: false,
+  execArgv: CHEAP_COMPILER,
   setupFiles: ["test/support/suites/global-state.ts", "test/support/secret-watch.ts"],
 };

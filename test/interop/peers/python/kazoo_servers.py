@@ -19,6 +19,8 @@ import types
 import pytest
 from kazoo.testing import KazooTestCase, KazooTestHarness, common
 
+# As CHEAP_COMPILER in test/support/environment.ts.
+NODE = ("node", "--no-turbo-inlining")
 LOOPBACK_KEYS = ("clientPortAddress", "secureClientPortAddress", "admin.serverAddress")
 
 # These stop one server and continue on another, or change the members of the ensemble.
@@ -46,7 +48,7 @@ def start_server(args):
     name = os.path.basename(os.path.dirname(path))
     with open(os.path.join(os.environ["KAZOO_LOGS"], f"{name}.log"), "a") as log:
         server = subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL", "node", os.environ["KAZOO_SERVER"], "start-foreground", path],
+            ["setpriv", "--pdeathsig", "KILL", *NODE, os.environ["KAZOO_SERVER"], "start-foreground", path],
             env={**os.environ, "SERVER_JVMFLAGS": " ".join(properties)},
             stdout=log,
             stderr=log,
