@@ -20,6 +20,10 @@ const KAZOO_TEST_PACKAGES = [
   "gevent==24.11.1",
   "eventlet==0.39.1",
 ];
+/** Compiling all modules of a package takes longer than the tests need for those that they import. */
+const PIP_INSTALL = ["-m", "pip", "install", "--quiet", "--no-input", "--no-compile"];
+/** Maven and javac end before the optimising compiler pays. */
+const SHORT_JVM = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"];
 const KERBEROS_VERSION = "7.1.0";
 const NPM_CLIENTS = { zookeeper: "7.3.0", "node-zookeeper-client": "1.1.3" };
 
@@ -28,7 +32,7 @@ const APACHE_38_JARS = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simp
 
 function installKazoo(cache) {
   return cached(cache, "python", PYTHON_PACKAGES, (directory) => {
-    const pip = ["-m", "pip", "install", "--quiet", "--no-input", "--target", directory];
+    const pip = [...PIP_INSTALL, "--target", directory];
     run("kazoo", "python3", [...pip, ...PYTHON_PACKAGES]);
     run("kazoo", "python3", ["-c", "import kazoo.client, pytest"], { env: { PYTHONPATH: directory } });
   });
@@ -37,7 +41,7 @@ function installKazoo(cache) {
 function installKazooTestPackages(cache) {
   cached(cache, "python-tests", KAZOO_TEST_PACKAGES, (directory) => {
     const peer = "packages for kazoo's tests";
-    const pip = ["-m", "pip", "install", "--quiet", "--no-input", "--use-pep517", "--target", directory];
+    const pip = [...PIP_INSTALL, "--use-pep517", "--target", directory];
     run(peer, "python3", [...pip, ...KAZOO_TEST_PACKAGES]);
     run(peer, "python3", ["-c", "import OpenSSL, jks, kerberos"], { env: { PYTHONPATH: directory } });
   });
@@ -47,17 +51,7 @@ function installKazooTestPackages(cache) {
 function installClickHouse(cache) {
   const chdb = "chdb-core==26.9.0";
   cached(cache, "clickhouse", [chdb], (directory) => {
-    run(chdb, "python3", [
-      "-m",
-      "pip",
-      "install",
-      "--quiet",
-      "--no-input",
-      "--no-deps",
-      "-t",
-      directory,
-      chdb,
-    ]);
+    run(chdb, "python3", [...PIP_INSTALL, "--no-deps", "-t", directory, chdb]);
   });
 }
 
@@ -65,7 +59,7 @@ function installClickHouse(cache) {
 function installKubernetesSchemas(cache) {
   const validator = "kubernetes-validate==1.37.0";
   cached(cache, "kubernetes", [validator], (directory) => {
-    run(validator, "python3", ["-m", "pip", "install", "--quiet", "--no-input", "-t", directory, validator]);
+    run(validator, "python3", [...PIP_INSTALL, "-t", directory, validator]);
   });
 }
 
@@ -87,7 +81,9 @@ function installMavenJars(cache, name, pomName) {
   return cached(cache, name, [readFileSync(pom, "utf8")], (directory) => {
     const goal = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies";
     const settings = ["-q", "-B", "-f", pom, "-DincludeScope=runtime", `-DoutputDirectory=${directory}`];
-    run("Apache ZooKeeper 3.9 and Curator (Maven)", "mvn", [...settings, goal]);
+    run("Apache ZooKeeper 3.9 and Curator (Maven)", "mvn", [...settings, goal], {
+      env: { MAVEN_OPTS: [process.env.MAVEN_OPTS ?? "", ...SHORT_JVM].join(" ") },
+    });
   });
 }
 
@@ -114,7 +110,15 @@ function compileJava(cache, name, folders, classPath) {
   const files = folders.flatMap((folder) => sources(folder, ".java"));
   const key = [classPath, files.map((file) => readFileSync(file, "utf8"))];
   return cached(cache, name, key, (directory) => {
-    run(`Java programs (${name})`, "javac", ["-nowarn", "-d", directory, "-cp", classPath, ...files]);
+    run(`Java programs (${name})`, "javac", [
+      ...SHORT_JVM.map((flag) => `-J${flag}`),
+      "-nowarn",
+      "-d",
+      directory,
+      "-cp",
+      classPath,
+      ...files,
+    ]);
   });
 }
 
