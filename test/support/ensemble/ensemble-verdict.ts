@@ -1,4 +1,4 @@
-import { connect } from "../../../src/client/index.ts";
+import { connect, op } from "../../../src/client/index.ts";
 import { equalTrees } from "../consistency/checks-servers.ts";
 import { checkHistory, type Evidence } from "../consistency/consistency-checker.ts";
 import type { RecordedWorkload } from "../consistency/recorded-workload.ts";
@@ -68,11 +68,12 @@ async function digestErrors(ensemble: EnsembleProcesses): Promise<string[]> {
   const digests = new Map<string, { sid: number; digest: string }>();
   for (const member of ensemble.members.filter(({ isRunning }) => isRunning)) {
     const count = await mismatchCount(member);
-    if (count > 0 && (await hasOnlyCompletedSnapshot(member, count))) continue;
-    if (count > 0) mismatches.push(`server ${member.sid} saw ${count} other digests`);
+    if (count > 0 && !(await areMismatchesHarmless(member, count)))
+      mismatches.push(`server ${member.sid} saw ${count} other digests`);
+    const isExcused = completesSnapshot(member);
     for (const line of (await member.sendCommand("hash")).split("\n")) {
       const [, zxid, digest] = /^(0x[0-9a-f]+) (?:digest: )?(.+)$/.exec(line.trim()) ?? [];
-      if (zxid === undefined || digest === undefined) continue;
+      if (zxid === undefined || digest === undefined || isExcused(zxid)) continue;
       const known = digests.get(zxid);
       if (known !== undefined && known.digest !== digest)
         mismatches.push(
@@ -89,12 +90,23 @@ async function mismatchCount(member: ProcessMember): Promise<number> {
 }
 
 /**
- * An Apache learner counts and remembers wrong digests while it completes a fuzzy snapshot, whichever product leads
- * (quorum-protocol 7). They are harmless only if it has received a snapshot, and a new txn has the expected digest.
+ * Tests whether a zxid is one with which an Apache learner has completed a snapshot from its leader. The snapshot may
+ * be fuzzy, so the learner counts and remembers wrong digests for these txns (quorum-protocol 7).
  */
-async function hasOnlyCompletedSnapshot(member: ProcessMember, count: number): Promise<boolean> {
-  if (member.kind === "menagerie" || !member.log().includes("Getting a snapshot from leader")) return false;
-  const zxid = await member.zxid();
-  await (await connect(member.address)).close();
-  return (await member.zxid()) > zxid && (await mismatchCount(member)) === count;
+function completesSnapshot(member: ProcessMember): (zxid: string) => boolean {
+  const syncs = [
+    ...member.log().matchAll(/Getting a snapshot from leader (0x\w+).*?Snapshotting: (0x\w+)/gs),
+  ];
+  return (zxid) => syncs.some(([, from, to]) => BigInt(from!) < BigInt(zxid) && BigInt(zxid) <= BigInt(to!));
+}
+
+/** Whether an Apache member's mismatches began only while it completed a snapshot, and a new txn adds none. */
+async function areMismatchesHarmless(member: ProcessMember, count: number): Promise<boolean> {
+  const firsts = [...member.log().matchAll(/First digest mismatch on txn: -?\d+,-?\d+,(\d+)/g)];
+  const isExcused = completesSnapshot(member);
+  if (member.kind === "menagerie" || firsts.length === 0 || !firsts.every(([, zxid]) => isExcused(zxid!)))
+    return false;
+  await using client = await connect(member.address);
+  await client.multi([op.check("/")]);
+  return (await mismatchCount(member)) === count;
 }
