@@ -128,6 +128,8 @@ function* resourceFindings(member: MemberStatus): Iterable<HealthFinding> {
   const { name, disk, numbers } = member;
   if (hasDigestMismatch(member))
     yield finding("digest-mismatch", "bad", `The data of ${name} differs from the leader's`);
+  if (member.hasDigestRecovered)
+    yield finding("digest-mismatch-past", "info", `${name} has past digest mismatches`);
   if (disk !== undefined && isNearlyFull(disk.freeBytes, disk.totalBytes))
     yield finding(
       "server-disk-nearly-full",

@@ -114,7 +114,8 @@ export function hasDigestMismatch({ numbers, hasDigestRecovered }: MemberStatus)
 
 /**
  * Sets `hasDigestRecovered` by comparing two readings. A healthy Apache learner counts mismatches while it completes a
- * fuzzy snapshot from its leader. A digest covers the whole tree, so a tree that really differs counts every txn.
+ * fuzzy snapshot from its leader. A tree that really differs counts every txn that has a digest. A failed write has
+ * none, so this is proof only if the caller has written between the readings.
  */
 export function withDigestRecovery<T extends MemberStatus>(now: T, before: MemberStatus | undefined): T {
   const count = now.numbers.digest_mismatches_count ?? 0;

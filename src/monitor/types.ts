@@ -47,7 +47,7 @@ export interface MemberStatus {
   readonly lagTxns?: number | undefined;
   /** True if it has not reached the zxid that the leader had some seconds ago. */
   readonly isBehind?: boolean | undefined;
-  /** True if an Apache server has applied a txn with the expected digest since it last counted a mismatch. */
+  /** True if an Apache server has applied a txn since it last counted a digest mismatch. */
   readonly hasDigestRecovered?: true | undefined;
   readonly dataBytes?: number | undefined;
   /** The fullest of its file systems. */

@@ -1,4 +1,4 @@
-import type { Client, ConnectOptions } from "../../client/index.ts";
+import { type Client, type ConnectOptions, op } from "../../client/index.ts";
 import type { Membership } from "../../core/quorum/membership.ts";
 import { hasDigestMismatch, isServing, withDigestRecovery } from "../../monitor/health-rules.ts";
 import type { Member } from "../../monitor/member.ts";
@@ -18,14 +18,17 @@ const DEADLINE_MS = 10_000;
 
 /** The pool of these members. */
 export function serverPoolOf(members: readonly Member[], options: ConnectOptions): ServerPool {
-  const probe = (address: string): Promise<void> => inSession(address, options, DEADLINE_MS, async () => {});
+  /** Only a txn with a digest shows whether an Apache member's tree still differs. Without one, the mismatch stands. */
+  const readWithDigest = async (member: Member): Promise<ServerReport> => {
+    const state = await readState(member);
+    if (!isServing(state) || !isApache(state) || !hasDigestMismatch(state)) return state;
+    return inSession(member.address, options, DEADLINE_MS, writeNothing).then(
+      async () => withDigestRecovery(await readState(member), state),
+      () => state,
+    );
+  };
   const read = async (member: Member): Promise<ServerReport> => {
-    let state = await readState(member);
-    if (isApache(state) && hasDigestMismatch(state)) {
-      // Only a write shows whether the tree still differs. Without one, the mismatch stands.
-      await probe(member.address).catch(() => {});
-      state = withDigestRecovery(await readState(member), state);
-    }
+    const state = await readWithDigest(member);
     if (state.membership !== undefined || !isServing(state)) return state;
     // The four-letter word `conf` is disabled by default, and the AdminServer reports neither observers nor weights.
     return {
@@ -35,7 +38,15 @@ export function serverPoolOf(members: readonly Member[], options: ConnectOptions
       ),
     };
   };
-  return { read: () => Promise.all(members.map(read)), probe };
+  return {
+    read: () => Promise.all(members.map(read)),
+    probe: (address) => inSession(address, options, DEADLINE_MS, async () => {}),
+  };
+}
+
+/** Commits a txn that changes nothing. Opening a session would not do, because a local session has no txn. */
+function writeNothing(client: Client): Promise<unknown> {
+  return client.multi([op.check(CONFIG_PATH)]);
 }
 
 async function readMembership(client: Client): Promise<Membership | undefined> {

@@ -33,11 +33,13 @@ function falsify(file: string): void {
 
 // A fuzzy snapshot causes past mismatches only by chance, so this test makes them with a znode that it then deletes.
 it("an Apache member's digest mismatches count while its tree differs, and no longer", async () => {
-  await using ensemble = await EnsembleProcesses.create({ members: Array(3).fill("apache-3.9") });
+  await using ensemble = await EnsembleProcesses.start(
+    // Opening a local session is no txn, so only a deliberate write compares the digest.
+    { members: Array(3).fill("apache-3.9"), config: { localSessionsEnabled: true } },
+    3,
+  );
   const member = ensemble.member(1);
-  await ensemble.startMembers(2, 3);
   await using zk = await connect(ensemble.member(3).address);
-  await ensemble.startMembers(1);
   await zk.create("/differs", { data: MARK });
   await until("the member logs it", () => readFileSync(logOf(member)).includes(MARK), 30_000);
   await member.kill();
@@ -50,7 +52,7 @@ it("an Apache member's digest mismatches count while its tree differs, and no lo
   const isShownAfterWrite = async () => {
     await monitor.refresh();
     const { zxid } = monitor.status;
-    await (await connect(member.address)).close();
+    await zk.set("/", "");
     await until("a new reading", () => monitor.refresh().then(() => monitor.status.zxid !== zxid), 30_000);
     return findingsOf([monitor.status], [], 0).some(({ id }) => id === "digest-mismatch");
   };
@@ -76,12 +78,11 @@ it("an Apache member's digest mismatches count while its tree differs, and no lo
     expect.stringContaining("The doctor reports digest-mismatch"),
   ]);
   expect(await isShownAfterWrite()).toBe(true);
-  expect(await treeErrors(ensemble)).toContainEqual(expect.stringMatching(/^server 1 saw \d+ other digests/));
 
   await zk.delete("/differs");
 
-  expect(await treeErrors(ensemble)).toEqual([]);
-  expect(Number(await member.monitored("zk_digest_mismatches_count"))).toBeGreaterThan(0);
+  // The tests of ensembles accept only the mismatches of a fuzzy snapshot, so they still see these.
+  expect(await treeErrors(ensemble)).toEqual([expect.stringMatching(/^server 1 saw \d+ other digests/)]);
   expect(await blockers()).toEqual([]);
   await until("the finding ends", async () => !(await isShownAfterWrite()), 30_000);
 });

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { safetyLines } from "../../../src/admin/safety-report.ts";
-import { type ConnectOptions, connectLazily } from "../../../src/client/index.ts";
+import { type ConnectOptions, connect, connectLazily } from "../../../src/client/index.ts";
 import type { SafetyStatus } from "../../../src/core/zab/lineage/safety-status.ts";
 import type { Member } from "../../../src/monitor/member.ts";
 import { memberAt } from "../../../src/monitor/remote-member.ts";
@@ -225,7 +225,11 @@ const REAL: Faults = {
 };
 
 /** Replaces the values of lines in the real responses of one member of the healthy ensemble. */
-function edited(role: string, values: Record<string, string | number>): () => Promise<Examination> {
+function edited(
+  role: string,
+  values: Record<string, string | number>,
+  between = async (_member: Member) => {},
+): () => Promise<Examination> {
   return async () => {
     const unused = new Set(Object.keys(values));
     const edit = (text: string): string =>
@@ -237,6 +241,7 @@ function edited(role: string, values: Record<string, string | number>): () => Pr
     const members = running(healthy);
     const examination = await examine(
       members.with(index, { ...members[index]!, word: (word) => members[index]!.word(word).then(edit) }),
+      () => between(members[index]!),
     );
     expect([...unused]).toEqual([]);
     return examination;
@@ -279,6 +284,11 @@ const EDITED: Faults = {
   "trees-differ": edited("follower", { zk_znode_count: 77 }),
   "connections-unbalanced": edited("follower", { zk_num_alive_connections: 400 }),
   "digest-mismatch": edited("follower", { zk_digest_mismatches_count: 1 }),
+  "digest-mismatch-past releases-differ": edited(
+    "follower",
+    { ...APACHE, zk_digest_mismatches_count: 1 },
+    async ({ address }) => (await connect(address)).close(),
+  ),
   "critical-thread-failed": edited("follower", { zk_unrecoverable_error_count: 1 }),
   "release-unsupported release-acknowledges-early releases-differ": edited("follower", {
     "Zookeeper version": "3.5.10-abc",

@@ -25,9 +25,16 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
   {
     ...condition("digest-mismatch"),
     level: "error",
-    when: "A server has counted a digest mismatch since its start. An Apache server is exempt if it applies a txn between the readings without counting another.",
+    when: "A server has counted a digest mismatch since its start.",
     find: (server) =>
       hasDigestMismatch(server) && `digest_mismatches_count is ${server.numbers.digest_mismatches_count}.`,
+  },
+  {
+    ...condition("digest-mismatch-past"),
+    level: "warning",
+    when: "An Apache server has counted digest mismatches, but none for the txns between the readings.",
+    find: ({ hasDigestRecovered = false, numbers }) =>
+      hasDigestRecovered && `digest_mismatches_count stays at ${numbers.digest_mismatches_count}.`,
   },
   {
     id: "critical-thread-failed",
