@@ -1,5 +1,6 @@
 import { availableParallelism } from "node:os";
 import { setFlagsFromString } from "node:v8";
+import { collectGarbage } from "../server/memory/garbage-collector.ts";
 
 const PROCESSORS_FEW = 2;
 
@@ -30,8 +31,11 @@ export function serverFlags(processors: number): readonly string[] {
 }
 
 /** Sets the flags for this machine, for the rest of this process. */
-export function tuneV8(): void {
-  for (const flag of serverFlags(availableParallelism())) setFlagsFromString(flag);
+export function tuneV8(processors: number = availableParallelism()): void {
+  // Once concurrent marking is off, a scavenge no longer pauses a marker that is still running, and corrupts the heap.
+  // A full collection ends any marking.
+  if (collectorFlags(processors).length > 0) collectGarbage();
+  for (const flag of serverFlags(processors)) setFlagsFromString(flag);
 }
 
 /**

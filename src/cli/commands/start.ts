@@ -68,7 +68,9 @@ export const start: ServerVerb = async ({ environment, output }) => {
   }
   removePidFile(pidFile);
   output.out("FAILED TO START\n");
-  output.err(`${lastLines(environment.outFile)}see ${environment.outFile}\n`);
+  // A server that crashes or is killed writes nothing about it.
+  const cause = server.signalCode === null ? "" : `  the server was ended by ${server.signalCode}\n`;
+  output.err(`${lastLines(environment.outFile)}${cause}see ${environment.outFile}\n`);
   return 1;
 };
 

@@ -1,7 +1,7 @@
-import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { residentBytes } from "../../base/resident-bytes.ts";
 import { untouchedBytes } from "../../core/tree/block-pool.ts";
+import { collectGarbage } from "./garbage-collector.ts";
 
 const MIB = 1024 * 1024;
 /** What Node.js allocates outside V8's accounts: stacks, the compiler, TLS and zlib. */
@@ -21,17 +21,15 @@ export interface MemoryUsage {
 /** Measures a process, and collects its garbage. */
 export interface MemoryMeter {
   measure(): MemoryUsage;
+  /** V8 does not know the limit of the container, so it may let garbage grow beyond it unless it is told to collect. */
   collect(): void;
   /** Collects only short-lived objects, which takes less than a millisecond. */
   collectYoung(): void;
   nowMs(): number;
 }
 
-type Collect = (options?: { readonly type: "minor" }) => void;
-
 /** Returns the meter of this process, which has `limitBytes` of memory. */
 export function processMeter(limitBytes: number): MemoryMeter {
-  let collect: Collect | undefined;
   return {
     measure() {
       const { total_heap_size: heapTotal, external_memory: external } = getHeapStatistics();
@@ -43,30 +41,13 @@ export function processMeter(limitBytes: number): MemoryMeter {
       };
     },
     collect() {
-      collect ??= collector();
-      collect();
+      collectGarbage();
       // Buffers are freed in the background, and the next collection waits for that.
-      collect({ type: "minor" });
+      collectGarbage({ type: "minor" });
     },
     collectYoung() {
-      collect ??= collector();
-      collect({ type: "minor" });
+      collectGarbage({ type: "minor" });
     },
     nowMs: () => performance.now(),
   };
-}
-
-/** V8 does not know the limit of the container, so it may let garbage grow beyond it unless it is told to collect. */
-function collector(): Collect {
-  const exposed = (globalThis as { gc?: Collect }).gc;
-  if (exposed !== undefined) return exposed;
-  try {
-    setFlagsFromString("--expose-gc");
-    const collect = runInNewContext("gc") as Collect;
-    setFlagsFromString("--no-expose-gc");
-    return collect;
-  } catch {
-    // Runtimes that imitate Node.js may not offer the collector. They collect by their own rules.
-    return () => {};
-  }
 }

@@ -142,6 +142,15 @@ describe("start", () => {
     expect(existsSync(checkout.path("data/zookeeper_server.pid"))).toBe(false);
   });
 
+  test("names the signal that has ended a starting server", async () => {
+    const kill = checkout.write(
+      "kill.cjs",
+      'if (process.argv.join().includes("QuorumPeerMain")) process.kill(process.pid, "SIGKILL");',
+    );
+    const { code, stderr } = await zkServerWith({ NODE_OPTIONS: `--require ${kill}` }, "start");
+    expect([code, stderr]).toEqual([1, expect.stringContaining("the server was ended by SIGKILL")]);
+  });
+
   test("reports a port in use", async () => {
     const portHolder = createServer();
     await new Promise<void>((resolve) => portHolder.listen(port, resolve));
