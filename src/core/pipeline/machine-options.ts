@@ -6,8 +6,8 @@ import type { SaslLogin } from "../sasl/sasl-login.ts";
 import type { Database } from "../tree/database.ts";
 import type { WatchManager } from "../watch/watch-manager.ts";
 import type { ServerStats } from "./accounting/server-stats.ts";
-import type { Outbox } from "./answers/outbox.ts";
 import type { Request } from "./connections/connection.ts";
+import type { Outbox } from "./replies/outbox.ts";
 import type { ServerOptions } from "./server-options.ts";
 import type { Broadcast } from "./txns/broadcast.ts";
 

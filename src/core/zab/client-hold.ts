@@ -1,9 +1,9 @@
 import type { Instant } from "../../base/ports.ts";
 import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
-import type { Outbox } from "../pipeline/answers/outbox.ts";
 import { HeldClients } from "../pipeline/hold/held-clients.ts";
 import type { MachineOptions } from "../pipeline/machine-options.ts";
+import type { Outbox } from "../pipeline/replies/outbox.ts";
 import type { ServerMachine } from "../pipeline/server-machine.ts";
 import type { Input, LogEntry } from "../ready.ts";
 import type { Database } from "../tree/database.ts";

@@ -9,8 +9,8 @@ import { type AccessControl, aclToText, maskAcl } from "../../auth/acl.ts";
 import { znodeTypeName } from "../../operations/create-flags.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import type { TxnResult } from "../../tree/tree-types.ts";
-import type { Outbox } from "../answers/outbox.ts";
 import { REQUEST_HEADER_BYTES, type Request } from "../connections/connection.ts";
+import type { Outbox } from "../replies/outbox.ts";
 
 /** What the audit log calls an operation; undefined for one that is not in it. */
 const auditedOf = byOpcode(({ audit }) => audit);

@@ -1,5 +1,5 @@
 import { OWNER_THIS_SERVER } from "../../session/session-tracker.ts";
-import { OUTPUT_BYTES_LARGE, type Outbox } from "../answers/outbox.ts";
+import { OUTPUT_BYTES_LARGE, type Outbox } from "../replies/outbox.ts";
 import type { LimitOptions } from "../server-options.ts";
 import type { Connection, Request } from "./connection.ts";
 import { RequestLoad } from "./request-load.ts";

@@ -1,5 +1,5 @@
 import type { TrackedSession } from "../../session/session-tracker.ts";
-import type { Outbox } from "../answers/outbox.ts";
+import type { Outbox } from "../replies/outbox.ts";
 import type { Turn } from "../turn.ts";
 import type { Connections } from "./connections.ts";
 

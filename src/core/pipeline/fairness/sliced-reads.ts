@@ -1,8 +1,8 @@
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { LoggedTxn, TxnBody } from "../../../protocol/txn.ts";
-import { Reads } from "../answers/reads.ts";
 import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
+import { Reads } from "../replies/reads.ts";
 
 /** The paths of one turn. They take about one default slice. */
 export const PATHS_PER_TURN = 256;

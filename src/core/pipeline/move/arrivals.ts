@@ -10,9 +10,9 @@ import type { Journal } from "../../move/journal.ts";
 import { JournalIndex } from "../../move/journal-index.ts";
 import { Declined, Replay } from "../../move/replay.ts";
 import { BULK_REPLY_BYTES_MAX } from "../../operations/bulk/dialect.ts";
-import { OUTPUT_BYTES_LARGE } from "../answers/outbox.ts";
 import { type Connection, REQUEST_HEADER_BYTES } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
+import { OUTPUT_BYTES_LARGE } from "../replies/outbox.ts";
 import type { Arrival } from "./move-state.ts";
 
 /** The most that all arriving sessions together may have sent. */

@@ -1,7 +1,7 @@
 import { MoveNotice, writeMoveNotice } from "../../../protocol/move-wire.ts";
 import { ZXID_ZERO } from "../../../protocol/zxid.ts";
-import type { Outbox } from "../answers/outbox.ts";
 import type { Connection } from "../connections/connection.ts";
+import type { Outbox } from "../replies/outbox.ts";
 
 /** Tells the connection's client that its application must see the next connection loss. */
 export function forbidMove(outbox: Outbox, connection: Connection): void {

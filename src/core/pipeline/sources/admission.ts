@@ -14,10 +14,10 @@ import { ping } from "../../operations/ping.ts";
 import { saslOutcome } from "../../operations/sasl.ts";
 import type { TicketChecked } from "../../sasl/sasl-login.ts";
 import { SaslManager } from "../../sasl/sasl-manager.ts";
-import { LENGTH_BYTES, NO_ZXID } from "../answers/replies.ts";
 import { type Connection, REQUEST_HEADER_BYTES, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import type { SessionMoves } from "../move/session-moves.ts";
+import { LENGTH_BYTES, NO_ZXID } from "../replies/replies.ts";
 import type { Stage } from "../stage.ts";
 import type { Handshakes } from "./handshakes.ts";
 

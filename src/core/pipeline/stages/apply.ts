@@ -1,6 +1,6 @@
 // Input: requests from `AwaitTurn`. A write arrives once its txn is committed and all earlier txns are applied.
 // Output: every request goes to `Respond`. First its txn, if any, changes the tree and fires watches
-// (`answers/watch-events.ts`).
+// (`replies/watch-events.ts`).
 import { invariant } from "../../../base/invariant.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { MoveIntent } from "../../../protocol/move-wire.ts";

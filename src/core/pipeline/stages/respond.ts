@@ -3,11 +3,11 @@
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { LoggedTxn } from "../../../protocol/txn.ts";
-import { Reads } from "../answers/reads.ts";
 import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import { readCost, writeCost } from "../fairness/request-cost.ts";
 import { reportDisplaced } from "../move/forbid-move.ts";
+import { Reads } from "../replies/reads.ts";
 import type { Stage } from "../stage.ts";
 import { LIMIT_EXCEEDED } from "./limit.ts";
 

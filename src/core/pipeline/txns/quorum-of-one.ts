@@ -3,7 +3,7 @@ import { shortLivedWriter } from "../../../protocol/short-lived.ts";
 import { type LoggedTxn, writeTxn } from "../../../protocol/txn.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 import type { LogEntry } from "../../ready.ts";
-import type { Outbox } from "../answers/outbox.ts";
+import type { Outbox } from "../replies/outbox.ts";
 import type { Broadcast } from "./broadcast.ts";
 
 /** The {@link Broadcast} of a standalone server: a txn is committed as soon as it is durable on the local disk. */

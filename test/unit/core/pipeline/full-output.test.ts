@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { OUTPUT_BYTES_FULL } from "../../../../src/core/pipeline/answers/outbox.ts";
 import type { Request } from "../../../../src/core/pipeline/connections/connection.ts";
+import { OUTPUT_BYTES_FULL } from "../../../../src/core/pipeline/replies/outbox.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { buffer, int, ustring } from "../../../../src/protocol/record.ts";
 import { zk } from "../../../support/core/core-client.ts";

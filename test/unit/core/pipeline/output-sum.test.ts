@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { Outbox } from "../../../../src/core/pipeline/answers/outbox.ts";
 import { BackPressure } from "../../../../src/core/pipeline/connections/back-pressure.ts";
 import type { Connection } from "../../../../src/core/pipeline/connections/connection.ts";
+import { Outbox } from "../../../../src/core/pipeline/replies/outbox.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { GetDataRequest, SetDataRequest } from "../../../../src/protocol/records/proto.ts";
 import { requestBytes } from "../../../support/clients/wire-client.ts";

@@ -1,8 +1,8 @@
 // The steps of a hold, on a server that the test drives directly.
 import { expect, test, vi } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
-import { Outbox } from "../../../../src/core/pipeline/answers/outbox.ts";
 import type { KeptClients } from "../../../../src/core/pipeline/hold/client-state.ts";
+import { Outbox } from "../../../../src/core/pipeline/replies/outbox.ts";
 import { Database } from "../../../../src/core/tree/database.ts";
 import { ClientHold } from "../../../../src/core/zab/client-hold.ts";
 import { PeerStats } from "../../../../src/core/zab/peer-stats.ts";

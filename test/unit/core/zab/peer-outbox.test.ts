@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { Outbox } from "../../../../src/core/pipeline/answers/outbox.ts";
+import { Outbox } from "../../../../src/core/pipeline/replies/outbox.ts";
 import { encodeAck, encodeAckEpoch } from "../../../../src/core/zab/packets.ts";
 import { PeerOutbox } from "../../../../src/core/zab/peer-outbox.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
