@@ -18,7 +18,7 @@ export function adminCommandSections({ FOUR_LETTER_WORDS, ADMIN_COMMANDS }) {
       ["Command", "Requires", "Result"],
       Object.entries(FOUR_LETTER_WORDS).map(([name, word]) => [
         code(name),
-        requirements(word.whileNotServing !== "answers", false),
+        requirements(word.whileNotServing !== "responds", false),
         descriptionOf(name, word),
       ]),
     ),

@@ -119,10 +119,10 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     seed: 1,
     patch: replacing(
       Oracle.prototype,
-      "answered",
-      (answered) =>
+      "checked",
+      (checked) =>
         function (this: Oracle) {
-          answered.call(this, true);
+          checked.call(this, true);
         },
     ),
   },

@@ -17,7 +17,7 @@ export function patched<T extends object>(prototype: T, replacement: Partial<T> 
   };
 }
 
-const { answerRead } = Replay.prototype;
+const { replyToRead } = Replay.prototype;
 const { checkSession } = Prepare.prototype;
 const OF_MOVES = { source: "decision 51", movesSessions: true } as const;
 
@@ -59,8 +59,8 @@ export const replaysBeforeFence = (): (() => void) => patched(SessionMoves.proto
 /** A read is answered as of the session's next write. */
 export const readsSeeLaterWrites = (): (() => void) =>
   patched(Replay.prototype, {
-    answerRead(frame, _zxid, writeZxid) {
-      answerRead.call(this, frame, writeZxid, writeZxid);
+    replyToRead(frame, _zxid, writeZxid) {
+      replyToRead.call(this, frame, writeZxid, writeZxid);
     },
   });
 

@@ -22,7 +22,7 @@ export interface ServerStatistics {
   /** Unrounded mean; the admin side rounds it to four digits like Apache. */
   readonly avgLatencyMs: number;
   readonly maxLatencyMs: number;
-  /** Requests accepted and not answered yet. */
+  /** Requests accepted and not completed yet. */
   readonly outstandingRequests: number;
   /** Open client connections on all client ports, including those that only sent a four-letter word. */
   readonly aliveConnections: number;
@@ -55,19 +55,19 @@ export interface ConnectionInfo {
   };
   /** Bit 1 is set while the connection is read, and bit 4 while responses are waiting for its socket. */
   readonly interestOps: number;
-  /** Requests accepted and not answered, plus replies not yet written to the socket. */
+  /** Requests accepted and not completed, plus replies not yet written to the socket. */
   readonly outstandingRequests: number;
   readonly packetsReceived: number;
   readonly packetsSent: number;
   /** `NO_SESSION` before the handshake is complete. */
   readonly sessionId: SessionId;
-  /** Opcode of the last answered request since the last reset; null before the first. */
+  /** Opcode of the last completed request since the last reset; null before the first. */
   readonly lastOperation: number | null;
   /** Wall clock, ms since 1970, when the connection was accepted. */
   readonly establishedWallMs: number;
   /** Negotiated timeout; 0 without a session. */
   readonly sessionTimeoutMs: number;
-  /** xid of the last answered request; -1 if none since the last reset or if it was a special negative one. */
+  /** xid of the last completed request; -1 if none since the last reset or if it was a special negative one. */
   readonly lastCxid: number;
   /** zxid of the last reply; -1 if none since the last reset. */
   readonly lastZxid: Zxid;

@@ -4,7 +4,7 @@ import type { SafetyStatus } from "../core/zab/lineage/safety-status.ts";
 export interface MemberAddresses {
   /** `host:port`, as configured. */
   readonly all: readonly string[];
-  /** The ones that answered the last reachability check; equal to `all` while nothing is checked. */
+  /** The ones that passed the last reachability check; equal to `all` while nothing is checked. */
   readonly reachable: readonly string[];
 }
 

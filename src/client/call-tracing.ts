@@ -20,7 +20,7 @@ export interface CallEvent {
   readonly sessionId?: string | undefined;
   /** At the end of a call that was sent: the number of the request in its session. */
   readonly xid?: number | undefined;
-  /** At the end of a call that was answered: the zxid of the reply, in hexadecimal. */
+  /** At the end of a call that got a reply: the zxid of that reply, in hexadecimal. */
   readonly zxid?: string | undefined;
   /** At the end of a call that failed: the server's error code, such as `NONODE`, or else the error's name. */
   readonly error?: string | undefined;

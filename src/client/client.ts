@@ -18,7 +18,7 @@ import { ZnodeMethods } from "./znode-methods.ts";
  * A client for a ZooKeeper ensemble. It has one session and one connection at a time, and reconnects automatically.
  * Create one with `connect`.
  *
- * Many calls can be in flight at once, and they are answered in the order in which they were made. A failed call
+ * Many calls can be in flight at once, and they complete in the order in which they were made. A failed call
  * rejects with a `ZooKeeperError`: a {@link KeeperError} if the server returned an error, or another subclass if there
  * was no reply.
  *

@@ -28,7 +28,7 @@ export class Deliverer {
   }
 
   /**
-   * Calls a watcher in its own microtask, which keeps events in order with the continuations of answered calls. If the
+   * Calls a watcher in its own microtask, which keeps events in order with the continuations of completed calls. If the
    * watcher throws, the application gets an uncaught exception, as with an event emitter, and the client continues.
    */
   notify(watcher: WatchListener, event: WatchEvent | GapEvent): void {

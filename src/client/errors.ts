@@ -126,7 +126,7 @@ export class KeeperError extends ZooKeeperError {
  * - `tls`: the TLS connection could not be established.
  * - `protocol`: the peer does not speak ZooKeeper's protocol.
  * - `lost`: an established connection broke.
- * - `rejected`: the peer closed the connection before answering the handshake.
+ * - `rejected`: the peer closed the connection before replying to the handshake.
  */
 export type ConnectionFailure =
   | "unresolved"

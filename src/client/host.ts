@@ -6,7 +6,7 @@ import type { DialTarget } from "./machine/server-list.ts";
 import { SessionLinks } from "./move/session-links.ts";
 import type { ClientState, GapEvent, WatchEvent } from "./types.ts";
 
-/** How long a server may take to answer `isro`. */
+/** How long a server may take to respond to `isro`. */
 const PROBE_MS = 5_000;
 
 /** Is notified when the client's state or session changes. */
@@ -136,7 +136,7 @@ export class Host {
     });
   }
 
-  /** Sends `isro` on a separate connection. The server answers `rw`, `ro`, `null` or nothing. */
+  /** Sends `isro` on a separate connection. The server responds with `rw`, `ro`, `null` or nothing. */
   #probe(server: DialTarget): void {
     this.#endProbe?.();
     let reply = "";

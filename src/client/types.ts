@@ -7,7 +7,7 @@ import type { Zxid } from "../protocol/zxid.ts";
  *
  * - `connecting`: there is no session yet.
  * - `connected`: the client can send requests.
- * - `connectedReadOnly`: the server has lost its quorum and answers only reads.
+ * - `connectedReadOnly`: the server has lost its quorum and serves only reads.
  * - `suspended`: the connection broke and the session may or may not be alive. Lock holders must stop their work.
  * - `expired`: the session has expired. `connecting` follows, unless `afterExpiry` is "end".
  * - `authFailed`, `closed`: the client has ended and will not reconnect.

@@ -15,9 +15,9 @@ export type MachineEvent =
   | ConnectionEvent
   | AuthEvent
   | TicketPresented
-  /** A client has sent a request for the change feed. The host answers it. */
+  /** A client has sent a request for the change feed. The host serves it. */
   | { readonly kind: "feedRequested"; readonly connection: ConnectionId; readonly body: Uint8Array }
-  /** A client has sent a history request. The host answers it. */
+  /** A client has sent a history request. The host serves it. */
   | { readonly kind: "historyRequested"; readonly connection: ConnectionId; readonly body: Uint8Array }
   | ThrottleEvent
   | DataEvent

@@ -10,7 +10,7 @@ import { CallRejectedError } from "./failure.ts";
 import type { PageCall } from "./services.ts";
 import type { Responses } from "./shared/api.ts";
 
-/** The rules, with the counts and suggestions of all members that answer. */
+/** The rules, with the counts and suggestions of all members that respond. */
 export async function readRulesPage(call: PageCall): Promise<Responses["rules"]> {
   const client = await call.client();
   // This fails unless the visitor is an administrator, so it must come before the other members are asked.

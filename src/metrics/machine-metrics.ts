@@ -21,7 +21,7 @@ export interface MachineStats extends NamedStats {
 /** Binds everything in `stats`. Throws if one of its names is not in the metric tables. */
 export function bindMachineStats(registry: MetricsRegistry, stats: MachineStats): void {
   bindNamedStats(registry, stats);
-  // A committed write is applied and answered in the same step, so these two times are equal.
+  // A committed write is applied and acknowledged in the same step, so these two times are equal.
   if (stats.summaries.updatelatency !== undefined)
     registry.bindSummary("write_commitproc_time_ms", stats.summaries.updatelatency);
   registry.bindSummarySet("write_per_namespace", () => stats.writePerNamespace.entries());

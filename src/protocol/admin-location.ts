@@ -1,7 +1,7 @@
 /** Menagerie's own four-letter word. One line of JSON has an {@link AdminLocation} and an {@link EnsembleListing}. */
 export const ADMIN_WORD = "admn";
 
-/** The AdminServer answers here with `{"instance": …}`, without credentials. */
+/** The AdminServer responds here with `{"instance": …}`, without credentials. */
 export const ADMIN_INSTANCE_PATH = "/health/instance";
 
 /** Where a server's AdminServer listens. */

@@ -1,11 +1,11 @@
 // How our client learns which bulk operations a server offers. It cannot try one, because Apache closes the connection
-// on an unknown opcode. It reads a path that no znode can have, so every other server answers NONODE.
+// on an unknown opcode. It reads a path that no znode can have, so every other server returns NONODE.
 import { OpCode } from "./opcode.ts";
 
 /** The path is followed by the size of the largest reply that the client accepts, in decimal. */
 export const OFFER_PATH_PREFIX = "/zookeeper/./operations/";
 
-/** The bulk operations that each server answers from its own tree. */
+/** The bulk operations that each server executes on its own tree. */
 export const BULK_READS: readonly number[] = [
   OpCode.getChildrenPaginated,
   OpCode.filteredList,

@@ -2,7 +2,7 @@
 const SASL_MAGIC = 0x5f24_3501;
 /** A TLS record of type handshake, of any version. */
 const TLS_HANDSHAKE = 0x1603;
-/** A TLS alert, with which a port that accepts only TLS answers a plain connection. */
+/** A TLS alert, with which a port that accepts only TLS responds to a plain connection. */
 const TLS_ALERT = 0x1503;
 
 /**

@@ -158,7 +158,7 @@ export const MoveNotice = {
   leave: 4,
   /** The application must see the next connection loss. */
   stay: 5,
-  /** Answers a probe: the server takes sessions whose position is at least the zxid. */
+  /** Replies to a probe: the server takes sessions whose position is at least the zxid. */
   ready: 6,
   /** The leader has rejected a write, because a handshake has given the session to another server. */
   displaced: 7,
@@ -206,7 +206,7 @@ export const COMPUTED_PATH_PREFIXES: readonly string[] = [
   WRITERS_REPORT_PATH,
 ];
 
-/** Whether a server can answer this read as of an earlier zxid. A write is not sent while any other is unanswered. */
+/** Whether a server can execute this read as of an earlier zxid. A write is not sent while any other is pending. */
 export function isRewindable(opcode: number): boolean {
   return (
     opcode === OpCode.getData ||

@@ -1,5 +1,5 @@
 // A request above `jute.maxbuffer` is never buffered. The transport reads its first bytes to describe it, and may pass
-// a short placeholder to the state machine, which answers that in the session's order.
+// a short placeholder to the state machine, which replies to that in the session's order.
 import { Buffer } from "node:buffer";
 import { MULTI_HEADER_BYTES } from "./multi.ts";
 import { OpCode, opName } from "./opcode.ts";
@@ -32,7 +32,7 @@ export interface OversizeHead {
   readonly operation: string | undefined;
   /** The path, which in a multi is that of the first operation. */
   readonly path: string | undefined;
-  /** The frame that replaces the request, or undefined if the request must not be answered. */
+  /** The frame that replaces the request, or undefined if the request must not get a reply. */
   readonly standIn: Buffer | undefined;
 }
 

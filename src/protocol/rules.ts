@@ -9,7 +9,7 @@ export const RULES_PATH = "/zookeeper/config/rules";
 /** The name of a rule's znode, before its sequence number. */
 export const RULE_PREFIX = "rule-";
 /**
- * A getData of this path returns a {@link RulesReport}. It is no znode, so a member without rules answers NONODE. It
+ * A getData of this path returns a {@link RulesReport}. It is no znode, so a member without rules returns NONODE. It
  * lies among the rules so that no client can create a znode in its place, which an administrator would trust.
  */
 export const RULES_REPORT_PATH = "/zookeeper/config/rules/report";

@@ -27,8 +27,8 @@ export interface WordContext {
   status(): ProxyStatus;
 }
 
-/** Answers `ruok`, `srvr` and `isro` for the proxy itself, and passes any other word on to a server. */
-export function answerWord(
+/** Responds to `ruok`, `srvr` and `isro` for the proxy itself, and passes any other word on to a server. */
+export function respondToWord(
   context: WordContext,
   client: ClientConnection,
   word: string,

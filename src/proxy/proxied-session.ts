@@ -18,9 +18,9 @@ import type { ProxyCounters } from "./proxy-status.ts";
 import type { ServerDialer } from "./server-dialer.ts";
 import type { PooledServer, ServerPool } from "./server-pool.ts";
 
-/** The proxy stops reading from a client whose unanswered requests take more memory than this. */
+/** The proxy stops reading from a client whose pending requests take more memory than this. */
 export const REQUEST_BYTES_TO_PAUSE = 4 * 1024 * 1024;
-/** The memory that an unanswered request takes besides its bytes. */
+/** The memory that a pending request takes besides its bytes. */
 const REQUEST_OVERHEAD_BYTES = 200;
 /** The proxy stops reading from the server while more than this waits for the client. */
 export const REPLY_BYTES_TO_PAUSE = 1024 * 1024;
@@ -69,7 +69,7 @@ export class ProxiedSession {
   #destination: DialTarget | undefined;
   #phase: "new" | "connecting" | "reconnecting" | "connected" | "closing" | "ended" = "new";
   /** Requests with an ordinary xid that have no reply yet. */
-  #unanswered = 0;
+  #pending = 0;
   #awaitsPing = false;
   /** The replies to the proxy's own auth packets that are still to come. The client must not see them. */
   #ownReplies = 0;
@@ -126,7 +126,7 @@ export class ProxiedSession {
   /** Whether the server owes the session a reply. */
   get isWaiting(): boolean {
     return (
-      !this.#hasReceived || ((this.#unanswered > 0 || this.#awaitsPing) && this.#socket?.isPaused === false)
+      !this.#hasReceived || ((this.#pending > 0 || this.#awaitsPing) && this.#socket?.isPaused === false)
     );
   }
 
@@ -142,7 +142,7 @@ export class ProxiedSession {
     return this.#link.moveTo(target);
   }
 
-  /** Accepts no more requests, and closes the connection once the accepted ones have been answered. */
+  /** Accepts no more requests, and closes the connection once the accepted ones have completed. */
   drain(): void {
     this.#isDraining = true;
     this.#regulate();
@@ -164,7 +164,7 @@ export class ProxiedSession {
       if (this.#granted !== undefined && type !== OpCode.ping) this.#chooseLogin(this.#granted, type);
       // The reply to a ping has a reserved xid, whichever the request had.
       if (type === OpCode.ping) this.#awaitsPing = true;
-      else if (frame.readInt32BE(0) >= 0) this.#unanswered++;
+      else if (frame.readInt32BE(0) >= 0) this.#pending++;
       if (type === OpCode.closeSession && this.#phase === "connected") this.#phase = "closing";
     }
     requests.add(this.#toServer, frame);
@@ -188,7 +188,7 @@ export class ProxiedSession {
 
   readonly #toServer: FrameSink = (frames) => {
     if (this.#phase === "ended") return true;
-    // The link keeps the requests until they are answered.
+    // The link keeps the requests until their replies arrive.
     this.#link.write(Buffer.from(frames));
     this.#regulate();
     return true;
@@ -197,12 +197,12 @@ export class ProxiedSession {
   /** Pauses or resumes the client, according to the memory that its requests take. */
   #regulate(): void {
     if (this.#phase === "ended") return;
-    if (this.#isDraining && this.#unanswered <= 0) {
+    if (this.#isDraining && this.#pending <= 0) {
       this.#end();
       return;
     }
     const unsentBytes = this.#socket?.outputBytes ?? 0;
-    const bytes = this.#link.bufferedBytes + unsentBytes + this.#unanswered * REQUEST_OVERHEAD_BYTES;
+    const bytes = this.#link.bufferedBytes + unsentBytes + this.#pending * REQUEST_OVERHEAD_BYTES;
     const awaitsLogin = this.#phase === "connecting" && this.#login.authPackets.length > 0;
     if (bytes > REQUEST_BYTES_TO_PAUSE || awaitsLogin || this.#isDraining) this.#client.pauseReading();
     else this.#client.resumeReading();
@@ -244,7 +244,7 @@ export class ProxiedSession {
     }
     if (frame.length >= REPLY_HEADER_BYTES) {
       const xid = frame.readInt32BE(0);
-      if (xid >= 0) this.#unanswered--;
+      if (xid >= 0) this.#pending--;
       else if (xid === Xid.ping) this.#awaitsPing = false;
       else if (xid === Xid.auth && this.#ownReplies > 0) {
         this.#ownReplies--;

@@ -5,7 +5,7 @@ import type { ServerAddress } from "../client/connect-string.ts";
 import type { ConnectOptions } from "../client/options.ts";
 import type { ClientConnection, ClientHandler } from "../transport/client-connection.ts";
 import { type ClientListener, listenForClients } from "../transport/client-listener.ts";
-import { answerWord, WORDS } from "./four-letter-words.ts";
+import { respondToWord, WORDS } from "./four-letter-words.ts";
 import { FrameBatch } from "./frame-batch.ts";
 import { followMembership } from "./membership.ts";
 import { ownLoginOf } from "./own-login.ts";
@@ -17,7 +17,7 @@ import { ServerPool } from "./server-pool.ts";
 
 /** The interval of health checks and rebalancing. */
 const TICK_MS = 100;
-/** A server that leaves requests unanswered for this many ticks is checked. */
+/** A server that leaves requests without a reply for this many ticks is checked. */
 const QUIET_TICKS = 5;
 /** After a connection has failed, health checks wait this long, so that they do not compete with moves and an election. */
 const CHECK_DELAY_TICKS = 2;
@@ -135,7 +135,7 @@ export class SessionProxy {
 
   status(): ProxyStatus {
     const { pool, counters } = this.#context;
-    // Someone is watching, so the next answer should be current.
+    // Someone is watching, so the next response should be current.
     pool.recheck();
     let movableSessions = 0;
     for (const session of this.#sessions.values()) if (session.isMovable) movableSessions++;
@@ -149,7 +149,7 @@ export class SessionProxy {
   }
 
   /**
-   * Accepts no more connections or requests, and closes each connection once its requests have been answered, or after
+   * Accepts no more connections or requests, and closes each connection once its requests have completed, or after
    * `timeoutMs`. The sessions stay open, so that their clients can resume them.
    */
   async stop(timeoutMs: number): Promise<void> {
@@ -189,7 +189,7 @@ export class SessionProxy {
         (this.#sessions.get(connection) ?? this.#begin(connection))?.fromClient(bytes),
       command: (connection, word, argument) => {
         this.#others.get(connection)?.();
-        answerWord(words, connection, word, argument);
+        respondToWord(words, connection, word, argument);
       },
       closed: (connection) => {
         this.#forgetOther(connection);

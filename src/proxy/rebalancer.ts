@@ -4,12 +4,12 @@ import type { SessionContext } from "./proxied-session.ts";
 
 /** At most this many sessions move between two servers in each tick, so that rebalancing causes no burst of connections. */
 const MOVES_PER_TICK_MAX = 20;
-/** Unanswered probes are given up at this interval. */
+/** Pending probes are given up at this interval. */
 const PROBE_TICKS = 20;
 
 /**
  * Moves sessions until their spread is even. A move must not cost a connection that works, so each batch waits until
- * its server has answered a probe.
+ * its server has replied to a probe.
  */
 export class Rebalancer {
   readonly #context: SessionContext;

@@ -7,7 +7,7 @@ import { dial } from "../transport/dialer.ts";
 import type { LinkHandler, SocketLink } from "../transport/socket-link.ts";
 import type { ServerHealth } from "./server-pool.ts";
 
-/** How long a server may take to answer a health check. */
+/** How long a server may take to respond to a health check. */
 const CHECK_MS = 2_000;
 /** That time is waited in steps, so that a pause of this process uses up only one of them. */
 const CHECK_STEPS = 20;

@@ -12,7 +12,7 @@ const SETTLE_MS_MAX = 30_000;
 /** While the servers do not change, each may exceed its share by this part, so that short sessions cause no moves. */
 const TOLERATED_EXCESS = 0.1;
 
-/** The result of a health check. A `silent` server neither answers nor refuses, and a `proxy` is no server at all. */
+/** The result of a health check. A `silent` server neither responds nor refuses, and a `proxy` is no server at all. */
 export type ServerHealth = "serving" | "readOnly" | "unknown" | "down" | "silent" | "proxy";
 
 /** A lower rank is tried first. */
@@ -151,7 +151,7 @@ export class ServerPool<Session = unknown> {
       .sort((one, other) => one.rank - other.rank || one.sessions.size - other.sessions.size);
   }
 
-  /** A server has answered a handshake. */
+  /** A server has replied to a handshake. */
   accepted(server: PooledServer<Session> | undefined): void {
     if (server === undefined) return;
     server.failures = 0;

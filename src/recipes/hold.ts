@@ -76,7 +76,7 @@ export class Hold implements AsyncDisposable {
 
   /** True until the hold is lost or released. */
   get isHeld(): boolean {
-    // State listeners are notified asynchronously, so check the client directly to avoid a stale answer.
+    // State listeners are notified asynchronously, so check the client directly to avoid a stale result.
     this.#probe();
     return this.#depth > 0 && this.#loss === undefined;
   }

@@ -26,7 +26,7 @@ export function createReplica<In, Out extends Ready>(
       .load()
       .then(async ({ wire }) => {
         while (hold?.isHolding) await hold.passed();
-        await wire.answer(connection, body);
+        await wire.serve(connection, body);
       })
       .catch(({ message }: Error) => {
         log.warn({ connection }, `closing the connection after a request for ${what}: ${message}`);

@@ -24,7 +24,7 @@ export interface RunningServer {
   /** Resolves when the services that start after the client port, such as the AdminServer, are running. */
   ready(): Promise<void>;
   /**
-   * Stops reading requests, answers the accepted ones, and closes connections and files. Acknowledged writes are
+   * Stops reading requests, completes the accepted ones, and closes connections and files. Acknowledged writes are
    * durable whether or not this is called.
    */
   close(): Promise<void>;

@@ -25,7 +25,7 @@ export function hasMovableSessions({ machine }: ShutdownContext): boolean {
   return false;
 }
 
-/** Tells the movable sessions to leave, and keeps answering for a moment, until they have arrived at other servers. */
+/** Tells the movable sessions to leave, and keeps serving for a moment, until they have arrived at other servers. */
 export async function letSessionsLeave(context: ShutdownContext, { clock, timer }: TimePorts): Promise<void> {
   const endMs = clock.now().elapsedMs + STEP_MAX_MS;
   context.gateway.announceStop();
@@ -33,7 +33,7 @@ export async function letSessionsLeave(context: ShutdownContext, { clock, timer 
 }
 
 /**
- * Transfers the leadership, and releases each client as soon as its own accepted requests are answered. Reading must
+ * Transfers the leadership, and releases each client as soon as its own accepted requests have completed. Reading must
  * be paused. A leader transfers first if that is quick, so that its clients reconnect to a settled ensemble.
  *
  * @param limitMs the limit for the transfer and the replies
@@ -67,7 +67,7 @@ export async function finishClients(
 class ClientRelease {
   readonly #context: ShutdownContext;
   readonly #time: TimePorts;
-  /** For each connection with pending output: how many requests were unanswered, and since when that has not changed. */
+  /** For each connection with pending output: how many requests had no reply, and since when that has not changed. */
   readonly #unread = new Map<ClientConnection, { readonly queued: number; readonly sinceMs: number }>();
   readonly #beganMs: number;
   #waitedMs = 0;
@@ -84,7 +84,7 @@ class ClientRelease {
   get delaysTransfer(): boolean {
     if (this.#time.clock.now().elapsedMs - this.#beganMs >= STEP_MAX_MS) return false;
     return [...this.#context.machine().connections.values()].some(
-      (each) => hasUnanswered(each) && !each.isOutputFull,
+      (each) => hasPendingRequests(each) && !each.isOutputFull,
     );
   }
 
@@ -125,7 +125,7 @@ class ClientRelease {
     // A hold hides the connections, and ends by its own limits.
     if (this.#context.ensemble?.holdsClients() === true) return false;
     const connection = this.#context.machine().connections.get(id);
-    if (connection === undefined || !(hasUnanswered(connection) || outputBytes > 0)) return true;
+    if (connection === undefined || !(hasPendingRequests(connection) || outputBytes > 0)) return true;
     return this.#waitedMs >= connection.silenceLimitMs * SESSION_WAIT_MAX;
   }
 
@@ -144,6 +144,6 @@ class ClientRelease {
 }
 
 /** Requests that wait for a client limit or for their session are not counted yet, but can still take effect. */
-function hasUnanswered({ outstanding, queue, isLimited, held }: Connection): boolean {
+function hasPendingRequests({ outstanding, queue, isLimited, held }: Connection): boolean {
   return outstanding > 0 || queue.length > 0 || isLimited || held.length > 0;
 }

@@ -80,7 +80,7 @@ class Standalone {
   async #restore(database: Database): Promise<Zxid> {
     const { gateway } = this.#clients;
     this.#replica.stop();
-    // The metrics follow a request until it is answered or the machine has closed its connection.
+    // The metrics follow a request until it has completed or the machine has closed its connection.
     this.#machine.closeConnections();
     gateway.destroyAll();
     // The zxid must not decrease: a server rejects clients that have seen a higher one, and locks use it for fencing.

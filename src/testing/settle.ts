@@ -5,8 +5,8 @@ import type { TestTime } from "./test-time.ts";
  * Waits until the servers are idle: no timer is due and no disk operation is pending, however slow the disks are.
  * @param roundsMax limits the wait for servers that never become idle. A round is one event-loop turn and at most one
  *   wait for a disk.
- * @param afterWriteMs also runs the timers that are due this soon after a disk has answered. The log holds a write back
- *   on such a timer, to group it with others.
+ * @param afterWriteMs also runs the timers that are due this soon after a disk has responded. The log holds a write
+ *   back on such a timer, to group it with others.
  */
 export async function settle(
   time: TestTime,

@@ -133,7 +133,7 @@ export class TestMember {
     return this.#server.restart();
   }
 
-  /** @internal Simulates a crash: the server stops answering clients and peers at once. Data on its disk is kept. */
+  /** @internal Simulates a crash: the server stops replying to clients and peers at once. Data on its disk is kept. */
   kill(): Promise<void> {
     return this.#server.stop(async (server) => {
       const abandoned = server.abandon();

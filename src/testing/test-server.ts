@@ -103,7 +103,7 @@ export class TestServer implements AsyncDisposable {
 
   /**
    * Freezes the server, as if its process had stalled. Connections stay open and new ones are accepted, but nothing is
-   * answered until {@link resume}. The clock keeps running.
+   * served until {@link resume}. The clock keeps running.
    */
   pause(): void {
     if (this.#life.hasEnded) return;
@@ -111,7 +111,7 @@ export class TestServer implements AsyncDisposable {
     this.#side.stop();
   }
 
-  /** Ends a {@link pause}. Queued requests are answered, and sessions that timed out in the meantime expire. */
+  /** Ends a {@link pause}. Queued requests are served, and sessions that timed out in the meantime expire. */
   resume(): void {
     this.#time.go();
     this.#side.go();

@@ -38,7 +38,7 @@ export class AddressOrder {
   }
 
   /**
-   * An address keeps its rank, because name servers rotate their answers, and a round must still reach every server.
+   * An address keeps its rank, because name servers rotate their records, and a round must still reach every server.
    */
   #sorted(name: string, found: readonly LookupAddress[]): LookupAddress[] {
     const before = this.#ranks.get(name);

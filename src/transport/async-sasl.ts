@@ -3,7 +3,7 @@ import type { SaslStep } from "../protocol/sasl/mechanism.ts";
 /** The server's side of one SASL exchange whose steps may wait for I/O. Await each call before the next one. */
 export interface AsyncSaslAcceptor {
   /** Takes the peer's next token. The promise never rejects: a failure counts as a rejected login. */
-  answer(token: Uint8Array): Promise<SaslStep>;
+  respond(token: Uint8Array): Promise<SaslStep>;
 }
 
 /** The client's side of one SASL exchange whose steps may wait for I/O. Failures are returned, never thrown. */

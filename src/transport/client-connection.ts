@@ -441,7 +441,7 @@ export class ClientConnection implements BacklogHolder {
     this.destroy();
   }
 
-  /** The client has closed its side. Only a four-letter word is still answered, as `echo ruok | nc` expects. */
+  /** The client has closed its side. Only a four-letter word still gets a response, as `echo ruok | nc` expects. */
   #ended(): void {
     if (this.#state === "greeting" || this.#state === "frames") this.#finish();
   }

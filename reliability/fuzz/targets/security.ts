@@ -34,14 +34,14 @@ export function digestTokens(): Target {
       password: "pw",
       ...ports,
     });
-    return { server, client, challenge: (server.answer(client.initial) as { token: Uint8Array }).token };
+    return { server, client, challenge: (server.respond(client.initial) as { token: Uint8Array }).token };
   };
   const first = begin();
   return {
     seeds: [first.challenge, first.client.respond(first.challenge) as Uint8Array],
     read(input) {
       const { server, client } = begin();
-      server.answer(input);
+      server.respond(input);
       client.respond(input);
     },
   };

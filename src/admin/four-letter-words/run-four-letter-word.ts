@@ -47,7 +47,7 @@ export async function runFourLetterWord(
   if (entry === undefined || argument.length < (entry.argumentBytes ?? 0)) return;
   const notServing = entry.whileNotServing === "line" ? `${NOT_SERVING}\n` : NOT_SERVING;
   const response =
-    entry.whileNotServing === "answers" || view.isServing()
+    entry.whileNotServing === "responds" || view.isServing()
       ? await entry.respond(view, argument, options.caller ?? [])
       : [notServing];
   for (const chunk of inChunks(concatenated(response, entry.appendix?.(view) ?? []), CHUNK_CHARS)) {

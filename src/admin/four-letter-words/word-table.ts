@@ -43,14 +43,14 @@ export const FOUR_LETTER_WORDS = {
   dump: { whileNotServing: "line", respond: dump },
   /** The environment. The `java.*` keys describe Node.js, or are `<NA>`. */
   envi: {
-    whileNotServing: "answers",
+    whileNotServing: "responds",
     *respond(view) {
       yield "Environment:\n";
       for (const [key, value] of view.environment()) yield `${key}=${value}\n`;
     },
   },
   /** The trace mask. */
-  gtmk: { whileNotServing: "answers", respond: gtmk },
+  gtmk: { whileNotServing: "responds", respond: gtmk },
   /** Digests of the tree at the most recent zxids that are divisible by 128. */
   hash: {
     whileNotServing: "bare",
@@ -60,7 +60,7 @@ export const FOUR_LETTER_WORDS = {
   },
   /** `rw`, `ro`, or `null` if the server is not serving. */
   isro: {
-    whileNotServing: "answers",
+    whileNotServing: "responds",
     respond(view) {
       if (!view.isServing()) return ["null"];
       return [view.serverState() === "read-only" ? "ro" : "rw"];
@@ -69,7 +69,7 @@ export const FOUR_LETTER_WORDS = {
   /** All [metrics](metrics.md) in a fixed order, each as `zk_NAME`, a tab and the value. */
   mntr: { whileNotServing: "line", respond: mntr, appendix: mntrSafety },
   /** `imok`, even without a quorum, so it is not a useful health check. */
-  ruok: { whileNotServing: "answers", respond: () => ["imok"] },
+  ruok: { whileNotServing: "responds", respond: () => ["imok"] },
   /** Resets latencies, packet counts, counters, summaries and proposal sizes. */
   srst: {
     whileNotServing: "line",
@@ -83,7 +83,7 @@ export const FOUR_LETTER_WORDS = {
   /** The output of `srvr`, and a short line for each connection. */
   stat: { whileNotServing: "line", respond: stat, appendix: srvrSafety },
   /** Sets the trace mask to the 8 big-endian bytes that follow the command, and returns it. */
-  stmk: { whileNotServing: "answers", argumentBytes: 8, respond: stmk },
+  stmk: { whileNotServing: "responds", argumentBytes: 8, respond: stmk },
   /** The paths that each session watches, excluding child watches. */
   wchc: { whileNotServing: "line", respond: wchc },
   /** The sessions that watch each path, excluding child watches. */

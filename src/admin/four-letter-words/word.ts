@@ -7,9 +7,9 @@ export type WordResponse = Iterable<string>;
 export interface FourLetterWord {
   /**
    * The response while the server is not serving. `line` is the usual message with a newline, and `bare` is the same
-   * without one (only `hash`). `answers` means that the word still works.
+   * without one (only `hash`). `responds` means that the word still works.
    */
-  readonly whileNotServing: "line" | "bare" | "answers";
+  readonly whileNotServing: "line" | "bare" | "responds";
   /** Bytes that belong to the word and follow it (only `stmk`: 8). */
   readonly argumentBytes?: number;
   /** Lines that follow the response, whether the server is serving or not. */

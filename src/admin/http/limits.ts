@@ -1,14 +1,14 @@
 /** The limits of the AdminServer. A request that exceeds one is rejected, or its connection is closed. */
 export interface AdminLimits {
-  /** Request line and headers together; more is answered with 431. Jetty, Apache's server, has the same default. */
+  /** Request line and headers together; more is rejected with 431. Jetty, Apache's server, has the same default. */
   readonly headerBytesMax: number;
-  /** Body of a POST; more is answered with 413. */
+  /** Body of a POST; more is rejected with 413. */
   readonly bodyBytesMax: number;
   /** Connections at once; further ones are closed when they arrive. */
   readonly connectionsMax: number;
-  /** From a connection's first byte to the end of the headers; slower ones are answered with 408 and closed. */
+  /** From a connection's first byte to the end of the headers; slower ones are rejected with 408 and closed. */
   readonly headerTimeoutMs: number;
-  /** From the end of the headers to the end of the body; slower ones are answered with 408 and closed. */
+  /** From the end of the headers to the end of the body; slower ones are rejected with 408 and closed. */
   readonly requestTimeoutMs: number;
   /** The same for the upload of an authorised restore. */
   readonly uploadTimeoutMs: number;

@@ -5,7 +5,7 @@ import { ADMIN_LIMITS_DEFAULT as LIMITS } from "./limits.ts";
 /** Longer than any usual scrape interval, so that Prometheus can keep its connection. */
 const IDLE_MS = 120_000;
 
-/** Answers HTTP on sockets that were accepted elsewhere. */
+/** Serves HTTP on sockets that were accepted elsewhere. */
 export interface MetricsPage {
   serve(socket: Duplex): void;
   close(): void;
@@ -17,7 +17,7 @@ function notFound(_path: string, response: ServerResponse): void {
 
 /**
  * Serves what `render` returns at `/metrics`, with the limits of the AdminServer.
- * @param checks health checks by path, which are answered with 200 or 503
+ * @param checks health checks by path, which respond with 200 or 503
  */
 export function createMetricsPage(
   contentType: string,

@@ -16,7 +16,7 @@ export interface TopFlags extends AdminFlags {
   readonly once?: boolean;
 }
 
-/** `menagerie top`: resolves with the exit code, which is 1 for a single screen on which no server answers. */
+/** `menagerie top`: resolves with the exit code, which is 1 for a single screen on which no server responds. */
 export function top(invocation: Invocation<TopFlags>): Promise<number> {
   const { args, flags, variables, output } = invocation;
   const servers = serversOf(args[0], flags, variables);

@@ -15,7 +15,7 @@ interface Expected {
   readonly complete?: ValueKind | undefined;
 }
 
-/** Answers a completion script: the kind of the candidates, and then one on each line. */
+/** The output for a completion script: the kind of the candidates, and then one on each line. */
 export async function completeLine(
   program: CommandDefinition,
   shell: string,

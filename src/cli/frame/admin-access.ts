@@ -29,7 +29,7 @@ export async function adminAccessOf(flags: AdminFlags, variables: Variables): Pr
 }
 
 /**
- * The AdminServer on this machine's default port, if the command line names no server and one answers there. `backup`
+ * The AdminServer on this machine's default port, if the command line names no server and one responds there. `backup`
  * and `restore` were released with that default, and a script must not turn to another server after an upgrade.
  */
 export async function releasedDefaultAdmin(

@@ -185,7 +185,7 @@ export function suggest(invocation: RuleInvocation): Promise<number> {
   });
 }
 
-/** Each member has applied all earlier changes when it answers. */
+/** Each member has applied all earlier changes when it replies. */
 function reportsOf({ clients }: MemberSessions): Promise<RulesReport[]> {
   return Promise.all(clients.map(currentRules));
 }

@@ -81,7 +81,7 @@ export class ServerOffer {
     return known !== undefined && known.link === this.#sendingLink() ? known.opcodes : undefined;
   }
 
-  /** A query that had to wait for a connection is not recorded, because it is unknown which one answered it. */
+  /** A query that had to wait for a connection is not recorded, because it is unknown which one carried it. */
   async #query(options: CallOptions): Promise<void> {
     const link = this.#sendingLink();
     let data: Uint8Array | null = null;

@@ -82,7 +82,7 @@ export class Authentication {
   }
 
   /** Takes the reply to the oldest packet that was sent. */
-  answered(err: number): Verdict {
+  replyReceived(err: number): Verdict {
     const call = this.#awaited.shift();
     if (call === undefined) return "wait";
     if (err !== ErrorCode.OK) {

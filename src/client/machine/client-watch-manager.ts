@@ -27,7 +27,7 @@ export class ClientWatchManager {
   readonly registry: WatchRegistry = new WatchRegistry();
   readonly #chroot: string;
   readonly #requestBytesMax: number;
-  /** The number of setWatches requests that have not been answered yet. */
+  /** The number of pending setWatches requests. */
   #awaited = 0;
   /** The gap to report to persistent watchers once their watches are restored. */
   #gap: Gap | undefined;
@@ -60,7 +60,7 @@ export class ClientWatchManager {
   }
 
   /** Stops counting an addWatch once its reply arrives, whether it succeeded or not. */
-  answered(call: Call): void {
+  replyReceived(call: Call): void {
     if (call.op === OpCode.addWatch) this.#count(call, -1);
   }
 
@@ -72,7 +72,7 @@ export class ClientWatchManager {
   }
 
   /**
-   * Registers the watcher of an answered call. `table` differs from the call's table when `exists` found the znode.
+   * Registers the watcher of a completed call. `table` differs from the call's table when `exists` found the znode.
    *
    * The call may have relied on a persistent watch that has since been rejected or removed. In that case this returns a
    * request that sets the missing watch on the server.

@@ -225,7 +225,7 @@ export class ConnectionLife {
 
   /**
    * A process that was paused for a whole session timeout may still have its connection, but not its session. The
-   * client stays suspended until the server answers a request that was sent after the pause.
+   * client stays suspended until the server replies to a request that was sent after the pause.
    */
   #checkSession(nowMs: number): void {
     if (this.#phase !== "serving" || this.#auth.isAwaited) return;
@@ -246,7 +246,7 @@ export class ConnectionLife {
         this.#connected(frame, nowMs);
         break;
       case "authenticating":
-        this.#saslAnswered(frame, nowMs);
+        this.#saslReplyReceived(frame, nowMs);
         break;
       default:
         break;
@@ -277,7 +277,7 @@ export class ConnectionLife {
   }
 
   /** Any frame that comes during the exchange is its reply (client-protocol 6.6). */
-  #saslAnswered(frame: Uint8Array, nowMs: number): void {
+  #saslReplyReceived(frame: Uint8Array, nowMs: number): void {
     if (this.#awaitsLoginStep) this.#drop({ kind: "protocol", message: "answered out of order" }, nowMs);
     else this.#stepLogin(loginStepOf(frame), nowMs);
   }
@@ -298,8 +298,8 @@ export class ConnectionLife {
   }
 
   /** The client reports that it is connected once its auth packets are accepted. */
-  #authAnswered(): void {
-    const verdict = this.#auth.answered(this.#flow.lastErr);
+  #authReplyReceived(): void {
+    const verdict = this.#auth.replyReceived(this.#flow.lastErr);
     if (verdict === "done") this.#announce();
     else if (verdict !== "wait") this.#endUnauthenticated(verdict.failure);
   }
@@ -332,7 +332,7 @@ export class ConnectionLife {
         if (this.#isMoving && this.#flow.calls.sent.length === 0) this.#move(nowMs);
         break;
       case "auth":
-        this.#authAnswered();
+        this.#authReplyReceived();
         break;
       case "closed":
         this.#end("closed", closedError);

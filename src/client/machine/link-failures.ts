@@ -1,7 +1,7 @@
 import { reasonFor } from "../../base/setting-problem.ts";
 import type { LinkFailure } from "./ready.ts";
 
-/** The server closed the connection instead of answering the ConnectRequest. */
+/** The server closed the connection instead of replying to the ConnectRequest. */
 export const REJECTED: LinkFailure = { kind: "rejected", ...reasonFor({ code: "HANDSHAKE_REJECTED" }) };
 
 /** First byte of a TLS record that carries an alert. */

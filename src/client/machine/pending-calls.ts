@@ -13,7 +13,7 @@ import { type Call, CallState } from "./call.ts";
 import type { Delivery } from "./ready.ts";
 
 /**
- * Returns the outcome of an unanswered call. It is unknown only for a write that was sent, since reads change nothing.
+ * Returns the outcome of a pending call. It is unknown only for a write that was sent, since reads change nothing.
  */
 export function outcomeOf(call: Call): Outcome {
   return call.state === CallState.sent && call.isWrite ? "unknown" : "not-applied";
@@ -39,7 +39,7 @@ export class PendingCalls {
   }
 
   get nextDeadlineMs(): number {
-    // The value may belong to a call that was already answered. Clear it so that no timer keeps the process alive.
+    // The value may belong to a call that has already completed. Clear it so that no timer keeps the process alive.
     if (this.count === 0) this.#nextDeadlineMs = Number.POSITIVE_INFINITY;
     return this.#nextDeadlineMs;
   }
@@ -74,7 +74,7 @@ export class PendingCalls {
   }
 
   /** Removes the oldest sent call, whose reply has arrived. */
-  answered(): void {
+  replyReceived(): void {
     if (this.sent.shift()!.isOwn) this.#own--;
   }
 

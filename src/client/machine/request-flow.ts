@@ -57,7 +57,7 @@ export class RequestFlow {
     this.#reader = new JuteReader(new Uint8Array(0), options.replyBytesMax);
   }
 
-  /** The time from which the next ping is scheduled. A call that goes unanswered does not replace a ping. */
+  /** The time from which the next ping is scheduled. A call that gets no reply does not replace a ping. */
   get quietSinceMs(): number {
     return Math.min(this.lastSentMs, this.proof.awaitedSinceMs);
   }
@@ -188,12 +188,12 @@ export class RequestFlow {
     if (zxid > this.lastZxid) this.lastZxid = zxid;
     const call = this.calls.sent.peek();
     if (xid > 0 && call !== undefined && call.xid === xid) {
-      this.proof.answered(xid);
-      this.watches.answered(call);
+      this.proof.replyReceived(xid);
+      this.watches.replyReceived(call);
       // Dequeue the call only after decoding. If decoding throws, the connection closes and fails every queued call,
       // which must include this one.
       this.#settle(call, zxid, err);
-      this.calls.answered();
+      this.calls.replyReceived();
       return call.op === OpCode.closeSession ? "closed" : isAuthRequired(err) ? "authRequired" : "handled";
     }
     return this.#otherReply(xid, zxid, err);
@@ -203,7 +203,7 @@ export class RequestFlow {
     if (isAuthRequired(err) && xid !== Xid.auth) return "authRequired";
     switch (xid) {
       case Xid.ping:
-        this.proof.pingAnswered();
+        this.proof.pingReplyReceived();
         return "handled";
       case Xid.auth:
         return "auth";

@@ -1,7 +1,7 @@
 /** The maximum number of requests per session timeout whose send time is recorded. */
 const SAMPLES_PER_TIMEOUT = 10;
 
-/** A sampled request that has not been answered yet. */
+/** A sampled request that has no reply yet. */
 interface Sample {
   readonly xid: number;
   readonly sentMs: number;
@@ -21,7 +21,7 @@ export class SessionProof {
   #sampledMs = 0;
   #everyMs = 0;
   #pingedMs = 0;
-  /** Calls are answered in order, but ping replies can overtake them, so each has its own queue. */
+  /** Calls get their replies in order, but ping replies can overtake them, so each has its own queue. */
   #calls: Sample[] = [];
   #pings: number[] = [];
 
@@ -35,7 +35,7 @@ export class SessionProof {
     this.endsMs = sentMs + timeoutMs;
   }
 
-  /** Since when a call has gone unanswered without a ping after it, or Infinity. */
+  /** Since when a call has been pending without a ping after it, or Infinity. */
   get awaitedSinceMs(): number {
     return Math.max(this.#calls[0]?.sentMs ?? Number.POSITIVE_INFINITY, this.#pingedMs);
   }
@@ -46,7 +46,7 @@ export class SessionProof {
     this.#calls.push({ xid, sentMs: nowMs });
   }
 
-  answered(xid: number): void {
+  replyReceived(xid: number): void {
     if (this.#calls.length > 0 && this.#calls[0]!.xid === xid) this.#prove(this.#calls.shift()!.sentMs);
   }
 
@@ -55,7 +55,7 @@ export class SessionProof {
     this.#pingedMs = nowMs;
   }
 
-  pingAnswered(): void {
+  pingReplyReceived(): void {
     const sentMs = this.#pings.shift();
     if (sentMs !== undefined) this.#prove(sentMs);
   }

@@ -35,13 +35,13 @@ interface SeenEvent {
 }
 
 /**
- * Follows the frames of a connection, and keeps what another server needs to continue it: the unanswered requests, the
+ * Follows the frames of a connection, and keeps what another server needs to continue it: the pending requests, the
  * credentials, the watches, and how far replies and events have been received.
  */
 export class ConnectionTracker implements WatchChanges {
   /** Whether the connection has state that cannot be carried over. Nothing is tracked from then on. */
   isPinned = false;
-  /** The size of the unanswered requests. */
+  /** The size of the pending requests. */
   bytes = 0;
 
   /** All events, and the replies to all writes, have been received up to this zxid. */
@@ -50,7 +50,7 @@ export class ConnectionTracker implements WatchChanges {
   readonly #sent = new Fifo<SentRequest>();
   /** A ping's reply can overtake others, so pings have a queue of their own. */
   readonly #pings = new Fifo<SentRequest>();
-  readonly #unanswered = { barrier: 0, auth: 0, blocking: 0 };
+  readonly #pending = { barrier: 0, auth: 0, blocking: 0 };
   readonly #credentials: Buffer[] = [];
   #watches = new WatchSet();
   /** The events that have arrived of the txn after {@link position}. A replay begins with that whole txn. */
@@ -61,7 +61,7 @@ export class ConnectionTracker implements WatchChanges {
   #missed: SeenEvent[] = [];
   #isKeeperDialect = false;
   #replyBytesMax = 0;
-  /** The moves with unanswered requests since the last reply. */
+  /** The moves with pending requests since the last reply. */
   #fruitlessMoves = 0;
 
   constructor(watchBytesMax: number) {
@@ -69,7 +69,7 @@ export class ConnectionTracker implements WatchChanges {
   }
 
   get canMove(): boolean {
-    return !this.isPinned && this.#unanswered.blocking === 0 && this.#missed.length === 0;
+    return !this.isPinned && this.#pending.blocking === 0 && this.#missed.length === 0;
   }
 
   get watchBytes(): number {
@@ -81,7 +81,7 @@ export class ConnectionTracker implements WatchChanges {
     return this.#sent.length === 0;
   }
 
-  /** When the oldest unanswered request or ping was sent, or Infinity. */
+  /** When the oldest pending request or ping was sent, or Infinity. */
   get awaitedSinceMs(): number {
     const never = Number.POSITIVE_INFINITY;
     return Math.min(this.#sent.peek()?.sentMs ?? never, this.#pings.peek()?.sentMs ?? never);
@@ -95,10 +95,10 @@ export class ConnectionTracker implements WatchChanges {
     this.#watches = new WatchSet();
   }
 
-  /** Whether a request may be sent behind the unanswered ones. */
+  /** Whether a request may be sent behind the pending ones. */
   admits(kind: RequestKind): boolean {
-    if (kind === "write") return this.#unanswered.barrier === 0 || this.isPinned;
-    return kind !== "auth" || this.#sent.length === this.#unanswered.auth || this.isPinned;
+    if (kind === "write") return this.#pending.barrier === 0 || this.isPinned;
+    return kind !== "auth" || this.#sent.length === this.#pending.auth || this.isPinned;
   }
 
   sent(frame: Uint8Array, kind: RequestKind, sentMs: number): void {
@@ -110,7 +110,7 @@ export class ConnectionTracker implements WatchChanges {
   }
 
   #count(kind: RequestKind, step: number): void {
-    if (kind === "barrier" || kind === "auth" || kind === "blocking") this.#unanswered[kind] += step;
+    if (kind === "barrier" || kind === "auth" || kind === "blocking") this.#pending[kind] += step;
   }
 
   /**
@@ -133,7 +133,7 @@ export class ConnectionTracker implements WatchChanges {
     this.#count(request.kind, -1);
     this.advance(zxid);
     if (request.kind === "auth") this.#keepCredential(request.frame);
-    else if (request.kind !== "write") this.#readAnswered(request, frame, err);
+    else if (request.kind !== "write") this.#readReplyReceived(request, frame, err);
     return true;
   }
 
@@ -166,9 +166,9 @@ export class ConnectionTracker implements WatchChanges {
     return left > 0;
   }
 
-  #readAnswered({ frame, kind }: SentRequest, reply: Uint8Array, err: number): void {
+  #readReplyReceived({ frame, kind }: SentRequest, reply: Uint8Array, err: number): void {
     const type = intAt(frame, 4);
-    // A discovery path is answered with a Stat that has no czxid, and sets no watch.
+    // A discovery path returns a Stat that has no czxid, and sets no watch.
     const statAt = reply.length - Stat.bytesMin;
     const isDiscovery = kind === "barrier" && type === OpCode.getData && err === ErrorCode.OK;
     if (isDiscovery && intAt(reply, statAt) === 0 && intAt(reply, statAt + 4) === 0)
@@ -255,8 +255,8 @@ export class ConnectionTracker implements WatchChanges {
     if (frame.length > headerBytes) out.writeBuffer(frame.bytes());
   }
 
-  /** The requests and pings that the replay has not answered, as whole frames. */
-  encodeUnanswered(): Uint8Array {
+  /** The requests and pings that are still pending after the replay, as whole frames. */
+  encodePending(): Uint8Array {
     const out = new JuteWriter();
     for (const { frame } of [...this.#sent, ...this.#pings]) out.writeBuffer(frame);
     return out.bytes();

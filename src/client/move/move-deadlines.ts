@@ -9,7 +9,7 @@ const MOVE = 1 / 3;
 const READ_TIMEOUT = 2 / 3;
 /** Other servers are probed once the application has received nothing for this long. */
 const SILENCE = 1 / 2;
-/** The least time that a silent server has had to answer, and the least lease that a planned move needs. */
+/** The least time that a silent server has had to reply, and the least lease that a planned move needs. */
 const PATIENCE = 1 / 8;
 const PROBE_INTERVAL = 1 / 32;
 /** With less time for the move than this, a silent server is the better chance. */
@@ -22,7 +22,7 @@ export class MoveDeadlines {
   /** When the server last sent anything. */
   receivedMs = 0;
   /** When the application last got a frame. */
-  answeredMs = NEVER;
+  deliveredMs = NEVER;
   #timeoutMs = 0;
   /** When the other servers were last probed during the current silence. */
   #probedMs = -NEVER;
@@ -31,7 +31,7 @@ export class MoveDeadlines {
   /** The application gets its session. */
   start(timeoutMs: number, nowMs: number): void {
     this.#timeoutMs = timeoutMs;
-    this.answeredMs = nowMs;
+    this.deliveredMs = nowMs;
   }
 
   /** Ends a silence. */
@@ -49,7 +49,7 @@ export class MoveDeadlines {
 
   /** When the application gives up a connection that stays silent. */
   get readTimeoutAtMs(): number {
-    return this.answeredMs + this.#timeoutMs * READ_TIMEOUT;
+    return this.deliveredMs + this.#timeoutMs * READ_TIMEOUT;
   }
 
   get attemptMsMax(): number {
@@ -87,7 +87,7 @@ export class MoveDeadlines {
   probeAtMs(awaitedSinceMs: number): number {
     const patienceMs = this.#timeoutMs * PATIENCE;
     // The lease of an idle client counts from the ping before its last, so it can end before the silence does.
-    const dueMs = Math.min(this.answeredMs + this.#timeoutMs * SILENCE, this.leaseEndsMs - patienceMs);
+    const dueMs = Math.min(this.deliveredMs + this.#timeoutMs * SILENCE, this.leaseEndsMs - patienceMs);
     const silentMs = Math.max(dueMs, Math.max(awaitedSinceMs, this.receivedMs) + patienceMs);
     const atMs = Math.max(this.#isSuspect ? 0 : silentMs, this.#probedMs + this.#timeoutMs * PROBE_INTERVAL);
     return this.allowsLeavingSilent(atMs, false) ? atMs : NEVER;

@@ -18,7 +18,7 @@ export class Move {
   readonly startedMs: number;
   /** Whether the connection that the session has left is still open. */
   isPreviousOpen: boolean;
-  /** The last server that did not answer a handshake in time. */
+  /** The last server that did not reply to a handshake in time. */
   silentServer: DialTarget | undefined;
   readonly #cause: LinkFailure;
   readonly #attempts: MoveAttempts;

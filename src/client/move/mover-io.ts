@@ -7,7 +7,7 @@ export interface MoverOptions {
   readonly server: DialTarget;
   /** The servers to which the session may move, best first. */
   servers(): readonly DialTarget[];
-  /** Whether the other servers are tried once each if `server` fails before it has answered the handshake. */
+  /** Whether the other servers are tried once each if `server` fails before it has replied to the handshake. */
   readonly triesOthersFirst: boolean;
   /** Whether to negotiate when the application resumes a session. That needs a trailer, which Keeper rejects. */
   readonly marksResume: boolean;

@@ -214,7 +214,7 @@ export class MovingLink implements ClientLink {
       (server, handler) => ports.dialProbe?.(server, handler) ?? ports.dial(server, handler),
       (server, journalStart) => {
         if (journalStart === undefined) return;
-        this.#mover.probeAnswered(server, journalStart, this.#nowMs);
+        this.#mover.probeReplyReceived(server, journalStart, this.#nowMs);
         this.#perform();
       },
     );

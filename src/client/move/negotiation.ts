@@ -24,7 +24,7 @@ export class Negotiation {
   /** The current server's limit for a request. */
   frameBytesMax = 0;
   /** Handshakes without a reply. Each may still reach its server, and take the session there. */
-  unanswered = 0;
+  pendingHandshakes = 0;
   /** When the latest handshake was sent. */
   sentMs = 0;
   readonly #marksResume: boolean;
@@ -47,7 +47,7 @@ export class Negotiation {
 
   /** Returns the payload of the ConnectRequest that is sent now. */
   nextRequest(isMove: boolean, nowMs: number): Uint8Array {
-    this.unanswered++;
+    this.pendingHandshakes++;
     this.sentMs = nowMs;
     if (!isMove) return this.#firstRequest;
     // The server does not need to have caught up yet, because it first waits for a txn of its own.
@@ -67,9 +67,9 @@ export class Negotiation {
   }
 
   /** Takes a server's first frame. @throws JuteError if it is not a ConnectResponse */
-  answered(frame: Uint8Array, isMove: boolean): "offered" | "plain" | "rejected" {
+  replyReceived(frame: Uint8Array, isMove: boolean): "offered" | "plain" | "rejected" {
     const { record, hasReadOnly } = decodeConnectResponse(frame);
-    this.unanswered--;
+    this.pendingHandshakes--;
     const isRejected = record.timeOut <= 0 || record.sessionId.isZero();
     const offer = isRejected ? undefined : moveOfferOf(frame);
     this.frameBytesMax = offer ?? this.frameBytesMax;

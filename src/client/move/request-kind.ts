@@ -4,11 +4,11 @@ import { byOpcode } from "../../protocol/operations/by-opcode.ts";
 import { PATH_AT, REQUEST_HEADER_BYTES } from "./watch-effects.ts";
 
 /**
- * What a request means for a move while it is unanswered:
+ * What a request means for a move while it is pending:
  * - `read` and `write` can be replayed.
  * - `barrier` is a read that can only be repeated, so no write may follow it.
  * - `auth` may follow only its own kind, because earlier requests must be replayed without its identity.
- * - `blocking` prevents a move until it is answered, and `pinning` does so for good.
+ * - `blocking` prevents a move until its reply arrives, and `pinning` does so for good.
  */
 export type RequestKind = "read" | "write" | "barrier" | "auth" | "ping" | "blocking" | "pinning";
 

@@ -11,22 +11,22 @@ export type ProbeListener = (server: DialTarget, journalStart: Zxid | undefined)
 /** Asks servers whether they would take a moving session. Unlike a handshake, a probe leaves the session where it is. */
 export class ServerProbes {
   readonly #dial: ClientPorts["dial"];
-  readonly #answered: ProbeListener;
+  readonly #listener: ProbeListener;
   readonly #open = new Map<string, ClientLink>();
 
-  constructor(dial: ClientPorts["dial"], answered: ProbeListener) {
+  constructor(dial: ClientPorts["dial"], listener: ProbeListener) {
     this.#dial = dial;
-    this.#answered = answered;
+    this.#listener = listener;
   }
 
-  /** Does nothing while the previous probe of this server is unanswered. */
+  /** Does nothing while the previous probe of this server is pending. */
   send(server: DialTarget): void {
     const key = targetKeyOf(server);
     if (this.#open.has(key)) return;
     let reply = Buffer.alloc(0);
     const end = (): void => {
       this.#open.delete(key);
-      this.#answered(server, reply.length < MOVE_NOTICE_BYTES ? undefined : journalStartOf(reply));
+      this.#listener(server, reply.length < MOVE_NOTICE_BYTES ? undefined : journalStartOf(reply));
     };
     const link = this.#dial(server, {
       opened: () => link.write(encodeMoveProbe()),

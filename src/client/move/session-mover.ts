@@ -115,12 +115,12 @@ export class SessionMover {
     return this.#move?.isPreviousOpen === true;
   }
 
-  /** Whether the answers to probes are still of use. */
+  /** Whether the replies to probes are still of use. */
   get isProbing(): boolean {
     return this.#phase === "relaying" && this.#deadlines.isProbing;
   }
 
-  /** The size of the requests that are unanswered, not sent yet, or incomplete. */
+  /** The size of the requests that are pending, not sent yet, or incomplete. */
   get bufferedBytes(): number {
     return this.#tracker.bytes + this.#gate.bytes + this.#requests.pendingBytes;
   }
@@ -221,8 +221,8 @@ export class SessionMover {
     this.tick(nowMs);
   }
 
-  /** A server has answered a probe. It can replay from `journalStart`. */
-  probeAnswered(server: DialTarget, journalStart: Zxid, nowMs: number): void {
+  /** A server has replied to a probe. It can replay from `journalStart`. */
+  probeReplyReceived(server: DialTarget, journalStart: Zxid, nowMs: number): void {
     if (!this.#advance(nowMs) || !this.isProbing || !this.#mayLeaveFor(server)) return;
     const message = `sent nothing for ${Math.round(nowMs - this.#deadlines.receivedMs)} ms`;
     if (journalStart <= this.#tracker.position) this.#begin({ kind: "lost", message }, server, true);
@@ -282,7 +282,7 @@ export class SessionMover {
   readonly #reply = (frame: Uint8Array): boolean => {
     // A ConnectResponse begins with the protocol version, 0.
     if (this.#phase === "handshaking" && (this.#move === undefined || intAt(frame, 0) !== MOVE_XID)) {
-      this.#handshakeAnswered(frame);
+      this.#handshakeReplyReceived(frame);
       return false;
     }
     if (frame.length < REPLY_HEADER_BYTES) throw new JuteError(`a reply of ${frame.length} bytes`);
@@ -290,15 +290,15 @@ export class SessionMover {
     if (xid === MOVE_XID) this.#notice(frame);
     else if (this.#phase === "loggingIn") this.#login = loginStepOf(frame);
     else if (this.#ownReplies === 0) {
-      this.#deadlines.answeredMs = this.#nowMs;
+      this.#deadlines.deliveredMs = this.#nowMs;
       return this.#tracker.received(frame, xid);
     } else if (intAt(frame, 12) === ErrorCode.OK) this.#ownReplies--;
     else this.#attemptFailed({ kind: "rejected", message: "refused the session's credentials" }, true);
     return false;
   };
 
-  #handshakeAnswered(frame: Uint8Array): void {
-    const outcome = this.#negotiation.answered(frame, this.#move !== undefined);
+  #handshakeReplyReceived(frame: Uint8Array): void {
+    const outcome = this.#negotiation.replyReceived(frame, this.#move !== undefined);
     const { login } = this.#options;
     if (this.#move !== undefined && outcome !== "offered") {
       if (outcome === "plain") this.#attemptFailed({ kind: "rejected", message: declinedBecause(0) }, true);
@@ -352,9 +352,9 @@ export class SessionMover {
       else this.#giveUp(this.#move, "has closed the connection on purpose");
     } else if (notice === MoveNotice.displaced) {
       // Unless a stray handshake of our own explains it, another connection has resumed the session.
-      if (this.#move === undefined && this.#negotiation.unanswered === 0) this.#tracker.pin();
+      if (this.#move === undefined && this.#negotiation.pendingHandshakes === 0) this.#tracker.pin();
     } else if (notice === MoveNotice.leave) {
-      // With one address, the session gets what its server still answers, and tries that address after the close.
+      // With one address, the session gets its server's remaining replies, and tries that address after the close.
       const hasChoice = this.#options
         .servers()
         .some((other) => targetKeyOf(other) !== targetKeyOf(this.#server));
@@ -372,7 +372,7 @@ export class SessionMover {
     this.#moved = { server: this.#server, pauseMs: this.#nowMs - this.#move!.startedMs };
     this.#move = undefined;
     this.#phase = "relaying";
-    this.#requests.addBytes(this.#tracker.encodeUnanswered());
+    this.#requests.addBytes(this.#tracker.encodePending());
   }
 
   /** The connection that was dialled last has failed or closed. */

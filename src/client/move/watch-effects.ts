@@ -1,4 +1,4 @@
-// How an answered request has changed the watches of its connection. It mirrors the reads in `core/operations`.
+// How a completed request has changed the watches of its connection. It mirrors the reads in `core/operations`.
 import { readBulkMulti } from "../../protocol/bulk-multi.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { JuteReader } from "../../protocol/jute-reader.ts";

@@ -27,7 +27,7 @@ export interface ElectionOptions {
 export interface ElectionOutput {
   /** Notifications to send. A newer one for the same peer replaces an unsent one. */
   readonly send: readonly { readonly to: number; readonly payload: Uint8Array }[];
-  /** Set when the search is over. The election answers peers with this state from now on. */
+  /** Set when the search is over. The election replies to peers with this state from now on. */
   readonly decided: { readonly state: PeerState; readonly vote: ElectionVote } | undefined;
   /**
    * A newer committed configuration that a peer has reported (quorum-protocol 5.6). The caller must pass on the new
@@ -59,16 +59,16 @@ const LENIENT: MembershipRules = { allowsSeveralAddresses: true, hasOracle: fals
 
 /**
  * Fast leader election (quorum-protocol 2) as a state machine. Notifications go into `receive`, time goes into `tick`,
- * and actions come out of `take`. After the search it keeps answering peers that look for a leader.
+ * and actions come out of `take`. After the search it keeps replying to peers that look for a leader.
  */
 export class FastLeaderElection {
   readonly #options: ElectionOptions;
-  readonly #answers: ElectionReplyLimit;
+  readonly #replyLimit: ElectionReplyLimit;
   #self: ElectionSelf | undefined;
   #config: Uint8Array = new Uint8Array(0);
   /** The search; null while this server has a leader. */
   #search: ElectionRound | null = null;
-  /** The vote with which this server answers while it has a leader. */
+  /** The vote with which this server replies while it has a leader. */
   #serving: ElectionVote | undefined;
   /** Voters from which a notification has ever arrived. */
   readonly #known = new Set<number>();
@@ -100,7 +100,7 @@ export class FastLeaderElection {
 
   constructor(options: ElectionOptions) {
     this.#options = options;
-    this.#answers = new ElectionReplyLimit(options.minIntervalMs);
+    this.#replyLimit = new ElectionReplyLimit(options.minIntervalMs);
   }
 
   /** Begins a new round, on entering LOOKING or after a change of the configuration. */
@@ -118,8 +118,8 @@ export class FastLeaderElection {
   }
 
   /**
-   * From now on, answers looking peers with `vote`. It is called after an election, and after a reconfig that named a
-   * leader without one.
+   * From now on, replies to looking peers with `vote`. It is called after an election, and after a reconfig that named
+   * a leader without one.
    */
   setServing(state: PeerState, vote: ElectionVote): void {
     this.#endSearch();
@@ -209,14 +209,14 @@ export class FastLeaderElection {
     if (voters.has(fromSid)) this.#known.add(fromSid);
     if (search !== null && this.#offersOtherMembers(fromSid, notification, self)) return;
     if (!voters.has(fromSid)) {
-      this.#answerNonVoter(fromSid, notification, nowMs);
+      this.#replyToNonVoter(fromSid, notification, nowMs);
     } else if (search !== null) {
       this.#received.set(fromSid, notification);
       if (notification.leader === fromSid) this.#noteHistory(notification);
       this.#count(search, fromSid, notification, nowMs);
     } else if (this.#serving !== undefined && notification.state === "looking") {
       if (this.#serving.state === "leading") this.#disloyalVoters.add(fromSid);
-      this.#answer(fromSid, notification, this.#serving, nowMs);
+      this.#reply(fromSid, notification, this.#serving, nowMs);
     }
   }
 
@@ -286,7 +286,7 @@ export class FastLeaderElection {
     const { committed } = self.view;
     const announced = self.isReconfigEnabled ? committed : { ...committed, version: ZXID_ZERO };
     this.#config = Buffer.from(formatMembership(announced));
-    this.#answers.reset();
+    this.#replyLimit.reset();
   }
 
   #decode(fromSid: number, payload: Uint8Array): Notification | undefined {
@@ -327,10 +327,10 @@ export class FastLeaderElection {
   }
 
   /** Sends this server's vote to an observer or an unknown server. Their own votes are not counted. */
-  #answerNonVoter(to: number, query: Notification, nowMs: number): void {
+  #replyToNonVoter(to: number, query: Notification, nowMs: number): void {
     if (query.state !== "looking") return;
     const vote = this.#search?.vote ?? this.#serving;
-    if (vote !== undefined) this.#answer(to, query, { ...vote, electionEpoch: this.#round }, nowMs);
+    if (vote !== undefined) this.#reply(to, query, { ...vote, electionEpoch: this.#round }, nowMs);
   }
 
   #count(search: ElectionRound, from: number, notification: Notification, nowMs: number): void {
@@ -342,9 +342,9 @@ export class FastLeaderElection {
       return;
     }
     if (result === "proposal") this.#broadcast(search, nowMs);
-    // A non-voter must not answer, because voters reply to it at once and that would be an endless loop.
+    // A non-voter must not reply, because voters reply to it at once and that would be an endless loop.
     else if ((isLate || result === "beaten") && search.voters.has(search.self.sid)) {
-      this.#answer(from, notification, search.vote, nowMs);
+      this.#reply(from, notification, search.vote, nowMs);
     }
     if (result === "proposal") this.#finishAtMs = Number.POSITIVE_INFINITY;
     this.#watchForQuorum(search, nowMs);
@@ -399,9 +399,9 @@ export class FastLeaderElection {
     this.#repeatAtMs = this.#retryAtMs = this.#finishAtMs = Number.POSITIVE_INFINITY;
   }
 
-  #answer(to: number, query: Notification, vote: ElectionVote, nowMs: number): void {
-    const answer: ElectionReply = { to, query, vote };
-    if (!this.#answers.allows(answer, nowMs)) return;
+  #reply(to: number, query: Notification, vote: ElectionVote, nowMs: number): void {
+    const reply: ElectionReply = { to, query, vote };
+    if (!this.#replyLimit.allows(reply, nowMs)) return;
     this.#send.push({ to, payload: encodeNotification(vote, this.#config) });
   }
 }

@@ -20,12 +20,12 @@ export function joiningLine(isNew: boolean): string {
 }
 
 /** Parses a response to `srvr`. A standalone or read-only server does not serve as a member. */
-export function parseProbe(answer: string): MemberProbe {
-  if (answer === "") return UNREACHABLE;
-  const mode = /^Mode: (leader|follower|observer)$/m.exec(answer)?.[1] as MemberActivity | undefined;
+export function parseProbe(response: string): MemberProbe {
+  if (response === "") return UNREACHABLE;
+  const mode = /^Mode: (leader|follower|observer)$/m.exec(response)?.[1] as MemberActivity | undefined;
   if (mode !== undefined)
-    return { state: mode, zxid: zxidFromHex(/^Zxid: 0x([0-9a-f]+)$/m.exec(answer)?.[1] ?? "") };
-  const joining = /^Joining: (new|returning)\n/m.exec(answer)?.[1] as MemberProbe["joining"];
+    return { state: mode, zxid: zxidFromHex(/^Zxid: 0x([0-9a-f]+)$/m.exec(response)?.[1] ?? "") };
+  const joining = /^Joining: (new|returning)\n/m.exec(response)?.[1] as MemberProbe["joining"];
   return { state: "not serving", joining };
 }
 

@@ -47,7 +47,7 @@ export class Declined extends Error {
 export interface ReplayRequest {
   readonly session: SessionId;
   readonly position: Zxid;
-  /** The payloads of its unanswered requests, in order. */
+  /** The payloads of its pending requests, in order. */
   readonly requests: readonly Uint8Array[];
   /** Its watches as of {@link position}. The replay brings them up to date. */
   readonly watches: WatchSet;
@@ -81,7 +81,7 @@ export class Replay {
   }
 
   /**
-   * Returns the frames. The requests that they do not answer have had no effect.
+   * Returns the frames. The requests that get no reply in them have had no effect.
    * @throws Declined, or JuteError if a request is malformed
    */
   run(): Uint8Array {
@@ -97,7 +97,7 @@ export class Replay {
       const before = Math.max(record.previous, position) as Zxid;
       this.replayEvents(before);
       for (; next < requests.length && isRewindable(intAt(requests[next]!, 4)); next++)
-        this.answerRead(requests[next]!, before, record.zxid);
+        this.replyToRead(requests[next]!, before, record.zxid);
       const frame = requests[next++];
       const operation = this.#writeOf(frame, record);
       xids.add(record.cxid);
@@ -224,8 +224,8 @@ export class Replay {
 
   // Reads
 
-  /** Answers a read as of the txn `zxid`, which is the last one before the session's next write, `writeZxid`. */
-  answerRead(frame: Uint8Array, zxid: Zxid, writeZxid: Zxid): void {
+  /** Replies to a read as of the txn `zxid`, which is the last one before the session's next write, `writeZxid`. */
+  replyToRead(frame: Uint8Array, zxid: Zxid, writeZxid: Zxid): void {
     const type = intAt(frame, 4);
     const reader = readerOf(frame);
     const path = reader.readString();

@@ -14,7 +14,7 @@ export const auth = connectionOperation("auth", (context, reader) => {
       return failed(scheme, `the connection has ${CONNECTION_IDS_MAX} identities, and cannot get more`);
     }
     return {
-      kind: "answer",
+      kind: "reply",
       err: ErrorCode.OK,
       scheme,
       ids: result.ids,
@@ -27,5 +27,5 @@ export const auth = connectionOperation("auth", (context, reader) => {
 });
 
 function failed(scheme: string, failure: string): ConnectionOutcome {
-  return { kind: "answer", err: ErrorCode.AUTHFAILED, scheme, ids: NO_IDS, token: undefined, failure };
+  return { kind: "reply", err: ErrorCode.AUTHFAILED, scheme, ids: NO_IDS, token: undefined, failure };
 }

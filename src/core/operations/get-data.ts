@@ -1,6 +1,6 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { Perms } from "../auth/perms.ts";
-import { answerKeeperDiscovery, answerOffer, answerRuleReport } from "./bulk/discovery.ts";
+import { serveKeeperDiscovery, serveOffer, serveRuleReport } from "./bulk/discovery.ts";
 import { readOperation } from "./define.ts";
 
 /** Replies with a znode's data and Stat. The watch is set only if the znode exists and the client may read it. */
@@ -8,11 +8,11 @@ export const getData = readOperation("getData", (context, reader) => {
   const path = reader.readString();
   const watch = reader.readBoolean();
   if (path === null) return ErrorCode.MARSHALLINGERROR;
-  if (context.options.hasKeeperDiscovery && answerKeeperDiscovery(context, path)) return ErrorCode.OK;
+  if (context.options.hasKeeperDiscovery && serveKeeperDiscovery(context, path)) return ErrorCode.OK;
   if (!context.mayRead(path)) return ErrorCode.NOAUTH;
   const { tree, body } = context;
   const node = tree.lookup(path);
-  if (node < 0) return answerOffer(context, path) ? ErrorCode.OK : answerRuleReport(context, path);
+  if (node < 0) return serveOffer(context, path) ? ErrorCode.OK : serveRuleReport(context, path);
   if (!context.allows(node, Perms.READ)) return ErrorCode.NOAUTH;
   tree.writeData(node, body);
   tree.writeStat(node, body);

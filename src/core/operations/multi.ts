@@ -94,7 +94,7 @@ function errorPart(err: ErrorCode): TxnBody {
 
 /**
  * Runs several writes atomically under one zxid (client-protocol 3.3). When an operation fails, the changes of the
- * earlier ones are rolled back, and it and all later ones become errors. The txn is still logged and answered.
+ * earlier ones are rolled back, and it and all later ones become errors. The txn is still logged and replied to.
  */
 export const multi = writeOperation("multi", {
   prepare(context, reader) {

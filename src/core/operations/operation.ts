@@ -30,12 +30,12 @@ interface OperationBase {
 }
 
 /**
- * An operation without a txn, answered from the applied tree in the session's request order. `read` decodes and checks
+ * An operation without a txn, served from the applied tree in the session's request order. `read` decodes and checks
  * the record. It writes the reply and sets watches only after all checks have passed.
  */
 export interface ReadOperation extends OperationBase {
   readonly kind: "read";
-  /** @throws JuteError when the record cannot be decoded: answered with MARSHALLINGERROR */
+  /** @throws JuteError when the record cannot be decoded: the reply is MARSHALLINGERROR */
   read(context: ReadContext, reader: JuteReader): ErrorCode;
   /** The same read, for an operation that can be spread over several turns. */
   readonly steps: ReadSteps | undefined;
@@ -88,7 +88,7 @@ export interface ReadContext {
   allows(node: NodeRef, perms: number): boolean;
   /** Whether the rules let the client read at this path. Ask before the lookup, so that they hide what exists too. */
   mayRead(path: string): boolean;
-  /** What the rules mean for the client, for the questions that {@link mayRead} does not answer. */
+  /** What the rules mean for the client, in the cases that {@link mayRead} does not cover. */
   readonly access: ClientAccess;
   /** Encodes this server's report on its rules, or on the writers that it has seen. */
   report(subject: "rules" | "writers"): Uint8Array;
@@ -163,7 +163,7 @@ export interface ConnectionContext {
 /** The effect on the connection: a reply that may add identities, a wait for a ticket check, or a close. */
 export type ConnectionOutcome =
   | {
-      readonly kind: "answer";
+      readonly kind: "reply";
       readonly err: ErrorCode;
       /** Scheme that was used, for the log. */
       readonly scheme: string;

@@ -4,7 +4,7 @@ import { OpCode } from "../../protocol/opcode.ts";
 import { OVERSIZE_OPCODE } from "../../protocol/oversize-request.ts";
 import type { ReadOperation } from "./operation.ts";
 
-/** Answers the placeholder for a request above `jute.maxbuffer`. As a read it keeps its place and needs no txn. */
+/** Replies to the placeholder for a request above `jute.maxbuffer`. As a read it keeps its place and needs no txn. */
 export const oversize: ReadOperation = {
   kind: "read",
   type: OVERSIZE_OPCODE,

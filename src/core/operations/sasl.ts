@@ -15,19 +15,19 @@ const SCHEME = "sasl";
 export const sasl = connectionOperation("sasl", (context, reader) => {
   const { token } = GetSASLRequest.read(reader);
   if (token === null) throw new JuteError("a SASL request without a token");
-  const answer = context.logIn(token);
-  return answer === undefined ? answered(NO_IDS, null) : saslOutcome(answer);
+  const step = context.logIn(token);
+  return step === undefined ? success(NO_IDS, null) : saslOutcome(step);
 });
 
 /** Translates a step of the exchange into its effect on the connection. */
-export function saslOutcome(answer: SaslLoginStep): ConnectionOutcome {
-  if (answer.kind === "ticket") return answer;
-  if (answer.kind === "challenge") return answered(NO_IDS, answer.token);
-  if (answer.kind === "accepted") return answered(answer.ids, answer.token);
-  const { reason, err, token } = answer;
-  return { kind: "answer", err, scheme: SCHEME, ids: NO_IDS, token, failure: reason };
+export function saslOutcome(step: SaslLoginStep): ConnectionOutcome {
+  if (step.kind === "ticket") return step;
+  if (step.kind === "challenge") return success(NO_IDS, step.token);
+  if (step.kind === "accepted") return success(step.ids, step.token);
+  const { reason, err, token } = step;
+  return { kind: "reply", err, scheme: SCHEME, ids: NO_IDS, token, failure: reason };
 }
 
-function answered(ids: readonly AuthId[], token: Uint8Array | null): ConnectionOutcome {
-  return { kind: "answer", err: ErrorCode.OK, scheme: SCHEME, ids, token, failure: undefined };
+function success(ids: readonly AuthId[], token: Uint8Array | null): ConnectionOutcome {
+  return { kind: "reply", err: ErrorCode.OK, scheme: SCHEME, ids, token, failure: undefined };
 }

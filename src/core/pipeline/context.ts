@@ -64,7 +64,7 @@ export class Context {
   readonly broadcast: Broadcast;
 
   readonly replies: Replies;
-  readonly connectAnswers: ConnectResponder;
+  readonly connectResponder: ConnectResponder;
   readonly replyCounts: ReplyCounts;
   /** Turns changes of the tree into watch events. */
   readonly watchEvents: WatchEvents;
@@ -132,7 +132,7 @@ export class Context {
     const confirm = confirmOf(provided);
     this.leases = confirm && new SessionLeases(confirm, this.connections, outbox, turn);
     this.replyCounts = new ReplyCounts(database, stats, turn);
-    this.connectAnswers = new ConnectResponder({
+    this.connectResponder = new ConnectResponder({
       replies: this.replies,
       connections: this.connections,
       outbox,

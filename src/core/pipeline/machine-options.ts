@@ -50,7 +50,7 @@ export interface MachineOptions {
   readonly reconfigHandler?: ReconfigHandler;
   /** Leader only: reports whether a quorum still follows. */
   readonly quorum?: QuorumAccess;
-  /** Leader only: calls `confirmed` when a sync that arrives now may be answered. Callbacks run in order. */
+  /** Leader only: calls `confirmed` when a sync that arrives now may complete. Callbacks run in order. */
   readonly confirmSync?: (confirmed: () => void) => void;
   /** Followers and observers only: the channel to the leader. */
   readonly leader?: LeaderAccess;

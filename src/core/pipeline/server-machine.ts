@@ -199,9 +199,9 @@ export class ServerMachine {
     this.#resume();
   }
 
-  /** On a learner: the leader has answered the oldest sync. */
-  syncAnswered(): void {
-    this.#turns.syncAnswered();
+  /** On a learner: the leader has replied to the oldest sync. */
+  syncReplyReceived(): void {
+    this.#turns.syncReplyReceived();
     this.#resume();
   }
 
@@ -219,7 +219,7 @@ export class ServerMachine {
 
   /** Gives up the clients without closing their connections, when the role has ended. The machine is then unusable. */
   handOver(): KeptClients {
-    this.#turns.slicedReads?.answerAll();
+    this.#turns.slicedReads?.completeAll();
     const { broadcast, connections, makesTxns } = this.#context;
     const throttled = [...this.#throttle.takeWaiting(), ...this.#limit.takeWaiting()].map(
       ({ connection, frame }) => {
@@ -323,7 +323,7 @@ export class ServerMachine {
     return connection !== undefined && (connection.isReadingPaused || fairShare.hasFilledTurn(connection));
   }
 
-  /** Requests accepted and not answered. */
+  /** Requests accepted and not completed. */
   get outstandingRequests(): number {
     return this.#context.pressure.inProcess;
   }

@@ -25,7 +25,7 @@ export interface SaslSlot {
 
 /** Takes the place of the exchange while a ticket is being verified, and after it was rejected. */
 const WITHOUT_TICKET: SaslAcceptor = {
-  answer: () => ({
+  respond: () => ({
     kind: "refused",
     reason: "the client sent another token, but its ticket has not been accepted",
   }),
@@ -43,7 +43,7 @@ export class SaslManager {
   }
 
   /** Takes a client's next token. Returns undefined if this server has no SASL login. */
-  answer(place: SaslSlot, token: Uint8Array, wallMs: number): SaslLoginStep | undefined {
+  respond(place: SaslSlot, token: Uint8Array, wallMs: number): SaslLoginStep | undefined {
     if (this.#login === undefined) return undefined;
     const exchange = place.exchange ?? this.#login.begin(token);
     if (exchange === "ticket") {
@@ -52,21 +52,21 @@ export class SaslManager {
       return { kind: "ticket", token: new Uint8Array(token) };
     }
     place.exchange = exchange;
-    return this.#interpret(exchange.answer(token, wallMs));
+    return this.#interpret(exchange.respond(token, wallMs));
   }
 
   /** Continues the exchange after the host has checked its ticket. */
-  ticketChecked(place: SaslSlot, { answer, rest }: TicketCheck): SaslLoginStep {
+  ticketChecked(place: SaslSlot, { step, rest }: TicketCheck): SaslLoginStep {
     place.exchange = rest ?? WITHOUT_TICKET;
-    return this.#interpret(answer);
+    return this.#interpret(step);
   }
 
-  #interpret(answer: SaslStep): SaslLoginStep {
-    if (answer.kind === "challenge") return answer;
-    if (answer.kind === "refused") return this.#rejected(answer.reason, answer.token);
-    const name = this.#login?.aclNameOf(answer.user);
-    if (name === undefined) return this.#rejected(`${JSON.stringify(answer.user)} is not a valid ACL id`);
-    return { kind: "accepted", token: answer.token, ids: saslIds(name, this.#options.saslSuperUsers) };
+  #interpret(step: SaslStep): SaslLoginStep {
+    if (step.kind === "challenge") return step;
+    if (step.kind === "refused") return this.#rejected(step.reason, step.token);
+    const name = this.#login?.aclNameOf(step.user);
+    if (name === undefined) return this.#rejected(`${JSON.stringify(step.user)} is not a valid ACL id`);
+    return { kind: "accepted", token: step.token, ids: saslIds(name, this.#options.saslSuperUsers) };
   }
 
   /** The code OK keeps the connection open (client-protocol 6.6). A token would then look like a challenge. */

@@ -33,7 +33,7 @@ const NEVER = Number.POSITIVE_INFINITY;
  */
 export class Oracle {
   readonly #member: OracleMember;
-  #unanswered: Query | undefined;
+  #pending: Query | undefined;
   /** The last query, if its result was a grant. */
   #granted: Query | undefined;
   #queryAtMs = 0;
@@ -61,14 +61,14 @@ export class Oracle {
     return this.#isGranted && this.#member.nowMs >= this.#absentFromMs;
   }
 
-  /** An old grant expires, because the file may be on a device that has stopped answering. */
+  /** An old grant expires, because the file may be on a device that has stopped responding. */
   get #isGranted(): boolean {
     const { nowMs, syncLimitMs } = this.#member;
     return this.#granted !== undefined && nowMs - this.#granted.queriedAtMs <= syncLimitMs;
   }
 
   get nextDeadline(): number {
-    return this.#unanswered === undefined ? this.#queryAtMs : NEVER;
+    return this.#pending === undefined ? this.#queryAtMs : NEVER;
   }
 
   tick(): void {
@@ -76,10 +76,10 @@ export class Oracle {
   }
 
   /** The host has read the file. */
-  answered(isGranted: boolean): void {
+  checked(isGranted: boolean): void {
     const wasGranted = this.#granted !== undefined;
-    this.#granted = isGranted ? this.#unanswered : undefined;
-    this.#unanswered = undefined;
+    this.#granted = isGranted ? this.#pending : undefined;
+    this.#pending = undefined;
     if (isGranted === wasGranted) return;
     this.#member.notice(
       "info",
@@ -162,11 +162,11 @@ export class Oracle {
   }
 
   #sendQuery(): void {
-    if (this.#unanswered !== undefined) return;
+    if (this.#pending !== undefined) return;
     const { nowMs, tickMs, durable, peerOutbox } = this.#member;
     this.#queryAtMs = nowMs + tickMs / QUERIES_PER_TICK;
     if (this.partner === undefined) return;
-    this.#unanswered = { number: ++this.#queries, queriedAtMs: nowMs, durable };
+    this.#pending = { number: ++this.#queries, queriedAtMs: nowMs, durable };
     peerOutbox.queryOracle();
   }
 }

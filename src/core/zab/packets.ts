@@ -207,13 +207,13 @@ export const SYNC_PACKET: Packet = encodeBare(PacketType.SYNC, ZXID_ZERO);
 
 /** The data of UPTODATE is an int of flags. Apache sends none, and earlier versions neither send nor read it. */
 const KNOWS_BULK_WRITES = 1;
-const ANSWERS_STATUS_MESSAGES = 2;
+const REPLIES_TO_STATUS_MESSAGES = 2;
 
 /** The UPTODATE that tells a Menagerie learner that it may forward bulk writes and send status messages. */
 export const UPTODATE_BULK_PACKET: Packet = encode(
   PacketType.UPTODATE,
   ZXID_NONE,
-  Uint8Array.of(0, 0, 0, KNOWS_BULK_WRITES | ANSWERS_STATUS_MESSAGES),
+  Uint8Array.of(0, 0, 0, KNOWS_BULK_WRITES | REPLIES_TO_STATUS_MESSAGES),
 );
 
 /** Whether the data of an UPTODATE says that the leader knows the bulk writes. */
@@ -221,9 +221,9 @@ export function announcesBulkWrites(data: Uint8Array | null): boolean {
   return ((data?.[3] ?? 0) & KNOWS_BULK_WRITES) !== 0;
 }
 
-/** Whether the data of an UPTODATE says that its sender answers status messages on the election port. */
+/** Whether the data of an UPTODATE says that its sender replies to status messages on the election port. */
 export function announcesStatusMessages(data: Uint8Array | null): boolean {
-  return ((data?.[3] ?? 0) & ANSWERS_STATUS_MESSAGES) !== 0;
+  return ((data?.[3] ?? 0) & REPLIES_TO_STATUS_MESSAGES) !== 0;
 }
 
 /** Encodes a NEWLEADER. @param membership the configuration as text, or null for a learner older than Zab 1.0 */

@@ -133,7 +133,7 @@ export class PeerContext {
     return this.hold.lastUndecided ?? this.database.lastProcessedZxid;
   }
 
-  /** The epoch with which this member votes and answers LEADERINFO. */
+  /** The epoch with which this member votes and replies to LEADERINFO. */
   get votingEpoch(): number {
     return this.lineage?.yieldedEpoch ?? this.currentEpoch;
   }

@@ -130,8 +130,8 @@ export interface LinkProgress {
 }
 
 /** The result of {@link PeerReady.usesOracle}. */
-export interface OracleAnswered {
-  readonly kind: "oracleAnswered";
+export interface OracleChecked {
+  readonly kind: "oracleChecked";
   /** The oracle allows this server to work without the other voter. */
   readonly isGranted: boolean;
 }
@@ -158,7 +158,7 @@ export type PeerInput =
   | Stopping
   | CandidateRequired
   | Revote
-  | OracleAnswered;
+  | OracleChecked;
 
 /** How far a damaged member's data reaches. */
 export interface DamagedExtent {
@@ -184,7 +184,7 @@ export interface Revote {
 /** Ends the member's role, and keeps it out of elections until `resume` (decision 44). */
 export type Halt = { readonly kind: "halt"; readonly reason: string } | { readonly kind: "resume" };
 
-/** Asks the leader to hand over (decision 47). It is answered by the event `transferEnded`. */
+/** Asks the leader to hand over (decision 47). The result is the event `transferEnded`. */
 export interface TransferRequested {
   readonly kind: "transferRequested";
   /** Undefined leaves the choice to the leader. */
@@ -216,7 +216,7 @@ export type DurablePacket = Uint8Array & { readonly [durable]: true };
 /** Something to send on a link. Each link keeps the order. */
 export type LinkSend =
   | { readonly kind: "packet"; readonly link: LinkId; readonly bytes: Packet }
-  /** The rest of a SNAP: the walk's bytes as they come, then the signature. Answered with {@link SnapshotSent}. */
+  /** The rest of a SNAP: the walk's bytes as they come, then the signature. The host reports {@link SnapshotSent}. */
   | { readonly kind: "snapshot"; readonly link: LinkId; readonly walk: SnapshotWalk }
   /**
    * PROPOSAL and COMMIT for each record of the own log above `after` up to `through`. A gap or an error closes the
@@ -246,7 +246,7 @@ export interface DroppedTxns {
 
 /**
  * A job that replaces this server's data. Jobs run one at a time, after the appends and epochs of their own and all
- * earlier Readys. The machine appends nothing until the job is answered.
+ * earlier Readys. The machine appends nothing until the job is done.
  */
 export type StorageJob =
   /**
@@ -264,7 +264,7 @@ export type StorageJob =
   /** Recovers from the disk, because the database in memory can no longer be trusted. */
   | { readonly kind: "reload" };
 
-/** Asks whether the log on disk can bring a learner from `zxid` up to date. Answered with {@link LogInspected}. */
+/** Asks whether the log on disk can bring a learner from `zxid` up to date. The host reports {@link LogInspected}. */
 export interface Inspection {
   readonly link: LinkId;
   readonly zxid: Zxid;
@@ -285,7 +285,7 @@ export interface PeerReady extends Ready {
   readonly sendNow: readonly LinkSend[];
   /** Sent once `append`, `epochs` and `memberships` of this Ready are durable. The order holds across Readys. */
   readonly sendAfterPersist: readonly DurableSend[];
-  /** Stored after `append` of this Ready: accepted, lineage, current. Answered with {@link EpochsStored}. */
+  /** Stored after `append` of this Ready: accepted, lineage, current. The host reports {@link EpochsStored}. */
   readonly epochs:
     | { readonly accepted?: number; readonly lineage?: Lineage; readonly current?: number }
     | undefined;
@@ -302,7 +302,7 @@ export interface PeerReady extends Ready {
   readonly forgetsNotifications: boolean;
   /** Peers whose election links must be closed because they sent an invalid notification. */
   readonly endElectionLinks: readonly { readonly peer: number; readonly reason: string }[] | undefined;
-  /** The host reads the file of `oraclePath` now, and answers with {@link OracleAnswered}. */
+  /** The host reads the file of `oraclePath` now, and reports {@link OracleChecked}. */
   readonly usesOracle: boolean;
   readonly dial: readonly Dial[];
   /** Links to close after their queued packets. No further input is reported for them. */

@@ -76,7 +76,7 @@ export class Peer {
     return this.role?.leaderSid;
   }
 
-  /** The vote with which this server answers peers that look for a leader. */
+  /** The vote with which this server replies to peers that look for a leader. */
   get vote(): ElectionVote | undefined {
     return this.#roles.vote;
   }
@@ -189,9 +189,9 @@ export class Peer {
       case "peerUnreachable":
         this.#roles.unreachable(input.peer);
         break;
-      case "oracleAnswered":
-        context.oracle?.answered(input.isGranted);
-        this.#roles.oracleAnswered();
+      case "oracleChecked":
+        context.oracle?.checked(input.isGranted);
+        this.#roles.oracleChecked();
         break;
       case "linkAccepted":
         if (role === null) context.peerOutbox.close(input.link);

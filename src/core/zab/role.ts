@@ -46,9 +46,9 @@ export interface RoleEnd {
   /** Ends the role, because the leader has named `successor`. The peer joins it without an election. */
   handedOver(successor: number): void;
   /** On a leader: a learner has requested a transfer. */
-  transferRequested(successor: number | undefined, answer: (answer: TransferReply) => void): void;
-  /** On a learner: the leader has answered its request for a transfer. */
-  transferAnswered(answer: TransferReply): void;
+  transferRequested(successor: number | undefined, respond: (reply: TransferReply) => void): void;
+  /** On a learner: the leader has replied to its request for a transfer. */
+  transferReplyReceived(reply: TransferReply): void;
   /** Reports that the server is now serving in `epoch`. Its vote is updated to that epoch (quorum-protocol 2.7). */
   established(epoch: number): void;
   /**

@@ -110,9 +110,9 @@ export class Roles {
     this.#election.unreachable(sid, this.#context.nowMs);
   }
 
-  /** The oracle's answer may end the search, or complete a quorum that the leader is waiting for. */
-  oracleAnswered(): void {
-    if (this.#current instanceof Leader) this.#current.oracleAnswered();
+  /** The oracle's decision may end the search, or complete a quorum that the leader is waiting for. */
+  oracleChecked(): void {
+    if (this.#current instanceof Leader) this.#current.oracleChecked();
     else this.#takeover?.attempt();
   }
 
@@ -348,10 +348,10 @@ export class Roles {
         hasEnded = true;
         this.#transfer.directed(successor);
       },
-      transferRequested: (successor, answer) => {
-        if (this.#current instanceof Leader) this.#transfer.forwarded(this.#current, successor, answer);
+      transferRequested: (successor, respond) => {
+        if (this.#current instanceof Leader) this.#transfer.forwarded(this.#current, successor, respond);
       },
-      transferAnswered: (answer) => this.#transfer.answered(answer),
+      transferReplyReceived: (reply) => this.#transfer.replyReceived(reply),
       established: (epoch) => {
         if (!hasEnded) this.#established(epoch);
       },

@@ -1,6 +1,6 @@
-// A probe is a REVALIDATE of session 0, which never exists. Every leader answers it, Apache's too, and only after it
+// A probe is a REVALIDATE of session 0, which never exists. Every leader replies to it, Apache's too, and only after it
 // has read the session activity that was sent before it. In place of a timeout it carries the id of its sender.
-// For a server that answers status messages, a token follows, by which the sender can ask for the probe's result.
+// For a server that replies to status messages, a token follows, by which the sender can ask for the probe's result.
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { ZXID_NONE } from "../../protocol/zxid.ts";

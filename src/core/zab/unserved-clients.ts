@@ -3,7 +3,7 @@ import type { ConnectionOpened } from "../ready.ts";
 
 /**
  * Tracks client connections that open while this member is not serving. They stay open because they may send a
- * four-letter word, which the host answers itself. They are closed if they stay silent, or request a session that this
+ * four-letter word, which the host serves itself. They are closed if they stay silent, or request a session that this
  * member can neither grant nor hold.
  */
 export class UnservedClients {

@@ -6,7 +6,7 @@ import type { DashboardSite } from "../site.ts";
 
 /**
  * Rejects calls that a page of another site makes through an operator's browser. Such a page cannot add our header,
- * because we answer no CORS preflight. It could point its own host name at our address (DNS rebinding), so the name
+ * because we accept no CORS preflight. It could point its own host name at our address (DNS rebinding), so the name
  * must be one of ours. With HTTPS the browser has already checked the name against our certificate.
  */
 export async function guardCall(request: IncomingMessage, site: DashboardSite): Promise<void> {

@@ -20,7 +20,7 @@ function znodeOf({ data, stat }: GetResult): Znode {
   return { stat: statOf(stat), data: data === null ? null : bufferOf(data).toString("base64") };
 }
 
-/** Uses getAcl, because older Apache servers answer `exists` without checking the ACL. */
+/** Uses getAcl, because older Apache servers reply to `exists` without checking the ACL. */
 export function readStats(client: Client, paths: readonly string[]): Promise<StatResult[]> {
   return Promise.all(
     paths.map((path) =>

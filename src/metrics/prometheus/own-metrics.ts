@@ -27,7 +27,7 @@ interface HoldReadings {
 export interface OwnReadings {
   readonly version: string;
   readonly serverId: number;
-  /** The role in which the server answers clients, or null while it does not. */
+  /** The role in which the server accepts clients, or null while it does not. */
   readonly role: string | null;
   /** Set while the member is halted or stays out. */
   readonly safety?: Labels | undefined;

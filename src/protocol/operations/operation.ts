@@ -11,7 +11,7 @@ import type { CallArguments } from "./call-arguments.ts";
 export interface Operation {
   /** The operation's number on the wire, as in ZooKeeper's ZooDefs.OpCode (client-protocol 3.1). */
   readonly opcode: number;
-  /** `read` is answered from the tree, `write` becomes a txn, `connection` changes what the connection may do. */
+  /** `read` is served from the tree, `write` becomes a txn, `connection` changes what the connection may do. */
   readonly kind: "read" | "write" | "connection";
   /** The metric that counts it. Several operations can share one. */
   readonly counter: OperationCounter | null;

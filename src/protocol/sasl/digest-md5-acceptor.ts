@@ -34,7 +34,7 @@ export class DigestMd5Acceptor implements SaslAcceptor {
   }
 
   /** The first token may hold anything, as with Java. */
-  answer(token: Uint8Array): SaslStep {
+  respond(token: Uint8Array): SaslStep {
     if (this.#phase === "done") return rejected("the exchange is over, and its nonce is used up");
     if (this.#phase === "challenged") {
       this.#phase = "done";

@@ -19,8 +19,8 @@ export interface DigestInitiatorOptions {
 }
 
 /**
- * SASL DIGEST-MD5 (RFC 2831) as the client: waits for the challenge, answers it, and checks that the server knows the
- * password too.
+ * SASL DIGEST-MD5 (RFC 2831) as the client: waits for the challenge, responds to it, and checks that the server knows
+ * the password too.
  */
 export function createDigestMd5Initiator(options: DigestInitiatorOptions): SaslInitiator {
   const { digestUri, username, password, md5, rng } = options;

@@ -16,12 +16,12 @@ export interface SaslAcceptor {
    *
    * @param wallMs the time of day, for mechanisms whose proofs have a timestamp
    */
-  answer(token: Uint8Array, wallMs: number): SaslStep;
+  respond(token: Uint8Array, wallMs: number): SaslStep;
 }
 
 /** The result of verifying a Kerberos ticket, which is the only step of a server that needs I/O. */
 export interface TicketCheck {
-  readonly answer: SaslStep;
+  readonly step: SaslStep;
   /** Takes the remaining tokens of the exchange. It is absent after a rejection. */
   readonly rest?: SaslAcceptor;
 }

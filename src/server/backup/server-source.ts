@@ -48,7 +48,7 @@ async function* chunksOf(snapshot: ExactSnapshot): Chunks {
   }
 }
 
-/** Answers the admin command `backup`. */
+/** Serves the admin command `backup`. */
 export async function serveBackup(context: ServerBackupContext, query: BackupQuery): Promise<BackupReply> {
   const source = serverSource(context);
   const { timer } = context.ports;

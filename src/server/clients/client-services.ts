@@ -42,14 +42,14 @@ export function createClientServices(context: ClientServicesContext): ClientServ
   const gateway: Gateway = new Gateway({
     step,
     isPausing: (connection) => machine().isPausing(connection),
-    answerCommand: (word, argument, connection) => answer(word, argument, connection),
+    respondToCommand: (word, argument, connection) => respond(word, argument, connection),
     dropped: () => metrics.dropped.add(1),
   });
   const view = new ServerView({ ...context, audit, gateway });
   const adminEndpoint = new AdminEndpoint(config.admin);
   const hold = context.hold && new HoldGate(context.hold, ports.timer);
   const shared = { ...context, audit, gateway, view, adminEndpoint, hold };
-  const { words, answer } = fourLetterWords(shared);
+  const { words, respond } = fourLetterWords(shared);
   metrics.bind({ machine, gateway, view, fileDescriptors: ports.fileDescriptors });
   const modules = modulesOf(ports);
   const history = new Lazy(async () => new (await modules.history()).HistoryService(shared));

@@ -25,10 +25,10 @@ export interface WordsContext extends Pick<ServerContext, "config" | "ports"> {
   readonly machine: () => ServerMachine;
 }
 
-/** Returns the functions with which the client port recognises and answers four-letter words. */
+/** Returns the functions with which the client port recognises and responds to four-letter words. */
 export function fourLetterWords({ config, ports, adminEndpoint, view, machine }: WordsContext): {
   readonly words: FourLetterWordParser;
-  readonly answer: CommandHandler;
+  readonly respond: CommandHandler;
 } {
   const whitelist = whitelistOf(config.admin.fourLetterWords, config.requests.hasReadOnlyMode);
   const count = (connection: number, packets: "packetsReceived" | "packetsSent"): void => {
@@ -43,7 +43,7 @@ export function fourLetterWords({ config, ports, adminEndpoint, view, machine }:
       wordOf: (code) => (code === ADMIN_CODE ? ADMIN_WORD : fourLetterWordOf(code)),
       argumentBytesOf: (word) => argumentBytesOf(word, whitelist),
     },
-    async answer(word, argument, connection) {
+    async respond(word, argument, connection) {
       count(connection.id, "packetsReceived");
       const write = (chunk: string): Promise<void> | undefined => {
         count(connection.id, "packetsSent");

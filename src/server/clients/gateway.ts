@@ -4,7 +4,7 @@ import type { ConnectionOutput, FrameReceived, Input } from "../../core/ready.ts
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { ClientConnection, ClientHandler } from "../../transport/client-connection.ts";
 
-/** Answers a four-letter word on the connection, in as many parts as it likes; the gateway closes it afterwards. */
+/** Responds to a four-letter word on the connection, in as many parts as it likes; the gateway closes it afterwards. */
 export type CommandHandler = (
   word: string,
   argument: Uint8Array,
@@ -16,7 +16,7 @@ export interface GatewayOptions {
   readonly step: (input: Input) => void;
   /** Whether the machine is busy, and wants no more frames of the connection in this turn. */
   readonly isPausing: (connection: number) => boolean;
-  readonly answerCommand: CommandHandler;
+  readonly respondToCommand: CommandHandler;
   /** A client went away by itself; the server has not closed the connection. */
   readonly dropped: () => void;
 }
@@ -84,7 +84,7 @@ export class Gateway implements ClientHandler {
   }
 
   command(connection: ClientConnection, word: string, argument: Buffer): void {
-    void this.#options.answerCommand(word, argument, connection).finally(() => connection.close());
+    void this.#options.respondToCommand(word, argument, connection).finally(() => connection.close());
   }
 
   closed(connection: ClientConnection): void {

@@ -11,7 +11,7 @@ export interface HoldSource {
 }
 
 /**
- * Lets the services that answer clients outside of the state machine wait while a member holds its clients.
+ * Lets the services that reply to clients outside of the state machine wait while a member holds its clients.
  * A standalone server has none.
  */
 export class HoldGate {

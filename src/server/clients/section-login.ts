@@ -58,7 +58,7 @@ export async function openAcceptors(
       md5,
       rng,
     });
-    return { answer: async (token) => exchange.answer(token) };
+    return { respond: async (token) => exchange.respond(token) };
   };
   return { mechanism: "DIGEST-MD5", begin, close() {} };
 }

@@ -3,26 +3,26 @@ import type { Endpoint, NetLink, NetLinkHandler, Network, Timer } from "../../ba
 export interface DialOptions {
   readonly network: Network;
   readonly timer: Timer;
-  /** `cnxTimeout`: how long one address may take to answer. */
+  /** `cnxTimeout`: how long one address may take to connect. */
   readonly connectTimeoutMs: number;
   /** `tcpKeepAlive`. */
   readonly hasTcpKeepAlive: boolean;
 }
 
 export interface AddressRaceOptions extends DialOptions {
-  /** The first address has answered; the others are given up. */
+  /** The first address has connected; the others are given up. */
   opened(link: NetLink): NetLinkHandler;
-  /** One address did not answer. */
+  /** One address did not connect. */
   failed(reason: string): void;
   /** Called when all addresses have failed. */
   lost(): void;
 }
 
-/** If an address has not answered within this time, the next one is dialed in parallel. */
+/** If an address has not connected within this time, the next one is dialed in parallel. */
 const HEAD_START_MS = 250;
 
 /**
- * Dials the addresses of one server until one answers. The dials are staggered, so that a dead address causes little
+ * Dials the addresses of one server until one connects. The dials are staggered, so that a dead address causes little
  * delay and there is usually only one connection. Addresses are often aliases, and a server that is dialed twice logs a
  * warning about the unused connection.
  */

@@ -8,13 +8,13 @@ import { AddressRace, type DialOptions } from "./address-race.ts";
 const HELD_BACK_BYTES = 64 * 1024;
 
 /**
- * After this many unanswered notifications the link is replaced. A live peer always sends a reply or its own vote.
+ * The link is replaced after this many notifications without a reply. A live peer always replies or sends its own vote.
  * Without this limit, TCP would need a quarter of an hour to detect a link that died without a reset.
  */
-const UNANSWERED_MAX = 4;
+const SENT_WITHOUT_REPLY_MAX = 4;
 
 /** A server that rejects this one just closes the link. After this many connections without a reply, that is logged. */
-const UNANSWERED_DIALS_MAX = 6;
+const DIALS_WITHOUT_REPLY_MAX = 6;
 
 /**
  * With TLS or SASL, the peer gets a link later than its dialer does, and keeps requesting one meanwhile. If each of
@@ -56,9 +56,9 @@ export class ElectionPeer {
   #newest: Uint8Array | undefined;
   #isNewestWritten = false;
   /** How many notifications were sent on the link since the last one arrived. */
-  #unanswered = 0;
+  #sentWithoutReply = 0;
   /** The links dialed since the last notification arrived, and those among them with nothing to send. */
-  #unansweredDials = 0;
+  #dialsWithoutReply = 0;
   #silentDials = 0;
   /** A broken link is redialed only once per notification, because the next link may break as well. */
   #hasRedialed = false;
@@ -100,7 +100,7 @@ export class ElectionPeer {
     this.#newest = payload;
     this.#isNewestWritten = false;
     this.#hasRedialed = false;
-    if (this.#unanswered >= UNANSWERED_MAX && this.#grace === undefined) this.dropLink();
+    if (this.#sentWithoutReply >= SENT_WITHOUT_REPLY_MAX && this.#grace === undefined) this.dropLink();
     if (this.#link === undefined) this.dial(this.#context.addressesOf(this.sid));
     else this.#flush(this.#link);
   }
@@ -158,7 +158,7 @@ export class ElectionPeer {
 
   #opened(link: NetLink): NetLinkHandler {
     this.#context.introduce(link);
-    if (++this.#unansweredDials === UNANSWERED_DIALS_MAX) this.#reportSilence();
+    if (++this.#dialsWithoutReply === DIALS_WITHOUT_REPLY_MAX) this.#reportSilence();
     if (this.sid > this.#context.sid) {
       link.close(); // the larger one dials back
       return { received() {}, closed() {} };
@@ -194,7 +194,7 @@ export class ElectionPeer {
   #serve(link: NetLink, reader: ElectionWireReader): NetLinkHandler {
     const former = this.#link;
     this.#link = link;
-    this.#unanswered = 0;
+    this.#sentWithoutReply = 0;
     former?.destroy();
     this.#problems.clear();
     this.#isNewestWritten = false;
@@ -223,7 +223,7 @@ export class ElectionPeer {
         payload !== undefined && this.#link === link;
         payload = reader.next()
       ) {
-        this.#unanswered = this.#unansweredDials = this.#silentDials = 0;
+        this.#sentWithoutReply = this.#dialsWithoutReply = this.#silentDials = 0;
         this.#endGrace();
         this.#context.received(this.sid, Buffer.from(payload)); // a view of memory that the link uses again
       }
@@ -240,7 +240,7 @@ export class ElectionPeer {
       return;
     }
     this.#isNewestWritten = true;
-    this.#unanswered++;
+    this.#sentWithoutReply++;
     link.write(encodeElectionFrame(this.#newest));
   }
 

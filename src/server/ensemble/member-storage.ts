@@ -61,7 +61,7 @@ export function connectMemberStorage(
     durable,
     inspection: (inspection) => void storageManager.inspection(inspection).then(step),
     queryOracle: () =>
-      void oracle?.isGranted().then((isGranted) => step({ kind: "oracleAnswered", isGranted })),
+      void oracle?.isGranted().then((isGranted) => step({ kind: "oracleChecked", isGranted })),
   };
 }
 

@@ -27,8 +27,8 @@ export class WireFeeds {
     this.#context = context;
   }
 
-  /** Answers one request. Rejects if it breaks the protocol. */
-  async answer(id: number, body: Uint8Array): Promise<void> {
+  /** Serves one request. Rejects if it breaks the protocol. */
+  async serve(id: number, body: Uint8Array): Promise<void> {
     const connection = this.#context.machine().connections.get(id);
     if (connection === undefined) return;
     const request = FeedRequest.read(new JuteReader(body));

@@ -22,8 +22,8 @@ export class WireQueries {
     this.#open = open;
   }
 
-  /** Answers one request. Rejects if it breaks the protocol. */
-  async answer(connectionId: number, body: Uint8Array): Promise<void> {
+  /** Serves one request. Rejects if it breaks the protocol. */
+  async serve(connectionId: number, body: Uint8Array): Promise<void> {
     const connection = this.#context.machine().connections.get(connectionId);
     if (connection === undefined) return;
     const { id, action, query } = HistoryRequest.read(new JuteReader(body));

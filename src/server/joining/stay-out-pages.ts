@@ -13,7 +13,7 @@ import { openMetricsTls } from "../observability/metrics-tls.ts";
 import type { JoinPorts } from "./join-context.ts";
 
 /**
- * Answers on the admin and metrics ports for a server that stays out before it has opened its data. Every page but the
+ * Responds on the admin and metrics ports for a server that stays out before it has opened its data. Every page but the
  * liveness check and the metrics names the state with status 503. Returns a function that frees the ports.
  */
 export async function openStayOutPages(

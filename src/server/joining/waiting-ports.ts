@@ -20,7 +20,7 @@ export interface WaitingPortsOptions extends Pick<SystemPorts, "timer" | "log" |
 /** How long a connection may stay silent. */
 const SILENCE_MS = 10_000;
 
-/** The client ports of a server that waits to join. They answer probes and other servers, and accept no session. */
+/** The client ports of a server that waits to join. They respond to probes and other servers, and accept no session. */
 export class WaitingPorts implements ClientHandler {
   readonly #config: Config;
   readonly #options: WaitingPortsOptions;
@@ -64,7 +64,7 @@ export class WaitingPorts implements ClientHandler {
   }
 
   command(connection: ClientConnection, word: string): void {
-    connection.send(Buffer.from(this.#answer(word)));
+    connection.send(Buffer.from(this.#responseTo(word)));
     connection.close();
   }
 
@@ -73,7 +73,7 @@ export class WaitingPorts implements ClientHandler {
     this.#connections.delete(connection);
   }
 
-  #answer(word: string): string {
+  #responseTo(word: string): string {
     if (!whitelistOf(this.#config.admin.fourLetterWords, false).has(word)) return rejectionOf(word);
     if (word === "ruok") return "imok";
     if (word === "mntr") return `${NOT_SERVING}\n${safetyMetrics(this.#safety).join("")}`;

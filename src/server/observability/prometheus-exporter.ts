@@ -33,7 +33,7 @@ export interface ExportedServer
   readonly disks: () => OwnReadings["disks"];
 }
 
-/** Serves `/metrics` for Prometheus. It also answers while the server has no quorum, when it is needed most. */
+/** Serves `/metrics` for Prometheus. It also responds while the server has no quorum, when it is needed most. */
 export class PrometheusExporter {
   readonly stageTimes = new StageTimes(performance.now);
   readonly #server: ExportedServer;

@@ -14,9 +14,9 @@ const WRITES_REMEMBERED = 4;
 /**
  * Decides how long a batch waits before it is written (docs/internals/decisions/0032).
  *
- * Most clients send their next write as soon as the last one is answered. If the disk starts again at once, they just
- * miss it, and each of their writes takes two rounds of the disk. So a batch waits until as many records have arrived
- * as the last write answered, but at most half as long as the disk needs for a write. If they do not come, it is tried
+ * Most clients send their next write as soon as the last one is acknowledged. If the disk starts again at once, they
+ * just miss it, and each of their writes takes two rounds of the disk. So a batch waits until as many records have
+ * arrived as were in the last, but at most half as long as the disk needs for a write. If they do not come, it is tried
  * less and less often. A disk that needs under 2 ms never waits, and neither does a single client.
  */
 export class GroupCommit {

@@ -53,7 +53,7 @@ export class KerberosService {
     } catch (error) {
       const { text, code } = describeFailure(error, "server");
       const reported = code === undefined ? {} : { token: errorToken(code, wallMs()) };
-      return { answer: { kind: "refused", reason: `Kerberos: ${text}`, ...reported } };
+      return { step: { kind: "refused", reason: `Kerberos: ${text}`, ...reported } };
     }
   }
 
@@ -74,7 +74,7 @@ export class KerberosService {
     const rest = new LayerNegotiation(context, user);
     return {
       rest,
-      answer: proof === undefined ? rest.answer(new Uint8Array(0)) : { kind: "challenge", token: proof },
+      step: proof === undefined ? rest.respond(new Uint8Array(0)) : { kind: "challenge", token: proof },
     };
   }
 
@@ -82,11 +82,11 @@ export class KerberosService {
   begin(): AsyncSaslAcceptor {
     let rest: SaslAcceptor | undefined;
     return {
-      answer: async (token) => {
-        if (rest !== undefined) return rest.answer(token, wallMs());
+      respond: async (token) => {
+        if (rest !== undefined) return rest.respond(token, wallMs());
         const check = await this.checkTicket(token);
-        rest = check.rest ?? { answer: () => check.answer };
-        return check.answer;
+        rest = check.rest ?? { respond: () => check.step };
+        return check.step;
       },
     };
   }

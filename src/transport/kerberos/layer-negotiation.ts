@@ -19,7 +19,7 @@ export class LayerNegotiation implements SaslAcceptor {
     this.#user = user;
   }
 
-  answer(token: Uint8Array): SaslStep {
+  respond(token: Uint8Array): SaslStep {
     const context = this.#context;
     if (context === undefined) return this.#rejected("sent a token after the exchange had ended");
     if (!this.#hasOffered) {

@@ -37,7 +37,7 @@ async function exchange(
   const [initiator, acceptor] = [as.begin(target), service.begin()];
   let token: Uint8Array | Error | undefined = await initiator.start();
   for (let step = 0; token instanceof Uint8Array; step++) {
-    const answer = await acceptor.answer(change(token, step));
+    const answer = await acceptor.respond(change(token, step));
     if (answer.kind !== "challenge") return answer.kind === "accepted" ? answer.user : answer.reason;
     token = await initiator.respond(answer.token);
   }

@@ -402,7 +402,7 @@ export class PeerCluster {
 
   #queryOracle(node: PeerNode): void {
     const isGranted = this.oracle(node.sid);
-    if (isGranted !== undefined) this.#inputLater(node, { kind: "oracleAnswered", isGranted });
+    if (isGranted !== undefined) this.#inputLater(node, { kind: "oracleChecked", isGranted });
   }
 
   #end(node: PeerNode): void {

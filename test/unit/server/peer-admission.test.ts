@@ -35,7 +35,7 @@ const initialMessage = (sid: number) => encodeInitialMessage(sid, [AT], 1);
 const acceptors: SaslAcceptors = {
   mechanism: "GSSAPI",
   begin: () => ({
-    answer: async (token) =>
+    respond: async (token) =>
       token.length === 0
         ? { kind: "challenge", token }
         : { kind: "accepted", token: null, user: token.toString() },

@@ -57,7 +57,7 @@ function fetching(suspectedLoss?: SuspectedLoss) {
     receive: (from: number, request?: RepairMessage) =>
       fetcher.notified(from, decodeNotification(VOTE), request),
     sendRecords: (skip: number, bytes: Uint8Array) =>
-      fetcher.answered(1, { kind: "records", after: zx(5), skip, bytes }),
+      fetcher.replyReceived(1, { kind: "records", after: zx(5), skip, bytes }),
     tick(count: number): void {
       for (let done = 0; done < count; done++) fetcher.tick();
     },

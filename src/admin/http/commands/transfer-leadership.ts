@@ -11,7 +11,7 @@ const STATUS: Readonly<Record<TransferResult["outcome"], number>> = {
 
 const USAGE = 'The body must be empty, or name the successor like {"server_id": 2}';
 
-/** Moves the leadership to another server, and answers when that one serves. Any member takes the request. */
+/** Moves the leadership to another server, and responds when that one serves. Any member takes the request. */
 export const transferLeadership: AdminCommand = {
   aliases: [],
   method: "POST",

@@ -9,7 +9,7 @@ const SCOPES = ["identity", "address", "session", "subtree"] as const;
 const RESOURCES = ["requests", "bytes", "watches", "ephemerals"] as const;
 export type LimitedResource = (typeof RESOURCES)[number];
 
-/** A blocked client is answered at this rate, so that one that retries in a loop cannot keep the server busy. */
+/** A blocked client gets replies at this rate, so that one that retries in a loop cannot keep the server busy. */
 export const BLOCKED_REQUESTS_MAX = 100;
 const NONE = Number.POSITIVE_INFINITY;
 const UNLIMITED = { requests: NONE, bytes: NONE, watches: NONE, ephemerals: NONE };

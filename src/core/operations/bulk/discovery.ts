@@ -1,4 +1,4 @@
-// The paths at which clients read which operations this server offers. They are answered without being in the tree. As
+// The paths at which clients read which operations this server offers. They are served without being in the tree. As
 // znodes they would be replicated, and an Apache member would announce operations that it does not have.
 
 import { BULK_READS, BULK_WRITES, encodeOffer, OFFER_PATH_PREFIX } from "../../../protocol/bulk-discovery.ts";
@@ -42,43 +42,43 @@ const REPLY_BYTES_MIN = 1024;
 const EMPTY_STAT = new Uint8Array(Stat.bytesMin);
 const DATA_LENGTH_AT = 52;
 
-/** Answers a getData of one of Keeper's discovery paths. Returns false, and writes nothing, for any other path. */
-export function answerKeeperDiscovery(context: ReadContext, path: string): boolean {
+/** Serves a getData of one of Keeper's discovery paths. Returns false, and writes nothing, for any other path. */
+export function serveKeeperDiscovery(context: ReadContext, path: string): boolean {
   const text = (value: number): Uint8Array => new TextEncoder().encode(String(value));
   switch (path) {
     case "/keeper/feature_flags":
       context.dialect = KEEPER_DIALECT;
-      return answer(context, featureFlags(context));
+      return writeReply(context, featureFlags(context));
     case "/keeper/api_version":
       context.dialect = KEEPER_DIALECT;
-      return answer(context, text(API_VERSION));
+      return writeReply(context, text(API_VERSION));
     case "/keeper/max_request_size":
-      return answer(context, text(context.options.frameBytesMax));
+      return writeReply(context, text(context.options.frameBytesMax));
     default:
       return false;
   }
 }
 
 /**
- * Answers the getData with which our own client queries the operations. Returns false, and writes nothing, for any
+ * Serves the getData with which our own client queries the operations. Returns false, and writes nothing, for any
  * other path.
  */
-export function answerOffer(context: ReadContext, path: string): boolean {
+export function serveOffer(context: ReadContext, path: string): boolean {
   if (!path.startsWith(OFFER_PATH_PREFIX)) return false;
   const accepted = Number(path.slice(OFFER_PATH_PREFIX.length));
   if (!Number.isInteger(accepted) || accepted < REPLY_BYTES_MIN) return false;
   context.dialect = { kind: context.dialect.kind, replyBytesMax: Math.min(accepted, BULK_REPLY_BYTES_MAX) };
-  return answer(
+  return writeReply(
     context,
     encodeOffer(context.offersBulkWrites ? [...BULK_READS, ...BULK_WRITES] : BULK_READS),
   );
 }
 
-/** Answers the getData with which an administrator reads a report on the rules. Any other path gives NONODE. */
-export function answerRuleReport(context: ReadContext, path: string): ErrorCode {
+/** Serves the getData with which an administrator reads a report on the rules. Any other path gives NONODE. */
+export function serveRuleReport(context: ReadContext, path: string): ErrorCode {
   if (path !== RULES_REPORT_PATH && path !== WRITERS_REPORT_PATH) return ErrorCode.NONODE;
   if (!context.access.isAdministrator) return ErrorCode.NOAUTH;
-  answer(context, context.report(path === RULES_REPORT_PATH ? "rules" : "writers"));
+  writeReply(context, context.report(path === RULES_REPORT_PATH ? "rules" : "writers"));
   return ErrorCode.OK;
 }
 
@@ -92,7 +92,7 @@ function featureFlags({ offersBulkWrites, options }: ReadContext): Uint8Array {
   return bits;
 }
 
-function answer({ body }: ReadContext, data: Uint8Array): true {
+function writeReply({ body }: ReadContext, data: Uint8Array): true {
   body.writeBuffer(data);
   const statAt = body.length;
   body.writeRaw(EMPTY_STAT);

@@ -14,7 +14,7 @@ export class ReplyLimit {
     this.#end = context.body.length + context.dialect.replyBytesMax - REPLY_FRAME_BYTES;
   }
 
-  /** @throws JuteError, which is answered as MARSHALLINGERROR, if the reply has no room for `bytes` more */
+  /** @throws JuteError, which is reported as MARSHALLINGERROR, if the reply has no room for `bytes` more */
   require(bytes = 0): void {
     if (this.#context.body.length + bytes > this.#end)
       throw new JuteError(`a reply of more than ${this.#context.dialect.replyBytesMax} bytes`);

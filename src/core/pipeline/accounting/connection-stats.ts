@@ -6,11 +6,11 @@ export class ConnectionStats {
   packetsReceived = 0;
   packetsSent = 0;
   /**
-   * The opcode of the last answered request, or null if there has been none. It is `OpCode.error` if that request was
+   * The opcode of the last completed request, or null if there has been none. It is `OpCode.error` if that request was
    * rejected, and after a reset.
    */
   lastOperation: number | null = null;
-  /** The xid of the last answered request, ignoring the reserved negative xids. -1 after a reset. */
+  /** The xid of the last completed request, ignoring the reserved negative xids. -1 after a reset. */
   lastCxid = 0;
   /** The zxid of the last reply. -1 after a reset. */
   lastZxid: Zxid = ZXID_ZERO;
@@ -21,14 +21,14 @@ export class ConnectionStats {
   /** Starts at 0, as in Apache, so a real minimum is reported only after the first reset. */
   #minLatencyMs = 0;
   #latencySumMs = 0;
-  #answered = 0;
+  #completed = 0;
 
   get minLatencyMs(): number {
-    return this.#answered === 0 ? 0 : this.#minLatencyMs;
+    return this.#completed === 0 ? 0 : this.#minLatencyMs;
   }
 
   get avgLatencyMs(): number {
-    return this.#answered === 0 ? 0 : this.#latencySumMs / this.#answered;
+    return this.#completed === 0 ? 0 : this.#latencySumMs / this.#completed;
   }
 
   countReply(xid: number, zxid: Zxid, operation: number, receivedAtMs: number, nowMs: number): void {
@@ -42,7 +42,7 @@ export class ConnectionStats {
     if (latencyMs < this.#minLatencyMs) this.#minLatencyMs = latencyMs;
     if (latencyMs > this.maxLatencyMs) this.maxLatencyMs = latencyMs;
     this.#latencySumMs += latencyMs;
-    this.#answered++;
+    this.#completed++;
   }
 
   /** Resets the statistics, for the `crst` four-letter word. */
@@ -57,6 +57,6 @@ export class ConnectionStats {
     this.maxLatencyMs = 0;
     this.#minLatencyMs = Number.POSITIVE_INFINITY;
     this.#latencySumMs = 0;
-    this.#answered = 0;
+    this.#completed = 0;
   }
 }

@@ -16,8 +16,8 @@ export class ReplyCounts {
     this.#turn = turn;
   }
 
-  /** To be called once per answered request. */
-  answered(request: Request, connection: Connection, isRejected: boolean): void {
+  /** To be called once per completed request. */
+  completed(request: Request, connection: Connection, isRejected: boolean): void {
     const nowMs = this.#turn.elapsedMs;
     const latencyMs = nowMs - request.receivedAtMs;
     const { operation } = request;

@@ -24,7 +24,7 @@ export class ServerStats {
   loggedRules: RuleSet | undefined;
   readonly ruleHits = new RuleHits();
   readonly observedWriters = new ObservedWriters();
-  /** Packets since the start or the last reset; the host adds what it answers itself (four-letter words). */
+  /** Packets since the start or the last reset; the host adds what it serves itself (four-letter words). */
   packetsReceived = 0;
   packetsSent = 0;
   readonly latency = new Summary();

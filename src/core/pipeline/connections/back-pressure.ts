@@ -25,7 +25,7 @@ const FLOOD_REQUESTS_MIN = 500;
 /**
  * Counts the requests in flight and pauses connections when there are too many.
  *
- * Above `globalOutstandingLimit`, a connection with unanswered requests is paused until it has none left or the server
+ * Above `globalOutstandingLimit`, a connection with pending requests is paused until it has none left or the server
  * is below the limit again (client-protocol 7.7). The same applies above {@link REQUEST_BYTES_MAX}, where requests with
  * reserved xids count too. The total size of large requests is also tracked here.
  *
@@ -53,7 +53,7 @@ export class BackPressure {
     this.#outbox = outbox;
   }
 
-  /** The number of requests from this server's clients that are accepted but not yet answered. */
+  /** The number of requests from this server's clients that are accepted but not yet completed. */
   get inProcess(): number {
     return this.#all.count;
   }
@@ -92,7 +92,7 @@ export class BackPressure {
     this.#remove(request);
   }
 
-  /** Records that `request` has entered the pipeline and will be answered later. */
+  /** Records that `request` has entered the pipeline and will complete later. */
   accepted(request: Request): void {
     if (request.owner !== OWNER_THIS_SERVER) {
       this.#foreign++;
@@ -107,7 +107,7 @@ export class BackPressure {
     this.#add(request);
   }
 
-  /** Records that `request` has left the pipeline, whether or not it was answered. */
+  /** Records that `request` has left the pipeline, with or without a reply. */
   finished(request: Request): void {
     if (request.owner !== OWNER_THIS_SERVER) {
       this.#foreign--;

@@ -29,7 +29,7 @@ import { RequestLoad } from "./request-load.ts";
  * - `handshake`: the ConnectRequest has not arrived yet
  * - `connecting`: the session is being created or revalidated by the leader; frames are held back meanwhile
  * - `open`: the connection has a session
- * - `closed`: requests that still refer to the connection are not answered
+ * - `closed`: requests that still refer to the connection get no reply
  */
 export type ConnectionPhase = "handshake" | "connecting" | "open" | "closed";
 
@@ -63,7 +63,7 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   held: Uint8Array[] = [];
   /** The number of accepted requests without a reply, not counting those with special xids. */
   outstanding = 0;
-  /** Bytes of all requests accepted and not answered. */
+  /** Bytes of all requests accepted and not completed. */
   requestBytes = 0;
   /** The part of those requests that is in the pipeline. */
   load = new RequestLoad();
@@ -124,7 +124,7 @@ export interface CollectedReply {
   readonly err: ErrorCode;
 }
 
-/** A request in the pipeline. Admission reuses one instance for all requests that can be answered immediately. */
+/** A request in the pipeline. Admission reuses one instance for all requests that can complete immediately. */
 export class Request {
   operation: QueuedOperation;
   /** The connection that gets the reply. It is null for the server's own requests and for forwarded ones. */
@@ -143,7 +143,7 @@ export class Request {
   requestedAfter: Zxid = ZXID_ZERO;
   /** Whether it waits for its txn or for the leader's reply to a sync. Later requests of its session wait too. */
   isPending = false;
-  /** The queue that holds it, or null if it is answered immediately. */
+  /** The queue that holds it, or null if it completes immediately. */
   queue: Fifo<Request> | null = null;
   /** The txn of a write, once this server knows it. Otherwise null. */
   txn: LoggedTxn | null = null;
@@ -157,7 +157,7 @@ export class Request {
   collected: CollectedReply | null = null;
   /** Whether it is safe to retain: the instance is not reused, and it owns its frame's memory. */
   readonly isKept: boolean;
-  /** If this is not OK, the request is answered with this code and not processed (such as NOTREADONLY). */
+  /** If this is not OK, the request fails with this code and is not processed (such as NOTREADONLY). */
   rejection: ErrorCode = ErrorCode.OK;
 
   constructor(

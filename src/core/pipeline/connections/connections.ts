@@ -112,7 +112,7 @@ export class Connections {
     }
   }
 
-  /** Drops the requests at the head of a closed connection's queue that were only waiting to be answered. */
+  /** Drops the requests at the head of a closed connection's queue that were only waiting for their reply. */
   #dropReady(queue: Fifo<Request>): void {
     const { pressure, stats, turn } = this.#parts;
     for (let next = queue.peek(); next !== undefined && !next.isPending; next = queue.peek()) {

@@ -21,7 +21,7 @@ export class Allowance<Source extends Rule = ActiveRule> {
   /** Those whose watches and ephemerals count. Both are empty for a subtree. */
   readonly connections = new Set<Connection>();
   readonly sessions = new Set<TrackedSession>();
-  /** What the admitted requests that are still unanswered may add. */
+  /** What the admitted requests that are still pending may add. */
   readonly reserved = { watches: 0, ephemerals: 0 };
   /** Whether it limits watches or ephemerals. */
   readonly hasCounts: boolean;

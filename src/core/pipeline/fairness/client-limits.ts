@@ -228,7 +228,7 @@ export class ClientLimits {
   }
 
   /** Charges the reply. The request's watches and ephemerals now exist, or never will. */
-  answered(request: Request, replyBytes: number): void {
+  completed(request: Request, replyBytes: number): void {
     const charges = this.#admitted.size === 0 ? undefined : this.#admitted.get(request);
     if (charges !== undefined) this.#settle(request, charges, replyBytes);
     else if (this.#limitsBytes && request.rejection === ErrorCode.OK)

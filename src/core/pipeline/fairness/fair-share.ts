@@ -91,7 +91,7 @@ export class FairShare {
     return expectedCost(request, this.#deps.tree) < slice * LONG_READ;
   }
 
-  /** Records a write that has been read. It is charged only when it is answered, too late to shorten this turn. */
+  /** Records a write that has been read. It is charged only when it completes, too late to shorten this turn. */
   writeAccepted({ share }: Connection): void {
     const { turn } = this.#outbox;
     share.writes = share.writesTurn === turn ? share.writes + 1 : 1;
@@ -108,7 +108,7 @@ export class FairShare {
     );
   }
 
-  /** Records the cost of an answered request. */
+  /** Records the cost of a completed request. */
   charge({ operation, txn }: Request, connection: Connection, cost: number): void {
     const { share } = connection;
     this.#update(share);

@@ -24,22 +24,22 @@ interface SlicedRead {
 }
 
 /**
- * Spreads reads of many paths over several turns. Such a read is still atomic: it is completed and answered before any
+ * Spreads reads of many paths over several turns. Such a read is still atomic: it completes, with its reply, before any
  * txn is applied that changes a znode that it has read, or a descendant of one. Its result is therefore the one that it
  * would have had if it had run at the time of its reply.
  */
 export class SlicedReads {
   readonly #context: Context;
-  readonly #answer: (request: Request) => void;
+  readonly #complete: (request: Request) => void;
   readonly #reads = new Map<Request, SlicedRead>();
 
-  /** @param answer answers a request at the head of its queue */
-  constructor(context: Context, answer: (request: Request) => void) {
+  /** @param complete replies to a request at the head of its queue */
+  constructor(context: Context, complete: (request: Request) => void) {
     this.#context = context;
-    this.#answer = answer;
+    this.#complete = complete;
   }
 
-  /** Runs one slice of the read at the head of a queue. Returns whether the read must be answered now. */
+  /** Runs one slice of the read at the head of a queue. Returns whether the read must be completed now. */
   advance(request: Request, connection: Connection): boolean {
     const { elapsedMs } = this.#context.turn;
     const read = this.#reads.get(request) ?? this.#start(request, connection);
@@ -63,28 +63,28 @@ export class SlicedReads {
     if (request.connection?.phase === "open") while (!read.steps.next().done);
   }
 
-  /** Answers the reads whose results `txn` could change. Call it before the txn is applied. */
+  /** Completes the reads whose results `txn` could change. Call it before the txn is applied. */
   beforeTxn({ header, body }: LoggedTxn): void {
     if (this.#reads.size === 0) return;
     const { tree } = this.#context.database;
     const deletesEphemerals = body.type === OpCode.closeSession && tree.ephemeralCountOf(header.clientId) > 0;
-    this.#answerIf((read) => deletesEphemerals || read.readsSystemZnodes || conflicts(body, read.paths));
+    this.#completeIf((read) => deletesEphemerals || read.readsSystemZnodes || conflicts(body, read.paths));
   }
 
-  /** Answers all reads that have begun, because their progress cannot pass to the next role. */
-  answerAll(): void {
-    this.#answerIf(() => true);
+  /** Completes all reads that have begun, because their progress cannot pass to the next role. */
+  completeAll(): void {
+    this.#completeIf(() => true);
   }
 
-  #answerIf(isDue: (read: SlicedRead) => boolean): void {
+  #completeIf(isDue: (read: SlicedRead) => boolean): void {
     for (const [request, read] of this.#reads) {
       if (request.connection?.phase !== "open") this.#reads.delete(request);
-      else if (isDue(read)) this.#answer(request);
+      else if (isDue(read)) this.#complete(request);
     }
   }
 
   #start(request: Request, connection: Connection): SlicedRead | undefined {
-    this.#answerIf(() => false);
+    this.#completeIf(() => false);
     if (this.#reads.size >= SLICED_READS_MAX) return undefined;
     const read: SlicedRead = {
       steps: new Reads(this.#context).collect(request, connection),

@@ -48,8 +48,8 @@ interface Pipeline {
 
 /**
  * Keeps a member's clients while it has no leader (decision 45). Each txn that the member applies meanwhile takes its
- * usual path: it fires watches, answers its write and releases the reads queued after that. So the withheld output is
- * exactly what a slow server would have sent.
+ * usual path: it fires watches, replies to its write and releases the reads queued after that. So the withheld output
+ * is exactly what a slow server would have sent.
  */
 export class HeldClients {
   readonly #startedMs: number;

@@ -4,7 +4,7 @@ import type { Stage } from "../stage.ts";
 import { importClients, type KeptClients } from "./client-state.ts";
 
 /**
- * Lets a new role take over the clients that were held, and submits their unanswered requests again, in order. The
+ * Lets a new role take over the clients that were held, and submits their pending requests again, in order. The
  * caller must know that no earlier submission of these requests can still be committed.
  *
  * @param next the stage after `CheckSession`, which these requests have passed already

@@ -22,7 +22,7 @@ export class MoveState {
   isMovable = false;
   isForbidden = false;
   toldZxid: Zxid = ZXID_ZERO;
-  /** When a request is next answered with a new lease. */
+  /** When a reply next comes with a new lease. */
   leaseDueMs = 0;
 
   constructor(intent: MoveIntent) {

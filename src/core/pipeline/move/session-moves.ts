@@ -81,7 +81,7 @@ export class SessionMoves {
   }
 
   /** Tells a client whose own server is silent whether its session could move here. */
-  answerProbe(connection: Connection): void {
+  replyToProbe(connection: Connection): void {
     const { connections, outbox } = this.#context;
     if (this.#isOffering && !this.#isStopping)
       writeMoveNotice(outbox.writer(connection), MoveNotice.ready, this.#journal!.after, 0);

@@ -1,5 +1,5 @@
 // Input: frames from client connections, passed in by the host. Requests go to the stages. Frames that concern only the
-// connection are answered or rejected here.
+// connection are served or rejected here.
 import { Buffer } from "node:buffer";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { FEED_OPCODE } from "../../../protocol/feed.ts";
@@ -143,7 +143,7 @@ export class Admission {
           accessControl,
           peer: connection,
           ids: connection.ids,
-          logIn: (token) => this.#sasl.answer(connection, token, turn.wallMs),
+          logIn: (token) => this.#sasl.respond(connection, token, turn.wallMs),
         },
         this.#reader,
       );
@@ -158,7 +158,7 @@ export class Admission {
     this.#conclude(connection, xid, outcome);
   }
 
-  /** Answers the SASL request that has waited for the host to verify its Kerberos ticket. */
+  /** Replies to the SASL request that has waited for the host to verify its Kerberos ticket. */
   ticketChecked({ connection: id, check }: TicketChecked): void {
     const connection = this.#context.connections.byId.get(id);
     if (connection?.phase !== "open") return;
@@ -179,15 +179,15 @@ export class Admission {
       });
       return;
     }
-    if (outcome.kind === "answer") this.#answerAuth(connection, xid, outcome);
+    if (outcome.kind === "reply") this.#replyToAuth(connection, xid, outcome);
     else this.#authFailed(connection, outcome.scheme, outcome.reason);
     if (outcome.kind === "close" || outcome.err !== ErrorCode.OK) this.#context.connections.close(connection);
   }
 
-  #answerAuth(
+  #replyToAuth(
     connection: Connection,
     xid: number,
-    outcome: Extract<ConnectionOutcome, { readonly kind: "answer" }>,
+    outcome: Extract<ConnectionOutcome, { readonly kind: "reply" }>,
   ): void {
     const { replies, outbox } = this.#context;
     connection.ids = mergeIds(connection.ids, outcome.ids);

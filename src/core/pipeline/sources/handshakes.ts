@@ -1,5 +1,5 @@
 // Input: the ConnectRequest, a connection's first frame, from `admission.ts`.
-// Output: a new global session enters the stages as a createSession request. A resumed session is answered here; a
+// Output: a new global session enters the stages as a createSession request. A resumed session gets its reply here; a
 // learner first asks the leader whether it is still valid.
 import { Buffer } from "node:buffer";
 import { decodeConnectRequest } from "../../../protocol/handshake.ts";
@@ -74,7 +74,7 @@ export class Handshakes {
       return;
     }
     if (isMoveProbe(request)) {
-      this.#moves.answerProbe(connection);
+      this.#moves.replyToProbe(connection);
       return;
     }
     const intent = connection.hasReadOnlyByte ? moveIntentOf(request, bytes) : MoveIntent.none;
@@ -121,7 +121,7 @@ export class Handshakes {
   }
 
   #create(connection: Connection, timeoutMs: number): void {
-    const { sessions, turn, stats, connectAnswers, replyCounts } = this.#context;
+    const { sessions, turn, stats, connectResponder, replyCounts } = this.#context;
     const session = sessions.create(timeoutMs, this.#makesLocalSessions, turn.elapsedMs);
     this.#attach(connection, session);
     const cxid = connection.move === null ? 0 : MOVABLE_SESSION_CXID;
@@ -135,8 +135,8 @@ export class Handshakes {
       return;
     }
     stats.countOperation(createSession);
-    connectAnswers.opened(connection, session, "sessionCreated");
-    replyCounts.answered(request, connection, false);
+    connectResponder.opened(connection, session, "sessionCreated");
+    replyCounts.completed(request, connection, false);
   }
 
   #renew(connection: Connection, request: ConnectRequest, frame: Uint8Array, timeoutMs: number): void {
@@ -222,7 +222,7 @@ export class Handshakes {
 
   /** Moves an existing session to `connection` and closes the session's previous connection. */
   #continue(connection: Connection, session: TrackedSession, timeoutMs: number, requestedMs: number): void {
-    const { sessions, connections, connectAnswers, leases, queues, turn } = this.#context;
+    const { sessions, connections, connectResponder, leases, queues, turn } = this.#context;
     this.#moves.reclaim(session.id, connection);
     const previous = connections.byId.get(session.connection);
     if (previous !== undefined) connections.close(previous);
@@ -237,7 +237,7 @@ export class Handshakes {
     leases?.resumed(session, requestedMs);
     connection.queue = queues.adopt(session);
     this.#attach(connection, session);
-    connectAnswers.opened(connection, session, "sessionRenewed");
+    connectResponder.opened(connection, session, "sessionRenewed");
     if (session.isLocal || this.#context.provided.recordsMoves !== true) return;
     const record = moveRecord(this.#context, connection);
     this.#moves.awaitFence(connection, record);
@@ -252,8 +252,8 @@ export class Handshakes {
   }
 
   #rejectSession(connection: Connection, session: SessionId, reason: string): void {
-    const { connections, connectAnswers, outbox } = this.#context;
-    connectAnswers.refused(connection);
+    const { connections, connectResponder, outbox } = this.#context;
+    connectResponder.refused(connection);
     outbox.event({ kind: "sessionRefused", session, connection: connection.id, reason });
     connections.close(connection);
   }

@@ -14,7 +14,7 @@ import { Followed } from "../txns/followed.ts";
 /** The `owner` of requests that were made on another server. It matches no server id. */
 const OWNER_ELSEWHERE = -2;
 
-/** Matches committed txns with this learner's requests, so that they can be answered (quorum-protocol 4.5, 4.6). */
+/** Matches committed txns with this learner's requests, so that they can complete (quorum-protocol 4.5, 4.6). */
 export class LeaderCommits {
   readonly #context: Context;
   readonly #next: AwaitTurn;

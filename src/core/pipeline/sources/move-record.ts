@@ -17,7 +17,7 @@ export function isMoveRecord({ connection, operation, xid }: Request): boolean {
 
 /**
  * Builds the request that records in the history that a session has moved to `connection` (decision 45). A client that
- * has reconnected expects that its unanswered writes have taken effect or never will. Its previous server may still
+ * has reconnected expects that its pending writes have taken effect or never will. Its previous server may still
  * hold them, and would submit them to a new leader, which does not know of the move. This txn prevents that.
  */
 export function moveRecord({ options, turn }: Context, { session, ids, move }: Connection): Request {

@@ -9,7 +9,7 @@ import { SlicedReads } from "../fairness/sliced-reads.ts";
 import type { Stage } from "../stage.ts";
 
 /**
- * Releases committed txns one at a time, in zxid order. Each is applied and answered, and then the requests queued
+ * Releases committed txns one at a time, in zxid order. Each is applied and replied to, and then the requests queued
  * behind it in its session run, with nothing else in between (client-protocol 5.5). Reads also wait here while their
  * connection's output is full, or while it has used up its share of time.
  */
@@ -18,7 +18,7 @@ export class AwaitTurn implements Stage {
   readonly #next: Stage;
   /** Requests whose txns this server has proposed but not yet applied, in zxid order. */
   readonly #proposed = new Fifo<Request>();
-  /** Sync requests that the leader has not answered yet, oldest first. */
+  /** Sync requests that wait for the leader's reply, oldest first. */
   readonly #syncs = new Fifo<Request>();
   readonly slicedReads: SlicedReads | undefined;
 
@@ -48,7 +48,7 @@ export class AwaitTurn implements Stage {
   /** The leader confirms a sync between two commits, when the txns before it may not be applied yet. */
   #syncConfirmed(): void {
     this.commitsAdvanced();
-    this.syncAnswered();
+    this.syncReplyReceived();
   }
 
   /** Releases this server's proposals up to the committed zxid. Call it whenever that zxid may have advanced. */
@@ -80,7 +80,7 @@ export class AwaitTurn implements Stage {
    * Handles the leader's reply to the oldest sync. By now this server has applied every txn that was committed when the
    * leader received the sync.
    */
-  syncAnswered(): void {
+  syncReplyReceived(): void {
     const request = this.#syncs.shift();
     if (request === undefined || request.queue === null) return;
     request.isPending = false;

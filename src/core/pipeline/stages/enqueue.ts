@@ -52,7 +52,7 @@ export class Enqueue implements Stage {
     return false;
   }
 
-  /** Whether the request has to wait for its txn to commit or for the leader to answer a sync. */
+  /** Whether the request has to wait for its txn to commit or for the leader to reply to a sync. */
   #isToWait(request: Request): boolean {
     return request.needsTxn || (this.#leaderSyncs && request.operation.type === OpCode.sync);
   }

@@ -20,7 +20,7 @@ import type { Stage } from "../stage.ts";
 /** The error of a request that a limit rejects. THROTTLEDOP would end the sessions of clients that do not know it. */
 export const LIMIT_EXCEEDED: ErrorCode = ErrorCode.APIERROR;
 
-/** A backlog enters the pipeline only as fast as it is answered, as it would from a socket. */
+/** A backlog enters the pipeline only as fast as it is served, as it would from a socket. */
 const IN_FLIGHT_MAX = 256;
 const RETRY_MS = 10;
 /** The pause after a pass that made progress. */

@@ -1,4 +1,4 @@
-// Input: requests that are ready to be answered. A write carries the result of applying its txn.
+// Input: requests that are ready for their reply. A write carries the result of applying its txn.
 // Output: the reply, if the client is still connected to this server. Reads are executed here, against the tree.
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
@@ -32,11 +32,11 @@ export class Respond implements Stage {
     if (!isRejected) stats.countOperation(operation);
     const isClosed = connection.phase === "closed";
     if (isClosed) stats.counters.stale_replies++;
-    else if (txn !== null) this.#answerWrite(request, connection, txn, isRejected);
+    else if (txn !== null) this.#replyToWrite(request, connection, txn, isRejected);
     else if (isRejected) this.#reject(request, connection);
     else if (operation.kind === "read") {
       this.#reads.run(request, connection, operation);
-      this.#context.replyCounts.answered(request, connection, false);
+      this.#context.replyCounts.completed(request, connection, false);
       if (this.#context.outbox.becameFull(connection)) this.#context.pressure.outputFull(connection);
     } else this.#closeLocal(request, connection);
     const replyBytes = isClosed ? 0 : Math.max(0, stats.lastResponseBytes);
@@ -53,23 +53,23 @@ export class Respond implements Stage {
   #charge(request: Request, connection: Connection, replyBytes: number, cost: number): void {
     const { clientLimits, fairShare, stats, turn } = this.#context;
     fairShare.charge(request, connection, cost);
-    clientLimits.answered(request, replyBytes);
+    clientLimits.completed(request, replyBytes);
     stats.usage?.served(request, connection, request.frame.length + replyBytes, cost, turn.elapsedMs);
   }
 
   /** Replies to a write whose txn has been applied. */
-  #answerWrite(
+  #replyToWrite(
     request: Request,
     connection: Connection,
     { header, body }: LoggedTxn,
     isRejected: boolean,
   ): void {
-    const { replyCounts, connectAnswers, connections, database, replies, sessions } = this.#context;
+    const { replyCounts, connectResponder, connections, database, replies, sessions } = this.#context;
     const { operation, result } = request;
     if (operation.kind !== "write" || result === null) return;
     if (body.type === OpCode.createSession) {
       const session = sessions.get(header.clientId);
-      if (session !== undefined) connectAnswers.opened(connection, session, "sessionCreated");
+      if (session !== undefined) connectResponder.opened(connection, session, "sessionCreated");
     } else if (result.err === ErrorCode.SESSIONMOVED) {
       // The session has moved to another server, so a reply on this connection could only mislead the client
       // (client-protocol 2.5).
@@ -84,7 +84,7 @@ export class Respond implements Stage {
       replies.end(connection, err);
       this.#context.stats.observedWriters.add(connection, body);
     }
-    replyCounts.answered(request, connection, isRejected);
+    replyCounts.completed(request, connection, isRejected);
   }
 
   /** Replies to a request that an earlier stage rejected, with the error code in `request.rejection`. */
@@ -103,14 +103,14 @@ export class Respond implements Stage {
     }
     if (isLimit || rejection === ErrorCode.THROTTLEDOP) stats.counters.throttled_ops++;
     // Apache's read-only server rejects writes before counting them, so they are not counted here either.
-    if (rejection !== ErrorCode.NOTREADONLY) replyCounts.answered(request, connection, true);
+    if (rejection !== ErrorCode.NOTREADONLY) replyCounts.completed(request, connection, true);
   }
 
   /** Closes a local session. This needs no txn, so the reply carries the last applied zxid. */
   #closeLocal(request: Request, connection: Connection): void {
     const { replyCounts, database, replies } = this.#context;
     replies.headerOnly(connection, request.xid, database.lastProcessedZxid, ErrorCode.OK);
-    replyCounts.answered(request, connection, false);
+    replyCounts.completed(request, connection, false);
     if (request.session !== null) this.#context.endSession(request.session);
   }
 }

@@ -4,7 +4,7 @@ import { encodeBare, PacketType } from "../packets.ts";
 import type { LinkSend, Packet } from "../peer-io.ts";
 import type { Role } from "../role.ts";
 
-/** A PING from a leader that runs but cannot answer probes now. Earlier versions answer it like any other. */
+/** A PING from a leader that runs but cannot reply to probes now. Earlier versions treat it like any other. */
 export const BUSY_PING: Packet = encodeBare(PacketType.PING, ZXID_NONE);
 
 /**

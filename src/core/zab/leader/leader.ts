@@ -257,8 +257,8 @@ export class Leader implements Role {
       case PacketType.PING:
         this.#requests.touched(data);
         readMemoryReport(data, learner.sid, this.#context);
-        this.#syncs.pingAnswered(learner, zxid);
-        this.#transfer.pingAnswered(learner);
+        this.#syncs.pingReplyReceived(learner, zxid);
+        this.#transfer.pingReplyReceived(learner);
         break;
       case PacketType.REQUEST:
         if (isServing) this.#requests.request(learner, requireData(data), authinfo);
@@ -267,13 +267,13 @@ export class Leader implements Role {
         if (isServing) this.#requests.revalidate(learner, requireData(data));
         break;
       case PacketType.SUCCESSION:
-        this.#transfer.answered(learner, decodeSuccessionReply(data));
+        this.#transfer.replyReceived(learner, decodeSuccessionReply(data));
         break;
       case PacketType.TRANSFER:
         if (!isServing) break;
-        this.#end.transferRequested(decodeTransferRequest(data), (answer) => {
+        this.#end.transferRequested(decodeTransferRequest(data), (reply) => {
           if (this.#learners.get(learner.link) === learner)
-            this.#context.peerOutbox.send(learner.link, encodeTransferReply(answer));
+            this.#context.peerOutbox.send(learner.link, encodeTransferReply(reply));
         });
         break;
       case PacketType.ACKEPOCH:
@@ -323,7 +323,7 @@ export class Leader implements Role {
   }
 
   /** Whatever is waiting for a quorum may have one now. */
-  oracleAnswered(): void {
+  oracleChecked(): void {
     const { oracle } = this.#context;
     this.#releaseWaiters();
     const wasAlone = this.#isAlone;

@@ -86,7 +86,7 @@ export class LearnerActivation {
     if (learner.phase !== "syncing" || zxid !== makeZxid(epoch, 0)) return false;
     learner.phase = "synced";
     learner.followedEpoch = epoch;
-    // The learner waits for the rest of the quorum, and does not answer pings until it serves.
+    // The learner waits for the rest of the quorum, and does not reply to pings until it serves.
     learner.deadlineMs = this.#context.nowMs + this.#context.initLimitMs;
     if (phase !== "broadcast") {
       this.count();

@@ -98,23 +98,23 @@ export class LearnerRequests {
     const { nowMs } = this.#context;
     const sinceMs = session.isZero() ? nowMs : nowMs - Math.max(0, timeoutOrSid) * RESUME_CONTACT;
     const token = tokenOfProbe(data);
-    const answer = (): void => {
+    const reply = (): void => {
       if (this.#learners.get(learner.link) !== learner) return;
-      if (session.isZero()) this.#answerProbe(learner, timeoutOrSid, token);
-      else this.#answerRevalidation(learner, session, timeoutOrSid);
+      if (session.isZero()) this.#replyToProbe(learner, timeoutOrSid, token);
+      else this.#replyToRevalidation(learner, session, timeoutOrSid);
     };
-    this.#quorum.whenContactSince(sinceMs, answer, learner);
+    this.#quorum.whenContactSince(sinceMs, reply, learner);
   }
 
   /**
    * A learner's own probe does not wait for commits, so that a slow disk disconnects no client. A probe that an
    * observer master has forwarded keeps its place, because that master matches replies to requests by their order.
    */
-  #answerProbe(learner: ServedLearner, senderSid: number, token: number | undefined): void {
+  #replyToProbe(learner: ServedLearner, senderSid: number, token: number | undefined): void {
     if (senderSid === (learner.sid | 0)) {
       learner.confirmedProbe = token;
       this.#context.peerOutbox.send(learner.link, encodeProbeReply());
-    } else this.#leadership.proposals?.answer(learner, encodeProbeReply());
+    } else this.#leadership.proposals?.reply(learner, encodeProbeReply());
   }
 
   /**
@@ -122,14 +122,14 @@ export class LearnerRequests {
    * proposals. A learner matches txns to requests by session and cxid, and a program that resumes a session counts its
    * cxids from the start, so an old txn could be mistaken for a new one.
    */
-  #answerRevalidation(learner: ServedLearner, session: SessionId, timeoutMs: number): void {
+  #replyToRevalidation(learner: ServedLearner, session: SessionId, timeoutMs: number): void {
     const { peerStats, server } = this.#context;
     peerStats.counters.revalidate_count++;
     const isValid = server?.learnerClients.revalidate(learner.link, session, timeoutMs) ?? false;
-    const answer = new JuteWriter(9);
-    answer.writeInt64(session);
-    answer.writeBoolean(isValid);
-    const packet = encodeWithData(PacketType.REVALIDATE, ZXID_NONE, answer.bytes());
-    this.#leadership.proposals?.answer(learner, packet);
+    const writer = new JuteWriter(9);
+    writer.writeInt64(session);
+    writer.writeBoolean(isValid);
+    const packet = encodeWithData(PacketType.REVALIDATE, ZXID_NONE, writer.bytes());
+    this.#leadership.proposals?.reply(learner, packet);
   }
 }

@@ -36,8 +36,8 @@ interface Attempt {
   readonly requested: number | undefined;
   /** Why an election is needed, or undefined for a directed transfer. */
   readonly blocker: string | undefined;
-  /** The followers that have answered, in order, and whether each is willing to lead. */
-  readonly answers: Map<ServedLearner, boolean>;
+  /** The followers that have replied, in order, and whether each is willing to lead. */
+  readonly replies: Map<ServedLearner, boolean>;
   successor: ServedLearner | undefined;
   isDraining: boolean;
   deadlineMs: number;
@@ -76,7 +76,7 @@ export class OutgoingTransfer {
         listener,
         requested,
         blocker,
-        answers: new Map(),
+        replies: new Map(),
         successor: undefined,
         isDraining: false,
         deadlineMs: nowMs + OFFER_MAX_MS,
@@ -88,13 +88,13 @@ export class OutgoingTransfer {
     }
   }
 
-  answered(learner: ServedLearner, isAvailable: boolean): void {
-    this.#attempt?.answers.set(learner, isAvailable);
+  replyReceived(learner: ServedLearner, isAvailable: boolean): void {
+    this.#attempt?.replies.set(learner, isAvailable);
   }
 
   /** Apache's followers understand no offer. Before an election, a reply to a PING shows that a follower is running. */
-  pingAnswered(learner: ServedLearner): void {
-    if (this.#attempt?.blocker !== undefined) this.answered(learner, true);
+  pingReplyReceived(learner: ServedLearner): void {
+    if (this.#attempt?.blocker !== undefined) this.replyReceived(learner, true);
   }
 
   /** Takes the next step if it is possible. Call it after a packet, a disk write, the loss of a link, and a tick. */
@@ -150,14 +150,14 @@ export class OutgoingTransfer {
     return attempt.blocker === undefined ? this.#chooseSuccessor(attempt) : this.#awaitElectors(attempt);
   }
 
-  /** Begins to drain once the followers that have answered can elect a leader without this server. */
+  /** Begins to drain once the followers that have replied can elect a leader without this server. */
   #awaitElectors(attempt: Attempt): string | undefined {
-    const { answers, requested } = attempt;
-    const running = this.#followers.filter((each) => answers.has(each));
-    const hasCandidate = this.#candidates(requested).some((each) => answers.has(each));
+    const { replies, requested } = attempt;
+    const running = this.#followers.filter((each) => replies.has(each));
+    const hasCandidate = this.#candidates(requested).some((each) => replies.has(each));
     if (hasCandidate && this.#isQuorum(running)) this.#beginDrain(attempt);
     else if (this.#context.nowMs >= attempt.deadlineMs) {
-      const silent = this.#followers.filter((each) => !answers.has(each)).map(({ sid }) => `server ${sid}`);
+      const silent = this.#followers.filter((each) => !replies.has(each)).map(({ sid }) => `server ${sid}`);
       const cause =
         silent.length === 0
           ? "a follower has disconnected"
@@ -172,18 +172,18 @@ export class OutgoingTransfer {
     attempt.deadlineMs = this.#context.nowMs + DRAIN_MAX_MS;
   }
 
-  /** Begins to drain once a successor and a quorum have answered. Returns why that will not happen, if it will not. */
+  /** Begins to drain once a successor and a quorum have replied. Returns why that will not happen, if it will not. */
   #chooseSuccessor(attempt: Attempt): string | undefined {
     const { nowMs, sid } = this.#context;
-    const { answers, requested } = attempt;
+    const { replies, requested } = attempt;
     const candidates = this.#candidates(requested).filter(
-      (each) => each.isOurs && answers.get(each) !== false,
+      (each) => each.isOurs && replies.get(each) !== false,
     );
     const who = requested === undefined ? "every possible successor" : `server ${requested}`;
     if (candidates.length === 0) return `${who} is stopping or has disconnected`;
-    const answered = [...answers.keys()].filter((each) => this.#isConnected(each));
-    attempt.successor = answered.find((each) => candidates.includes(each));
-    if (attempt.successor !== undefined && this.#isQuorum(answered, sid)) {
+    const replied = [...replies.keys()].filter((each) => this.#isConnected(each));
+    attempt.successor = replied.find((each) => candidates.includes(each));
+    if (attempt.successor !== undefined && this.#isQuorum(replied, sid)) {
       this.#beginDrain(attempt);
     } else if (nowMs >= attempt.deadlineMs) {
       const silent = attempt.successor === undefined ? who : "a quorum";

@@ -61,7 +61,7 @@ export class Proposals implements Broadcast {
   readonly #hooks: CommitHooks;
   readonly #outstanding = new Fifo<Outstanding>();
   /** Replies that wait for the commit of a proposal. */
-  readonly #answers = new Map<Zxid, PendingPacket[]>();
+  readonly #replies = new Map<Zxid, PendingPacket[]>();
   #systems: readonly QuorumSystem[] = [];
   #systemsOf: QuorumView | undefined;
   #proposed: Zxid;
@@ -133,13 +133,13 @@ export class Proposals implements Broadcast {
   }
 
   /** Sends a reply once all earlier proposals are committed, so that replies keep the order of the requests. */
-  answer(learner: ServedLearner, packet: Packet): void {
+  reply(learner: ServedLearner, packet: Packet): void {
     if (this.#outstanding.length === 0) {
       this.#context.peerOutbox.send(learner.link, packet);
       return;
     }
-    const waiting = this.#answers.get(this.#proposed);
-    if (waiting === undefined) this.#answers.set(this.#proposed, [{ learner, packet }]);
+    const waiting = this.#replies.get(this.#proposed);
+    if (waiting === undefined) this.#replies.set(this.#proposed, [{ learner, packet }]);
     else waiting.push({ learner, packet });
   }
 
@@ -183,9 +183,9 @@ export class Proposals implements Broadcast {
     summaries.quorum_ack_latency.add(this.#context.nowMs - next.proposedAtMs);
     if (leader === undefined) this.#announceCommit(entry);
     else this.#announceActivation(entry, leader);
-    const waiting = this.#answers.get(zxid);
+    const waiting = this.#replies.get(zxid);
     if (waiting !== undefined) {
-      this.#answers.delete(zxid);
+      this.#replies.delete(zxid);
       for (const { learner, packet } of waiting) this.#context.peerOutbox.send(learner.link, packet);
     }
     if (reconfig === undefined || leader === undefined) return;
@@ -235,10 +235,10 @@ export class Proposals implements Broadcast {
 
   /** Drops the pending replies of a learner that has disconnected. */
   forget(learner: ServedLearner): void {
-    for (const [zxid, waiting] of this.#answers) {
-      const left = waiting.filter((answer) => answer.learner !== learner);
-      if (left.length > 0) this.#answers.set(zxid, left);
-      else this.#answers.delete(zxid);
+    for (const [zxid, waiting] of this.#replies) {
+      const left = waiting.filter((reply) => reply.learner !== learner);
+      if (left.length > 0) this.#replies.set(zxid, left);
+      else this.#replies.delete(zxid);
     }
   }
 

@@ -27,7 +27,7 @@ interface Round {
 }
 
 /**
- * Answers a sync only after a quorum has confirmed this leader since the sync arrived (decision 46). Every follower,
+ * Replies to a sync only after a quorum has confirmed this leader since the sync arrived (decision 46). Every follower,
  * Apache's too, copies the zxid of a PING into its reply, so a reply with a round's token was sent after that round
  * began. One round is open at a time, and all syncs that arrive meanwhile share the next.
  */
@@ -46,7 +46,7 @@ export class SyncRounds {
     this.#learners = learners;
   }
 
-  /** The number of unanswered syncs from connected learners. */
+  /** The number of pending syncs from connected learners. */
   get forwardedCount(): number {
     let count = 0;
     for (let at = 0; at < this.#waiting.length; at++) {
@@ -56,27 +56,27 @@ export class SyncRounds {
     return count;
   }
 
-  /** Takes a sync. Syncs are answered in the order of the calls, possibly at once. */
+  /** Takes a sync. Syncs complete in the order of the calls, possibly at once. */
   request(origin: WaitingSync["origin"]): void {
     this.#waiting.push({ round: this.#begun + 1, proposed: this.#leadership.lastProposed, origin });
     this.advance();
   }
 
   /** Handles a learner's reply to the PING with this zxid. */
-  pingAnswered(learner: ServedLearner, zxid: Zxid): void {
+  pingReplyReceived(learner: ServedLearner, zxid: Zxid): void {
     const round = this.#open;
     if (round?.token === zxid && round.pinged.has(learner)) round.confirmed.add(learner.sid);
   }
 
   /**
    * Called before `zxid` is committed. Its acknowledgements confirm every sync that arrived before it was proposed.
-   * Those must be answered now, because a learner expects its replies in the order of its requests.
+   * Those must complete now, because a learner expects its replies in the order of its requests.
    */
   willCommit(zxid: Zxid): void {
-    while (this.#waiting.length > 0 && this.#waiting.peek()!.proposed < zxid) this.#answerOldest();
+    while (this.#waiting.length > 0 && this.#waiting.peek()!.proposed < zxid) this.#replyToOldest();
   }
 
-  /** Completes and begins rounds, and answers the syncs that are due. Returns whether there were any. */
+  /** Completes and begins rounds, and replies to the syncs that are due. Returns whether there were any. */
   advance(): boolean {
     const before = this.#waiting.length;
     if (before === 0) return false;
@@ -88,12 +88,12 @@ export class SyncRounds {
     const { committed } = this.#leadership.proposals!;
     for (let next = this.#waiting.peek(); next !== undefined; next = this.#waiting.peek()) {
       if (next.round > this.#completed || next.proposed > committed) break;
-      this.#answerOldest();
+      this.#replyToOldest();
     }
     return this.#waiting.length < before;
   }
 
-  /** The leadership has ended, so no waiting sync may be answered any more. */
+  /** The leadership has ended, so no waiting sync may get a reply any more. */
   stop(): void {
     this.#waiting.truncate(0);
   }
@@ -117,7 +117,7 @@ export class SyncRounds {
     return false;
   }
 
-  #answerOldest(): void {
+  #replyToOldest(): void {
     const { origin } = this.#waiting.shift()!;
     if (typeof origin === "function") origin();
     else if (this.#isConnected(origin)) this.#context.peerOutbox.send(origin.link, SYNC_PACKET);

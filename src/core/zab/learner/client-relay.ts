@@ -27,7 +27,7 @@ export class ClientRelay implements LeaderAccess {
   readonly #context: PeerContext;
   readonly #link: LeaderLink;
   readonly #proposals: ReceivedProposals;
-  /** The origin of each unanswered request, oldest first: an observer, or null for a local client. */
+  /** The origin of each pending request, oldest first: an observer, or null for a local client. */
   readonly #syncRequesters = new Fifo<ServedLearner | null>();
   readonly #revalidationRequesters = new Fifo<ServedLearner | null>();
   /** The replies to probes may overtake those of revalidations. */
@@ -73,10 +73,10 @@ export class ClientRelay implements LeaderAccess {
     this.#link.send(encodeClientRequest(request.sessionId, frame, authinfo));
   }
 
-  syncAnswered(): void {
+  syncReplyReceived(): void {
     const requester = this.#syncRequesters.shift();
-    if (requester === null) this.#context.server?.syncAnswered();
-    else if (requester !== undefined) this.#master?.syncAnswered(requester);
+    if (requester === null) this.#context.server?.syncReplyReceived();
+    else if (requester !== undefined) this.#master?.syncReplyReceived(requester);
   }
 
   /** Asks the leader whether a session that a local client wants to resume is still valid. */
@@ -109,7 +109,7 @@ export class ClientRelay implements LeaderAccess {
   }
 
   /**
-   * Answers a PING with the sessions that were active since the last one. A long list is split into several packets.
+   * Replies to a PING with the sessions that were active since the last one. A long list is split into several packets.
    */
   ping(zxid: Zxid): void {
     this.#pingedZxid = zxid;

@@ -21,7 +21,7 @@ interface Target extends Endpoint {
  * Connects to the leader by dialing all of its addresses in parallel and keeping the first connection that opens.
  *
  * An observer with `observerMasterPort` first tries the followers, one at a time in random order. It falls back to the
- * leader if none answers or there are none, as when the leader alone is a quorum (fault scenario F54).
+ * leader if none replies or there are none, as when the leader alone is a quorum (fault scenario F54).
  */
 export class LeaderDial {
   readonly #context: PeerContext;
@@ -29,7 +29,7 @@ export class LeaderDial {
   readonly #masters: readonly Target[];
   readonly #leader: readonly Target[];
   #lanes: readonly DialLane[] = [];
-  /** The attempts as they were when a link opened, in case it closes before the server has answered. */
+  /** The attempts as they were when a link opened, in case it closes before the server has replied. */
   #suspended: { lanes: readonly DialLane[]; opened: DialLane; laneEndMs: number } | undefined;
   #isAtMasters = false;
   /** The deadline for the addresses that are currently being tried. */
@@ -104,7 +104,7 @@ export class LeaderDial {
   }
 
   /**
-   * Continues after the opened link has closed without an answer, which counts as a refused connection. A proxy accepts
+   * Continues after the opened link has closed without a reply, which counts as a refused connection. A proxy accepts
    * a connection first, and closes it when it finds that the new leader does not listen yet.
    */
   resume(reason: string): void {

@@ -42,7 +42,7 @@ export class LeaderLink {
   verdict: Join | undefined;
   /** The time at which the leader is considered dead if nothing more is received from it. */
   deadlineMs = Number.POSITIVE_INFINITY;
-  /** Whether the other end answers status messages on the election port. */
+  /** Whether the other end replies to status messages on the election port. */
   hasStatusMessages = false;
   /** The last sign that the leader works, for the detection of a silent one. */
   heardAtMs = 0;
@@ -122,7 +122,7 @@ export class LeaderLink {
   }
 
   /** Returns to dialing, because the link has ended before the leader's first packet. */
-  closeUnanswered(): void {
+  closeWithoutReply(): void {
     this.close();
     this.phase = "dialing";
     this.deadlineMs = Number.POSITIVE_INFINITY;

@@ -162,7 +162,7 @@ export class Learner implements Role {
       this.#dial.failed(link, reason);
       this.#checkDial();
     } else if (link === this.#link.id && this.#link.phase === "introduced") {
-      this.#link.closeUnanswered();
+      this.#link.closeWithoutReply();
       this.#dial.resume(
         `no answer before this server has joined (the leader's log may have details): ${reason}`,
       );
@@ -299,7 +299,7 @@ export class Learner implements Role {
         if (this.isServing) this.#relay.ping(zxid);
         break;
       case PacketType.SYNC:
-        this.#relay.syncAnswered();
+        this.#relay.syncReplyReceived();
         break;
       case PacketType.REVALIDATE:
         this.#relay.revalidated(zxid, requireData(data));
@@ -315,7 +315,7 @@ export class Learner implements Role {
         this.#end.handedOver(decodeHandOver(data));
         break;
       case PacketType.TRANSFER:
-        this.#end.transferAnswered(decodeTransferReply(data));
+        this.#end.transferReplyReceived(decodeTransferReply(data));
         break;
       default:
         // After the sync, unknown packets are ignored so that a newer leader can add types (fault scenario F68).

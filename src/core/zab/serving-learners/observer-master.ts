@@ -30,7 +30,7 @@ import { ServedLearners } from "./served-learners.ts";
 export interface Upstream {
   /** Sends a packet on the link to the leader. */
   send(bytes: ReturnType<typeof encodeRequest>): void;
-  /** Records that a sync or a revalidation of `asker` went to the leader, which answers in the same order. */
+  /** Records that a sync or a revalidation of `asker` went to the leader, which replies in the same order. */
   syncRequested(requester: ServedLearner): void;
   revalidationRequested(requester: ServedLearner): void;
   /** Reports the active sessions, the observers' included, and calls `confirmed` when the leader has them. */
@@ -289,7 +289,7 @@ export class ObserverMaster {
     }
   }
 
-  syncAnswered(requester: ServedLearner): void {
+  syncReplyReceived(requester: ServedLearner): void {
     if (this.#learners.get(requester.link) === requester)
       this.#context.peerOutbox.send(requester.link, SYNC_PACKET);
   }

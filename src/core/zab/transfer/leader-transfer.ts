@@ -90,20 +90,20 @@ export class LeaderTransfer {
     } else if (role instanceof Learner && role.isServing) {
       this.#begin(role.leaderSid);
       const reason = role.requestTransfer(requested);
-      if (reason !== undefined) this.answered({ outcome: "rejected", reason });
+      if (reason !== undefined) this.replyReceived({ outcome: "rejected", reason });
     } else {
       this.#finish("rejected", undefined, `server ${this.#context.sid} has no serving leader`);
     }
   }
 
   /** Starts a transfer that a learner has requested. */
-  forwarded(leader: Leader, requested: number | undefined, answer: (answer: TransferReply) => void): void {
-    if (this.#current === undefined) this.#lead(leader, requested, answer);
-    else answer({ outcome: "rejected", reason: "another transfer is in progress" });
+  forwarded(leader: Leader, requested: number | undefined, respond: (reply: TransferReply) => void): void {
+    if (this.#current === undefined) this.#lead(leader, requested, respond);
+    else respond({ outcome: "rejected", reason: "another transfer is in progress" });
   }
 
   /** Handles the leader's decision, unless that is a directed transfer. */
-  answered({ outcome, reason }: TransferReply): void {
+  replyReceived({ outcome, reason }: TransferReply): void {
     const transfer = this.#current;
     if (transfer === undefined) return;
     if (outcome === "elected") transfer.electionReason = reason;
@@ -122,17 +122,17 @@ export class LeaderTransfer {
     this.#current = { from, successor: undefined, electionReason: "the leader was lost", deadlineMs };
   }
 
-  #lead(leader: Leader, requested: number | undefined, relay: (answer: TransferReply) => void): void {
-    const answer = (each: TransferReply): void => {
+  #lead(leader: Leader, requested: number | undefined, relay: (reply: TransferReply) => void): void {
+    const respond = (each: TransferReply): void => {
       relay(each);
-      this.answered(each);
+      this.replyReceived(each);
     };
     this.#begin(leader.leaderSid);
     leader.handOver(requested, {
-      declined: (outcome, reason) => answer({ outcome, reason }),
+      declined: (outcome, reason) => respond({ outcome, reason }),
       directed: (successor) => this.directed(successor),
       needsElection: (reason) => {
-        answer({ outcome: "elected", reason });
+        respond({ outcome: "elected", reason });
         this.abstain(requested);
         this.#roles.stepDown(`stepping down for an ordinary election, because ${reason}`);
       },

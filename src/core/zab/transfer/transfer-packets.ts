@@ -46,15 +46,15 @@ export function decodeTransferRequest(data: Uint8Array | null): number | undefin
 
 /** The leader's reply to that request, if no HANDOVER follows. With `elected` it steps down, otherwise it continues. */
 export interface TransferReply {
-  readonly outcome: (typeof ANSWER_OUTCOMES)[number];
+  readonly outcome: (typeof REPLY_OUTCOMES)[number];
   readonly reason: string;
 }
 
-const ANSWER_OUTCOMES = ["rejected", "failed", "elected"] as const;
+const REPLY_OUTCOMES = ["rejected", "failed", "elected"] as const;
 
 export function encodeTransferReply({ outcome, reason }: TransferReply): Packet {
   const writer = new JuteWriter(128);
-  writer.writeInt(ANSWER_OUTCOMES.indexOf(outcome));
+  writer.writeInt(REPLY_OUTCOMES.indexOf(outcome));
   writer.writeString(reason);
   return encodeWithData(PacketType.TRANSFER, ZXID_NONE, writer.bytes());
 }
@@ -62,5 +62,5 @@ export function encodeTransferReply({ outcome, reason }: TransferReply): Packet 
 /** @throws JuteError if the data is malformed */
 export function decodeTransferReply(data: Uint8Array | null): TransferReply {
   const reader = new JuteReader(requireData(data));
-  return { outcome: ANSWER_OUTCOMES[reader.readInt()] ?? "failed", reason: reader.readString() ?? "" };
+  return { outcome: REPLY_OUTCOMES[reader.readInt()] ?? "failed", reason: reader.readString() ?? "" };
 }

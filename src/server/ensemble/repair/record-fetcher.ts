@@ -65,7 +65,7 @@ export class RecordFetcher {
   }
 
   /** Handles the records that a member has sent. */
-  answered(from: number, { after, skip, bytes }: RepairMessage): void {
+  replyReceived(from: number, { after, skip, bytes }: RepairMessage): void {
     const begun = this.#parts.get(from) ?? Buffer.alloc(0);
     if (after === ZXID_NONE || after !== this.#wantedFrom(from) || skip !== begun.length) return;
     const received = Buffer.concat([begun, bytes]);

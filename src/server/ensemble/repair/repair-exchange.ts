@@ -57,7 +57,7 @@ export class RepairExchange {
     const isMember = isKnown(from, this.#context.machine.view);
     if (vote === undefined) this.#context.step(input);
     else if (message?.kind === "records") {
-      if (isMember) this.#fetcher?.answered(from, message);
+      if (isMember) this.#fetcher?.replyReceived(from, message);
     } else if (message?.kind === "objection" || message?.kind === "halted") {
       if (isMember) this.#halt.received(from, message);
     } else {

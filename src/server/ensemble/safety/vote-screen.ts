@@ -59,7 +59,7 @@ export class VoteScreen {
     return withRepairMessage(vote, { kind: "lineage", bytes: writer.bytes() });
   }
 
-  /** Returns whether a vote counts. If not, a serving member still answers it, so that the sender knows. */
+  /** Returns whether a vote counts. If not, a serving member still replies to it, so that the sender knows. */
   admits(input: NotificationReceived, vote: ElectionVote, message: RepairMessage | undefined): boolean {
     const { machine, step } = this.#context;
     const { from } = input;
@@ -212,7 +212,7 @@ export class VoteScreen {
   }
 }
 
-/** A vote that nobody counts, but that a serving member answers. It has no configuration that could be adopted. */
+/** A vote that nobody counts, but to which a serving member replies. It has no configuration that could be adopted. */
 function abstention(sid: number, { electionEpoch }: ElectionVote): Uint8Array {
   const vote = { state: "looking", leader: sid, zxid: ZXID_NONE, electionEpoch, peerEpoch: 0 } as const;
   return asVersion1(encodeNotification(vote, new Uint8Array(0)));

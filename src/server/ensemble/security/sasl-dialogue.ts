@@ -64,15 +64,15 @@ export async function acceptLogin(
 ): Promise<string> {
   for (let challenges = 0; challenges <= CHALLENGES_MAX; challenges++) {
     const { token } = await held.read(decodeAuthStep);
-    const answer = await acceptor.answer(token ?? NO_TOKEN);
-    if (answer.kind === "refused") reject(held, `its SASL login failed: ${answer.reason}`, answer.token);
-    if (answer.kind === "accepted") {
-      const rejection = rejectionOf(answer.user);
+    const step = await acceptor.respond(token ?? NO_TOKEN);
+    if (step.kind === "refused") reject(held, `its SASL login failed: ${step.reason}`, step.token);
+    if (step.kind === "accepted") {
+      const rejection = rejectionOf(step.user);
       if (rejection !== undefined) reject(held, rejection);
-      send(held, AuthStatus.success, answer.token);
-      return answer.user;
+      send(held, AuthStatus.success, step.token);
+      return step.user;
     }
-    send(held, AuthStatus.inProgress, answer.token);
+    send(held, AuthStatus.inProgress, step.token);
   }
   reject(held, TOO_LONG);
 }

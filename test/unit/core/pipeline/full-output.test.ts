@@ -180,7 +180,7 @@ it("a request that waits in the throttler continues when the leader has replied 
   expect(forwarded).toHaveLength(1);
   b.request(OpCode.getData, get);
   expect(b.frames).toEqual([]);
-  harness.machine.syncAnswered();
+  harness.machine.syncReplyReceived();
   harness.collect();
   expect([a.frames.length, b.frames.length]).toEqual([1, 1]);
 });

@@ -6,10 +6,10 @@ import { CoreHarness, encode, type HarnessOptions } from "../../../support/core/
 
 const TOKEN = encode(buffer, Uint8Array.of(0x60, 1));
 const VALID: TicketCheck = {
-  answer: { kind: "challenge", token: Uint8Array.of(2) },
-  rest: { answer: () => ({ kind: "accepted", token: null, user: "alice" }) },
+  step: { kind: "challenge", token: Uint8Array.of(2) },
+  rest: { respond: () => ({ kind: "accepted", token: null, user: "alice" }) },
 };
-const INVALID: TicketCheck = { answer: { kind: "refused", reason: "expired", token: Uint8Array.of(3) } };
+const INVALID: TicketCheck = { step: { kind: "refused", reason: "expired", token: Uint8Array.of(3) } };
 
 /** A server with a client that has sent its ticket as request 7. */
 function presented(auth: NonNullable<HarnessOptions["server"]>["auth"] = { requiredSchemes: ["sasl"] }) {

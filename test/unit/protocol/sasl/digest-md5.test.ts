@@ -36,9 +36,9 @@ function acceptor(users: Readonly<Record<string, string>>, seed = 2): DigestMd5A
 /** Returns the server's result for a response that `edit` has changed. */
 function rejection(edit: (response: string) => string, users = { bob: "secret" }): string {
   const server = acceptor(users);
-  const challenge = server.answer(bytes("")) as Extract<SaslStep, { kind: "challenge" }>;
+  const challenge = server.respond(bytes("")) as Extract<SaslStep, { kind: "challenge" }>;
   const response = text(initiator("bob", "secret").respond(challenge.token));
-  const answer = server.answer(Buffer.from(edit(response), "latin1"));
+  const answer = server.respond(Buffer.from(edit(response), "latin1"));
   return answer.kind === "refused" ? answer.reason : answer.kind;
 }
 
@@ -114,7 +114,7 @@ describe("DIGEST-MD5 as the client", () => {
 
 describe("DIGEST-MD5 as the server", () => {
   it("offers what Java's server offers", () => {
-    const answer = acceptor({}).answer(bytes("anything")) as Extract<SaslStep, { kind: "challenge" }>;
+    const answer = acceptor({}).respond(bytes("anything")) as Extract<SaslStep, { kind: "challenge" }>;
     expect(text(answer.token)).toMatch(
       /^realm="zk-sasl-md5",nonce="[A-Za-z0-9+/]{40}",charset=utf-8,algorithm=md5-sess$/,
     );
@@ -132,8 +132,8 @@ describe("DIGEST-MD5 as the server", () => {
   ])("authenticates %j, and proves that it knows the password", (user, password) => {
     const server = acceptor({ [user]: password });
     const client = initiator(user, password);
-    const challenge = server.answer(client.initial) as Extract<SaslStep, { kind: "challenge" }>;
-    const end = server.answer(client.respond(challenge.token) as Uint8Array);
+    const challenge = server.respond(client.initial) as Extract<SaslStep, { kind: "challenge" }>;
+    const end = server.respond(client.respond(challenge.token) as Uint8Array);
     expect(end).toMatchObject({ kind: "accepted", user });
     expect(client.respond((end as Extract<SaslStep, { kind: "accepted" }>).token!)).toBeUndefined();
   });
@@ -151,21 +151,21 @@ describe("DIGEST-MD5 as the server", () => {
 
   it("accepts a nonce only once", () => {
     const server = acceptor({ bob: "secret" });
-    const challenge = server.answer(bytes("")) as Extract<SaslStep, { kind: "challenge" }>;
+    const challenge = server.respond(bytes("")) as Extract<SaslStep, { kind: "challenge" }>;
     const response = initiator("bob", "secret").respond(challenge.token) as Uint8Array;
-    expect(server.answer(response).kind).toBe("accepted");
-    expect(server.answer(response)).toMatchObject({ kind: "refused" });
+    expect(server.respond(response).kind).toBe("accepted");
+    expect(server.respond(response)).toMatchObject({ kind: "refused" });
     const next = acceptor({ bob: "secret" }, 3);
-    next.answer(bytes(""));
-    expect(next.answer(response)).toMatchObject({ reason: expect.stringMatching(/for nonce/) });
+    next.respond(bytes(""));
+    expect(next.respond(response)).toMatchObject({ reason: expect.stringMatching(/for nonce/) });
   });
 
   it("allows no second attempt after a failure", () => {
     const server = acceptor({ bob: "secret" });
-    const challenge = server.answer(bytes("")) as Extract<SaslStep, { kind: "challenge" }>;
-    expect(server.answer(bytes("garbage")).kind).toBe("refused");
+    const challenge = server.respond(bytes("")) as Extract<SaslStep, { kind: "challenge" }>;
+    expect(server.respond(bytes("garbage")).kind).toBe("refused");
     const response = initiator("bob", "secret").respond(challenge.token) as Uint8Array;
-    expect(server.answer(response).kind).toBe("refused");
+    expect(server.respond(response).kind).toBe("refused");
   });
 
   // As a running Apache 3.9.5 does.
@@ -203,8 +203,8 @@ describe("DIGEST-MD5 as the server", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (noise) => {
         const server = acceptor({ "": "", bob: "secret" });
-        server.answer(noise);
-        expect(server.answer(noise).kind).toBe("refused");
+        server.respond(noise);
+        expect(server.respond(noise).kind).toBe("refused");
       }),
     );
   });
