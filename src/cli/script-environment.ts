@@ -18,7 +18,7 @@ export interface ScriptEnvironment {
   readonly logFile: string;
   /** The file that receives a background server's standard output and standard error. */
   readonly outFile: string;
-  /** `ZOO_DATADIR_AUTOCREATE_DISABLE`: refuse to start if the `version-2` directory is missing. */
+  /** `ZOO_DATADIR_AUTOCREATE_DISABLE`: do not start if the `version-2` directory is missing. */
   readonly requiresData: boolean;
   /** `ZK_SERVER_HEAP` in MiB, when the operator has set it. */
   readonly heapMiB: number | null;

@@ -35,7 +35,7 @@ export type SessionEvent =
     }
   /** The client tried to resume a session that cannot be resumed. The connection is closed after the response. */
   | {
-      readonly kind: "sessionRefused";
+      readonly kind: "sessionRejected";
       readonly session: SessionId;
       readonly connection: ConnectionId;
       readonly reason: string;
@@ -70,7 +70,7 @@ export type ConnectionEvent =
     }
   /** The connection was closed without a response to its handshake (client-protocol 2.2). */
   | {
-      readonly kind: "connectionRefused";
+      readonly kind: "connectionRejected";
       readonly connection: ConnectionId;
       readonly peerAddress: string;
       readonly reason: string;

@@ -18,7 +18,7 @@ export interface LinkEncryptionOptions {
   /** The hosts of all configured servers. */
   readonly knownHosts: () => readonly string[];
   readonly rejections: {
-    refused(remote: string, reason: string): void;
+    rejected(remote: string, reason: string): void;
     interrupted(remote: string, reason: string): void;
     wasRejected(remote: string, reason: string): void;
   };
@@ -63,7 +63,7 @@ export class LinkEncryption {
         unfinished.delete(cancel);
         const advice = code === "NOT_TLS" ? ". Set sslQuorum=true there, or portUnification=true here" : "";
         if (code === "CLOSED") rejections.interrupted(remote, reason);
-        else if (code !== "NO_BYTES") rejections.refused(remote, reason + advice);
+        else if (code !== "NO_BYTES") rejections.rejected(remote, reason + advice);
       },
     });
     unfinished.add(cancel);

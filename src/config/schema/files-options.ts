@@ -24,7 +24,7 @@ export const filesOptions = {
     importance: "must",
     since: "3.0",
   }),
-  /** Create missing data directories. With `false`, the server refuses to start without them (exit code 3). */
+  /** Create missing data directories. With `false`, the server does not start without them (exit code 3). */
   createsMissingDirectories: passThrough({
     key: "datadir.autocreate",
     type: bool(),

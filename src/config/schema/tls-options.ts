@@ -96,7 +96,7 @@ function tlsStoresOptions(prefix: string, verifiesClientName: boolean) {
     checksCrl: flag("crl", false, "3.5.5", "rarely"),
     /** A file with a revocation list for each CA, as PEM or DER. Setting it enables the revocation check. */
     crlLocation: { ...path("crl.location"), importance: "rarely", since: "Menagerie 0.1" },
-    /** Node cannot verify OCSP responses, so the server refuses to start with `true`. Use `crl.location`. */
+    /** Node cannot verify OCSP responses, so the server does not start with `true`. Use `crl.location`. */
     checksOcsp: flag("ocsp", false, "3.5.5", "rarely"),
     /** Also accept certificates with SHA-1 signatures or RSA keys of 1024 bits, as Java does. Use it only to migrate. */
     allowsWeakCertificates: flag("allowWeakCertificates", false, "Menagerie 0.1", "rarely"),
@@ -116,7 +116,7 @@ export const quorumTlsOptions = tlsStoresOptions("ssl.quorum.", true);
 
 /** What both kinds of TLS share. */
 export const tlsOptions = {
-  /** The scheme that maps certificates to ids. The server refuses to start with any value other than `x509`. */
+  /** The scheme that maps certificates to ids. The server does not start with any value other than `x509`. */
   authProvider: passThrough({
     key: "ssl.authProvider",
     type: text("scheme"),

@@ -10,7 +10,7 @@ export type SaslLoginStep =
   | Extract<SaslStep, { readonly kind: "challenge" }>
   | { readonly kind: "accepted"; readonly token: Uint8Array | null; readonly ids: readonly AuthId[] }
   | {
-      readonly kind: "refused";
+      readonly kind: "rejected";
       readonly token: Uint8Array | null;
       readonly reason: string;
       readonly err: ErrorCode;
@@ -26,7 +26,7 @@ export interface SaslSlot {
 /** Takes the place of the exchange while a ticket is being verified, and after it was rejected. */
 const WITHOUT_TICKET: SaslAcceptor = {
   respond: () => ({
-    kind: "refused",
+    kind: "rejected",
     reason: "the client sent another token, but its ticket has not been accepted",
   }),
 };
@@ -63,7 +63,7 @@ export class SaslManager {
 
   #interpret(step: SaslStep): SaslLoginStep {
     if (step.kind === "challenge") return step;
-    if (step.kind === "refused") return this.#rejected(step.reason, step.token);
+    if (step.kind === "rejected") return this.#rejected(step.reason, step.token);
     const name = this.#login?.aclNameOf(step.user);
     if (name === undefined) return this.#rejected(`${JSON.stringify(step.user)} is not a valid ACL id`);
     return { kind: "accepted", token: step.token, ids: saslIds(name, this.#options.saslSuperUsers) };
@@ -74,6 +74,6 @@ export class SaslManager {
     const { requiredSchemes, keepsSaslFailedClients } = this.#options;
     let err: ErrorCode = keepsSaslFailedClients ? ErrorCode.OK : ErrorCode.AUTHFAILED;
     if (requiredSchemes.includes("sasl")) err = ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH;
-    return { kind: "refused", reason, err, token: err === ErrorCode.OK ? null : token };
+    return { kind: "rejected", reason, err, token: err === ErrorCode.OK ? null : token };
   }
 }

@@ -90,7 +90,7 @@ export type JobDone =
       readonly extent?: DamagedExtent | undefined;
     }
   /** The log could not be cut: nothing was changed. */
-  | { readonly kind: "truncateRefused"; readonly reason: string };
+  | { readonly kind: "truncateRejected"; readonly reason: string };
 
 /**
  * The result of {@link PeerReady.inspections}: whether the log on disk covers the gap between `zxid` and the committed

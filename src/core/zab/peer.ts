@@ -258,7 +258,7 @@ export class Peer {
         if (input.repairedEpoch !== undefined) context.repaired(input.repairedEpoch);
         this.#roles.jobDone(input);
         break;
-      case "truncateRefused":
+      case "truncateRejected":
         context.jobDone(undefined);
         this.#roles.jobDone(input);
         break;

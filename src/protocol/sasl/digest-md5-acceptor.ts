@@ -107,7 +107,7 @@ export class DigestMd5Acceptor implements SaslAcceptor {
 }
 
 function rejected(reason: string): SaslStep {
-  return { kind: "refused", reason };
+  return { kind: "rejected", reason };
 }
 
 /** Compares in constant time. */

@@ -7,7 +7,7 @@ export type SaslStep =
   /** The exchange is complete. `token` is null if the mechanism has no final message. */
   | { readonly kind: "accepted"; readonly token: Uint8Array | null; readonly user: string }
   /** `reason` is only for the server's log, because it may reveal which users exist. `token` is for the peer. */
-  | { readonly kind: "refused"; readonly reason: string; readonly token?: Uint8Array };
+  | { readonly kind: "rejected"; readonly reason: string; readonly token?: Uint8Array };
 
 /** The server's side of one exchange. */
 export interface SaslAcceptor {

@@ -31,7 +31,7 @@ export class TicketChecker {
     this.#service ??= kerberosServiceOf(saslLogin.kerberos, kerberosConfigFile);
     void this.#service
       .then((service) => service.checkTicket(token))
-      .catch((error: Error): TicketCheck => ({ step: { kind: "refused", reason: error.message } }))
+      .catch((error: Error): TicketCheck => ({ step: { kind: "rejected", reason: error.message } }))
       .then((check) => this.#step({ kind: "ticketChecked", connection, check }));
   }
 

@@ -176,7 +176,7 @@ export class StorageManager {
     } catch (error) {
       if (!(error instanceof TruncationError)) throw error;
       this.#openLog(endsAt(this.#log.lastDurableZxid), 0);
-      return { kind: "truncateRefused", reason: error.message };
+      return { kind: "truncateRejected", reason: error.message };
     }
     return this.#continueWith(await this.#recover());
   }

@@ -14,7 +14,7 @@ export function reportEvent(event: MachineEvent, log: Log, audit: AuditLog): voi
       log.debug(fields, event.kind === "sessionCreated" ? "session created" : "session renewed");
       return;
     }
-    case "sessionRefused":
+    case "sessionRejected":
       log.info(
         { session: String(event.session), connection: event.connection },
         `session refused: ${event.reason}`,
@@ -57,7 +57,7 @@ export function reportEvent(event: MachineEvent, log: Log, audit: AuditLog): voi
         `closing the connection: malformed frame: ${event.reason}`,
       );
       return;
-    case "connectionRefused":
+    case "connectionRejected":
       log.info(
         { connection: event.connection, peer: event.peerAddress },
         `connection refused: ${event.reason}`,

@@ -154,7 +154,7 @@ function inaccessible(directory: string, key: string, error: unknown): Error {
 }
 
 /**
- * Refuses to start if a log is in the snapshot directory or a snapshot is in the log directory. That means the
+ * Rejects the start if a log is in the snapshot directory or a snapshot is in the log directory. That means the
  * configuration changed and data was left behind, which recovery would silently miss.
  */
 async function rejectMisplacedFiles(disk: Disk, snapDir: string, logDir: string): Promise<void> {

@@ -26,7 +26,7 @@ import {
  * the write if it stopped halfway, or in the middle if the disk wrote its sectors out of order.
  *
  * Anything else, such as a flipped bit, an impossible length or zeros that are not sector-aligned, is corruption. The
- * records may have been acknowledged, so the only safe response is to refuse to start. This is stricter than Apache
+ * records may have been acknowledged, so the only safe response is to reject the start. This is stricter than Apache
  * (storage-formats 2.6).
  */
 

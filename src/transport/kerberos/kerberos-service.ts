@@ -53,7 +53,7 @@ export class KerberosService {
     } catch (error) {
       const { text, code } = describeFailure(error, "server");
       const reported = code === undefined ? {} : { token: errorToken(code, wallMs()) };
-      return { step: { kind: "refused", reason: `Kerberos: ${text}`, ...reported } };
+      return { step: { kind: "rejected", reason: `Kerberos: ${text}`, ...reported } };
     }
   }
 

@@ -37,6 +37,6 @@ export class LayerNegotiation implements SaslAcceptor {
   }
 
   #rejected(what: string): SaslStep {
-    return { kind: "refused", reason: `Kerberos: ${this.#user} ${what}` };
+    return { kind: "rejected", reason: `Kerberos: ${this.#user} ${what}` };
   }
 }

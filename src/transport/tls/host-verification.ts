@@ -30,7 +30,7 @@ const LOOKUPS_MAX = 16;
 export async function hostRejection(
   names: CertificateNames,
   { host, address, knownHosts = [] }: ExpectedHost,
-  // Members must recognise each other while the name service is down. A client whose name is withdrawn is refused.
+  // Members must recognise each other while the name service is down. A client whose name is withdrawn is rejected.
   resolve: ResolveHost = knownHosts.length > 0 ? SERVER_ADDRESSES.resolve : resolveBySystem,
 ): Promise<Rejection | undefined> {
   const fits = (candidate: string | undefined) =>

@@ -170,7 +170,7 @@ export class PeerDisks {
       case "truncate": {
         const snapshots = store.snapshots.filter(({ zxid }) => zxid <= job.zxid);
         if (snapshots.length === 0 && store.isPurged)
-          return { kind: "truncateRefused", reason: "no snapshot below" };
+          return { kind: "truncateRejected", reason: "no snapshot below" };
         store.snapshots = snapshots;
         store.log = store.log.filter(({ zxid }) => zxid <= job.zxid);
         return { kind: "recovered", ...this.recover(node) };

@@ -260,7 +260,7 @@ describe("truncate", () => {
   it("that is impossible changes nothing, and the log continues", async () => {
     await disk.remove("/data/version-2/snapshot.0");
     const done = await perform({ kind: "truncate", zxid: zx(6) });
-    expect(done).toMatchObject({ kind: "truncateRefused" });
+    expect(done).toMatchObject({ kind: "truncateRejected" });
     expect((done as { reason: string }).reason).toContain("no snapshot at or below it");
     await append(11);
     expect(persisted.at(-1)).toBe(11);

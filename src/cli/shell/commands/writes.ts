@@ -228,7 +228,7 @@ async function removeSubtree(args: ParsedArgs, context: CommandContext): Promise
   }
 }
 
-/** `/` can only be deleted if it is a chroot. The client's `deleteAll` refuses it, so its children go one by one. */
+/** `/` can only be deleted if it is a chroot. The client's `deleteAll` rejects it, so its children go one by one. */
 async function removeChroot(
   client: Client,
   remove: (path: string, dryRun?: boolean) => Promise<number>,

@@ -46,7 +46,7 @@ export class ConnectResponder {
   }
 
   /** Notifies the client that the session it requested is expired or invalid. */
-  refused(connection: Connection): void {
+  rejected(connection: Connection): void {
     this.#respond(connection, refusedConnectResponse(this.#parts.isReadOnly));
   }
 

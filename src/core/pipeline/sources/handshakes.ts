@@ -253,15 +253,15 @@ export class Handshakes {
 
   #rejectSession(connection: Connection, session: SessionId, reason: string): void {
     const { connections, connectResponder, outbox } = this.#context;
-    connectResponder.refused(connection);
-    outbox.event({ kind: "sessionRefused", session, connection: connection.id, reason });
+    connectResponder.rejected(connection);
+    outbox.event({ kind: "sessionRejected", session, connection: connection.id, reason });
     connections.close(connection);
   }
 
   #rejectConnection(connection: Connection, reason: string): void {
     const { connections, outbox } = this.#context;
     const { id, peerAddress } = connection;
-    outbox.event({ kind: "connectionRefused", connection: id, peerAddress, reason });
+    outbox.event({ kind: "connectionRejected", connection: id, peerAddress, reason });
     connections.close(connection);
   }
 }

@@ -203,7 +203,7 @@ export class CatchUp {
         );
         this.#requestsSnapshot = true;
         return false;
-      case "truncateRefused":
+      case "truncateRejected":
         context.notice(
           "warn",
           `${done.reason}; asking leader ${this.#link.leaderSid} for a snapshot instead`,

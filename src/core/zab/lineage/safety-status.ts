@@ -11,7 +11,7 @@ export type SafetyReason =
   /** The data has txns that the ensemble lacks, but they are no proof from a voter that would halt it. */
   | "ahead-of-ensemble";
 
-/** The state of a member that refuses to serve in order to protect data. */
+/** The state of a member that stays out of service to protect data. */
 export interface SafetyStatus {
   /** `halted`: no running member serves. `staying-out`: only this one does not. */
   readonly state: "halted" | "staying-out";

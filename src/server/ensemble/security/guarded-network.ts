@@ -76,7 +76,7 @@ export class GuardedNetwork implements Network {
       unfinished.delete(cancel);
       if (error === undefined) held.release(accepted(link));
       // Port probes and abandoned dials close by themselves. They are not rejections.
-      else if (!(error instanceof LinkEndedError)) rejections.refused(link.remote, error.message);
+      else if (!(error instanceof LinkEndedError)) rejections.rejected(link.remote, error.message);
     });
     unfinished.add(cancel);
     return held;

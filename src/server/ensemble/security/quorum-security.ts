@@ -86,7 +86,7 @@ export class QuorumSecurity {
   setView(view: QuorumView): void {
     this.#view = view;
     this.#admission.review((held, reason) => {
-      this.#shared.rejections.refused(held.link.remote, reason);
+      this.#shared.rejections.rejected(held.link.remote, reason);
       held.abort(reason);
     });
   }

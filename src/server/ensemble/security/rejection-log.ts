@@ -17,14 +17,14 @@ export class RejectionLog {
   }
 
   /** This server has rejected a connection from `remote`, an `address:port`. */
-  refused(remote: string, reason: string, loggedAtCount = 1): void {
+  rejected(remote: string, reason: string, loggedAtCount = 1): void {
     const host = remote.replace(/:\d+$/, "");
     this.#warn(remote, `refused a server connection from ${host}: ${reason}`, loggedAtCount);
   }
 
   /** A peer has broken off its handshake. That is normal when two servers dial each other at once, unless it recurs. */
   interrupted(remote: string, reason: string): void {
-    this.refused(remote, reason, INTERRUPTIONS_UNTIL_LOGGED);
+    this.rejected(remote, reason, INTERRUPTIONS_UNTIL_LOGGED);
   }
 
   /** The server that was dialed at `remote` has rejected this one. */

@@ -65,7 +65,7 @@ export async function acceptLogin(
   for (let challenges = 0; challenges <= CHALLENGES_MAX; challenges++) {
     const { token } = await held.read(decodeAuthStep);
     const step = await acceptor.respond(token ?? NO_TOKEN);
-    if (step.kind === "refused") reject(held, `its SASL login failed: ${step.reason}`, step.token);
+    if (step.kind === "rejected") reject(held, `its SASL login failed: ${step.reason}`, step.token);
     if (step.kind === "accepted") {
       const rejection = rejectionOf(step.user);
       if (rejection !== undefined) reject(held, rejection);

@@ -50,7 +50,7 @@ describe("edge cases (client-protocol 12): connections", () => {
     client.send(connectPayload({ lastZxidSeen: harness.lastZxid + 1 }));
     expect(client.frames).toEqual([]);
     expect(client.isClosed).toBe(true);
-    expect(harness.eventsOf("connectionRefused")).toHaveLength(1);
+    expect(harness.eventsOf("connectionRejected")).toHaveLength(1);
     const equal = harness.open();
     equal.send(connectPayload({ lastZxidSeen: harness.lastZxid }));
     expect(equal.frames).toHaveLength(1);
@@ -94,7 +94,7 @@ describe("edge cases (client-protocol 12): connections", () => {
     b.connect(30_000, a.sessionId, a.password);
     expect(b.timeoutMs).toBe(0);
     expect(b.isClosed).toBe(true);
-    expect(harness.eventsOf("sessionRefused")).toHaveLength(1);
+    expect(harness.eventsOf("sessionRejected")).toHaveLength(1);
   });
 
   it("8: auth, setWatches and getData after the ConnectRequest get their replies in that order", () => {

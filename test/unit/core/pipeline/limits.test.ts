@@ -306,6 +306,6 @@ describe("the connection throttle", () => {
     refused.send(connectPayload());
     expect([refused.frames.length, refused.isClosed]).toEqual([0, true]);
     expect(harness.machine.stats.counters.connection_rejected).toBe(1);
-    expect(harness.eventsOf("connectionRefused")[0]!.reason).toMatch(/connection_throttle_tokens/);
+    expect(harness.eventsOf("connectionRejected")[0]!.reason).toMatch(/connection_throttle_tokens/);
   });
 });

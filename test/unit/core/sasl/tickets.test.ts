@@ -9,7 +9,7 @@ const VALID: TicketCheck = {
   step: { kind: "challenge", token: Uint8Array.of(2) },
   rest: { respond: () => ({ kind: "accepted", token: null, user: "alice" }) },
 };
-const INVALID: TicketCheck = { step: { kind: "refused", reason: "expired", token: Uint8Array.of(3) } };
+const INVALID: TicketCheck = { step: { kind: "rejected", reason: "expired", token: Uint8Array.of(3) } };
 
 /** A server with a client that has sent its ticket as request 7. */
 function presented(auth: NonNullable<HarnessOptions["server"]>["auth"] = { requiredSchemes: ["sasl"] }) {

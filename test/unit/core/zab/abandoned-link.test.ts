@@ -42,7 +42,7 @@ function refusedToCut() {
   step({ kind: "epochsStored", accepted: 9, current: undefined });
   send(PacketType.TRUNC, 5 as Zxid);
   expect(peer.takeReady().jobs).toMatchObject([{ kind: "truncate", zxid: 5 }]);
-  step({ kind: "truncateRefused", reason: "no snapshot below" });
+  step({ kind: "truncateRejected", reason: "no snapshot below" });
   return { peer, step, send };
 }
 

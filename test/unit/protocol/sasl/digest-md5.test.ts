@@ -39,7 +39,7 @@ function rejection(edit: (response: string) => string, users = { bob: "secret" }
   const challenge = server.respond(bytes("")) as Extract<SaslStep, { kind: "challenge" }>;
   const response = text(initiator("bob", "secret").respond(challenge.token));
   const answer = server.respond(Buffer.from(edit(response), "latin1"));
-  return answer.kind === "refused" ? answer.reason : answer.kind;
+  return answer.kind === "rejected" ? answer.reason : answer.kind;
 }
 
 describe("the examples of RFC 2831, section 4", () => {
@@ -154,7 +154,7 @@ describe("DIGEST-MD5 as the server", () => {
     const challenge = server.respond(bytes("")) as Extract<SaslStep, { kind: "challenge" }>;
     const response = initiator("bob", "secret").respond(challenge.token) as Uint8Array;
     expect(server.respond(response).kind).toBe("accepted");
-    expect(server.respond(response)).toMatchObject({ kind: "refused" });
+    expect(server.respond(response)).toMatchObject({ kind: "rejected" });
     const next = acceptor({ bob: "secret" }, 3);
     next.respond(bytes(""));
     expect(next.respond(response)).toMatchObject({ reason: expect.stringMatching(/for nonce/) });
@@ -163,9 +163,9 @@ describe("DIGEST-MD5 as the server", () => {
   it("allows no second attempt after a failure", () => {
     const server = acceptor({ bob: "secret" });
     const challenge = server.respond(bytes("")) as Extract<SaslStep, { kind: "challenge" }>;
-    expect(server.respond(bytes("garbage")).kind).toBe("refused");
+    expect(server.respond(bytes("garbage")).kind).toBe("rejected");
     const response = initiator("bob", "secret").respond(challenge.token) as Uint8Array;
-    expect(server.respond(response).kind).toBe("refused");
+    expect(server.respond(response).kind).toBe("rejected");
   });
 
   // As a running Apache 3.9.5 does.
@@ -204,7 +204,7 @@ describe("DIGEST-MD5 as the server", () => {
       fc.property(fc.uint8Array({ maxLength: 300 }), (noise) => {
         const server = acceptor({ "": "", bob: "secret" });
         server.respond(noise);
-        expect(server.respond(noise).kind).toBe("refused");
+        expect(server.respond(noise).kind).toBe("rejected");
       }),
     );
   });
