@@ -171,7 +171,7 @@ export class ClientConnection implements BacklogHolder {
     return (this.#pauses & ~Pause.burst) === 0 && (this.#state === "greeting" || this.#state === "frames");
   }
 
-  /** Bytes handed over for sending that the operating system has not taken yet. */
+  /** Bytes queued for sending that the operating system has not taken yet. */
   get outputBytes(): number {
     return this.#socket.writableLength;
   }

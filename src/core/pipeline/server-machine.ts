@@ -218,7 +218,7 @@ export class ServerMachine {
   }
 
   /** Gives up the clients without closing their connections, when the role has ended. The machine is then unusable. */
-  handOver(): KeptClients {
+  detachClients(): KeptClients {
     this.#turns.slicedReads?.completeAll();
     const { broadcast, connections, makesTxns } = this.#context;
     const throttled = [...this.#throttle.takeWaiting(), ...this.#limit.takeWaiting()].map(

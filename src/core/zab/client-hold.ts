@@ -92,7 +92,7 @@ export class ClientHold {
       this.#retired = undefined;
       this.#zxid = retired.database.lastProcessedZxid;
       member.outbox.withhold();
-      this.#clients = new HeldClients(member.machineOptions(), retired.handOver());
+      this.#clients = new HeldClients(member.machineOptions(), retired.detachClients());
     }
     if (this.#clients !== undefined && this.#clients.database !== member.database)
       this.#clients.moveTo(member.machineOptions());
@@ -162,7 +162,7 @@ export class ClientHold {
     else if (server.role === "leader" && !member.options.ensemble.leaderServes)
       this.release("this server leads, and leaderServes is off");
     if (this.#clients === undefined) return;
-    const state = this.#clients.handOver();
+    const state = this.#clients.detachClients();
     this.#clients = undefined;
     member.outbox.release();
     const writes = server.adopt(state, member.now);

@@ -184,7 +184,7 @@ export interface Revote {
 /** Ends the member's role, and keeps it out of elections until `resume` (decision 44). */
 export type Halt = { readonly kind: "halt"; readonly reason: string } | { readonly kind: "resume" };
 
-/** Asks the leader to hand over (decision 47). The result is the event `transferEnded`. */
+/** Asks the leader to transfer its leadership (decision 47). The result is the event `transferEnded`. */
 export interface TransferRequested {
   readonly kind: "transferRequested";
   /** Undefined leaves the choice to the leader. */

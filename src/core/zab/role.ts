@@ -44,7 +44,7 @@ export interface RoleEnd {
   /** Ends the role, after which the peer starts a new election. `reason` is a sentence for the log. */
   ended(reason: string): void;
   /** Ends the role, because the leader has named `successor`. The peer joins it without an election. */
-  handedOver(successor: number): void;
+  successorNamed(successor: number): void;
   /** On a leader: a learner has requested a transfer. */
   transferRequested(successor: number | undefined, respond: (reply: TransferReply) => void): void;
   /** On a learner: the leader has replied to its request for a transfer. */

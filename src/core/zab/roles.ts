@@ -62,7 +62,7 @@ export class Roles {
     });
     this.#takeover = context.oracle && new OracleTakeover(context, context.oracle, this.#election);
     this.#transfer = new LeaderTransfer(context, {
-      handOver: (successor) => this.#handOver(successor),
+      joinSuccessor: (successor) => this.#joinSuccessor(successor),
       stepDown: (reason) => this.#end(reason, undefined),
       revote: () => this.#election.isLooking && this.#startElection(),
     });
@@ -343,7 +343,7 @@ export class Roles {
         hasEnded = true;
         this.#end(reason, undefined);
       },
-      handedOver: (successor) => {
+      successorNamed: (successor) => {
         if (hasEnded) return;
         hasEnded = true;
         this.#transfer.directed(successor);
@@ -392,7 +392,7 @@ export class Roles {
     return afterReconfig(context.sid, this.#vote, before, membership, leader);
   }
 
-  #handOver(leader: number): void {
+  #joinSuccessor(leader: number): void {
     const { lastZxid: zxid, sid, view } = this.#context;
     const next = this.#vote && roleUnder(sid, { ...this.#vote, leader, zxid }, view.committed);
     this.#end(`leadership was handed over to server ${leader}`, next);

@@ -184,7 +184,7 @@ export class HeldClients {
   }
 
   /** Ends the hold, and returns the clients for the next role. */
-  handOver(): KeptClients {
+  detachClients(): KeptClients {
     this.#closeOverdue();
     return exportClients(this.#pipeline.context, this.#inputs);
   }

@@ -8,7 +8,7 @@ import type { EpochGuard } from "../machine-options.ts";
 import type { Stage } from "../stage.ts";
 import type { Broadcast } from "../txns/broadcast.ts";
 
-/** Holds writes while the leader moves to a new epoch or hands over (`epoch-roll.ts`, `outgoing-transfer.ts` in `core/zab`). */
+/** Holds writes during an epoch change or a leader transfer (`epoch-roll.ts`, `outgoing-transfer.ts` in `core/zab`). */
 export class AwaitEpoch implements Stage {
   readonly #epochs: EpochGuard | undefined;
   readonly #broadcast: Broadcast;

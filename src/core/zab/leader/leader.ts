@@ -147,7 +147,7 @@ export class Leader implements Role {
   }
 
   /** Starts a transfer to `successor`, or to any follower that is ready. The leader must be serving. */
-  handOver(successor: number | undefined, listener: TransferListener): void {
+  startTransfer(successor: number | undefined, listener: TransferListener): void {
     this.#transfer.start(successor, listener);
   }
 

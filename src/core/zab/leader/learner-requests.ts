@@ -20,7 +20,7 @@ interface RequestDeps {
   readonly learners: ServedLearners;
   readonly quorum: QuorumContact;
   readonly syncs: SyncRounds;
-  /** Whether the leader is about to hand over, and proposes nothing. */
+  /** Whether the leader is about to transfer its leadership, and proposes nothing. */
   readonly holdsWrites: () => boolean;
 }
 

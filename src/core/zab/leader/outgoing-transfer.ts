@@ -3,7 +3,7 @@ import { containsAllQuorums } from "../../quorum/quorum-view.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
-import { encodeHandOver, SUCCESSION_OFFER } from "../transfer/transfer-packets.ts";
+import { encodeSuccessor, SUCCESSION_OFFER } from "../transfer/transfer-packets.ts";
 
 /** How long followers may take to reply to the offer. Writes continue meanwhile. */
 export const OFFER_MAX_MS = 2000;
@@ -43,7 +43,7 @@ interface Attempt {
   deadlineMs: number;
 }
 
-/** The leader's part of a planned change of leader: offer, drain, hand over (decision 47). */
+/** The leader's part of a planned change of leader: offer, drain, name the successor (decision 47). */
 export class OutgoingTransfer {
   readonly #context: PeerContext;
   readonly #deps: OutgoingTransferDeps;
@@ -210,7 +210,7 @@ export class OutgoingTransfer {
   /** The successor is notified first, because the others connect to it. */
   #direct(successor: ServedLearner, listener: TransferListener): void {
     const { lastZxid, peerOutbox } = this.#context;
-    const packet = encodeHandOver(lastZxid, successor.sid);
+    const packet = encodeSuccessor(lastZxid, successor.sid);
     for (const { isOurs, phase, link } of new Set([successor, ...this.#deps.learners])) {
       if (isOurs && phase === "serving") peerOutbox.send(link, packet);
     }

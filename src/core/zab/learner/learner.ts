@@ -21,7 +21,7 @@ import type { JobDone, LinkAccepted, LinkId, LogInspected, SnapshotReceived } fr
 import type { Role, RoleEnd, SyncMode, ZabPhase } from "../role.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import {
-  decodeHandOver,
+  decodeSuccessor,
   decodeTransferReply,
   encodeSuccessionReply,
   encodeTransferRequest,
@@ -312,7 +312,7 @@ export class Learner implements Role {
         break;
       case PacketType.HANDOVER:
         if (!this.isServing) throw new JuteError("HANDOVER before UPTODATE");
-        this.#end.handedOver(decodeHandOver(data));
+        this.#end.successorNamed(decodeSuccessor(data));
         break;
       case PacketType.TRANSFER:
         this.#end.transferReplyReceived(decodeTransferReply(data));

@@ -10,7 +10,7 @@ import type { TransferResult } from "./transfer-result.ts";
 /** The changes of role that a transfer causes. */
 interface RoleChanges {
   /** Ends the current role, and joins `successor` without an election. */
-  handOver(successor: number): void;
+  joinSuccessor(successor: number): void;
   /** Ends the current role, and starts an election. */
   stepDown(reason: string): void;
   /** Restarts the election, if there is one. */
@@ -113,7 +113,7 @@ export class LeaderTransfer {
   /** The leader has named its successor. This member joins it. */
   directed(successor: number): void {
     if (this.#current !== undefined) this.#current.successor = successor;
-    this.#roles.handOver(successor);
+    this.#roles.joinSuccessor(successor);
   }
 
   #begin(from: number): void {
@@ -128,7 +128,7 @@ export class LeaderTransfer {
       this.replyReceived(each);
     };
     this.#begin(leader.leaderSid);
-    leader.handOver(requested, {
+    leader.startTransfer(requested, {
       declined: (outcome, reason) => respond({ outcome, reason }),
       directed: (successor) => this.directed(successor),
       needsElection: (reason) => {

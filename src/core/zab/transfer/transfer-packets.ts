@@ -20,18 +20,18 @@ export function decodeSuccessionReply(data: Uint8Array | null): boolean {
 }
 
 /** Encodes a HANDOVER. `zxid` is the leader's last txn. */
-export function encodeHandOver(zxid: Zxid, successor: number): Packet {
+export function encodeSuccessor(zxid: Zxid, successor: number): Packet {
   const writer = new JuteWriter(8);
   writer.writeLong(successor);
   return encodeWithData(PacketType.HANDOVER, zxid, writer.bytes());
 }
 
 /** Returns the successor's id. @throws JuteError if the data is too short */
-export function decodeHandOver(data: Uint8Array | null): number {
+export function decodeSuccessor(data: Uint8Array | null): number {
   return new JuteReader(requireData(data)).readLong();
 }
 
-/** Encodes a learner's request that the leader hand over. */
+/** Encodes a learner's request for a leader transfer. */
 export function encodeTransferRequest(successor: number | undefined): Packet {
   const writer = new JuteWriter(8);
   writer.writeLong(successor ?? -1);

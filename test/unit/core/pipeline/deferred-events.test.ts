@@ -104,7 +104,7 @@ it("notifies everybody before the clients pass to another role", () => {
     watcher.callRecord(OpCode.addWatch, AddWatchRequest, { path: "/", mode: 1 });
   zk.setData(admin, "/b", null);
   expect(notified()).toBe(0);
-  harness.machine.handOver();
+  harness.machine.detachClients();
   harness.collect();
   expect(notified()).toBe(CROWD_MIN);
 });
