@@ -6,7 +6,7 @@ const LANDMARK_BITS = 10;
 /** The first children of a znode are never landmarks, so small znodes take no memory here. */
 const CHILDREN_MIN = 256;
 
-/** The children that a znode had at one time, by czxid. Entries of deleted children are skipped when they are met. */
+/** The children that a znode had at one time, by czxid. Entries of deleted children are skipped when visited. */
 interface SortedChildren {
   readonly rows: Int32Array;
   readonly czxids: Float64Array;

@@ -70,7 +70,7 @@ function checkListable(path: string, { numChildren }: Stat): void {
   throw new CallRejectedError("TOOLARGE", message);
 }
 
-/** Makes a walk fail at its end if it has met a znode that is too wide to list. */
+/** Makes a walk fail at its end if it has visited a znode that is too wide to list. */
 export const LISTABLE: WidthLimit = {
   childrenMax: LIMITS.childrenMax,
   onExceeded: ({ path, stat }) => checkListable(path, stat),
