@@ -27,15 +27,16 @@ function collectorFlags(processors: number): readonly string[] {
 
 /** Returns all V8 flags of a server on a machine with this many processors. */
 export function serverFlags(processors: number): readonly string[] {
-  return [...COMPILER_FLAGS, ...ALLOCATION_FLAGS, ...collectorFlags(processors)];
+  return [...collectorFlags(processors), ...COMPILER_FLAGS, ...ALLOCATION_FLAGS];
 }
 
 /** Sets the flags for this machine, for the rest of this process. */
 export function tuneV8(processors: number = availableParallelism()): void {
+  const flags = serverFlags(processors);
   // Once concurrent marking is off, a scavenge no longer pauses a marker that is still running, and corrupts the heap.
-  // A full collection ends any marking.
+  // A full collection ends any marking, so the collector's flags come first and directly after one.
   if (collectorFlags(processors).length > 0) collectGarbage();
-  for (const flag of serverFlags(processors)) setFlagsFromString(flag);
+  for (const flag of flags) setFlagsFromString(flag);
 }
 
 /**

@@ -32,7 +32,7 @@ describe("V8 in a server", () => {
       ${outputFiles[0]!.text}
       console.log(events.join(" "));`;
     expect(execFileSync(process.execPath, ["-e", program], { encoding: "utf8" })).toMatch(
-      /^collect .*--no-concurrent-marking/,
+      /^collect --no-concurrent-marking/,
     );
   });
 
