@@ -71,11 +71,11 @@ export const CONDITIONS = {
   "digest-mismatch": {
     meaning:
       "Its tree differs from the leader's. If all followers report this, the leader is the one that is wrong.",
-    fix: `An Apache member is healthy if a write does not raise its count. If several members report this, back up each and compare the trees first. For the wrong member: ${RESYNC}`,
+    fix: `An Apache follower or observer is healthy if a write does not raise its count. If several members report this, back up each and compare the trees first. For the wrong member: ${RESYNC}`,
   },
   "digest-mismatch-past": {
     meaning: "A healthy Apache member counts some while it completes a snapshot from its leader.",
-    fix: "Nothing is wrong unless a successful write raises the count. A restart resets it.",
+    fix: "Nothing is wrong unless a successful write raises the count on a follower or an observer. A restart resets it.",
   },
   "rules-not-enforced": {
     meaning: "A client evades limits, blocks and restrictions by connecting to that member.",

@@ -119,6 +119,8 @@ export function hasDigestMismatch({ numbers, hasDigestRecovered }: MemberStatus)
  */
 export function withDigestRecovery<T extends MemberStatus>(now: T, before: MemberStatus | undefined): T {
   const count = now.numbers.digest_mismatches_count ?? 0;
+  // A standalone server receives no snapshot, and takes each txn's digest from its own tree.
+  if (now.role === "standalone") return now;
   if (count === 0 || count !== before?.numbers.digest_mismatches_count) return now;
   if (now.version?.includes("menagerie") !== false || now.zxid === undefined || before.zxid === undefined)
     return now;

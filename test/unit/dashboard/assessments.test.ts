@@ -55,6 +55,7 @@ test.each<[string, Partial<MemberStatus>, Partial<MemberStatus>, boolean]>([
   ["stands without a txn", {}, { zxid: "0x100000001" }, true],
   ["stands if an epoch only begins", {}, { zxid: "0x200000000" }, true],
   ["stands without an earlier zxid", { zxid: undefined }, {}, true],
+  ["stands for a standalone server", {}, { role: "standalone" }, true],
   ["stands without a zxid", {}, { zxid: undefined }, true],
   ["stands for an unknown product", {}, { version: undefined }, true],
   [

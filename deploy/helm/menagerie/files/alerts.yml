@@ -70,7 +70,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The data of {{ $labels.instance }} differs from what its transactions should have made"
-          description: Stop this server and copy its data directory. Then see docs/guides/troubleshooting.md. An Apache member is healthy if writes do not raise the count.
+          description: Stop this server and copy its data directory. Then see docs/guides/troubleshooting.md. An Apache follower or observer is healthy if writes do not raise the count.
 
       - alert: MenagerieDiskNearlyFull
         expr: menagerie_disk_free_bytes < clamp_max(menagerie_disk_size_bytes / 5, 10 * 2 ^ 30)
