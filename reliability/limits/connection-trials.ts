@@ -13,7 +13,7 @@ const REJECTION_MS_MAX = 5_000;
 
 /** While the connections are open, the server must start new logs and snapshots, which needs file descriptors. */
 async function staySilent(
-  { port, client, isQuick, logs }: TrialContext,
+  { port, client, logs }: TrialContext,
   connections: number,
   rejection?: RegExp,
 ): Promise<string> {
@@ -24,7 +24,7 @@ async function staySilent(
   const slowest = (field: "slowestResetMs" | "slowestCloseMs"): number =>
     Math.max(...results.map((each) => each[field]));
   assert.equal(reset + closed, connections, "some connections did not reach the server");
-  assert(isQuick || slowest("slowestResetMs") < REJECTION_MS_MAX, "a rejection was slow");
+  assert(slowest("slowestResetMs") < REJECTION_MS_MAX, "a rejection was slow");
   await logs(rejection ?? /nothing was received for more than/);
   const rejected =
     reset === 0 ? "" : `, ${count(reset)} refused within ${count(slowest("slowestResetMs"))} ms`;

@@ -18,8 +18,6 @@ import { startHelper } from "./helpers.ts";
 export interface TrialContext {
   readonly port: number;
   readonly client: Client;
-  /** A quick run shares its machine with other tests, so it cannot judge speed. */
-  readonly isQuick: boolean;
   /** Scales a full size down for a quick run. */
   size(full: number): number;
   /** Waits until a value of `mntr`, named without `zk_`, is as expected. */
@@ -131,7 +129,6 @@ function targetOf(server: Subject, client: Client, scale: number): TrialContext 
   return {
     port: server.port,
     client,
-    isQuick: scale < 1,
     size: (full) => Math.ceil(full * scale),
     reaches: (metric, expected) =>
       until(`${metric} is ${expected}`, () => hasValue(metric, expected), TIMEOUT_MS),

@@ -9,6 +9,9 @@ const root = new URL("../..", import.meta.url).pathname;
 /** These load the Kerberos library, which keeps state for the life of its process. Each has a realm of its own. */
 const KERBEROS = ["test/interop/sasl/*.test.ts", "test/interop/ensemble/quorum-security.test.ts"];
 
+/** This has a bound on the time of a rejection, so it runs after the other files have left the processors free. */
+const LAST = ["test/interop/reliability/limits.test.ts"];
+
 function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlineConfiguration {
   const timeouts = { testTimeout: 240_000, hookTimeout: 240_000 };
   return {
@@ -25,8 +28,9 @@ export default defineConfig({
   test: {
     root,
     projects: [
-      project({ name: "interop", ...filesOf("interop"), exclude: KERBEROS }),
+      project({ name: "interop", ...filesOf("interop"), exclude: [...KERBEROS, ...LAST] }),
       project({ name: "kerberos", include: KERBEROS, isolate: true }),
+      project({ name: "last", include: LAST, sequence: { groupOrder: 1 } }),
     ],
     globalSetup: ["test/interop/support/class-archives.ts"],
     // Each file runs several servers, so memory sets a limit where cores do not.
