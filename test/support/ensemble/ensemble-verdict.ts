@@ -94,9 +94,9 @@ async function mismatchCount(member: ProcessMember): Promise<number> {
  * be fuzzy, so the learner counts and remembers wrong digests for these txns (quorum-protocol 7).
  */
 function completesSnapshot(member: ProcessMember): (zxid: string) => boolean {
-  const syncs = [
-    ...member.log().matchAll(/Getting a snapshot from leader (0x\w+).*?Snapshotting: (0x\w+)/gs),
-  ];
+  // The log may be from an Apache server that this one has replaced.
+  const log = member.kind === "menagerie" ? "" : member.log();
+  const syncs = [...log.matchAll(/Getting a snapshot from leader (0x\w+).*?Snapshotting: (0x\w+)/gs)];
   return (zxid) => syncs.some(([, from, to]) => BigInt(from!) < BigInt(zxid) && BigInt(zxid) <= BigInt(to!));
 }
 
@@ -104,8 +104,7 @@ function completesSnapshot(member: ProcessMember): (zxid: string) => boolean {
 async function areMismatchesHarmless(member: ProcessMember, count: number): Promise<boolean> {
   const firsts = [...member.log().matchAll(/First digest mismatch on txn: -?\d+,-?\d+,(\d+)/g)];
   const isExcused = completesSnapshot(member);
-  if (member.kind === "menagerie" || firsts.length === 0 || !firsts.every(([, zxid]) => isExcused(zxid!)))
-    return false;
+  if (firsts.length === 0 || !firsts.every(([, zxid]) => isExcused(zxid!))) return false;
   await using client = await connect(member.address);
   await client.multi([op.check("/")]);
   return (await mismatchCount(member)) === count;

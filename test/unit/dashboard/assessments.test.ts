@@ -36,6 +36,7 @@ test.each<[Partial<MemberStatus>, string[]]>([
     { role: "read-only", numbers: { digest_mismatches_count: 1 } },
     ["The data of c differs from the leader's", "c is cut off from the leader"],
   ],
+  [{ numbers: { digest_mismatches_count: 1 }, hasDigestRecovered: true }, ["c has past digest mismatches"]],
 ])("the findings for a member with %j", (more, titles) => {
   const leader = follower("a", { role: "leader", numbers: { quorum_size: 3, synced_followers: 2 } });
   expect(findingsOf([leader, follower("b"), follower("c", more)], [], 0).map(({ title }) => title)).toEqual(
