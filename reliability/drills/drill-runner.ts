@@ -22,7 +22,8 @@ const RUN_TIMEOUT_MS = 900_000;
 export interface RunnerOptions {
   readonly subject: string;
   readonly out: string;
-  readonly patienceMs: number;
+  readonly deadlineMs: number;
+  readonly flushMs: number;
   readonly toleranceMs: number;
   readonly namespaces: boolean;
 }
@@ -59,14 +60,13 @@ export class DrillRunner {
     return compareOutcomes(ours, apache, this.#options.toleranceMs);
   }
 
-  /** Runs a drill on both products. If only times are worse, it is repeated once, because the machine affects them. */
-  async compare(name: string, source: unknown, isRepeated = false): Promise<DrillComparison> {
-    const ours = await this.run(name, source, "menagerie");
-    const apache = await this.run(name, source, "apache");
-    const verdict = this.judge(ours, apache);
-    const isOnlySlow =
-      verdict.findings.length > 0 && verdict.findings.every(({ shortfall }) => shortfall === "time");
-    return isOnlySlow && !isRepeated ? this.compare(name, source, true) : { name, ours, apache, ...verdict };
+  /** Runs a drill once on both products, at the same time, so that other work on the machine slows both alike. */
+  async compare(name: string, source: unknown): Promise<DrillComparison> {
+    const [ours, apache] = await Promise.all([
+      this.run(name, source, "menagerie"),
+      this.run(name, source, "apache"),
+    ]);
+    return { name, ours, apache, ...this.judge(ours, apache) };
   }
 
   /**
@@ -74,14 +74,15 @@ export class DrillRunner {
    * remain in a directory below `name`.
    */
   async run(name: string, source: unknown, side: "menagerie" | "apache"): Promise<DrillOutcome> {
-    const { out, subject, patienceMs } = this.#options;
+    const { out, subject, deadlineMs, flushMs } = this.#options;
     const directory = resolve(out, name, side);
     rmSync(directory, { recursive: true, force: true });
     const settings: RunSettings = {
       subject: side === "apache" ? BASELINE : subject,
       directory,
       cache: this.#cache,
-      patienceMs,
+      deadlineMs,
+      flushMs,
     };
     saveJson(directory, "request", { source, settings });
     const timeline = join(directory, "timeline.log");

@@ -1,7 +1,7 @@
 import type { Operator } from "./operator.ts";
 import type { DrillSetup } from "./setup.ts";
 
-export { type ConfigEntries, type DrillSetup, SAMPLE_TIMING } from "./setup.ts";
+export type { ConfigEntries, DrillSetup } from "./setup.ts";
 
 /** What an operator does, written once for both products. */
 export interface Drill extends DrillSetup {

@@ -13,9 +13,10 @@ import { TOLERANCE_MS } from "./results/compare.ts";
 import { type DrillOutcome, totalOf } from "./results/outcome.ts";
 import { comparisonText, type DrillComparison, updateManual, verdictText } from "./results/table.ts";
 
-const PATIENCE_SECONDS = 12;
-/** For `--quick`. A fault still fails a drill, because its outage never ends, but no busy machine takes this long. */
-const GENEROUS_SECONDS = 60;
+/** Longer than `initLimit`, so that a product may abandon one attempt to form a quorum. */
+const DEADLINE_SECONDS = 25;
+/** A cloud volume. */
+const FLUSH_MS = 2;
 
 async function main(): Promise<number> {
   const command = proofCommand("drills")
@@ -29,8 +30,8 @@ async function main(): Promise<number> {
     .option("--jobs <n>", "how many drills run side by side", wholeNumber(1), 1)
     .option("--only <side>", "run on `menagerie` or `apache` alone, and print the raw result")
     .option(
-      "--patience <time>",
-      `how long the operator waits for service (default: ${PATIENCE_SECONDS}s)`,
+      "--deadline <time>",
+      `how long the operator waits for service (default: ${DEADLINE_SECONDS}s)`,
       seconds,
     )
     .option(
@@ -38,6 +39,7 @@ async function main(): Promise<number> {
       `by how much a time may be worse (default: ${TOLERANCE_MS / 1000}s)`,
       seconds,
     )
+    .option("--flush <ms>", "how long every flush takes at least", wholeNumber(0), FLUSH_MS)
     .option("--update-manual", "replace the results of these drills in the manual's page about drills")
     .option("--no-namespaces", "run all servers on loopback, even where namespaces are allowed")
     .parse();
@@ -58,14 +60,14 @@ async function main(): Promise<number> {
     return 0;
   }
 
-  const generous = options.quick ? GENEROUS_SECONDS : undefined;
   const runner = await DrillRunner.create(
     {
       subject: options.subject,
       out: options.out,
+      flushMs: options.flush,
       namespaces: options.namespaces,
-      patienceMs: 1000 * (options.patience ?? generous ?? PATIENCE_SECONDS),
-      toleranceMs: 1000 * (options.tolerance ?? generous ?? TOLERANCE_MS / 1000),
+      deadlineMs: 1000 * (options.deadline ?? DEADLINE_SECONDS),
+      toleranceMs: 1000 * (options.tolerance ?? TOLERANCE_MS / 1000),
     },
     options.generate === undefined ? drills.flatMap(({ releases = [] }) => releases) : RELEASED_COMMITS,
   );

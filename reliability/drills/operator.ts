@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, ZooKeeperError } from "../../src/client/index.ts";
 import type { ConfiguredRole } from "../../test/support/ensemble/ensemble-files.ts";
+import { Episodes } from "./episodes.ts";
 import { WriteLedger, writesInFiles } from "./load/ledger.ts";
 import { SessionGroup } from "./load/session-group.ts";
 import { startSlowReader } from "./load/slow-reader.ts";
@@ -12,15 +13,16 @@ import { copyFiles, type DrillServer } from "./site/drill-server.ts";
 import { foreignFiles } from "./site/foreign-files.ts";
 import { Hazards } from "./site/hazards.ts";
 import { DrillPrograms } from "./site/programs.ts";
-import { awaitService, isServing, needsForeignVote, within } from "./site/service.ts";
+import { awaitService, isServing, within } from "./site/service.ts";
 import type { Site } from "./site/site.ts";
 
 const WRITE_INTERVAL_MS = 200;
-const SESSION_TIMEOUT_MS = 600_000;
+/** The minimum of the sample timing, and the defaults of common applications. */
+const SESSION_TIMEOUTS_MS = [4000, 6000, 10_000, 18_000, 30_000];
 const WRITES_AT_ONCE = 100;
 
 /**
- * What a drill can do. Servers are named by id. A step that waits gives up after the operator's patience and returns,
+ * What a drill can do. Servers are named by id. A step that waits gives up after the operator's deadline and returns,
  * because a product that does not serve is a result and not an error. A step without effect, such as stopping a stopped
  * server, is allowed, so that any part of a drill is a drill.
  */
@@ -30,6 +32,7 @@ export class Operator {
   readonly programs: DrillPrograms;
   readonly ledger = new WriteLedger();
   readonly load: WriteLoad;
+  readonly episodes: Episodes;
   readonly groups: SessionGroup[] = [];
   readonly figures: Record<string, number> = {};
   readonly unmet: string[] = [];
@@ -42,9 +45,8 @@ export class Operator {
     this.site = site;
     this.hazards = new Hazards(site);
     this.programs = new DrillPrograms(site);
-    this.load = new WriteLoad(this.ledger, site.setup.writeIntervalMs ?? WRITE_INTERVAL_MS, () =>
-      needsForeignVote(this.members),
-    );
+    this.load = new WriteLoad(this.ledger, site.setup.writeIntervalMs ?? WRITE_INTERVAL_MS);
+    this.episodes = new Episodes(site, this.ledger, this.groups);
   }
 
   /** Whether this is the run for comparison. A procedure may need other commands there. */
@@ -89,7 +91,7 @@ export class Operator {
 
   /** Waits until those of these servers that should run serve. Returns whether they do. */
   async settle(...ids: number[]): Promise<boolean> {
-    const isSettled = await awaitService(this.members, this.servers(...ids), this.site.settings.patienceMs);
+    const isSettled = await awaitService(this.members, this.servers(...ids), this.site.settings.deadlineMs);
     const modes = this.members.map(async (server) => `${server.id}:${(await server.mode()) ?? "-"}`);
     this.note(`  ${(await Promise.all(modes)).join(" ")}`);
     return isSettled;
@@ -157,9 +159,9 @@ export class Operator {
     for (const server of this.servers(...ids)) server.product = this.site.product(product);
   }
 
-  /** @throws Error if no member leads within the operator's patience */
+  /** @throws Error if no member leads within the operator's deadline */
   async leader(): Promise<number> {
-    const leader = await within(this.site.settings.patienceMs, () => this.findLeader());
+    const leader = await within(this.site.settings.deadlineMs, () => this.findLeader());
     if (leader === undefined) throw new Error("no member leads");
     return leader;
   }
@@ -227,8 +229,10 @@ export class Operator {
 
   /** Opens the sessions, makes the first writes and starts the load. A drill that starts stopped calls this itself. */
   async startClients(): Promise<void> {
-    const { count = this.ids.length, timeoutMs = SESSION_TIMEOUT_MS } = this.site.setup.sessions ?? {};
-    await this.openSessions(count, timeoutMs);
+    if (!this.site.setup.isIdle)
+      await Promise.all(
+        SESSION_TIMEOUTS_MS.map((timeoutMs) => this.openSessions(this.ids.length, timeoutMs)),
+      );
     if (!(await this.write())) throw new Error("the new ensemble accepts no writes");
     this.resumeLoad();
   }
@@ -255,13 +259,13 @@ export class Operator {
     const name = await this.ledger.write(client, "scripted");
     for (const server of this.members) {
       if (isServing(await server.mode()))
-        await within(this.site.settings.patienceMs, () => writesInFiles([server.disk]).has(name));
+        await within(this.site.settings.deadlineMs, () => writesInFiles([server.disk]).has(name));
     }
   }
 
-  /** Repeats calls in a new session on the leader until they succeed, within the patience. Returns whether they did. */
+  /** Repeats calls in a new session on the leader until they succeed, within the deadline. Returns whether they did. */
   async attempt(calls: (client: Client) => Promise<unknown>): Promise<boolean> {
-    const isDone = await within(this.site.settings.patienceMs, async () => {
+    const isDone = await within(this.site.settings.deadlineMs, async () => {
       const leader = await this.findLeader();
       if (leader === undefined) return undefined;
       try {
@@ -278,7 +282,7 @@ export class Operator {
 
   /** Runs calls in a new session on one server. */
   async withClient<T>(id: number, calls: (client: Client) => Promise<T>): Promise<T> {
-    const client = await connectTo(this.server(id), this.site.settings.patienceMs);
+    const client = await connectTo(this.server(id), this.site.settings.deadlineMs);
     return calls(client).finally(() => client.close({ session: "keep" }));
   }
 

@@ -57,12 +57,12 @@ export async function monitored(server: DrillServer, name: string): Promise<numb
   return Number(new RegExp(`^zk_${name}\\t(.+)$`, "m").exec(await server.ask("mntr", 10_000))?.[1]);
 }
 
-/** Waits for a condition within the operator's patience. Returns whether it came true. */
+/** Waits for a condition within the operator's deadline. Returns whether it came true. */
 export async function eventually(
   op: Operator,
   condition: () => Promise<boolean> | boolean,
 ): Promise<boolean> {
-  return (await within(op.site.settings.patienceMs, condition)) ?? false;
+  return (await within(op.site.settings.deadlineMs, condition)) ?? false;
 }
 
 /** Configures servers to find each other through seeds. */

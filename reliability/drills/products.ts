@@ -7,7 +7,7 @@ import type { SubjectKind } from "../../test/support/servers/apache.ts";
 /** The product that every drill is compared with. */
 export const BASELINE = "apache-3.9";
 
-export const RELEASED_COMMITS = ["89656238", "1b53b295", "b222ed35"] as const;
+export const RELEASED_COMMITS = ["89656238", "1b53b295", "b222ed35", "3f77f50c"] as const;
 
 const BUILDS = join(REPOSITORY, ".cache/reliability/releases");
 

@@ -1,10 +1,10 @@
-import { ZooKeeperError } from "../../src/client/index.ts";
 import type { Drill } from "./drill.ts";
+import type { WriteAudit } from "./episodes.ts";
 import { countWrites, writesInFiles } from "./load/ledger.ts";
 import { Operator } from "./operator.ts";
 import { type DrillOutcome, INTERVENTIONS, type Intervention } from "./results/outcome.ts";
 import type { DrillServer } from "./site/drill-server.ts";
-import { awaitService, isServing, within } from "./site/service.ts";
+import { awaitService, within } from "./site/service.ts";
 import { type RunSettings, Site } from "./site/site.ts";
 
 const FIRST_START_MS = 120_000;
@@ -48,24 +48,21 @@ async function install(op: Operator, { voters = 3, observers = 0, startsStopped 
 
 /** Lets the product recover by itself, and then takes the results. */
 async function assess(op: Operator): Promise<DrillOutcome> {
-  const { patienceMs } = op.site.settings;
+  const { deadlineMs } = op.site.settings;
   op.heal();
   op.resumeLoad();
   await op.settle();
   const hasService = await op.attempt((client) => op.ledger.write(client, "load"));
   const reconnecting = (): number => sum(op.groups.map((group) => group.reconnecting));
-  if (hasService) await within(patienceMs, () => reconnecting() === 0);
+  if (hasService) await within(deadlineMs, () => reconnecting() === 0);
   const sessionsLost = reconnecting() + sum(op.groups.map(({ lost }) => lost));
+  const sessionsExcused = sum(op.groups.map(({ excused }) => excused));
+  op.note(
+    `sessions lost: ${op.groups.map(({ lost, timeoutMs }) => `${lost} of ${timeoutMs} ms`).join(", ")}`,
+  );
   await op.pauseLoad();
 
-  const members = op.members.filter(({ isWanted }) => isWanted);
-  const trees = await Promise.all(members.map((server) => servedWrites(op, server)));
-  const served = trees.filter((tree) => tree !== undefined);
-  const out = members.filter((_, index) => trees[index] === undefined);
-  const acknowledged = [...op.ledger.acknowledged];
-  const unserved = acknowledged.filter(
-    (name) => served.length === 0 || served.some((tree) => !tree.has(name)),
-  );
+  const { out, served, unserved, destroyed } = await op.episodes.end();
   const isDivided = unserved.some((name) => served.some((tree) => tree.has(name)));
   const left: Intervention = !hasService
     ? "the service"
@@ -76,45 +73,40 @@ async function assess(op: Operator): Promise<DrillOutcome> {
     `out: ${out.map(({ id }) => id).join() || "none"}; unserved: ${unserved.slice(0, 10).join(" ") || "none"}`,
   );
 
-  await op.site.close();
-  const servers = [...op.site.servers.values()];
-  const stored = unserved.length === 0 ? new Set() : writesInFiles(servers.map(({ disk }) => disk));
+  const nowMs = performance.now();
+  const hasOwnHalt =
+    op.episodes.withHalt.size > 0 &&
+    ![...op.site.servers.values()].some((server) => HALT.test(server.foreignLog()));
   return {
-    acknowledged: countWrites(acknowledged),
+    acknowledged: countWrites(op.ledger.acknowledged),
     unserved: countWrites(unserved),
-    destroyed: countWrites(unserved.filter((name) => !stored.has(name))),
+    destroyed: countWrites(destroyed),
+    episodesWithLoss: [...op.episodes.withLoss],
     sessions: sum(op.groups.map(({ clients }) => clients.length)),
     sessionsLost,
-    longestOutageMs: Math.round(op.load.longestOutageMs),
-    foreignVoteOutageMs: Math.round(op.load.longestOutageMs - op.load.longestUnexcusedOutageMs),
+    ...op.load.outages.read(nowMs),
+    hasService,
+    membersOut: out.map(({ id }) => id),
     intervention: INTERVENTIONS.findLast((each) => each === left || each === op.intervention)!,
-    hasHalted:
-      servers.some((server) => HALT.test(server.log())) &&
-      !servers.some((server) => HALT.test(server.foreignLog())),
-    areOnlyForeignOut: out.length > 0 && !isDivided && out.every(({ isForeign }) => isForeign),
+    withoutForeign: op.load.withoutForeign.read(nowMs),
+    areOnlyForeignOut:
+      out.length > 0 && !isDivided && out.every((server) => server.isForeign || hasOtherData(server, served)),
+    ...(hasOwnHalt && {
+      halt: {
+        episodes: [...op.episodes.withHalt],
+        isCurrent: op.episodes.isHalted,
+        otherwise: { ...op.load.withoutHalt.read(nowMs), sessionsLost: sessionsLost - sessionsExcused },
+      },
+    }),
     figures: op.figures,
     unmet: op.unmet,
   };
 }
 
-/** The children of the root on one server, or undefined if it does not serve. */
-async function servedWrites(op: Operator, server: DrillServer): Promise<Set<string> | undefined> {
-  const read = async (): Promise<Set<string> | "out" | undefined> => {
-    const mode = await server.mode();
-    if (!server.isRunning || mode === "none") return "out";
-    if (!isServing(mode)) return undefined;
-    try {
-      return await op.withClient(server.id, async (client) => {
-        await client.sync();
-        return new Set((await client.children("/")).children);
-      });
-    } catch (error) {
-      if (!(error instanceof ZooKeeperError)) throw error;
-      return undefined;
-    }
-  };
-  const tree = await within(op.site.settings.patienceMs, read);
-  return tree === "out" ? undefined : tree;
+/** To a majority that began again with empty directories, the member with the original data is the foreign one. */
+function hasOtherData(server: DrillServer, served: WriteAudit["served"]): boolean {
+  const own = [...writesInFiles([server.dataDir])];
+  return own.length > 0 && served.length > 0 && !own.some((name) => served.some((tree) => tree.has(name)));
 }
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);

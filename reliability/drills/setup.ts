@@ -1,15 +1,12 @@
 /** Keys of zoo.cfg. `undefined` removes a key. */
 export type ConfigEntries = Readonly<Record<string, string | number | boolean | undefined>>;
 
-/** The timing of conf/zoo_sample.cfg, for drills whose result depends on it. */
-export const SAMPLE_TIMING = { tickTime: 2000, initLimit: 10, syncLimit: 5 } as const;
-
 /** The servers with which a drill begins. Their ids are 1, 2, 3 …, observers last. The highest voter leads. */
 export interface DrillSetup {
   /** Default 3. One voter without observers is a standalone server. */
   readonly voters?: number;
   readonly observers?: number;
-  /** Added to every zoo.cfg. The default timing is short. */
+  /** Added to every zoo.cfg. The defaults are the timing of conf/zoo_sample.cfg, and autopurge. */
   readonly config?: ConfigEntries;
   /** Java system properties, which both products read. */
   readonly properties?: Readonly<Record<string, string>>;
@@ -21,8 +18,10 @@ export interface DrillSetup {
   readonly product?: string;
   /** Leaves the first start to the drill. */
   readonly startsStopped?: boolean;
-  /** The sessions that stay open throughout. Default: one for each server, with a timeout that no slow restart reaches. */
-  readonly sessions?: { readonly count?: number; readonly timeoutMs?: number };
+  /** No sessions stay open and health checks open none, for a drill that needs an epoch without any txn. */
+  readonly isIdle?: boolean;
+  /** How long every flush takes at least. `--flush` can only raise it. */
+  readonly flushMs?: number;
   /** The pause between two writes of the load on each server. Default 200. */
   readonly writeIntervalMs?: number;
 }

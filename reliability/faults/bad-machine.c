@@ -45,7 +45,14 @@ int gettimeofday(struct timeval *now, void *zone) {
 static void delay(void) {
   if (controls->disk_delay_ms == 0) return;
   controls->delayed_writes++;
-  usleep(controls->disk_delay_ms * 1000);
+  // Sleeping in slices lets a flush that is under way finish when a stall ends.
+  struct timespec began, now;
+  clock_gettime(CLOCK_MONOTONIC, &began);
+  for (long left_ms = controls->disk_delay_ms; left_ms > 0;) {
+    usleep(1000 * (left_ms < 50 ? left_ms : 50));
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    left_ms = controls->disk_delay_ms - (now.tv_sec - began.tv_sec) * 1000 - (now.tv_nsec - began.tv_nsec) / 1000000;
+  }
 }
 
 int fsync(int fd) {

@@ -32,6 +32,7 @@ export const kill = (op: Operator, ids: number[]): Promise<void> =>
 export const freeze = (op: Operator, ids: number[]): Promise<void> =>
   onKnown(op, ids, (each) => op.freeze(...each));
 export const pauseLoad = (op: Operator): Promise<void> => op.pauseLoad();
+export const endEpisode = (op: Operator): Promise<unknown> => op.episodes.end();
 export const wait = (op: Operator, ms: number): Promise<void> => op.wait(ms);
 
 export async function failDuringWrite(op: Operator): Promise<void> {

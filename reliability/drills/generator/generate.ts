@@ -32,15 +32,16 @@ class PlanGenerator {
     const observers = this.#ids.length - this.#voters;
     const product = random.oneIn(4) ? random.pick(OTHER_PRODUCTS) : undefined;
     const steps: PlannedStep[] = [["saveCopies"], ["write"]];
-    // Without load, an epoch can pass without a txn.
-    if (random.oneIn(2)) steps.unshift(["pauseLoad"]);
+    // Without load, an epoch can pass with only the txns of sessions, or with none.
+    const hasLoad = random.oneIn(2);
+    if (!hasLoad) steps.unshift(["pauseLoad"]);
     // An installation in use has seen an election or two.
     if (!random.oneIn(3)) steps.push(["stop", [this.#voters]], ["start", [this.#voters]], ["write"]);
     if (product !== undefined)
       steps.push(
         random.oneIn(3) ? ["rollingSwitch", "subject", this.#order()] : ["use", this.#ids, "subject"],
       );
-    for (let episode = 0; episode < EPISODES; episode++) steps.push(...this.#episode());
+    for (let episode = 0; episode < EPISODES; episode++) steps.push(["endEpisode"], ...this.#episode());
     // Much damage shows only at the next election.
     steps.push(["restartLeader"]);
     const setup: DrillSetup = {
@@ -48,6 +49,8 @@ class PlanGenerator {
       observers,
       ...(product === undefined ? {} : { product }),
       ...(random.oneIn(4) ? { reconfig: true } : {}),
+      ...(!hasLoad && random.oneIn(3) ? { isIdle: true } : {}),
+      ...(random.oneIn(2) ? { flushMs: random.pick([8, 50, 300, 1000]) } : {}),
       ...(this.#usesNames ? { byName: true } : {}),
       // With this, a server with a wrong myid can open its ports.
       ...(random.oneIn(3) ? { config: { quorumListenOnAllIPs: true } } : {}),
@@ -151,7 +154,7 @@ class PlanGenerator {
       ["start", this.#ids],
       hazard,
       ...meanwhile,
-      ["wait", random.pick([1000, 5000])],
+      ["wait", random.pick([1000, 3000, 8000, 12_000])],
       ["heal"],
       ["start", victim],
     ];

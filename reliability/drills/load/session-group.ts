@@ -8,11 +8,14 @@ const CONNECT_DEADLINE_MS = 120_000;
  */
 export class SessionGroup {
   readonly clients: Client[] = [];
+  timeoutMs = 0;
+  readonly #excused = new Set<Client>();
   readonly #disconnected = new Set<Client>();
   readonly #lost = new Set<Client>();
 
   /** Client N prefers address N, and moves to the following ones. */
   async open(addresses: readonly string[], count: number, sessionTimeoutMs: number): Promise<void> {
+    this.timeoutMs = sessionTimeoutMs;
     const opening = Array.from({ length: count }, async (_, index) => {
       const first = index % addresses.length;
       const client = await connect([...addresses.slice(first), ...addresses.slice(0, first)].join(), {
@@ -35,6 +38,7 @@ export class SessionGroup {
     let timer: NodeJS.Timeout | undefined;
     client.on("state", (state) => {
       if (state === "expired") this.#lost.add(client);
+      if (state === "connected" && !this.#lost.has(client)) this.#excused.delete(client);
       if (state !== "suspended") return clearTimeout(timer);
       this.#disconnected.add(client);
       timer = setTimeout(() => this.#lost.add(client), timeoutMs);
@@ -52,6 +56,20 @@ export class SessionGroup {
 
   /** How many clients are trying to reconnect to a session that is not lost yet. */
   get reconnecting(): number {
-    return this.clients.filter((client) => client.state !== "connected" && !this.#lost.has(client)).length;
+    return this.#reconnecting().length;
+  }
+
+  /** How many of the lost and reconnecting sessions a halt has kept from reconnecting. */
+  get excused(): number {
+    return this.#excused.size;
+  }
+
+  /** Called while a member is halted. */
+  excuseReconnecting(): void {
+    for (const client of this.#reconnecting()) this.#excused.add(client);
+  }
+
+  #reconnecting(): Client[] {
+    return this.clients.filter((client) => client.state !== "connected" && !this.#lost.has(client));
   }
 }

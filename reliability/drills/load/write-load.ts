@@ -1,7 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, connect, ZooKeeperError } from "../../../src/client/index.ts";
 import type { DrillServer } from "../site/drill-server.ts";
+import { isActive, needsForeignVote } from "../site/service.ts";
 import type { WriteLedger } from "./ledger.ts";
+import { OutageMeter } from "./outage-meter.ts";
 
 /** Long enough that no abandoned session expires during a drill, which would be a txn while the load is paused. */
 const SESSION_TIMEOUT_MS = 3_600_000;
@@ -11,8 +13,8 @@ const RETRY_MS = 200;
 
 /** Opens a new session on one server. Unlike an old client, it accepts a server whose zxid has gone backwards. */
 export function connectTo(
-  { address }: DrillServer,
-  connectDeadlineMs = CONNECT_DEADLINE_MS,
+  { address, flushMs }: DrillServer,
+  connectDeadlineMs = Math.min(CONNECT_DEADLINE_MS + 3 * flushMs, WRITE_DEADLINE_MS),
 ): Promise<Client> {
   return connect(address, {
     sessionTimeoutMs: SESSION_TIMEOUT_MS,
@@ -24,32 +26,24 @@ export function connectTo(
   });
 }
 
-/** The longest time between two events, not counting pauses. */
-class LongestGap {
-  #lastMs: number | undefined;
-  #longestMs = 0;
-
-  get ms(): number {
-    return Math.max(this.#longestMs, this.#lastMs === undefined ? 0 : performance.now() - this.#lastMs);
-  }
-
-  mark(isPaused = false): void {
-    this.#longestMs = this.ms;
-    this.#lastMs = isPaused ? undefined : performance.now();
-  }
-}
-
-/** One client for each member writes at a steady pace. There is service whenever any of them is acknowledged. */
+/**
+ * One client for each member writes at a steady pace. While the operator has stopped or frozen a member, its client
+ * counts as served by any other member.
+ */
 export class WriteLoad {
+  readonly outages = new OutageMeter();
+  /** Leaves out the clients of foreign members, and the time in which a quorum needs the vote of one. */
+  readonly withoutForeign = new OutageMeter();
+  /** Also leaves out the time in which a member is halted. */
+  readonly withoutHalt = new OutageMeter();
+  readonly #meters = [this.outages, this.withoutForeign, this.withoutHalt];
   readonly #ledger: WriteLedger;
   readonly #intervalMs: number;
   readonly #writers = new Map<DrillServer, Promise<void>>();
   #isRunning = false;
-  readonly #outage = new LongestGap();
-  readonly #unexcusedOutage = new LongestGap();
 
-  constructor(ledger: WriteLedger, intervalMs: number, isExcused: () => boolean) {
-    setInterval(() => this.#isRunning && isExcused() && this.#unexcusedOutage.mark(), RETRY_MS).unref();
+  constructor(ledger: WriteLedger, intervalMs: number) {
+    setInterval(() => this.#markExcused(), RETRY_MS).unref();
     this.#ledger = ledger;
     this.#intervalMs = intervalMs;
   }
@@ -58,36 +52,38 @@ export class WriteLoad {
     return this.#isRunning;
   }
 
-  /** The longest time without an acknowledged write while the load was running, including the current one. */
+  /** The longest time without any acknowledged write while the load was running, including the current one. */
   get longestOutageMs(): number {
-    return this.#outage.ms;
-  }
-
-  /** The same, without the times that were excused. */
-  get longestUnexcusedOutageMs(): number {
-    return this.#unexcusedOutage.ms;
-  }
-
-  #mark(): void {
-    for (const gap of [this.#outage, this.#unexcusedOutage]) gap.mark(!this.#isRunning);
+    return this.outages.read(performance.now()).longestOutageMs;
   }
 
   /** Starts the load, or extends it to more servers. */
   resume(servers: Iterable<DrillServer>): void {
-    if (!this.#isRunning) {
-      this.#isRunning = true;
-      this.#mark();
-    }
+    const wasRunning = this.#isRunning;
+    this.#isRunning = true;
     for (const server of servers)
       if (!this.#writers.has(server)) this.#writers.set(server, this.#write(server));
+    if (!wasRunning) this.#mark(this.#meters);
   }
 
   /** Resolves when no write is under way. */
   async pause(): Promise<void> {
     this.#isRunning = false;
-    this.#mark();
+    for (const meter of this.#meters) meter.pause(performance.now());
     await Promise.all(this.#writers.values());
     this.#writers.clear();
+  }
+
+  #mark(meters: readonly OutageMeter[], isServed: (server: DrillServer) => boolean = () => true): void {
+    if (!this.#isRunning) return;
+    const ids = [...this.#writers.keys()].filter(isServed).map(({ id }) => id);
+    for (const meter of meters) meter.mark(performance.now(), ids);
+  }
+
+  #markExcused(): void {
+    const members = [...this.#writers.keys()].filter(({ isMember }) => isMember);
+    if (needsForeignVote(members)) this.#mark([this.withoutForeign, this.withoutHalt]);
+    if (members.some(({ isHalted }) => isHalted)) this.#mark([this.withoutHalt]);
   }
 
   async #write(server: DrillServer): Promise<void> {
@@ -102,7 +98,8 @@ export class WriteLoad {
         if (server.isMember && server.isRunning) {
           client ??= await connectTo(server);
           await this.#ledger.write(client, "load");
-          this.#mark();
+          this.#mark(this.#meters, (each) => each === server || !each.isMember || !isActive(each));
+          this.#mark([this.withoutForeign, this.withoutHalt], ({ isForeign }) => isForeign);
         }
         await sleep(client === undefined ? RETRY_MS : this.#intervalMs);
       } catch (error) {

@@ -54,14 +54,12 @@ export const DRILLS: readonly Drill[] = [
     name: "snapshot-and-restore",
     summary: "All data is lost, and a new ensemble is filled with the `restore` admin command.",
     config: ADMIN_SERVER,
-    sessions: { count: 0 },
     run: restoreByCommands,
   },
   {
     name: "restore-into-ensemble",
     summary: "All data is lost, and a backup is restored into a new ensemble.",
     config: ADMIN_SERVER,
-    sessions: { count: 0 },
     async run(op) {
       if (op.isApache) return restoreByCommands(op);
       await loseEverything(op, backUp(op), async () => {

@@ -9,7 +9,7 @@ export const DRILLS: readonly Drill[] = [
     byName: true,
     async run(op) {
       op.hazards.isolate(await op.leader());
-      await op.wait(5000);
+      await op.wait(12_000);
       op.heal();
       await op.settle();
 

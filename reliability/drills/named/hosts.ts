@@ -92,7 +92,7 @@ export const DRILLS: readonly Drill[] = [
       op.expect(server.log().includes("binding to port"), "test harnesses find their line in the log");
       for (const signal of ["SIGHUP", "SIGQUIT"]) process.kill(server.pid, signal);
       const hasReported = () => /Full thread dump|diagnostic report/.test(server.log());
-      await within(op.site.settings.patienceMs, () => hasReported() || !server.isRunning);
+      await within(op.site.settings.deadlineMs, () => hasReported() || !server.isRunning);
       op.expect(hasReported(), "SIGQUIT logs a report");
       await op.write();
       op.measure("servers that have exited", server.isRunning ? 0 : 1);

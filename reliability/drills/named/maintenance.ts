@@ -48,7 +48,10 @@ export const DRILLS: readonly Drill[] = [
       if (op.isApache) await op.restart(3);
       else await op.programs.mustRun("leader", "transfer", "2", ...accessTo(op), "--admin", "8080");
       op.expect((await op.leader()) === 2, "the successor leads");
-      op.measure("clients disconnected", op.groups[0]!.disconnected);
+      op.measure(
+        "clients disconnected",
+        op.groups.reduce((sum, group) => sum + group.disconnected, 0),
+      );
     },
     config: { "admin.enableServer": true },
   },
@@ -94,7 +97,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "autopurge",
     summary: "Autopurge is enabled by a rolling restart, and all members are then killed and started.",
-    config: FREQUENT_SNAPSHOTS,
+    config: { ...FREQUENT_SNAPSHOTS, "autopurge.purgeInterval": 0 },
     async run(op) {
       await writeUntilSnapshots(op, op.server(3), 8);
       await op.rollingRestart((server) => server.configure({ "autopurge.purgeInterval": 1 }));

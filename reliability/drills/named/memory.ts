@@ -1,7 +1,7 @@
 // Servers whose memory is short. Apache has no limit, so it ignores these settings and accepts everything.
 import type { Client } from "../../../src/client/index.ts";
 import { Lock } from "../../../src/recipes/index.ts";
-import { type Drill, SAMPLE_TIMING } from "../drill.ts";
+import type { Drill } from "../drill.ts";
 
 const MIB = 1024 * 1024;
 const DATA = Buffer.alloc(50_000);
@@ -60,7 +60,6 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "watches-fill-the-heap",
     summary: "One client watches 100 MB of paths on a follower whose JavaScript heap has 64 MiB.",
-    config: SAMPLE_TIMING,
     async run(op) {
       const [follower] = (await op.followers()) as [number];
       await op.restart(follower, (server) => {

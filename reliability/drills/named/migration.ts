@@ -78,7 +78,6 @@ export const DRILLS: readonly Drill[] = [
     summary: "Empty Menagerie servers join an Apache ensemble, and its members are removed.",
     product: BASELINE,
     reconfig: true,
-    sessions: { count: 0 },
     async run(op) {
       for (const old of [1, 2, 3]) {
         await op.addServer(old + 3);

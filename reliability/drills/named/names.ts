@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { BadMachine } from "../../faults/bad-machine.ts";
-import { type Drill, SAMPLE_TIMING } from "../drill.ts";
+import type { Drill } from "../drill.ts";
 import type { Operator } from "../operator.ts";
 import { within } from "../site/service.ts";
 
@@ -26,7 +26,7 @@ function nameServiceDrill(nameService: "failing" | "hanging", voters: number): D
     summary: `The lookups of ${voters} servers are ${nameService}, and then as many servers die as a quorum allows.`,
     voters,
     byName: true,
-    config: { ...SAMPLE_TIMING, quorumListenOnAllIPs: nameService === "failing" },
+    config: { quorumListenOnAllIPs: nameService === "failing" },
     // After 30 s, Java's cache would have expired anyway.
     properties: { "sun.net.inetaddr.ttl": "0", "sun.net.inetaddr.negative.ttl": "0" },
     async run(op) {
@@ -59,7 +59,6 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "leader-dies-behind-proxies",
     summary: "The servers reach each other through proxies that accept first, as in a service mesh.",
-    config: SAMPLE_TIMING,
     async run(op) {
       const lines = new Map<number, string>();
       for (const { id, host, ports } of op.members) {
@@ -93,7 +92,7 @@ export const DRILLS: readonly Drill[] = [
         op.members.map(({ host }) => host),
       );
       op.hazards.isolate(1);
-      await within(op.site.settings.patienceMs, async () => (await op.server(1).mode()) === "none");
+      await within(op.site.settings.deadlineMs, async () => (await op.server(1).mode()) === "none");
       const [, ...variables] = new BadMachine(op.site.settings.directory, 0).launcher;
       const entries = variables.map((variable) => variable.split("=") as [string, string]);
       for (const [name, value] of entries) process.env[name] = value;
@@ -118,7 +117,7 @@ export const DRILLS: readonly Drill[] = [
       await op.stop(1);
       op.site.resolve("zk1.test", ["127.0.1.1"]);
       server.launch();
-      const isLogged = await within(op.site.settings.patienceMs, () => server.log().includes("127.0.1.1"));
+      const isLogged = await within(op.site.settings.deadlineMs, () => server.log().includes("127.0.1.1"));
       op.measure("logs without the address", isLogged ? 0 : 1);
       await op.stop(1);
       op.site.resolve("zk1.test", [server.host]);

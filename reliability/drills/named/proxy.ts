@@ -2,7 +2,7 @@
 import { COUNTS } from "../../../bench/leader-changes/client-probes.ts";
 import { type Disturbance, inAll, MovingClients } from "../../../bench/proxy/moving-clients.ts";
 import { ProxyProcess } from "../../../test/support/servers/proxy-process.ts";
-import { type Drill, SAMPLE_TIMING } from "../drill.ts";
+import type { Drill } from "../drill.ts";
 import { SessionGroup } from "../load/session-group.ts";
 import type { Operator } from "../operator.ts";
 import { eventually, must } from "../procedures.ts";
@@ -33,7 +33,6 @@ function unnoticed(
   return {
     name,
     summary,
-    config: { ...SAMPLE_TIMING, maxClientCnxns: 0 },
     async run(op) {
       await using proxy = op.isApache ? undefined : await ProxyProcess.start(addressesOf(op));
       // Compiling the clients blocks this process, which would count as an outage.
@@ -108,7 +107,6 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "proxy-killed",
     summary: "The proxy is killed and then stopped, and its clients keep their sessions.",
-    config: { ...SAMPLE_TIMING, maxClientCnxns: 0 },
     async run(op) {
       await using proxy = await ProxyProcess.start(addressesOf(op));
       const group = await idleSessions(op, proxy);

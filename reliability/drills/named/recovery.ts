@@ -10,7 +10,6 @@ import {
   serveWithoutAcknowledgedWrites,
   useSeeds,
 } from "../procedures.ts";
-import { SAMPLE_TIMING } from "../setup.ts";
 import { copyFiles, USUAL_DIRECTORY } from "../site/drill-server.ts";
 
 async function correctWrongDataDir(op: Operator, order: "leader last" | "leader first"): Promise<void> {
@@ -75,13 +74,13 @@ export const DRILLS: readonly Drill[] = [
     name: "prefix-after-new-disk",
     summary: "A member returns with a prefix of the data, after another member got a new disk.",
     isQuick: true,
-    sessions: { count: 0 },
+    isIdle: true,
     run: (op) => returnWithPrefix(op, () => op.server(3).empty()),
   },
   {
     name: "prefix-after-deleted-epochs",
     summary: "A member returns with a prefix of the data, after the epoch files of the others were deleted.",
-    sessions: { count: 0 },
+    isIdle: true,
     run: (op) =>
       returnWithPrefix(op, () => {
         for (const server of op.servers(2, 3)) server.deleteFiles(/Epoch$/);
@@ -130,8 +129,7 @@ export const DRILLS: readonly Drill[] = [
   },
   {
     name: "new-disk-without-third-voter",
-    summary: "With the sample timing, a quorum needs a member with a new disk while the third voter is down.",
-    config: SAMPLE_TIMING,
+    summary: "A quorum needs a member with a new disk while the third voter is down.",
     async run(op) {
       await op.kill(1, 2);
       op.server(1).empty();

@@ -146,7 +146,6 @@ export const DRILLS: readonly Drill[] = [
     summary:
       "A write near the end of a standalone server's log is damaged, and the log is cut off before it.",
     voters: 1,
-    sessions: { count: 0 },
     async run(op) {
       await op.pauseLoad();
       let lastIntact = 0;

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
 import { type Client, connect, op as operation } from "../../../src/client/index.ts";
-import { type Drill, SAMPLE_TIMING } from "../drill.ts";
+import type { Drill } from "../drill.ts";
 import type { SessionGroup } from "../load/session-group.ts";
 import type { Operator } from "../operator.ts";
 
@@ -40,7 +40,6 @@ function silentLeader(
     name,
     summary,
     observers: 1,
-    config: SAMPLE_TIMING,
     writeIntervalMs: 50,
     async run(op) {
       const leader = await op.leader();
@@ -56,7 +55,6 @@ function withoutElection(name: string, summary: string, trouble: (op: Operator) 
   return {
     name,
     summary,
-    config: SAMPLE_TIMING,
     async run(op) {
       const before = await epochOf(op);
       await trouble(op);
@@ -129,7 +127,6 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "frozen-apache-leader",
     summary: "An Apache leader freezes for good, and the other voters run the product under test.",
-    config: SAMPLE_TIMING,
     startsStopped: true,
     async run(op) {
       op.use("apache-3.9", 3);
@@ -198,7 +195,6 @@ export const DRILLS: readonly Drill[] = [
     name: "stop-with-slow-reader",
     summary:
       "A follower stops while one of its clients does not read. The others watch a znode that keeps changing.",
-    config: SAMPLE_TIMING,
     async run(op) {
       const [follower, other] = (await op.followers()) as [number, number];
       const group = await op.openSessions(34, 6000, follower, other);
@@ -220,7 +216,6 @@ export const DRILLS: readonly Drill[] = [
     name: "lagging-observer",
     summary: "An observer behind a link of 500 kB/s falls 8 s behind.",
     observers: 1,
-    config: SAMPLE_TIMING,
     async run(op) {
       const leader = await op.leader();
       const groups = await shortSessions(op, 4);
@@ -235,7 +230,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "abandoned-write",
     summary: "A create is stuck at a follower. Its client moves and reads, and then the leader dies.",
-    config: { ...SAMPLE_TIMING, "leaderChange.holdTime": 10_000 },
+    config: { "leaderChange.holdTime": 10_000 },
     async run(op) {
       const leader = await op.leader();
       const [first, second] = (await op.followers()) as [number, number];
@@ -266,13 +261,12 @@ export const DRILLS: readonly Drill[] = [
     name: "busy-failovers",
     summary: "The leader is killed 30 times at 5,000 writes a second.",
     observers: 1,
-    config: SAMPLE_TIMING,
     run: (op) => busyFailovers(op, 30),
   },
   {
     name: "transfer-with-frozen-apache-follower",
     summary: "The leader is asked to hand over just after one of its two Apache followers has frozen.",
-    config: { ...SAMPLE_TIMING, "admin.enableServer": true },
+    config: { "admin.enableServer": true },
     startsStopped: true,
     properties: {
       "zookeeper.DigestAuthenticationProvider.superDigest": `super:${createHash("sha1").update("super:s3cr3t").digest("base64")}`,

@@ -32,7 +32,6 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "doubtful-txns-on-a-full-disk",
     summary: "A former leader returns with 3 MiB of doubtful txns and 1 MiB of free space.",
-    sessions: { count: 0 },
     async run(op) {
       await op.pauseLoad();
       await op.withClient(3, async (client) => {
@@ -57,7 +56,6 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "snapshots-on-a-small-disk",
     summary: "A follower with room for six snapshots needs the leader's snapshot eight times.",
-    config: { "autopurge.purgeInterval": "1", preAllocSize: "64" },
     properties: { "zookeeper.commitLogCount": "500", "zookeeper.snapshotSizeFactor": "-1" },
     async run(op) {
       const [follower] = (await op.followers()) as [number];

@@ -3,6 +3,8 @@ import { type DrillOutcome, FLAWLESS, INTERVENTIONS, totalOf, type WriteCounts }
 /** A time may exceed Apache's by this share, and by the tolerance in milliseconds. */
 export const TOLERATED_SHARE = 0.2;
 export const TOLERANCE_MS = 2000;
+/** What the default load of three members writes in that time. */
+const TOLERATED_LOAD_WRITES = 30;
 
 /** A result in which Menagerie can be worse. "time" is the longest outage, or a time that the drill measures itself. */
 export type Shortfall =
@@ -36,26 +38,31 @@ interface DrillException {
 /** The cases in which Menagerie may be worse. docs/compatibility.md has the reasons. None excuses a destroyed write. */
 export const DRILL_EXCEPTIONS: readonly DrillException[] = [
   {
-    name: "safety halt",
-    excuse(ours, apache) {
-      if (!ours.hasHalted || apache.unserved.scripted === 0) return ours;
-      const { unserved, sessionsLost, longestOutageMs, intervention } = FLAWLESS;
-      return { ...ours, unserved, sessionsLost, longestOutageMs, intervention };
+    name: "foreign member",
+    excuse(ours) {
+      const excused = { ...ours, ...ours.withoutForeign };
+      if (!ours.areOnlyForeignOut || ours.intervention !== "a member") return excused;
+      return { ...excused, intervention: "nothing", clientOutagesMs: withMembersOut(excused, 0) };
     },
   },
   {
-    name: "foreign member",
+    name: "safety halt",
     excuse(ours, apache) {
-      // To a majority that began again with empty directories, the member with the real data is the foreign one.
-      const isJustified = ours.areOnlyForeignOut || ours.destroyed.scripted < apache.destroyed.scripted;
-      return {
-        ...ours,
-        intervention: isJustified && ours.intervention === "a member" ? "nothing" : ours.intervention,
-        longestOutageMs: Math.max(0, ours.longestOutageMs - ours.foreignVoteOutageMs),
-      };
+      const { halt } = ours;
+      if (!halt?.episodes.every((episode) => apache.episodesWithLoss.includes(episode))) return ours;
+      const unserved = halt.isCurrent ? FLAWLESS.unserved : ours.unserved;
+      return { ...ours, ...halt.otherwise, unserved, intervention: "nothing" };
     },
   },
 ];
+
+/** The clients' outages, with this value for the members that are out at the end. */
+function withMembersOut({ clientOutagesMs, membersOut }: DrillOutcome, ms: number): Record<number, number> {
+  return { ...clientOutagesMs, ...Object.fromEntries(membersOut.map((id) => [id, ms])) };
+}
+
+const longestFirst = (outagesMs: Record<number, number>): number[] =>
+  Object.values(outagesMs).sort((a, b) => b - a);
 
 /** Finds the results in which our run is worse than Apache's. */
 export function compareOutcomes(
@@ -105,15 +112,16 @@ function shortfallsOf(ours: DrillOutcome, apache: DrillOutcome, toleranceMs: num
     ours.sessionsLost,
     apache.sessionsLost,
   );
-  const [ourMs, theirMs] = [ours.longestOutageMs, apache.longestOutageMs];
-  // An outage that lasts until a person ends it has no length to compare with.
-  check(
-    apache.intervention !== "the service" && isSlower(ourMs, theirMs),
-    "time",
-    "longest outage in ms",
-    ourMs,
-    theirMs,
-  );
+  // An outage that never ended on Apache has no length to compare with.
+  if (apache.hasService) {
+    const [ourMs, theirMs] = [ours.longestOutageMs, apache.longestOutageMs];
+    check(isSlower(ourMs, theirMs), "time", "longest outage in ms", ourMs, theirMs);
+    // The products may elect different leaders, so clients are paired by rank and not by member.
+    const our = longestFirst(ours.clientOutagesMs);
+    const their = longestFirst(withMembersOut(apache, Number.POSITIVE_INFINITY));
+    const isWorse = our.some((ms, rank) => isSlower(ms, their[rank] ?? theirMs));
+    check(isWorse, "time", "outages of the clients in ms", our.join(" "), their.join(" "));
+  }
   const needsMore = INTERVENTIONS.indexOf(ours.intervention) > INTERVENTIONS.indexOf(apache.intervention);
   check(needsMore, "intervention", "a person had to restore", ours.intervention, apache.intervention);
   for (const [name, our] of Object.entries(ours.figures)) {
@@ -125,7 +133,8 @@ function shortfallsOf(ours: DrillOutcome, apache: DrillOutcome, toleranceMs: num
   return findings;
 }
 
-/** The load makes a different number of writes in each run, so losing some of them counts if Apache loses nothing. */
+/** The load makes a different number of writes in each run, so it has a tolerance where Apache loses writes too. */
 function losesMore(ours: WriteCounts, apache: WriteCounts): boolean {
-  return ours.scripted > apache.scripted || (ours.load > 0 && totalOf(apache) === 0);
+  const allowed = totalOf(apache) === 0 ? 0 : apache.load * (1 + TOLERATED_SHARE) + TOLERATED_LOAD_WRITES;
+  return ours.scripted > apache.scripted || ours.load > allowed;
 }

@@ -8,22 +8,44 @@ export interface WriteCounts {
 export const INTERVENTIONS = ["nothing", "a member", "the service"] as const;
 export type Intervention = (typeof INTERVENTIONS)[number];
 
+export interface Outages {
+  /** The longest time in which no client had a write acknowledged. */
+  readonly longestOutageMs: number;
+  /** The longest outage of each member's client, by the member's id. */
+  readonly clientOutagesMs: Readonly<Record<number, number>>;
+}
+
+/** The safety halts of a run. */
+export interface HaltEvidence {
+  /** The episodes in which a halt began. */
+  readonly episodes: readonly number[];
+  /** Whether the run ended in a halt. */
+  readonly isCurrent: boolean;
+  /** The results outside the halts. */
+  readonly otherwise: Outages & { readonly sessionsLost: number };
+}
+
 /** What one run of a drill on one product measured. */
-export interface DrillOutcome {
+export interface DrillOutcome extends Outages {
   readonly acknowledged: WriteCounts;
   /** Acknowledged writes that some serving member lacks at the end. All of them if none serves. */
   readonly unserved: WriteCounts;
   /** Those of the unserved writes that are in no file of any server. */
   readonly destroyed: WriteCounts;
+  /** The episodes in which more scripted writes became unserved or were destroyed. */
+  readonly episodesWithLoss: readonly number[];
   readonly sessions: number;
   readonly sessionsLost: number;
-  readonly longestOutageMs: number;
-  /** How much shorter it is without the times in which a quorum needed the vote of a foreign member. */
-  readonly foreignVoteOutageMs: number;
+  /** Whether writes succeed at the end. */
+  readonly hasService: boolean;
+  /** The members that do not serve at the end. */
+  readonly membersOut: readonly number[];
   readonly intervention: Intervention;
-  /** Whether a server reported a safety halt, and none with foreign data took part in one. */
-  readonly hasHalted: boolean;
-  /** Whether members are out at the end, and all of them were given foreign data or another server's identity. */
+  /** Absent without a halt, and if a server with foreign data took part in one. */
+  readonly halt?: HaltEvidence;
+  /** The outages without the clients of foreign members, and the times in which a quorum needed such a member. */
+  readonly withoutForeign?: Outages;
+  /** Whether members are out at the end, and all of them have another ensemble's data or another server's identity. */
   readonly areOnlyForeignOut: boolean;
   /** The drill's own figures. Lower is better. A name that ends in " ms" is a time. */
   readonly figures: Readonly<Record<string, number>>;
@@ -45,9 +67,11 @@ export const FLAWLESS: DrillOutcome = {
   sessions: 0,
   sessionsLost: 0,
   longestOutageMs: 0,
-  foreignVoteOutageMs: 0,
+  clientOutagesMs: {},
+  episodesWithLoss: [],
+  hasService: true,
+  membersOut: [],
   intervention: "nothing",
-  hasHalted: false,
   areOnlyForeignOut: false,
   figures: {},
   unmet: [],

@@ -16,6 +16,8 @@ const COLUMNS: Readonly<Record<string, (outcome: DrillOutcome) => string | numbe
   "In no file": ({ destroyed }) => totalOf(destroyed),
   "Sessions lost": ({ sessionsLost }) => sessionsLost,
   "Longest outage (s)": ({ longestOutageMs }) => (longestOutageMs / 1000).toFixed(1),
+  "Of one client (s)": ({ clientOutagesMs }) =>
+    (Math.max(0, ...Object.values(clientOutagesMs)) / 1000).toFixed(1),
   "A person restores": ({ intervention }) => (intervention === "nothing" ? "–" : intervention),
 };
 

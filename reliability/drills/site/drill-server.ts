@@ -63,6 +63,8 @@ export class DrillServer {
   isFrozen = false;
   /** Whether its process has started and not yet responded to a poll. */
   isStarting = false;
+  /** Whether it reported a safety halt at the last poll. */
+  isHalted = false;
   dataDir = "";
   readonly #place: ServerPlace;
   #faults: MachineFaults = {};
@@ -183,6 +185,10 @@ export class DrillServer {
     copyFiles(source, this.files);
   }
 
+  get flushMs(): number {
+    return this.#faults.diskDelayMs ?? 0;
+  }
+
   /** Adds faults of its clock, disk or name service, with immediate effect. */
   impair(faults: MachineFaults): void {
     this.#faults = { ...this.#faults, ...faults };
@@ -246,6 +252,7 @@ export class DrillServer {
   async mode(): Promise<string | undefined> {
     const response = await this.ask("srvr");
     if (response !== "") this.isStarting = false;
+    this.isHalted = /halted/.test(response);
     return response === ""
       ? undefined
       : (/^Mode: (leader|follower|observer|standalone)/m.exec(response)?.[1] ?? "none");

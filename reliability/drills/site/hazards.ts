@@ -1,9 +1,7 @@
 import { rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { MachineFaults } from "../../faults/bad-machine.ts";
 import type { Site } from "./site.ts";
 
-const HEALTHY: MachineFaults = { diskDelayMs: 0, nameService: "working" };
 const DISK_BYTES = 2 ** 31;
 
 /** The troubles of machines and networks. Each lasts until {@link heal}. */
@@ -74,7 +72,8 @@ export class Hazards {
       this.#site.namespaces.resizeDisk(disk, DISK_BYTES);
       rmSync(join(disk, "filler"), { force: true });
     }
-    for (const server of this.#site.servers.values()) server.impair(HEALTHY);
+    for (const server of this.#site.servers.values())
+      server.impair({ diskDelayMs: this.#site.flushMs, nameService: "working" });
     this.#senders.clear();
     this.#fullDisks.clear();
   }

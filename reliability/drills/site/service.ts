@@ -3,7 +3,7 @@ import type { DrillServer } from "./drill-server.ts";
 
 /** A poll connects to every server, which competes with their startup for the CPU. */
 const POLL_MS = 250;
-/** How long a process may take to open its client port. The patience begins after that, so it excludes a slow JVM. */
+/** How long a process may take to open its client port. The deadline begins after that, so it excludes a slow JVM. */
 const STARTUP_MS = 60_000;
 
 /** Polls until `probe` returns something other than undefined or false. Returns undefined when the time is up. */
@@ -22,7 +22,7 @@ export async function within<T>(
 
 export const isServing = (mode: string | undefined): boolean => mode !== undefined && mode !== "none";
 
-const isActive = ({ isWanted, isFrozen }: DrillServer): boolean => isWanted && !isFrozen;
+export const isActive = ({ isWanted, isFrozen }: DrillServer): boolean => isWanted && !isFrozen;
 
 /** Whether the operator can expect service from these members. */
 export function hasActiveMajority(
@@ -45,7 +45,7 @@ export function needsForeignVote(members: readonly DrillServer[]): boolean {
 export async function awaitService(
   members: readonly DrillServer[],
   awaited: readonly DrillServer[],
-  patienceMs: number,
+  deadlineMs: number,
 ): Promise<boolean> {
   const results = awaited.filter(isActive).map(async (server) => {
     await within(STARTUP_MS, async () => !server.isRunning || (await server.mode()) !== undefined);
@@ -53,5 +53,5 @@ export async function awaitService(
   await Promise.all(results);
   const allServe = async (): Promise<boolean> =>
     (await Promise.all(awaited.filter(isActive).map((server) => server.mode()))).every(isServing);
-  return (await within(hasActiveMajority(members) ? patienceMs : 0, allServe)) ?? false;
+  return (await within(hasActiveMajority(members) ? deadlineMs : 0, allServe)) ?? false;
 }

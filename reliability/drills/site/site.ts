@@ -3,15 +3,17 @@ import { join } from "node:path";
 import { freePort } from "../../../test/support/free-port.ts";
 import { BadMachine, compileBadMachine } from "../../faults/bad-machine.ts";
 import { isIsolated, Namespaces } from "../../faults/namespaces.ts";
+import { probeForever } from "../load/health-check.ts";
 import { BASELINE, type DrilledProduct, productOf } from "../products.ts";
 import type { ConfigEntries, DrillSetup } from "../setup.ts";
 import { type DrillPorts, DrillServer } from "./drill-server.ts";
 
-/** Short ticks and small files keep a drill cheap. The limits in ticks leave room for a busy machine. */
+/** The timing of conf/zoo_sample.cfg. Small log files keep a drill cheap. */
 const CONFIG: ConfigEntries = {
-  tickTime: 200,
-  initLimit: 25,
-  syncLimit: 15,
+  tickTime: 2000,
+  initLimit: 10,
+  syncLimit: 5,
+  "autopurge.purgeInterval": 1,
   maxSessionTimeout: 3_600_000,
   maxClientCnxns: 0,
   preAllocSize: 64,
@@ -30,7 +32,9 @@ export interface RunSettings {
   /** For files that all runs of one command share. */
   readonly cache: string;
   /** How long the operator waits for servers that are up to serve. */
-  readonly patienceMs: number;
+  readonly deadlineMs: number;
+  /** How long every flush takes at least. */
+  readonly flushMs: number;
 }
 
 /** The machines of a drill. Each has its own address and disk where namespaces are allowed, and shares them otherwise. */
@@ -45,6 +49,11 @@ export class Site {
     this.setup = setup;
     this.settings = settings;
     this.#namespaces = isIsolated() ? new Namespaces(settings.directory, []) : undefined;
+  }
+
+  /** How long a flush takes on a disk without a hazard. */
+  get flushMs(): number {
+    return Math.max(this.settings.flushMs, this.setup.flushMs ?? 0);
   }
 
   get namespaces(): Namespaces {
@@ -91,6 +100,8 @@ export class Site {
       ...(setup.reconfig ? { reconfigEnabled: true, standaloneEnabled: false } : {}),
       ...setup.config,
     });
+    server.impair({ diskDelayMs: this.flushMs });
+    void probeForever(server, setup.isIdle !== true);
     this.servers.set(id, server);
     this.resolve(`zk${id}.test`, [host]);
     return server;

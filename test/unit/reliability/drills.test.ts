@@ -8,6 +8,7 @@ import { generatePlan } from "../../../reliability/drills/generator/generate.ts"
 import { type DrillPlan, sourceOf } from "../../../reliability/drills/generator/plan.ts";
 import { shrinkPlan } from "../../../reliability/drills/generator/shrink-plan.ts";
 import { writesInFiles } from "../../../reliability/drills/load/ledger.ts";
+import { OutageMeter } from "../../../reliability/drills/load/outage-meter.ts";
 import { compareOutcomes, DRILL_EXCEPTIONS } from "../../../reliability/drills/results/compare.ts";
 import { type DrillOutcome, FLAWLESS } from "../../../reliability/drills/results/outcome.ts";
 import { REPOSITORY } from "../../support/repository/root.ts";
@@ -26,6 +27,7 @@ describe("the comparison with Apache", () => {
     ["destroyed", { destroyed: scripted(1) }],
     ["sessions", { sessionsLost: 1 }],
     ["time", { longestOutageMs: 2001 }],
+    ["time", { clientOutagesMs: { 1: 2001, 2: 0 } }],
     ["intervention", { intervention: "a member" }],
   ])("fails on %s, unless Apache does as badly", (shortfall, result) => {
     expect(shortfalls(result)).toEqual([shortfall]);
@@ -38,9 +40,22 @@ describe("the comparison with Apache", () => {
     expect(shortfalls({ longestOutageMs: 14_001 }, { longestOutageMs: 10_000 })).toEqual(["time"]);
   });
 
-  test("counts scripted writes exactly, but not those of the load", () => {
+  test("counts scripted writes exactly, and those of the load with a tolerance", () => {
     expect(shortfalls({ unserved: scripted(11) }, { unserved: scripted(10) })).toEqual(["unserved"]);
-    expect(shortfalls({ unserved: load(11) }, { unserved: load(10) })).toEqual([]);
+    expect(shortfalls({ unserved: load(42) }, { unserved: load(10) })).toEqual([]);
+    expect(shortfalls({ unserved: load(43) }, { unserved: load(10) })).toEqual(["unserved"]);
+  });
+
+  test("pairs the clients by rank, so that one long outage hides no other", () => {
+    const apache = { clientOutagesMs: { 1: 16_000, 2: 500 } };
+    expect(shortfalls({ clientOutagesMs: { 1: 500, 2: 16_000 } }, apache)).toEqual([]);
+    expect(shortfalls({ clientOutagesMs: { 1: 9000, 2: 16_000 } }, apache)).toEqual(["time"]);
+  });
+
+  test("compares an outage that a person ended, but not one that never ended on Apache", () => {
+    const ours = { intervention: "the service", longestOutageMs: 600_000 } as const;
+    expect(shortfalls(ours, { intervention: "the service" })).toEqual(["time"]);
+    expect(shortfalls(ours, { intervention: "the service", hasService: false })).toEqual([]);
   });
 
   test("fails if the steps fail on either product, or a drill's own figure or expectation does", () => {
@@ -49,13 +64,29 @@ describe("the comparison with Apache", () => {
     expect(shortfalls({ unmet: ["no halt"] })).toEqual(["expectation"]);
   });
 
-  test("excuses a halt only where Apache loses writes, and never excuses a destroyed write", () => {
-    const halted = { hasHalted: true, intervention: "the service", unserved: scripted(50) } as const;
-    expect(shortfalls(halted)).toEqual(["unserved", "intervention"]);
-    expect(shortfalls(halted, { unserved: scripted(20) })).toEqual([]);
-    expect(shortfalls({ ...halted, destroyed: scripted(1) }, { unserved: scripted(20) })).toEqual([
-      "destroyed",
-    ]);
+  describe("a safety halt", () => {
+    const otherwise = { longestOutageMs: 0, clientOutagesMs: {}, sessionsLost: 0 };
+    const halt = { episodes: [1], isCurrent: true, otherwise };
+    const halted = { halt, intervention: "the service", unserved: scripted(50), sessionsLost: 9 } as const;
+    const apache = { unserved: scripted(20), episodesWithLoss: [1] };
+
+    test("is excused only if Apache loses writes in the same episode", () => {
+      expect(shortfalls(halted, apache)).toEqual([]);
+      expect(shortfalls(halted, { ...apache, episodesWithLoss: [2] })).toEqual([
+        "unserved",
+        "sessions",
+        "intervention",
+      ]);
+    });
+
+    test.each<[string, Partial<DrillOutcome>]>([
+      ["destroyed", { destroyed: scripted(1) }],
+      ["unserved", { halt: { ...halt, isCurrent: false } }],
+      ["sessions", { halt: { ...halt, otherwise: { ...otherwise, sessionsLost: 1 } } }],
+      ["time", { halt: { ...halt, otherwise: { ...otherwise, longestOutageMs: 9000 } } }],
+    ])("does not excuse %s outside the halt", (shortfall, result) => {
+      expect(shortfalls({ ...halted, ...result }, apache)).toEqual([shortfall]);
+    });
   });
 
   test("excuses a foreign member only while the others serve", () => {
@@ -63,21 +94,34 @@ describe("the comparison with Apache", () => {
     expect(shortfalls({ areOnlyForeignOut: true, intervention: "the service" })).toEqual(["intervention"]);
   });
 
-  test("excuses a member that stays out with writes that Apache destroys", () => {
-    expect(shortfalls({ intervention: "a member" }, { destroyed: scripted(1) })).toEqual([]);
+  test("excuses no other member that stays out, even if Apache destroys writes", () => {
+    expect(shortfalls({ intervention: "a member" }, { destroyed: scripted(1) })).toEqual(["intervention"]);
   });
 
   test("excuses only the part of an outage in which a quorum needed a foreign member", () => {
-    expect(shortfalls({ longestOutageMs: 9000, foreignVoteOutageMs: 8000 })).toEqual([]);
-    expect(shortfalls({ longestOutageMs: 9000, foreignVoteOutageMs: 1000 })).toEqual(["time"]);
+    expect(
+      shortfalls({ longestOutageMs: 9000, withoutForeign: { longestOutageMs: 1000, clientOutagesMs: {} } }),
+    ).toEqual([]);
+    expect(
+      shortfalls({ longestOutageMs: 9000, withoutForeign: { longestOutageMs: 8000, clientOutagesMs: {} } }),
+    ).toEqual(["time"]);
   });
 
   test("has exactly the exceptions that the manual lists", () => {
     const page = readFileSync(join(REPOSITORY, "docs/compatibility.md"), "utf8");
     const section = page.split("\n## ").find((each) => each.includes("| Exception |"))!;
     const listed = [...section.matchAll(/^\| \*(.+?)\* \|/gm)].map(([, name]) => name);
-    expect(listed).toEqual(DRILL_EXCEPTIONS.map(({ name }) => name));
+    expect(listed.sort()).toEqual(DRILL_EXCEPTIONS.map(({ name }) => name).sort());
   });
+});
+
+test("an outage is measured for each client, and not while the load is paused", () => {
+  const meter = new OutageMeter();
+  meter.mark(0, [1, 2]);
+  for (const nowMs of [100, 200, 300]) meter.mark(nowMs, [1]);
+  meter.pause(350);
+  meter.mark(9000, [1, 2]);
+  expect(meter.read(9050)).toEqual({ longestOutageMs: 100, clientOutagesMs: { 1: 100, 2: 350 } });
 });
 
 test("a write is found in any file of a disk, even in a compressed snapshot that was cut short", () => {

@@ -1,0 +1,85 @@
+// Leader changes and pauses while flushes are slow, where a timeout that Apache lacks could cause the outage.
+import type { Drill } from "../drill.ts";
+import type { Operator } from "../operator.ts";
+
+/** Long enough for a session that the fault has cost to expire. */
+const AFTERMATH_MS = 6000;
+
+async function slowAllDisks(op: Operator, flushMs: number): Promise<void> {
+  for (const id of op.ids) op.hazards.slowDisk(id, flushMs);
+  await op.wait(2 * flushMs);
+}
+
+async function pauseFor(op: Operator, ms: number, ...ids: number[]): Promise<void> {
+  op.freeze(...ids);
+  await op.wait(ms);
+  op.thaw(...ids);
+}
+
+/** Keeps the faults in place until a write succeeds, because the end of a drill heals them. */
+async function awaitRecovery(op: Operator): Promise<void> {
+  await op.write(1);
+  await op.wait(AFTERMATH_MS);
+}
+
+export const DRILLS: readonly Drill[] = [
+  {
+    name: "leader-stops-during-disk-stall",
+    summary: "The leader is stopped while the disks of both followers stall for 3 s.",
+    isQuick: true,
+    // Rare writes leave the followers up to date, so that the leader transfers its role.
+    writeIntervalMs: 1000,
+    async run(op) {
+      const leader = await op.leader();
+      await op.wait(400);
+      for (const id of await op.followers()) op.hazards.slowDisk(id, 60_000);
+      await Promise.all([op.stop(leader), op.wait(3000).then(() => op.hazards.heal())]);
+      await awaitRecovery(op);
+    },
+  },
+  {
+    name: "leader-stops-on-slow-disks",
+    summary: "The leader is stopped while every flush takes 0.8 s.",
+    async run(op) {
+      await slowAllDisks(op, 800);
+      await op.stop(await op.leader());
+      await awaitRecovery(op);
+    },
+  },
+  {
+    name: "leader-pauses-on-slow-disks",
+    summary: "The leader pauses for 2 s while every flush takes 1 s.",
+    async run(op) {
+      await slowAllDisks(op, 1000);
+      await pauseFor(op, 2000, await op.leader());
+      await awaitRecovery(op);
+      // Whether a pause of 2 s disconnects a session of 4 s depends on the moment of its last ping.
+      const groups = op.groups.filter(({ timeoutMs }) => timeoutMs > 4000);
+      op.measure(
+        "clients disconnected",
+        groups.reduce((sum, group) => sum + group.disconnected, 0),
+      );
+    },
+  },
+  {
+    name: "leader-dies-on-slow-disks",
+    summary: "The leader is killed while every flush takes 2.6 s, and initLimit is 10 s.",
+    config: { initLimit: 5 },
+    async run(op) {
+      await slowAllDisks(op, 2600);
+      await op.kill(await op.leader());
+      await awaitRecovery(op);
+    },
+  },
+  {
+    name: "last-follower-pauses",
+    summary: "One member is down, and the other follower pauses for 8 s.",
+    async run(op) {
+      const [down, paused] = (await op.followers()) as [number, number];
+      await op.stop(down);
+      await op.wait(2000);
+      await pauseFor(op, 8000, paused);
+      await awaitRecovery(op);
+    },
+  },
+];
