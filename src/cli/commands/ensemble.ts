@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ConfigError } from "../../config/config-error.ts";
+import { rememberMembers } from "../../monitor/remembered-members.ts";
 import { stopSignals } from "../end-on-signal.ts";
 import { chooseAdminPort, choosePorts, requireFree } from "../ensemble/choose-ports.ts";
 import {
@@ -12,10 +13,9 @@ import {
 } from "../ensemble/ensemble-directory.ts";
 import type { LocalProxy } from "../ensemble/local-proxy.ts";
 import { MemberProcess } from "../ensemble/member-process.ts";
-import { addressesOf } from "../frame/admin-discovery.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import type { Invocation } from "../frame/definition.ts";
-import { rememberMembers } from "../frame/remembered-members.ts";
+import { addressesOf } from "../frame/members.ts";
 import { serverVariableHint } from "../local-settings.ts";
 import type { Output } from "../output.ts";
 import { SERVER_MAIN, serverProgram, serverScript } from "../server-command.ts";

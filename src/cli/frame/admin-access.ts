@@ -1,11 +1,12 @@
 import { type AdminIdentity, fetchCommand } from "../../admin/http/admin-client.ts";
 import { formatAddress } from "../../client/connect-string.ts";
+import { discoverAdmin } from "../../monitor/admin-discovery.ts";
 import { pemIdentity } from "../../monitor/remote-member.ts";
 import type { Variables } from "../script-environment.ts";
-import { addressesOf, discoverAdmin } from "./admin-discovery.ts";
 import { CliError } from "./cli-error.ts";
 import { credentialsOf, pemOf, serverOf, transportOptionsOf } from "./connection.ts";
 import type { AdminFlags } from "./flags.ts";
+import { addressesOf } from "./members.ts";
 
 const DEFAULT_PORT = 8080;
 const PROBE_TIMEOUT_MS = 2000;

@@ -1,16 +1,26 @@
-import { formatAddress, parseConnectString } from "../../client/connect-string.ts";
+import { formatAddress, parseConnectString, type ServerAddress } from "../../client/connect-string.ts";
+import { MisuseError } from "../../client/errors.ts";
 import type { ConnectOptions } from "../../client/index.ts";
+import { discoverAdmin } from "../../monitor/admin-discovery.ts";
+import { EnsembleMembers, type MemberSearch } from "../../monitor/ensemble-members.ts";
 import type { MemberEndpoints } from "../../monitor/remote-member.ts";
 import { BadInputError } from "../../tools/doctor/check.ts";
 import { printable } from "../../tools/printable.ts";
 import { fileProblem } from "../file-problems.ts";
 import type { Output } from "../output.ts";
 import type { Variables } from "../script-environment.ts";
-import { addressesOf, discoverAdmin } from "./admin-discovery.ts";
 import { CliError } from "./cli-error.ts";
 import { connectOptionsOf, serverOf, transportOptionsOf } from "./connection.ts";
-import { EnsembleMembers, type MemberSearch } from "./ensemble-members.ts";
 import type { AdminFlags } from "./flags.ts";
+
+/** The servers of a connect string, without its chroot. @throws CliError */
+export function addressesOf(connectString: string): readonly ServerAddress[] {
+  try {
+    return parseConnectString(connectString).servers;
+  } catch (error) {
+    throw error instanceof MisuseError ? new CliError(error.message) : error;
+  }
+}
 
 /** The connect string of a command that takes it as an argument or as `--server`. @throws CliError */
 export function serversOf(argument: string | undefined, flags: AdminFlags, variables: Variables): string {

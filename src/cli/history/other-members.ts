@@ -2,10 +2,10 @@ import type { Client } from "../../client/client.ts";
 import { connectLazily } from "../../client/connect.ts";
 import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
 import type { ConnectOptions } from "../../client/options.ts";
+import { EnsembleMembers } from "../../monitor/ensemble-members.ts";
 import type { ChangeLine } from "../../protocol/history.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
-import { addressesOf } from "../frame/admin-discovery.ts";
-import { EnsembleMembers } from "../frame/ensemble-members.ts";
+import { addressesOf } from "../frame/members.ts";
 import type { QueryHistory } from "./historical-context.ts";
 
 type Origin = Pick<ChangeLine, "users" | "addresses" | "clientName">;

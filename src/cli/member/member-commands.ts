@@ -17,11 +17,11 @@ import { memberAt } from "../../monitor/remote-member.ts";
 import { zxidText, zxidToHex } from "../../protocol/zxid.ts";
 import { isWildcardHost } from "../../server/ensemble/wildcard-hosts.ts";
 import { MemberEditor } from "../../server/joining/member-editor.ts";
-import { addressesOf } from "../frame/admin-discovery.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { SessionFlags } from "../frame/flags.ts";
+import { addressesOf } from "../frame/members.ts";
 import { printResult } from "../output.ts";
 
 /** The flags of `menagerie member`. */

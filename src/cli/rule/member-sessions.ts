@@ -2,15 +2,15 @@ import { readRules } from "../../actions/rules.ts";
 import type { Client } from "../../client/client.ts";
 import { connect } from "../../client/connect.ts";
 import { ZooKeeperError } from "../../client/errors.ts";
+import { EnsembleMembers } from "../../monitor/ensemble-members.ts";
 import { coverageWarning } from "../../monitor/rule-coverage.ts";
 import { membershipIn } from "../../monitor/server-state.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
-import { addressesOf } from "../frame/admin-discovery.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
-import { EnsembleMembers } from "../frame/ensemble-members.ts";
 import type { SessionFlags } from "../frame/flags.ts";
+import { addressesOf } from "../frame/members.ts";
 
 const TIMEOUT_MS = 15_000;
 const MEMBER_TIMEOUT_MS = 5_000;

@@ -8,8 +8,8 @@ import { findLeader, findServer } from "../../../src/cli/backup/find-server.ts";
 import { RemoteServer } from "../../../src/cli/backup/remote-server.ts";
 import { adminAccessOf } from "../../../src/cli/frame/admin-access.ts";
 import { callAdmin } from "../../../src/cli/frame/admin-call.ts";
-import { discoverAdmin } from "../../../src/cli/frame/admin-discovery.ts";
 import { adminListOf } from "../../../src/cli/frame/members.ts";
+import { discoverAdmin } from "../../../src/monitor/admin-discovery.ts";
 
 async function listening(server: Server): Promise<number> {
   await once(server.listen(0, "127.0.0.1"), "listening");

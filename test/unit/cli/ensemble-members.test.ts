@@ -7,8 +7,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { performance } from "../../../src/base/real-time.ts";
-import { EnsembleMembers, type MemberSearch } from "../../../src/cli/frame/ensemble-members.ts";
-import { rememberedMembers, rememberMembers } from "../../../src/cli/frame/remembered-members.ts";
+import { EnsembleMembers, type MemberSearch } from "../../../src/monitor/ensemble-members.ts";
+import { rememberedMembers, rememberMembers } from "../../../src/monitor/remembered-members.ts";
 
 const host = "127.0.0.1";
 

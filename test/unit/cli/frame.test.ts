@@ -5,10 +5,10 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { formatTable } from "../../../src/base/table.ts";
 import { splitLine } from "../../../src/cli/completion/split-line.ts";
 import { PROGRAM } from "../../../src/cli/definitions/index.ts";
-import { adminUrlOf } from "../../../src/cli/frame/admin-discovery.ts";
 import { credentialsOf, pemOf, serverOf } from "../../../src/cli/frame/connection.ts";
 import type { CommandDefinition } from "../../../src/cli/frame/definition.ts";
 import { runCommandLine } from "../../../src/cli/frame/run-command-line.ts";
+import { adminUrlOf } from "../../../src/monitor/admin-discovery.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 
 function commandsOf(command: CommandDefinition, names: string[] = []): [string, CommandDefinition][] {

@@ -1,8 +1,9 @@
-import { shared } from "../../base/pacing.ts";
-import { performance } from "../../base/real-time.ts";
-import { formatAddress, type ServerAddress } from "../../client/connect-string.ts";
-import type { ConnectOptions } from "../../client/options.ts";
-import { ignoreFailure } from "../../monitor/commands.ts";
+import { shared } from "../base/pacing.ts";
+import { performance } from "../base/real-time.ts";
+import { formatAddress, type ServerAddress } from "../client/connect-string.ts";
+import type { ConnectOptions } from "../client/options.ts";
+import { discoverAdmin } from "./admin-discovery.ts";
+import { ignoreFailure } from "./commands.ts";
 import {
   addressKey,
   type LocatedMember,
@@ -10,12 +11,10 @@ import {
   otherMembers,
   readListing,
   type ServerListing,
-} from "../../monitor/find-members.ts";
-import type { Member } from "../../monitor/member.ts";
-import { type MemberEndpoints, memberAt } from "../../monitor/remote-member.ts";
-import type { Variables } from "../script-environment.ts";
-import { discoverAdmin } from "./admin-discovery.ts";
+} from "./find-members.ts";
+import type { Member } from "./member.ts";
 import { rememberedMembers, rememberMembers } from "./remembered-members.ts";
+import { type MemberEndpoints, memberAt } from "./remote-member.ts";
 
 /** How often a running command looks for new members, and for AdminServers that have appeared or moved. */
 const REFRESH_MS = 10_000;
@@ -23,7 +22,7 @@ const REFRESH_MS = 10_000;
 /** How {@link EnsembleMembers} reaches the servers. */
 export interface MemberSearch {
   readonly client: ConnectOptions;
-  readonly variables: Variables;
+  readonly variables: NodeJS.ProcessEnv;
   /** The value of `--admin`. It describes the named servers, and `none` or a single port applies to all. */
   readonly admin?: string | undefined;
   /** Whether a session may be opened to read the members of a server that reports them in no other way. */

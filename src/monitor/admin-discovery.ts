@@ -1,12 +1,10 @@
-import { fetchCommand } from "../../admin/http/admin-client.ts";
-import { isLoopback } from "../../base/hosts.ts";
-import { sleep } from "../../base/real-time.ts";
-import { formatAddress, parseConnectString, type ServerAddress } from "../../client/connect-string.ts";
-import { MisuseError } from "../../client/errors.ts";
-import type { ConnectOptions } from "../../client/options.ts";
-import { memberAt, pemIdentity } from "../../monitor/remote-member.ts";
-import { ADMIN_INSTANCE_PATH, ADMIN_WORD, type AdminLocation } from "../../protocol/admin-location.ts";
-import { CliError } from "./cli-error.ts";
+import { fetchCommand } from "../admin/http/admin-client.ts";
+import { isLoopback } from "../base/hosts.ts";
+import { sleep } from "../base/real-time.ts";
+import { formatAddress, type ServerAddress } from "../client/connect-string.ts";
+import type { ConnectOptions } from "../client/options.ts";
+import { ADMIN_INSTANCE_PATH, ADMIN_WORD, type AdminLocation } from "../protocol/admin-location.ts";
+import { memberAt, pemIdentity } from "./remote-member.ts";
 
 /** The URL of a server's admin commands, or the reason why there is none. */
 export type Discovery =
@@ -16,15 +14,6 @@ export type Discovery =
 /** The AdminServer starts shortly after the client port. */
 const STARTING = { attempts: 50, pauseMs: 100 };
 const CONFIRM_TIMEOUT_MS = 5000;
-
-/** The servers of a connect string, without its chroot. @throws CliError */
-export function addressesOf(connectString: string): readonly ServerAddress[] {
-  try {
-    return parseConnectString(connectString).servers;
-  } catch (error) {
-    throw error instanceof MisuseError ? new CliError(error.message) : error;
-  }
-}
 
 /** Queries a server on its client port for the location of its AdminServer. No credentials are sent. */
 export async function discoverAdmin(server: ServerAddress, client: ConnectOptions): Promise<Discovery> {

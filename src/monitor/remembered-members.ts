@@ -2,12 +2,11 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { formatAddress, parseConnectString, type ServerAddress } from "../../client/connect-string.ts";
-import { addressKey } from "../../monitor/find-members.ts";
-import type { Variables } from "../script-environment.ts";
+import { formatAddress, parseConnectString, type ServerAddress } from "../client/connect-string.ts";
+import { addressKey } from "./find-members.ts";
 
 /** Stores the addresses under each of them. A cache that cannot be written only costs this convenience. */
-export function rememberMembers(members: readonly ServerAddress[], variables: Variables): void {
+export function rememberMembers(members: readonly ServerAddress[], variables: NodeJS.ProcessEnv): void {
   const text = members.map(formatAddress).sort().join(",");
   for (const member of members.length > 1 ? members : []) {
     const file = fileOf(member, variables);
@@ -24,7 +23,10 @@ export function rememberMembers(members: readonly ServerAddress[], variables: Va
 }
 
 /** The addresses that were last seen together with this one. They may be outdated. */
-export function rememberedMembers(server: ServerAddress, variables: Variables): readonly ServerAddress[] {
+export function rememberedMembers(
+  server: ServerAddress,
+  variables: NodeJS.ProcessEnv,
+): readonly ServerAddress[] {
   const file = fileOf(server, variables);
   try {
     return file === undefined ? [] : parseConnectString(readFileSync(file, "utf8").trim()).servers;
@@ -35,7 +37,7 @@ export function rememberedMembers(server: ServerAddress, variables: Variables): 
 
 function fileOf(
   server: ServerAddress,
-  { XDG_CACHE_HOME, LOCALAPPDATA, HOME }: Variables,
+  { XDG_CACHE_HOME, LOCALAPPDATA, HOME }: NodeJS.ProcessEnv,
 ): string | undefined {
   const cache = XDG_CACHE_HOME || LOCALAPPDATA || (HOME && join(HOME, ".cache"));
   const name = createHash("sha256").update(addressKey(server)).digest("hex").slice(0, 32);
