@@ -1,4 +1,4 @@
-import type { Better } from "./statistics.ts";
+import type { Better } from "../test/support/figures/statistics.ts";
 
 /** One figure that a workload measures. */
 export interface Metric {

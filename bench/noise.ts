@@ -1,5 +1,5 @@
 import { cpus } from "node:os";
-import { otherProgramsSeconds, stealSeconds } from "./proc.ts";
+import { otherProgramsSeconds, stealSeconds } from "../test/support/processes/proc.ts";
 import type { Caveats } from "./report.ts";
 
 const POLL_INTERVAL_MS = 3000;

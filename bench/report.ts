@@ -1,6 +1,6 @@
 import { formatTable } from "../src/base/table.ts";
+import { median, medianRatio, pairRatios, ratio, spread } from "../test/support/figures/statistics.ts";
 import type { Metric } from "./metric.ts";
-import { median, medianRatio, pairRatios, ratio, spread } from "./statistics.ts";
 
 /** The implementations that we compare with: Apache's server or its Java client, and the two npm clients. */
 const COMPETITORS = ["apache", "native", "javascript"] as const;

@@ -1,4 +1,4 @@
-import { compilerThreads, processCpuSeconds } from "./proc.ts";
+import { compilerThreads, processCpuSeconds } from "../test/support/processes/proc.ts";
 import type { Column, Figures } from "./report.ts";
 
 /** A JVM counts as warm when its JIT compilers use less than this share of its CPU time. */

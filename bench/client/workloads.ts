@@ -1,5 +1,5 @@
+import { processMemory } from "../../test/support/processes/proc.ts";
 import type { BenchContext } from "../bench-context.ts";
-import { processMemory } from "../proc.ts";
 import { inTurns, warmUp } from "../rounds.ts";
 import { CPU_COST, type Measured, RATE, RESIDENT, type Workload } from "../workloads.ts";
 import { ClientProcess, LIBRARIES, type LibraryName, LOCKS } from "./client-process.ts";

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Command, InvalidArgumentError } from "commander";
 import { type Client, connect } from "../../src/client/index.ts";
-import { median } from "../statistics.ts";
+import { median } from "../../test/support/figures/statistics.ts";
 import { writeLogs } from "./write-logs.ts";
 
 const { gib, znodes, dataBytes, rounds, dir } = new Command("history-bench")

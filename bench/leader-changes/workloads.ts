@@ -1,14 +1,14 @@
 import { setTimeout as wait } from "node:timers/promises";
 import { transferCommand, WITH_ADMIN_SERVER } from "../../test/support/ensemble/transfer-command.ts";
+import { median } from "../../test/support/figures/statistics.ts";
+import { ClientProbes, COUNTS, type ProbeReport } from "../../test/support/probes/client-probes.ts";
 import type { BenchContext } from "../bench-context.ts";
 import type { Metric } from "../metric.ts";
 import type { SubjectName } from "../options.ts";
 import type { Figures } from "../report.ts";
 import { shown } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import { median } from "../statistics.ts";
 import { cost, type Measured, type Workload } from "../workloads.ts";
-import { ClientProbes, COUNTS, type ProbeReport } from "./client-probes.ts";
 
 type Change = "kill" | "stop" | "transfer";
 
@@ -36,7 +36,7 @@ function explain(cluster: Cluster, sessions: readonly ProbeReport[]): void {
   if (affected.length === 0) return;
   for (const { library, ports, counts } of affected)
     console.error(`  ${library} on ${ports}: ${COUNTS.map((name, i) => `${counts[i]} ${name}`).join(", ")}`);
-  for (const server of cluster.processes) console.error(server.describe());
+  for (const server of cluster.processes) console.error(server.log().slice(-3000));
 }
 
 async function changeLeader(

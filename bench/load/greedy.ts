@@ -1,6 +1,6 @@
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { GetChildrenRequest } from "../../src/protocol/records/proto.ts";
-import { forEachIndex } from "./for-each-index.ts";
+import { forEachIndex } from "../../test/support/for-each-index.ts";
 import { Interval, wait } from "./interval.ts";
 import type { GreedyJob, LoadResult } from "./jobs.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";

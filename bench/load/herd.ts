@@ -1,5 +1,5 @@
 import { OpCode, Xid } from "../../src/protocol/opcode.ts";
-import { forEachIndex } from "./for-each-index.ts";
+import { forEachIndex } from "../../test/support/for-each-index.ts";
 import type { GrowHerdJob } from "./jobs.ts";
 import { encodeFrame, XID_AT } from "./templates.ts";
 import { type SessionKey, WireConnection } from "./wire-connection.ts";

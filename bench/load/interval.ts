@@ -1,4 +1,4 @@
-import { mainThreadSeconds, ownBusySeconds, processCpuSeconds } from "../proc.ts";
+import { mainThreadSeconds, ownBusySeconds, processCpuSeconds } from "../../test/support/processes/proc.ts";
 import type { LoadResult } from "./jobs.ts";
 import type { LatencyHistogram } from "./latency-histogram.ts";
 

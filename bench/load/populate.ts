@@ -1,6 +1,6 @@
 import { writeMultiRequest } from "../../src/protocol/multi.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
-import { forEachIndex } from "./for-each-index.ts";
+import { forEachIndex } from "../../test/support/for-each-index.ts";
 import type { TreeJob } from "./jobs.ts";
 import { SetupClient } from "./setup-client.ts";
 import { createTemplate, encodeFrame, OPEN_ACL, taggedData } from "./templates.ts";

@@ -1,18 +1,18 @@
 import { setTimeout as wait } from "node:timers/promises";
+import { median } from "../../test/support/figures/statistics.ts";
+import { COUNTS } from "../../test/support/probes/client-probes.ts";
+import { type Disturbance, inAll, MovingClients } from "../../test/support/probes/moving-clients.ts";
+import { processMemory } from "../../test/support/processes/proc.ts";
 import { ProxyProcess } from "../../test/support/servers/proxy-process.ts";
 import type { BenchContext } from "../bench-context.ts";
-import { COUNTS } from "../leader-changes/client-probes.ts";
 import type { Load } from "../load/jobs.ts";
 import { LoadProcess, type LoadTarget } from "../load-process.ts";
 import type { SubjectName } from "../options.ts";
-import { processMemory } from "../proc.ts";
 import type { Figures } from "../report.ts";
 import { inTurns, shown, warmUp } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import { median } from "../statistics.ts";
 import { DEEP } from "../suites/loads.ts";
 import { CPU_COST, cost, type Measured, P50, RATE, RESIDENT, type Workload } from "../workloads.ts";
-import { type Disturbance, inAll, MovingClients } from "./moving-clients.ts";
 
 /** How long the load runs before each fault. The proxy begins to rebalance a second after a server has returned. */
 const RUN_IN_MS = 1200;

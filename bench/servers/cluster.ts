@@ -1,19 +1,17 @@
-import { readdirSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
-import { prepareMember, type ServerLine, serverLines } from "../../test/support/ensemble/ensemble-files.ts";
-import { freePort } from "../../test/support/free-port.ts";
-import { fourLetterWord } from "../../test/support/servers/apache.ts";
+import { EnsembleProcesses } from "../../test/support/ensemble/ensemble.ts";
+import { processMemory } from "../../test/support/processes/proc.ts";
+import type { ServerProcess } from "../../test/support/servers/server-process.ts";
 import { output } from "../machine.ts";
 import type { BenchOptions, SubjectName } from "../options.ts";
 import { plantTree } from "./big-tree.ts";
 import type { ClusterShape, Settings } from "./cluster-shape.ts";
+import { discard, STOP_TIMEOUT_MS, settle } from "./process-probes.ts";
 import { awaitHandshake } from "./ready-probe.ts";
-import { ServerProcess, settle } from "./server-process.ts";
 import { sideOf } from "./sides.ts";
 
 const SERVING_TIMEOUT_MS = 180_000;
-const POLL_INTERVAL_MS = 100;
 const MIB = 1024 * 1024;
 
 /** The settings for both products. Everything else keeps its default, including fsync and the snapshot frequency. */
@@ -27,29 +25,16 @@ const COMMON: Settings = {
   "4lw.commands.whitelist": "srvr,mntr",
 };
 
-interface Member {
-  readonly port: number;
-  readonly directory: string;
-  readonly process: ServerProcess;
-}
-
-async function freeLines(servers: number): Promise<ServerLine[]> {
-  const lines: ServerLine[] = [];
-  for (let sid = 1; sid <= servers; sid++) {
-    const ports = { client: await freePort(), quorum: await freePort(), election: await freePort() };
-    lines.push({ sid, role: "participant", ...ports });
-  }
-  return lines;
-}
-
-/** A standalone server or an ensemble on this machine, ours or Apache's. Disposing of it deletes its data. */
+/** The measurements of a standalone server or an ensemble, ours or Apache's. Disposing of it deletes its data. */
 export class Cluster implements AsyncDisposable {
   /** How long the last start took, from spawning until every server was serving, in ms. */
   startMs = 0;
-  #members: readonly Member[];
+  readonly ensemble: EnsembleProcesses;
+  readonly processes: ServerProcess[];
 
-  private constructor(members: readonly Member[]) {
-    this.#members = members;
+  private constructor(ensemble: EnsembleProcesses) {
+    this.ensemble = ensemble;
+    this.processes = [...ensemble.members];
   }
 
   /** Prepares a directory for each server in `scratch`, and resolves when all of them serve. */
@@ -59,37 +44,25 @@ export class Cluster implements AsyncDisposable {
     options: BenchOptions,
     scratch: string,
   ): Promise<Cluster> {
-    const lines = await freeLines(shape.servers);
-    const peers = shape.servers > 1 ? serverLines(lines) : {};
-    const members: Member[] = [];
-    for (const { sid, client: port } of lines) {
-      const directory = join(scratch, `${name}-${port}`);
-      const dataDir = prepareMember(directory, sid);
-      if (shape.znodes) plantTree(dataDir, shape.znodes);
-      const side = await sideOf(name, options, shape);
-      const own = { tickTime: options.tick, dataDir, clientPort: port };
-      const settings = Object.entries({ ...COMMON, ...own, ...peers, ...side.settings, ...shape.settings });
-      const configFile = join(directory, "zoo.cfg");
-      writeFileSync(configFile, settings.map(([key, value]) => `${key}=${value}\n`).join(""));
-      members.push({ port, directory, process: new ServerProcess([...side.command, configFile], directory) });
-    }
-    const cluster = new Cluster(members);
+    const ensemble = await EnsembleProcesses.create({
+      members: await Promise.all(Array.from({ length: shape.servers }, () => sideOf(name, options, shape))),
+      baseConfig: { ...COMMON, tickTime: options.tick, ...shape.settings },
+      scratch,
+    });
+    if (shape.znodes) for (const { dataDir } of ensemble.members) plantTree(dataDir, shape.znodes);
+    const cluster = new Cluster(ensemble);
     await cluster.startStopped();
     if (shape.servers > 1) await cluster.#putLeaderLast();
     return cluster;
   }
 
   get ports(): number[] {
-    return this.#members.map(({ port }) => port);
+    return this.processes.map(({ port }) => port);
   }
 
   /** The client port of the first server. */
   get port(): number {
     return this.ports[0]!;
-  }
-
-  get processes(): ServerProcess[] {
-    return this.#members.map(({ process }) => process);
   }
 
   processAt(port: number): ServerProcess {
@@ -102,40 +75,40 @@ export class Cluster implements AsyncDisposable {
 
   /** The resident memory of all servers together. */
   get residentMib(): number {
-    return this.processes.reduce((sum, each) => sum + each.memory().rssBytes, 0) / MIB;
+    return this.processes.reduce((sum, each) => sum + processMemory(each.pid).rssBytes, 0) / MIB;
   }
 
   /** The sum of each server's highest resident memory since its start. */
   get peakMib(): number {
-    return this.processes.reduce((sum, each) => sum + each.memory().peakRssBytes, 0) / MIB;
+    return this.processes.reduce((sum, each) => sum + processMemory(each.pid).peakRssBytes, 0) / MIB;
   }
 
   /** The disk space that the first server's data directory occupies. */
   get diskMib(): number {
-    return Number.parseInt(output("du", ["-sk", join(this.#members[0]!.directory, "data")]), 10) / 1024;
+    return Number.parseInt(output("du", ["-sk", join(this.processes[0]!.directory, "data")]), 10) / 1024;
   }
 
   /** Counts the logs or the snapshots of all servers. */
   countFiles(kind: "log" | "snapshot"): number {
-    const names = this.#members.flatMap(({ directory }) => readdirSync(join(directory, "data/version-2")));
+    const names = this.processes.flatMap(({ directory }) => readdirSync(join(directory, "data/version-2")));
     return names.filter((name) => name.startsWith(`${kind}.`)).length;
   }
 
-  async leader(): Promise<{ port: number; pid: number }> {
-    const { port, process } = this.#members[(await this.#modes()).indexOf("leader")]!;
-    return { port, pid: process.pid };
+  leader(): Promise<ServerProcess> {
+    return this.ensemble.leader();
   }
 
   /** Starts every server that is not running, and resolves when all of them serve. */
   async startStopped(): Promise<void> {
     this.#flushDisk();
     const spawnedAt = performance.now();
-    for (const each of this.processes) if (!each.isRunning) each.start();
+    for (const each of this.processes) if (!each.isRunning) each.launch();
     try {
       this.startMs = (await this.#awaitServing()) - spawnedAt;
     } catch (error) {
-      const logs = this.processes.map((each) => each.describe()).join("\n");
-      throw new Error(`a server did not start: ${(error as Error).message}\n${logs}`);
+      throw new Error(
+        `a server did not start: ${(error as Error).message}\n${await this.ensemble.describe()}`,
+      );
     }
   }
 
@@ -147,39 +120,28 @@ export class Cluster implements AsyncDisposable {
 
   /** Stops all servers with SIGTERM or SIGKILL, and keeps their data. */
   async end(how: "stop" | "kill"): Promise<void> {
-    await Promise.all(this.processes.map((each) => each[how]()));
+    await Promise.all(this.processes.map((each) => each[how](STOP_TIMEOUT_MS)));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.processes.map((each) => each.discard()));
-    for (const { directory } of this.#members) rmSync(directory, { recursive: true, force: true });
+    await Promise.all(this.processes.map(discard));
+    await this.ensemble.dispose();
   }
 
   /** The first ports get the odd connections and the single writer, so they must have the same role on both sides. */
   async #putLeaderLast(): Promise<void> {
     const { port } = await this.leader();
-    this.#members = this.#members.toSorted((a, b) => Number(a.port === port) - Number(b.port === port));
+    this.processes.sort((a, b) => Number(a.port === port) - Number(b.port === port));
   }
 
   /** Copied trees and Apache's snapshots are not synced. The kernel would write them during a later measurement. */
   #flushDisk(): void {
-    output("sync", ["-f", this.#members[0]!.directory]);
-  }
-
-  async #modes(): Promise<(string | undefined)[]> {
-    const answers = this.ports.map((port) => fourLetterWord(port, "srvr", 1000).catch(() => ""));
-    return (await Promise.all(answers)).map((answer) => /^Mode: (\S+)/m.exec(answer)?.[1]);
+    output("sync", ["-f", this.processes[0]!.directory]);
   }
 
   async #awaitServing(): Promise<number> {
-    const isAlive = (): boolean => this.processes.every(({ isRunning }) => isRunning);
-    if (this.#members.length === 1) return awaitHandshake(this.port, isAlive);
-    const deadline = performance.now() + SERVING_TIMEOUT_MS;
-    while (isAlive() && performance.now() < deadline) {
-      const modes = await this.#modes();
-      if (modes.includes("leader") && !modes.includes(undefined)) return performance.now();
-      await wait(POLL_INTERVAL_MS);
-    }
-    throw new Error(isAlive() ? `no quorum within ${SERVING_TIMEOUT_MS} ms` : "the process ended");
+    if (this.processes.length === 1) return awaitHandshake(this.port, () => this.processes[0]!.isRunning);
+    await this.ensemble.awaitServing(undefined, SERVING_TIMEOUT_MS);
+    return performance.now();
   }
 }

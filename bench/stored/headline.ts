@@ -1,4 +1,4 @@
-import { tableOf } from "../../test/docs/generated-section.ts";
+import { tableOf } from "../../test/support/repository/generated-section.ts";
 import { figureOf, figureText } from "../report.ts";
 import type { StoredResult } from "./stored-results.ts";
 import { ratioOf } from "./tables.ts";

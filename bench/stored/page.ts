@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { tableOf, withSection } from "../../test/docs/generated-section.ts";
+import { tableOf, withSection } from "../../test/support/repository/generated-section.ts";
 import { flagOf } from "../options.ts";
 import { notesOf } from "../report.ts";
 import { SUITES } from "../suites/index.ts";

@@ -1,4 +1,4 @@
-import { COUNTS } from "../leader-changes/client-probes.ts";
+import { COUNTS } from "../../test/support/probes/client-probes.ts";
 import type { MetricReport } from "../report.ts";
 import type { StoredResult } from "./stored-results.ts";
 

@@ -1,11 +1,12 @@
 import { setTimeout as wait } from "node:timers/promises";
 import { type MultiOp, writeMultiRequest } from "../../src/protocol/multi.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
+import { forEachIndex } from "../../test/support/for-each-index.ts";
 import type { BenchContext } from "../bench-context.ts";
-import { forEachIndex } from "../load/for-each-index.ts";
 import { SetupClient } from "../load/setup-client.ts";
 import { createTemplate, encodeFrame, OPEN_ACL } from "../load/templates.ts";
 import { inTurns } from "../rounds.ts";
+import { takeStallMs } from "../servers/process-probes.ts";
 import { cost, type Measured } from "../workloads.ts";
 import { requireCount } from "./long-work.ts";
 
@@ -44,7 +45,7 @@ export async function churn(context: BenchContext): Promise<Measured> {
     ]);
     await cluster.settle();
     const fullMib = cluster.residentMib;
-    await server.takeStallMs();
+    await takeStallMs(server);
     await inMultis(client, znodes, (i) =>
       i % SURVIVOR_SPACING === 0 ? [] : [{ type: OpCode.delete, path: pathOf(i), version: -1 }],
     );
@@ -52,7 +53,7 @@ export async function churn(context: BenchContext): Promise<Measured> {
     await client.close();
     await cluster.settle();
     await wait(RETURN_MS);
-    return [cluster.residentMib, fullMib, await server.takeStallMs()];
+    return [cluster.residentMib, fullMib, await takeStallMs(server)];
   });
   return {
     metrics: [cost("RSS after", "MiB"), cost("RSS before", "MiB"), cost("longest stall", "ms")],

@@ -1,8 +1,8 @@
+import { openFilesMax } from "../../test/support/processes/proc.ts";
 import type { BenchContext } from "../bench-context.ts";
 import type { Load } from "../load/jobs.ts";
 import { LoadProcess } from "../load-process.ts";
 import type { BenchOptions, SubjectName } from "../options.ts";
-import { openFilesMax } from "../proc.ts";
 import type { Figures } from "../report.ts";
 import { shown, warmUp } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";

@@ -2,14 +2,15 @@ import { JuteReader } from "../../src/protocol/jute-reader.ts";
 import { type MultiOp, readMultiResponse, writeMultiRequest } from "../../src/protocol/multi.ts";
 import { OpCode, Xid } from "../../src/protocol/opcode.ts";
 import { GetChildrenRequest, SetDataRequest, SetWatches } from "../../src/protocol/records/proto.ts";
+import { forEachIndex } from "../../test/support/for-each-index.ts";
 import type { BenchContext } from "../bench-context.ts";
-import { forEachIndex } from "../load/for-each-index.ts";
 import { leavesOf, treePath } from "../load/populate.ts";
 import { SetupClient } from "../load/setup-client.ts";
 import { createTemplate, encodeFrame, existsFrame, OPEN_ACL } from "../load/templates.ts";
 import { WireConnection } from "../load/wire-connection.ts";
 import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
+import { takeStallMs } from "../servers/process-probes.ts";
 import { cost, type Measured } from "../workloads.ts";
 
 /** The default `jute.maxbuffer`, less the fixed parts of a request. */
@@ -31,11 +32,11 @@ type LongWork = (args: {
 export async function timeAndStall(cluster: Cluster, work: () => Promise<unknown>): Promise<number[]> {
   const server = cluster.processes[0]!;
   await cluster.settle();
-  await server.takeStallMs();
+  await takeStallMs(server);
   const startMs = performance.now();
   await work();
   const tookMs = performance.now() - startMs;
-  return [tookMs, await server.takeStallMs()];
+  return [tookMs, await takeStallMs(server)];
 }
 
 export function requireCount(count: number | undefined, expected: number): void {

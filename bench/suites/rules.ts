@@ -4,6 +4,7 @@ import { type MultiOp, writeMultiRequest } from "../../src/protocol/multi.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { AuthPacket, CreateRequest } from "../../src/protocol/records/proto.ts";
 import { RULES_PATH, RULES_REPORT_PATH, type RulesReport } from "../../src/protocol/rules.ts";
+import { median } from "../../test/support/figures/statistics.ts";
 import type { BenchContext } from "../bench-context.ts";
 import type { Load } from "../load/jobs.ts";
 import { SetupClient } from "../load/setup-client.ts";
@@ -13,7 +14,6 @@ import { canPin } from "../machine.ts";
 import type { SubjectName } from "../options.ts";
 import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
-import { median } from "../statistics.ts";
 import { cost, type Measured, type Workload } from "../workloads.ts";
 import { steadyLoads } from "./loads.ts";
 

@@ -1,19 +1,17 @@
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
-import { freePort } from "../../test/support/free-port.ts";
-import { fourLetterWord } from "../../test/support/servers/apache.ts";
+import { EnsembleProcesses } from "../../test/support/ensemble/ensemble.ts";
+import { forEachIndex } from "../../test/support/for-each-index.ts";
+import { processCpuSeconds, processMemory } from "../../test/support/processes/proc.ts";
+import type { ServerProcess } from "../../test/support/servers/server-process.ts";
 import type { BenchContext } from "../bench-context.ts";
-import { forEachIndex } from "../load/for-each-index.ts";
 import { fillInMultis, verifyTree } from "../load/populate.ts";
 import { SetupClient } from "../load/setup-client.ts";
 import { setTemplate } from "../load/templates.ts";
 import type { SubjectName } from "../options.ts";
-import { processCpuSeconds } from "../proc.ts";
 import { counted } from "../report.ts";
 import { inTurns, shown } from "../rounds.ts";
+import { discard, STOP_TIMEOUT_MS } from "../servers/process-probes.ts";
 import { awaitHandshake } from "../servers/ready-probe.ts";
-import { ServerProcess } from "../servers/server-process.ts";
 import { sideOf } from "../servers/sides.ts";
 import { cost, type Measured, type Workload } from "../workloads.ts";
 
@@ -24,67 +22,23 @@ const SNAP_COUNT = 50_000;
 const TIMEOUT_MS = 600_000;
 const STEPS = ["fill", "snapshot", "restart", "follower sync"];
 
-/** One server that is first standalone and then a member. */
-class ScaleServer implements AsyncDisposable {
-  readonly port: number;
-  readonly process: ServerProcess;
-  readonly #directory: string;
+/** The limits of the sample configuration, so that a sync has to work with the usual `initLimit`. */
+const CONFIG = {
+  initLimit: 10,
+  syncLimit: 5,
+  clientPortAddress: "127.0.0.1",
+  snapCount: SNAP_COUNT,
+  snapSizeLimitInKb: 1_000_000_000,
+};
 
-  private constructor(port: number, directory: string, command: readonly string[]) {
-    this.port = port;
-    this.#directory = directory;
-    this.process = new ServerProcess([...command, join(directory, "zoo.cfg")], directory);
+/** Waits until a summary of `mntr` has a value, and returns its last maximum. */
+async function awaitMs(server: ServerProcess, summary: string): Promise<number> {
+  for (const end = performance.now() + TIMEOUT_MS; performance.now() < end && server.isRunning; ) {
+    const ms = Number(await server.monitored(`zk_max_${summary}`).catch(() => 0));
+    if (ms > 0) return ms;
+    await wait(200);
   }
-
-  static async create(
-    { options, scratch }: BenchContext,
-    name: SubjectName,
-    sid: number,
-  ): Promise<ScaleServer> {
-    const directory = join(scratch, `scale-${sid}`);
-    mkdirSync(join(directory, "data"), { recursive: true });
-    writeFileSync(join(directory, "data/myid"), `${sid}\n`);
-    return new ScaleServer(
-      await freePort(),
-      directory,
-      (await sideOf(name, options, { servers: 1, znodes: options.znodes * FACTOR })).command,
-    );
-  }
-
-  /** Starts it with the limits of the sample configuration, so that a sync has to work with the usual `initLimit`. */
-  start(lines: readonly string[] = []): void {
-    const settings = [
-      "tickTime=2000\ninitLimit=10\nsyncLimit=5\nadmin.enableServer=false\n4lw.commands.whitelist=mntr",
-      `dataDir=${join(this.#directory, "data")}\nclientPortAddress=127.0.0.1\nclientPort=${this.port}`,
-      `snapCount=${SNAP_COUNT}\nsnapSizeLimitInKb=1000000000`,
-    ];
-    writeFileSync(join(this.#directory, "zoo.cfg"), `${[...settings, ...lines].join("\n")}\n`);
-    this.process.start();
-  }
-
-  async serving(): Promise<void> {
-    await awaitHandshake(this.port, () => this.process.isRunning);
-  }
-
-  /** Waits until a summary of `mntr` has a value, and returns its last maximum. */
-  async awaitMs(summary: string): Promise<number> {
-    for (const end = performance.now() + TIMEOUT_MS; performance.now() < end && this.process.isRunning; ) {
-      const text = await fourLetterWord(this.port, "mntr").catch(() => "");
-      const ms = Number(new RegExp(`^zk_max_${summary}\\t(\\d+)`, "m").exec(text)?.[1]);
-      if (ms > 0) return ms;
-      await wait(200);
-    }
-    throw new Error(`no ${summary}:\n${this.process.describe()}`);
-  }
-
-  get cpuSeconds(): number {
-    return processCpuSeconds(this.process.pid);
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.process.discard();
-    rmSync(this.#directory, { recursive: true, force: true });
-  }
+  throw new Error(`no ${summary}:\n${server.log().slice(-3000)}`);
 }
 
 async function timed(work: () => Promise<unknown>): Promise<number> {
@@ -101,32 +55,38 @@ async function causeSnapshot(port: number): Promise<void> {
 
 /** Returns, for each znode: the µs of each step, the µs of CPU time of the fill and the restart, and the peak bytes. */
 async function lifeOf(context: BenchContext, name: SubjectName, znodes: number): Promise<number[]> {
-  await using first = await ScaleServer.create(context, name, 1);
-  await using second = await ScaleServer.create(context, name, 2);
-  first.start();
-  await first.serving();
+  const { options, scratch } = context;
+  const members = await Promise.all(
+    [1, 2].map(() => sideOf(name, options, { servers: 1, znodes: options.znodes * FACTOR })),
+  );
+  await using ensemble = await EnsembleProcesses.create({ members, baseConfig: CONFIG, scratch });
+  const [first, second] = ensemble.members as [ServerProcess, ServerProcess];
+  // The first server fills its tree as a standalone server.
+  first.configure({}, /^server\./);
+  first.launch();
+  await awaitHandshake(first.port, () => first.isRunning);
   const ms = [await timed(() => fillInMultis(first.port, znodes))];
-  const cpuSeconds = [first.cpuSeconds];
+  const cpuSeconds = [processCpuSeconds(first.pid)];
   await causeSnapshot(first.port);
-  ms.push(await first.awaitMs("snapshottime"));
-  const peaks = [first.process.memory().peakRssBytes];
-  await first.process.stop();
+  ms.push(await awaitMs(first, "snapshottime"));
+  const peaks = [processMemory(first.pid).peakRssBytes];
+  await first.stop(STOP_TIMEOUT_MS);
 
-  const lines: string[] = [];
-  for (const sid of [1, 2]) lines.push(`server.${sid}=127.0.0.1:${await freePort()}:${await freePort()}`);
-  first.start(lines);
+  first.configure(Object.fromEntries(ensemble.members.map((each) => each.serverLine().split("="))));
+  first.launch();
   // A member answers four-letter words as soon as it has loaded its data.
-  const isLoaded = () => fourLetterWord(first.port, "mntr").then(Boolean, () => !first.process.isRunning);
+  const isLoaded = () => first.sendCommand("mntr").then(Boolean, () => !first.isRunning);
   ms.push(
     await timed(async () => {
       while (!(await isLoaded())) await wait(20);
     }),
   );
-  cpuSeconds.push(first.cpuSeconds);
-  second.start(lines);
-  ms.push(await second.awaitMs("follower_sync_time"));
+  cpuSeconds.push(processCpuSeconds(first.pid));
+  second.launch();
+  ms.push(await awaitMs(second, "follower_sync_time"));
   await verifyTree({ kind: "verifyTree", port: second.port, znodes });
-  peaks.push(...[first, second].map(({ process }) => process.memory().peakRssBytes));
+  peaks.push(...[first, second].map(({ pid }) => processMemory(pid).peakRssBytes));
+  await Promise.all(ensemble.members.map(discard));
   const totals = [
     ...ms.map((each) => each * 1e3),
     ...cpuSeconds.map((each) => each * 1e6),

@@ -7,6 +7,7 @@ import { counted, type Figures, type Pooled } from "../report.ts";
 import { inTurns, warmUp } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
 import type { ClusterShape } from "../servers/cluster-shape.ts";
+import { takeStallMs } from "../servers/process-probes.ts";
 import { cost, type Measured, P99, P999, type Workload } from "../workloads.ts";
 
 const TRICKLE = { kind: "throughput", plan: "set", connections: 6, depth: 1000, rate: 200 } as const;
@@ -43,8 +44,7 @@ class Trickles {
 
   /** Measures the trickle of sets, and the stalls of the event loop, for as long as `disturbance` takes. */
   async during(name: SubjectName, cluster: Cluster, disturbance: () => Promise<unknown>): Promise<number[]> {
-    const takeStall = async () =>
-      Math.max(...(await Promise.all(cluster.processes.map((each) => each.takeStallMs()))));
+    const takeStall = async () => Math.max(...(await Promise.all(cluster.processes.map(takeStallMs))));
     let stallMs = Number.NaN;
     const result = await this.#context.load.measureDuring(cluster, TRICKLE, async () => {
       await takeStall();

@@ -1,9 +1,13 @@
 import { setTimeout } from "node:timers/promises";
-import { Unpacker } from "../../test/interop/support/jute.ts";
-import * as wire from "../../test/interop/support/requests.ts";
-import { SUPER_DIGEST } from "../../test/interop/support/scenario.ts";
 import { EnsembleProcesses } from "../../test/support/ensemble/ensemble.ts";
-import { type SubjectKind, type SubjectOptions, startSubject } from "../../test/support/servers/apache.ts";
+import {
+  type ServerKind,
+  type ServerProcessOptions,
+  startServerProcess,
+} from "../../test/support/servers/server-process.ts";
+import { Unpacker } from "../../test/support/wire/jute.ts";
+import * as wire from "../../test/support/wire/requests.ts";
+import { SUPER_DIGEST } from "../../test/support/wire/requests.ts";
 import { RecordingConnection, SESSION_TIMEOUT_MS, TIMEOUT_MS } from "./recording-connection.ts";
 
 /** The tick is short so that sessions expire quickly. The limits are long so that a busy machine causes no election. */
@@ -38,10 +42,14 @@ export class Deployment {
   #processes: { dispose(): Promise<void> } | undefined;
 
   /** Starts the servers. Call {@link dispose} afterwards, even if this fails. */
-  async start(kind: SubjectKind, servers: number, settings: SubjectOptions["config"] = {}): Promise<void> {
+  async start(
+    kind: ServerKind,
+    servers: number,
+    settings: ServerProcessOptions["config"] = {},
+  ): Promise<void> {
     const options = { config: { ...CONFIG, ...settings }, systemProperties };
     if (servers === 1) {
-      const subject = await startSubject(kind, { ...options, readyTimeoutMs: TIMEOUT_MS });
+      const subject = await startServerProcess(kind, { ...options, readyTimeoutMs: TIMEOUT_MS });
       this.#processes = subject;
       this.ports.push(subject.port);
     } else {
@@ -50,7 +58,7 @@ export class Deployment {
       for (const member of ensemble.members) member.launch();
       await ensemble.awaitServing(undefined, 3 * TIMEOUT_MS);
       const leaderFirst = new Set([await ensemble.leader(), ...ensemble.members]);
-      for (const { clientPort } of leaderFirst) this.ports.push(clientPort);
+      for (const { port } of leaderFirst) this.ports.push(port);
     }
     for (const port of this.ports) this.#admins.push(await RecordingConnection.open(port));
     await this.sendAll([wire.auth("digest", "super:secret")]);

@@ -1,4 +1,4 @@
-import * as wire from "../../test/interop/support/requests.ts";
+import * as wire from "../../test/support/wire/requests.ts";
 import { RandomValues } from "./random-values.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 import type { StreamRequest } from "./stream.ts";

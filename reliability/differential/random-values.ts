@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { acl, OPEN, type WireAcl } from "../../test/interop/support/requests.ts";
+import { acl, OPEN, type WireAcl } from "../../test/support/wire/requests.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 
 const BAD_PATHS = [

@@ -2,9 +2,9 @@ import {
   type HandshakeOptions,
   handshakeFrame,
   RawConnection,
-} from "../../test/interop/support/raw-connection.ts";
-import { ping, type WireRequest } from "../../test/interop/support/requests.ts";
-import { frameOf } from "../../test/interop/support/scenario-client.ts";
+} from "../../test/support/wire/raw-connection.ts";
+import { ping, type WireRequest } from "../../test/support/wire/requests.ts";
+import { frameOf } from "../../test/support/wire/scenario-client.ts";
 
 /** How long a server may be silent before the run fails. */
 export const TIMEOUT_MS = 60_000;

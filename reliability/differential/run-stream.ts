@@ -1,6 +1,6 @@
-import type { HandshakeOptions } from "../../test/interop/support/raw-connection.ts";
-import * as wire from "../../test/interop/support/requests.ts";
 import { until } from "../../test/support/until.ts";
+import type { HandshakeOptions } from "../../test/support/wire/raw-connection.ts";
+import * as wire from "../../test/support/wire/requests.ts";
 import type { Deployment } from "./deployment.ts";
 import {
   type Received,

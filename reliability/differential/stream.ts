@@ -1,4 +1,4 @@
-import type { WireRequest } from "../../test/interop/support/requests.ts";
+import type { WireRequest } from "../../test/support/wire/requests.ts";
 
 /** A request. A multi keeps its operations, so that the shrinker can remove them one by one. */
 export interface StreamRequest extends WireRequest {

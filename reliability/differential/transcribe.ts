@@ -3,7 +3,7 @@ import {
   describeFrame,
   describeHandshake,
   type Names,
-} from "../../test/interop/support/replies.ts";
+} from "../../test/support/wire/replies.ts";
 import type { Received } from "./recording-connection.ts";
 import type { RecordedStep, StreamRecording } from "./run-stream.ts";
 

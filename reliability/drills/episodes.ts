@@ -53,7 +53,7 @@ export class Episodes {
 
   #observeHalt(): void {
     const wasHalted = this.isHalted;
-    this.isHalted = [...this.#site.servers.values()].some(({ isHalted }) => isHalted);
+    this.isHalted = this.#site.members.some(({ isHalted }) => isHalted);
     if (!this.isHalted) return;
     if (!wasHalted) this.withHalt.add(this.#current);
     for (const group of this.#groups) group.excuseReconnecting();
@@ -61,7 +61,7 @@ export class Episodes {
 }
 
 async function auditWrites(site: Site, acknowledged: readonly string[]): Promise<WriteAudit> {
-  const servers = [...site.servers.values()];
+  const servers = site.members;
   const members = servers.filter((server) => server.isMember && isActive(server));
   const trees = await Promise.all(members.map((server) => servedWrites(server, site.settings.deadlineMs)));
   const served = trees.filter((tree) => tree !== undefined);

@@ -55,7 +55,7 @@ export class Operator {
   }
 
   get members(): DrillServer[] {
-    return [...this.site.servers.values()].filter(({ isMember }) => isMember);
+    return this.site.members.filter(({ isMember }) => isMember);
   }
 
   /** The ids of the members. */
@@ -64,9 +64,7 @@ export class Operator {
   }
 
   server(id: number): DrillServer {
-    const server = this.site.servers.get(id);
-    if (server === undefined) throw new Error(`there is no server ${id}`);
-    return server;
+    return this.site.member(id);
   }
 
   /** These servers, or all members if none is given. */
@@ -112,11 +110,11 @@ export class Operator {
   /** SIGSTOP, which looks like a machine without power to the others. */
   freeze(...ids: number[]): void {
     this.note(`freeze ${ids.join() || "all"}`);
-    for (const server of this.servers(...ids)) server.freeze();
+    for (const server of this.servers(...ids)) if (server.isRunning) server.pause();
   }
 
   thaw(...ids: number[]): void {
-    for (const server of this.servers(...ids)) server.thaw();
+    for (const server of this.servers(...ids)) server.resume();
   }
 
   /** Stops a server, applies the change and starts it. */
@@ -144,7 +142,7 @@ export class Operator {
       leader === undefined ? undefined : await connectTo(this.server(leader), 10_000).catch(() => undefined);
     if (client !== undefined) {
       await this.awaitLogged(client).catch(() => {});
-      for (const id of this.ids) if (id !== leader) this.server(id).freeze();
+      for (const id of this.ids) if (id !== leader) this.freeze(id);
       this.ledger.write(client, "load").catch(() => {});
       await sleep(500);
     }
@@ -308,7 +306,7 @@ export class Operator {
   }
 
   resumeLoad(): void {
-    this.load.resume(this.site.servers.values());
+    this.load.resume(this.site.members);
   }
 
   wait(ms: number): Promise<void> {
@@ -320,8 +318,8 @@ export class Operator {
     this.note("heal");
     this.hazards.heal();
     for (const disconnect of this.#slowReaders.splice(0)) disconnect();
-    for (const server of this.site.servers.values()) {
-      server.thaw();
+    for (const server of this.site.members) {
+      server.resume();
       if (server.isWanted) server.launch();
     }
   }

@@ -54,7 +54,7 @@ export function damage(file: string, which: "first" | "last" = "first"): void {
 
 /** A number from `mntr`, or NaN. */
 export async function monitored(server: DrillServer, name: string): Promise<number> {
-  return Number(new RegExp(`^zk_${name}\\t(.+)$`, "m").exec(await server.ask("mntr", 10_000))?.[1]);
+  return Number(new RegExp(`^zk_${name}\\t(.+)$`, "m").exec(await server.poll("mntr", 10_000))?.[1]);
 }
 
 /** Waits for a condition within the operator's deadline. Returns whether it came true. */

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, renameSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { REPOSITORY } from "../../test/support/repository/root.ts";
-import type { SubjectKind } from "../../test/support/servers/apache.ts";
+import type { ServerKind } from "../../test/support/servers/server-process.ts";
 
 /** The product that every drill is compared with. */
 export const BASELINE = "apache-3.9";
@@ -12,7 +12,7 @@ export const RELEASED_COMMITS = ["89656238", "1b53b295", "b222ed35", "3f77f50c"]
 const BUILDS = join(REPOSITORY, ".cache/reliability/releases");
 
 export interface DrilledProduct {
-  readonly kind: SubjectKind;
+  readonly kind: ServerKind;
   /** The built checkout, if it is Menagerie. */
   readonly checkout?: string;
 }

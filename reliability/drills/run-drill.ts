@@ -75,8 +75,7 @@ async function assess(op: Operator): Promise<DrillOutcome> {
 
   const nowMs = performance.now();
   const hasOwnHalt =
-    op.episodes.withHalt.size > 0 &&
-    ![...op.site.servers.values()].some((server) => HALT.test(server.foreignLog()));
+    op.episodes.withHalt.size > 0 && !op.site.members.some((server) => HALT.test(server.foreignLog()));
   return {
     acknowledged: countWrites(op.ledger.acknowledged),
     unserved: countWrites(unserved),

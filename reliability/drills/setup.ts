@@ -1,5 +1,6 @@
-/** Keys of zoo.cfg. `undefined` removes a key. */
-export type ConfigEntries = Readonly<Record<string, string | number | boolean | undefined>>;
+import type { ConfigEntries } from "../../test/support/servers/server-process.ts";
+
+export type { ConfigEntries };
 
 /** The servers with which a drill begins. Their ids are 1, 2, 3 …, observers last. The highest voter leads. */
 export interface DrillSetup {

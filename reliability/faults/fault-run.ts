@@ -6,8 +6,8 @@ import type { Rng } from "../../src/base/ports.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import { findingsByCheck } from "../../test/support/consistency/consistency-checker.ts";
 import { RecordedWorkload } from "../../test/support/consistency/recorded-workload.ts";
-import type { ProcessMember } from "../../test/support/ensemble/ensemble.ts";
 import { gatherEvidence } from "../../test/support/ensemble/ensemble-verdict.ts";
+import type { ServerProcess } from "../../test/support/servers/server-process.ts";
 import { until } from "../../test/support/until.ts";
 import { useObjects } from "../linearizability/object-clients.ts";
 import { saveJson } from "../reports/files.ts";
@@ -142,7 +142,7 @@ export class FaultRun {
   }
 
   /** Waits. Every fault leaves a majority, so a write must then succeed, and only `victim` may have exited. */
-  async #hold(label: string, victim?: ProcessMember): Promise<void> {
+  async #hold(label: string, victim?: ServerProcess): Promise<void> {
     const { acknowledgedAtMs, findings, options } = this.#recording;
     await sleep(options.holdMs);
     const before = acknowledgedAtMs.length;

@@ -3,16 +3,15 @@ import { statfsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Rng } from "../../src/base/ports.ts";
 import { type Client, connect } from "../../src/client/index.ts";
-import type { ProcessMember } from "../../test/support/ensemble/ensemble.ts";
-import type { SubjectKind } from "../../test/support/servers/apache.ts";
+import type { ServerKind, ServerProcess } from "../../test/support/servers/server-process.ts";
 import { until } from "../../test/support/until.ts";
 import type { Testbed } from "./testbed.ts";
 
 /** The roles when a fault begins. */
 export interface FaultContext {
   readonly testbed: Testbed;
-  readonly leader: ProcessMember;
-  readonly follower: ProcessMember;
+  readonly leader: ServerProcess;
+  readonly follower: ServerProcess;
 }
 
 /** Finds the leader and picks one of its followers. */
@@ -44,7 +43,7 @@ async function withClient<T>({ ensemble }: Testbed, use: (client: Client) => Pro
 
 async function isolate(
   testbed: Testbed,
-  member: ProcessMember,
+  member: ServerProcess,
   ways: "both" | "outgoing" = "both",
 ): Promise<void> {
   for (const other of testbed.ensemble.members.filter((each) => each !== member)) {
@@ -57,7 +56,7 @@ async function isolate(
 }
 
 /** Shrinks the file system to its current contents. The server must exit and log the reason. */
-async function fillDisk(testbed: Testbed, member: ProcessMember): Promise<void> {
+async function fillDisk(testbed: Testbed, member: ServerProcess): Promise<void> {
   const { dataDir, sid } = member;
   const logLength = member.log().length;
   const before = statfsSync(dataDir);
@@ -85,7 +84,7 @@ async function fillDisk(testbed: Testbed, member: ProcessMember): Promise<void> 
 
 async function slowDisks(
   testbed: Testbed,
-  members: readonly ProcessMember[],
+  members: readonly ServerProcess[],
   diskDelayMs: number,
 ): Promise<void> {
   const machines = members.map((member) => testbed.machine(member));
@@ -105,7 +104,7 @@ async function jumpClock(
   assert(errorMs < DEADLINE_MS, "a write after the clock jump does not have the leader's time");
 }
 
-async function rollTo(testbed: Testbed, kind: SubjectKind): Promise<void> {
+async function rollTo(testbed: Testbed, kind: ServerKind): Promise<void> {
   for (const member of testbed.ensemble.members) {
     await member.stop();
     member.become(kind);

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { forEachIndex } from "../../bench/load/for-each-index.ts";
 import { type Client, connect, ZooKeeperError } from "../../src/client/index.ts";
+import { forEachIndex } from "../../test/support/for-each-index.ts";
 
 /** The herd shares one thread, which thousands of quick retries would stall. */
 const OPTIONS = {

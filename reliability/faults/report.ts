@@ -1,4 +1,4 @@
-import { median } from "../../bench/statistics.ts";
+import { median } from "../../test/support/figures/statistics.ts";
 import { linearizability } from "../linearizability/checker.ts";
 import { loadJson, saveText } from "../reports/files.ts";
 import { count, table, writeReport } from "../reports/report.ts";

@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { EnsembleProcesses, type ProcessMember } from "../../test/support/ensemble/ensemble.ts";
+import { EnsembleProcesses } from "../../test/support/ensemble/ensemble.ts";
+import type { ServerProcess } from "../../test/support/servers/server-process.ts";
 import { until } from "../../test/support/until.ts";
 import { BadMachine } from "./bad-machine.ts";
 import { isIsolated, Namespaces } from "./namespaces.ts";
@@ -17,9 +18,9 @@ export interface Testbed {
   readonly ensemble: EnsembleProcesses;
   /** Absent where namespaces are not allowed. Proxies then carry the links between the servers. */
   readonly namespaces: Namespaces | undefined;
-  machine(member: ProcessMember): BadMachine;
+  machine(member: ServerProcess): BadMachine;
   /** Silently stops the traffic in one direction. */
-  drop(from: ProcessMember, to: ProcessMember): void;
+  drop(from: ServerProcess, to: ServerProcess): void;
   /** Clears all faults, starts any stopped servers, and resolves when all are serving. */
   heal(): Promise<void>;
   dispose(): Promise<void>;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { forEachIndex } from "../../bench/load/for-each-index.ts";
 import { FRAME_BYTES_MAX } from "../../src/protocol/frame.ts";
 import { frame, WireClient } from "../../test/support/clients/wire-client.ts";
+import { forEachIndex } from "../../test/support/for-each-index.ts";
 import { count, MIB } from "../reports/report.ts";
 import { startHelper } from "./helpers.ts";
 import { BASELINE_SESSIONS, type OverloadTrial, type TrialContext } from "./trial.ts";

@@ -2,8 +2,8 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { connect as dial } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { forEachIndex } from "../../bench/load/for-each-index.ts";
 import { connect } from "../../src/client/index.ts";
+import { forEachIndex } from "../../test/support/for-each-index.ts";
 
 /** The first argument that makes this program a helper process. */
 export const AS_HELPER = "--as-helper";

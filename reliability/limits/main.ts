@@ -1,6 +1,6 @@
 // Overloads a server process in several ways, one at a time. See docs/internals/reliability/limits.md.
 import { Option } from "commander";
-import { forEachIndex } from "../../bench/load/for-each-index.ts";
+import { forEachIndex } from "../../test/support/for-each-index.ts";
 import { proofCommand } from "../reports/command.ts";
 import { table, writeReport } from "../reports/report.ts";
 import { CONNECTION_TRIALS } from "./connection-trials.ts";

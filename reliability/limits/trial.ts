@@ -1,14 +1,14 @@
 import { readFileSync, rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { processMemory } from "../../bench/proc.ts";
 import { type Client, connect } from "../../src/client/index.ts";
+import { processMemory } from "../../test/support/processes/proc.ts";
+import { fourLetterWord } from "../../test/support/servers/four-letter-word.ts";
 import {
-  fourLetterWord,
-  type Subject,
-  type SubjectOptions,
-  startSubject,
-} from "../../test/support/servers/apache.ts";
+  type ServerProcess,
+  type ServerProcessOptions,
+  startServerProcess,
+} from "../../test/support/servers/server-process.ts";
 import { until } from "../../test/support/until.ts";
 import { saveText } from "../reports/files.ts";
 import { type CheckVerdict, count, MIB } from "../reports/report.ts";
@@ -27,7 +27,8 @@ export interface TrialContext {
 }
 
 /** One way to overload a server. `run` cleans up after itself, throws on a wrong reply, and returns a summary. */
-export interface OverloadTrial extends Pick<SubjectOptions, "config" | "systemProperties" | "launcher"> {
+export interface OverloadTrial
+  extends Pick<ServerProcessOptions, "config" | "systemProperties" | "launcher"> {
   readonly name: string;
   /** The limit on the server's peak resident memory. */
   readonly peakMibMax?: number;
@@ -55,7 +56,7 @@ export async function runTrial(
   scale: number,
   folder: string,
 ): Promise<CheckVerdict & { row: string[] }> {
-  const server = await startSubject("menagerie", {
+  const server = await startServerProcess("menagerie", {
     config: { maxClientCnxns: 0, maxSessionTimeout: TRIAL_DEADLINE_MS, preAllocSize: 1024, ...trial.config },
     systemProperties: {
       ...(scale < 1 && { "zookeeper.nio.sessionlessCnxnTimeout": "1500" }),
@@ -117,7 +118,7 @@ async function attempt(
   }
 }
 
-function targetOf(server: Subject, client: Client, scale: number): TrialContext {
+function targetOf(server: ServerProcess, client: Client, scale: number): TrialContext {
   const hasValue = async (metric: string, expected: number): Promise<true> => {
     const value = new RegExp(`^zk_${metric}\\t(\\d+)`, "m").exec(
       await fourLetterWord(server.port, "mntr"),
@@ -137,7 +138,7 @@ function targetOf(server: Subject, client: Client, scale: number): TrialContext 
 }
 
 /** A snapshot may still be under way, so a high value is measured again. */
-async function settledMemory(server: Subject, liveMax: number): ReturnType<typeof measure> {
+async function settledMemory(server: ServerProcess, liveMax: number): ReturnType<typeof measure> {
   for (let triesLeft = 5; ; triesLeft--) {
     const memory = await measure(server);
     if (memory.live <= liveMax || triesLeft === 0) return memory;
@@ -146,7 +147,10 @@ async function settledMemory(server: Subject, liveMax: number): ReturnType<typeo
 }
 
 /** Returns the memory after a garbage collection, in MiB. `live` is the heap and the buffers of the main thread. */
-async function measure({ pid, configFile }: Subject): Promise<Record<"live" | "resident" | "peak", number>> {
+async function measure({
+  pid,
+  configFile,
+}: ServerProcess): Promise<Record<"live" | "resident" | "peak", number>> {
   const file = join(dirname(configFile), "probe.json");
   rmSync(file, { force: true });
   process.kill(pid, "SIGUSR2");

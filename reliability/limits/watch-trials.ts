@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { forEachIndex } from "../../bench/load/for-each-index.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { AddWatchRequest, ExistsRequest } from "../../src/protocol/records/proto.ts";
 import { frame, requestBytes, WireClient } from "../../test/support/clients/wire-client.ts";
+import { forEachIndex } from "../../test/support/for-each-index.ts";
 import { count } from "../reports/report.ts";
 import type { OverloadTrial, TrialContext } from "./trial.ts";
 import { LONG_MS, openSessions, reads } from "./wire-sessions.ts";

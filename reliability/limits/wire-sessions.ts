@@ -1,7 +1,7 @@
-import { forEachIndex } from "../../bench/load/for-each-index.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { GetDataRequest } from "../../src/protocol/records/proto.ts";
 import { frame, requestBytes, WireClient } from "../../test/support/clients/wire-client.ts";
+import { forEachIndex } from "../../test/support/for-each-index.ts";
 
 /** The shortest session timeout with the default tick. */
 export const SHORT_MS = 4_000;

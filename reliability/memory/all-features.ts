@@ -5,8 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "../../src/client/index.ts";
-import { fourLetterWord, freePort, Subject } from "../../test/support/servers/apache.ts";
+import { freePort } from "../../test/support/free-port.ts";
+import { fourLetterWord } from "../../test/support/servers/four-letter-word.ts";
 import { MemoryCgroup } from "../../test/support/servers/memory-cgroup.ts";
+import { ServerProcess } from "../../test/support/servers/server-process.ts";
 import { saveText } from "../reports/files.ts";
 import { type CheckVerdict, count, MIB } from "../reports/report.ts";
 import { FEATURES, type FeatureUse, type FullEnsemble } from "./features.ts";
@@ -27,22 +29,26 @@ export async function allFeatures(
 ): Promise<CheckVerdict[]> {
   const root = mkdtempSync(join(tmpdir(), "all-features-"));
   const cgroups: MemoryCgroup[] = [];
-  const servers: Subject[] = [];
+  const servers: ServerProcess[] = [];
   try {
     const config = await sharedConfig(root, durationMs);
-    const adminPorts = new Map<Subject, number>();
+    const adminPorts = new Map<ServerProcess, number>();
     for (const id of IDS) {
       const [cgroup, adminPort] = [new MemoryCgroup(`server${id}`, memoryBytes), await freePort()];
       cgroups.push(cgroup);
       const options = { config: { ...config, "admin.serverPort": adminPort }, readyTimeoutMs: 300_000 };
-      const server = new Subject("menagerie", { ...options, launcher: cgroup.launcher }, await freePort());
+      const server = new ServerProcess(
+        "menagerie",
+        { ...options, launcher: cgroup.launcher },
+        await freePort(),
+      );
       writeFileSync(join(server.dataDir, "myid"), `${id}\n`);
       servers.push(server);
       adminPorts.set(server, adminPort);
     }
     await Promise.all(servers.map((server) => server.start()));
     const peaks = servers.map(watchPeak);
-    const adminUrl = (server: Subject, command: string) =>
+    const adminUrl = (server: ServerProcess, command: string) =>
       `http://127.0.0.1:${adminPorts.get(server)}/commands/${command}`;
     const ensemble = { ...(await fillEnsemble(servers)), scale: memoryBytes / (1024 * MIB), adminUrl };
     const states: string[] = [];
@@ -111,10 +117,12 @@ async function sharedConfig(
   return config;
 }
 
-async function fillEnsemble(servers: readonly Subject[]): Promise<Omit<FullEnsemble, "scale" | "adminUrl">> {
+async function fillEnsemble(
+  servers: readonly ServerProcess[],
+): Promise<Omit<FullEnsemble, "scale" | "adminUrl">> {
   const answers = await Promise.all(servers.map(({ port }) => fourLetterWord(port, "srvr", 30_000)));
   const leader = servers[answers.findIndex((answer) => answer.includes("Mode: leader"))]!;
-  const followers = servers.filter((server) => server !== leader) as [Subject, Subject];
+  const followers = servers.filter((server) => server !== leader) as [ServerProcess, ServerProcess];
   const zk = await connect(leader.address, { sessionTimeoutMs: 40_000, requestDeadlineMs: 120_000 });
   const smallBytes = SMALL_SHARE * (await metric(leader, "tree_memory_limit_bytes"));
   await zk.create("/large", { data: randomBytes(1_000_000) });
@@ -158,7 +166,11 @@ async function repeat(
 }
 
 /** A backup may give way to clients, but it must say so, and others must succeed. */
-async function backupVerdict(leader: Subject, fullZxid: number, signal: AbortSignal): Promise<CheckVerdict> {
+async function backupVerdict(
+  leader: ServerProcess,
+  fullZxid: number,
+  signal: AbortSignal,
+): Promise<CheckVerdict> {
   const storedCount = () =>
     [...leader.log().matchAll(/backup is stored.* zxid=(\w+)/g)].filter(
       ([, zxid]) => Number(zxid) >= fullZxid,

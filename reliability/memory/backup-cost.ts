@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { processCpuSeconds } from "../../bench/proc.ts";
 import { connect } from "../../src/client/index.ts";
-import { type Subject, startSubject } from "../../test/support/servers/apache.ts";
+import { processCpuSeconds } from "../../test/support/processes/proc.ts";
+import { type ServerProcess, startServerProcess } from "../../test/support/servers/server-process.ts";
 import { type CheckVerdict, count, MIB } from "../reports/report.ts";
 import { anonymousBytes, fill, logged, metric, watchPeak } from "./measure.ts";
 
@@ -24,16 +24,16 @@ export async function backupCost(
   const root = mkdtempSync(join(tmpdir(), "backup-cost-"));
   const withServer = async <T>(
     config: Record<string, string>,
-    work: (server: Subject) => Promise<T>,
+    work: (server: ServerProcess) => Promise<T>,
   ): Promise<T> => {
     const options = { dataDir: join(root, "data"), readyTimeoutMs: 300_000 };
-    const server = await startSubject("menagerie", {
+    const server = await startServerProcess("menagerie", {
       ...options,
       config: { forceSync: "no", clientPortAddress: "127.0.0.1", ...config },
     });
     return work(server).finally(() => server.stop().then(() => server.dispose()));
   };
-  const backedUp = async (server: Subject): Promise<void> => {
+  const backedUp = async (server: ServerProcess): Promise<void> => {
     while (server.isRunning && logged(server, "the scheduled backup") === 0)
       await sleep(200, undefined, { signal });
     if (logged(server, "backup is stored") === 0)

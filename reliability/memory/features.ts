@@ -4,20 +4,20 @@ import { sendHistoryQuery } from "../../src/client/feed/send-history-query.ts";
 import { type Client, connect } from "../../src/client/index.ts";
 import { HistoryError } from "../../src/protocol/history.ts";
 import { Lock } from "../../src/recipes/index.ts";
-import type { Subject } from "../../test/support/servers/apache.ts";
+import type { ServerProcess } from "../../test/support/servers/server-process.ts";
 import { openSessions, reads } from "../limits/wire-sessions.ts";
 
 /** A full ensemble. Its tree has `/small`, `/bulk` and a value of 1 MB at `/large`. */
 export interface FullEnsemble {
-  readonly leader: Subject;
-  readonly followers: readonly [Subject, Subject];
+  readonly leader: ServerProcess;
+  readonly followers: readonly [ServerProcess, ServerProcess];
   /** A session on the leader, which must never be lost. */
   readonly zk: Client;
   /** The size of the memory, where 1 is 1 GiB. */
   readonly scale: number;
   readonly bulkParents: number;
   readonly bulkData: Buffer;
-  adminUrl(server: Subject, command: string): string;
+  adminUrl(server: ServerProcess, command: string): string;
 }
 
 /** Something that users do again and again. `use` returns its outcome, and throws if that is not acceptable. */
@@ -33,7 +33,7 @@ const SESSION_MS = 40_000;
 const headers = { Authorization: "ip" };
 const NEEDS = /needs at least \d+ MiB|needs more than \d+ bytes/;
 
-async function withClient<T>({ address }: Subject, work: (zk: Client) => Promise<T>): Promise<T> {
+async function withClient<T>({ address }: ServerProcess, work: (zk: Client) => Promise<T>): Promise<T> {
   const zk = await connect(address, {
     sessionTimeoutMs: SESSION_MS,
     requestDeadlineMs: 120_000,
@@ -43,7 +43,7 @@ async function withClient<T>({ address }: Subject, work: (zk: Client) => Promise
 }
 
 /** Reads the first znode of a state, which loads all of it, and then keeps the query open as a slow client does. */
-function queryHistory(server: Subject, path: string): Promise<string> {
+function queryHistory(server: ServerProcess, path: string): Promise<string> {
   return withClient(server, async (zk) => {
     try {
       for await (const _line of sendHistoryQuery(zk, { queryType: "state", path, depth: -1 })) {

@@ -1,14 +1,15 @@
 import { readFileSync } from "node:fs";
-import { forEachIndex } from "../../bench/load/for-each-index.ts";
 import { type Client, KeeperError, op } from "../../src/client/index.ts";
-import { fourLetterWord, type Subject } from "../../test/support/servers/apache.ts";
+import { forEachIndex } from "../../test/support/for-each-index.ts";
+import { fourLetterWord } from "../../test/support/servers/four-letter-word.ts";
+import type { ServerProcess } from "../../test/support/servers/server-process.ts";
 
 const SAMPLE_MS = 20;
 const BATCH_BYTES = 500_000;
 const BATCH_ZNODES_MAX = 1000;
 
 /** The memory of a server that the kernel cannot reclaim, or 0 if it is not running. */
-export function anonymousBytes(server: Subject): number {
+export function anonymousBytes(server: ServerProcess): number {
   try {
     return (
       1024 * Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${server.pid}/status`, "utf8"))?.[1] ?? 0)
@@ -19,7 +20,7 @@ export function anonymousBytes(server: Subject): number {
 }
 
 /** Samples a server's memory. The returned function ends that, and gives the peak. */
-export function watchPeak(server: Subject): () => number {
+export function watchPeak(server: ServerProcess): () => number {
   let peak = anonymousBytes(server);
   const timer = setInterval(() => {
     peak = Math.max(peak, anonymousBytes(server));
@@ -31,12 +32,12 @@ export function watchPeak(server: Subject): () => number {
 }
 
 /** A value of `mntr`, named without `zk_`. */
-export async function metric({ port }: Subject, name: string): Promise<number> {
+export async function metric({ port }: ServerProcess, name: string): Promise<number> {
   return Number(new RegExp(`^zk_${name}\\t(.+)$`, "m").exec(await fourLetterWord(port, "mntr", 30_000))?.[1]);
 }
 
 /** How many lines of a server's log contain a text. */
-export function logged(server: Subject, text: string): number {
+export function logged(server: ServerProcess, text: string): number {
   return server.log().split(text).length - 1;
 }
 

@@ -1,4 +1,4 @@
-import { STYLE, text } from "../../bench/stored/chart.ts";
+import { STYLE, text } from "../../test/support/figures/svg.ts";
 import { count } from "./report.ts";
 
 /** A time interval, relative to the start of the load. */

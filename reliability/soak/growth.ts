@@ -1,4 +1,4 @@
-import { median } from "../../bench/statistics.ts";
+import { median } from "../../test/support/figures/statistics.ts";
 
 /**
  * Returns the medians of the second and of the last quarter of a series. The first quarter is the warm-up, and medians

@@ -1,9 +1,10 @@
 import { readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { processMemory } from "../../bench/proc.ts";
 import { connect, ZooKeeperError } from "../../src/client/index.ts";
-import { EnsembleProcesses, type ProcessMember } from "../../test/support/ensemble/ensemble.ts";
+import { EnsembleProcesses } from "../../test/support/ensemble/ensemble.ts";
 import { treeErrors } from "../../test/support/ensemble/ensemble-verdict.ts";
+import { processMemory } from "../../test/support/processes/proc.ts";
+import type { ServerProcess } from "../../test/support/servers/server-process.ts";
 import { until } from "../../test/support/until.ts";
 import { saveJson, saveText } from "../reports/files.ts";
 import { bulkChurn, TREE_BYTES_MAX } from "./bulk-churn.ts";
@@ -93,7 +94,7 @@ async function churn(
   await resident.close();
 }
 
-async function measure(member: ProcessMember): Promise<SoakSample["servers"][number]> {
+async function measure(member: ServerProcess): Promise<SoakSample["servers"][number]> {
   // A monitoring system would scrape too, so a leak in the metrics counts.
   const metrics = await member.sendCommand("mntr", 60_000);
   return {
@@ -103,7 +104,7 @@ async function measure(member: ProcessMember): Promise<SoakSample["servers"][num
   };
 }
 
-async function counts(members: readonly ProcessMember[]): Promise<string> {
+async function counts(members: readonly ServerProcess[]): Promise<string> {
   const lines = (await Promise.all(members.map((member) => member.sendCommand("mntr")))).join("").split("\n");
   return lines.filter((line) => COUNTS.includes(line.split("\t")[0]!)).join(", ");
 }

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { tableOf } from "./generated-section.ts";
+import { tableOf } from "../support/repository/generated-section.ts";
 import { cell, plain, readSource } from "./option-table.ts";
 
 /** How much of each documentation comment a table shows. */

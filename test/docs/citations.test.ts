@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { clientExchanges } from "../support/data/vectors.ts";
+import { readDocs } from "../support/repository/generated-section.ts";
 import { CITED_PAGES, citationsIn, misspeltIn, placesOf } from "./citation-finder.ts";
-import { readDocs } from "./generated-section.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 const FOLDERS = ["src", "test", "sim", "scripts", "docs"];

@@ -2,8 +2,8 @@ import { expect, it } from "vitest";
 import { CREATE, PUT } from "../../src/client/call-options.ts";
 import { CONNECT, TLS } from "../../src/client/options.ts";
 import { RETRY } from "../../src/client/retry-options.ts";
+import { docsPath, readDocs, withSection } from "../support/repository/generated-section.ts";
 import { callTable } from "./call-table.ts";
-import { docsPath, readDocs, withSection } from "./generated-section.ts";
 import { optionTable } from "./option-table.ts";
 
 const SECTIONS: Record<string, string> = {

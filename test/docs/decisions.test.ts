@@ -1,6 +1,6 @@
 import { readdirSync } from "node:fs";
 import { expect, it } from "vitest";
-import { docsPath, readDocs } from "./generated-section.ts";
+import { docsPath, readDocs } from "../support/repository/generated-section.ts";
 
 const records = readdirSync(docsPath("internals/decisions"))
   .filter((name) => name !== "README.md")

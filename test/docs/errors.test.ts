@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { COMMANDS } from "../../src/cli/shell/command-table.ts";
 import { allOptions } from "../../src/config/schema.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
-import { readDocs, tableRows } from "./generated-section.ts";
+import { readDocs, tableRows } from "../support/repository/generated-section.ts";
 
 const CORE = new URL("../../src/core/", import.meta.url);
 

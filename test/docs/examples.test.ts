@@ -4,7 +4,7 @@ import { emptyPlace } from "../../examples/example-context.ts";
 import * as recipes from "../../src/recipes/index.ts";
 import { startTestServer } from "../../src/testing/index.ts";
 import { EXAMPLES, runExample } from "../support/repository/examples.ts";
-import { docsPath, readDocs, withSection } from "./generated-section.ts";
+import { docsPath, readDocs, withSection } from "../support/repository/generated-section.ts";
 
 const source = (file: string): string =>
   readFileSync(new URL(`../../examples/${file}`, import.meta.url), "utf8");

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { readDocs, tableRows } from "./generated-section.ts";
+import { readDocs, tableRows } from "../support/repository/generated-section.ts";
 
 // A row and its tests are linked by an id such as F28. The rest of a title is free.
 

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { posix } from "node:path";
 import { expect, it } from "vitest";
-import { docsPath, readDocs } from "./generated-section.ts";
+import { docsPath, readDocs } from "../support/repository/generated-section.ts";
 
 /** The pages of its folder that an index page lists, directly or through the index pages of subfolders. */
 function pagesListedBy(index: string): string[] {

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { posix } from "node:path";
 import type { Fields, OptionDocRow, Options } from "../../src/base/arguments/index.ts";
-import { tableOf } from "./generated-section.ts";
+import { tableOf } from "../support/repository/generated-section.ts";
 
 /**
  * The manual's table of the options that `src/<file>` defines as `const <name> = options({ … })`. Names, values and

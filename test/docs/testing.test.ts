@@ -2,9 +2,9 @@ import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { TEST_ENSEMBLE } from "../../src/testing/test-ensemble-options.ts";
 import { TEST_SERVER } from "../../src/testing/test-server-options.ts";
+import { docsPath, readDocs, withSection } from "../support/repository/generated-section.ts";
 import { runNodeTest } from "../support/repository/node-test.ts";
 import { callTable } from "./call-table.ts";
-import { docsPath, readDocs, withSection } from "./generated-section.ts";
 import { optionTable } from "./option-table.ts";
 
 const guidePath = (file: string): string => new URL(`testing-guide/${file}`, import.meta.url).pathname;

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
-import { readDocs, tableRows } from "./generated-section.ts";
+import { readDocs, tableRows } from "../support/repository/generated-section.ts";
 
 const SRC = fileURLToPath(new URL("../../src/", import.meta.url));
 

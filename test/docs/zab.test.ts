@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { expect, it } from "vitest";
 import { KNOWN_BUGS } from "../../sim/bugs/planted-bugs.ts";
-import { readDocs, tableWith } from "./generated-section.ts";
+import { readDocs, tableWith } from "../support/repository/generated-section.ts";
 
 const citedByBugs = KNOWN_BUGS.flatMap(({ source }) => source.match(/\bS\d+\b/g) ?? []);
 const ROOT = new URL("../../", import.meta.url);

@@ -7,8 +7,8 @@ import { runZkCli } from "../../src/cli/shell/run-zk-cli.ts";
 import { type Client, connect } from "../../src/client/index.ts";
 import { startFaultProxy, startTestServer } from "../../src/testing/index.ts";
 import { GrowingText } from "../support/growing-text.ts";
-import { fourLetterWord } from "../support/servers/apache.ts";
 import { ClientTestServer } from "../support/servers/client-server.ts";
+import { fourLetterWord } from "../support/servers/four-letter-word.ts";
 
 /** Our shell's extensions to Apache's, and its error messages, against our server. */
 const directory = mkdtempSync(join(tmpdir(), "shell-session-"));

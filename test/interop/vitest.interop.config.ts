@@ -32,7 +32,7 @@ export default defineConfig({
       project({ name: "kerberos", include: KERBEROS, isolate: true }),
       project({ name: "last", include: LAST, sequence: { groupOrder: 1 } }),
     ],
-    globalSetup: ["test/interop/support/class-archives.ts"],
+    globalSetup: ["test/support/servers/class-archives.ts"],
     // Each file runs several servers, so memory sets a limit where cores do not.
     maxWorkers: Math.min(WORKERS, 6),
     sequence: { sequencer: LongestFirst },

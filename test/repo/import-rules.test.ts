@@ -11,6 +11,17 @@ describe("the import rules", () => {
     expect(breaches(files)).toEqual([]);
   });
 
+  it.each(["bench", "reliability"])(
+    "let %s share code only through src, sim, scripts and test/support",
+    (folder) => {
+      const allowed = [folder, "src", "sim", "scripts", "test/support"];
+      const targets = sourceFiles(folder).flatMap(({ imports }) =>
+        imports.flatMap(({ target }) => target ?? []),
+      );
+      expect(targets.filter((target) => !allowed.some((each) => target.startsWith(`${each}/`)))).toEqual([]);
+    },
+  );
+
   it("allow no cycle in the benchmarks and the reliability tools", () => {
     expect(cycles(sourceFiles("bench", "reliability"))).toEqual([]);
   });

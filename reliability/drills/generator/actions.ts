@@ -12,7 +12,8 @@ export type RestartOrder = "leader last" | "leader first" | number[];
 const OWN_FILES = /^safety\./;
 
 /** The servers of these ids that exist, because the step that adds one may have been shrunk away. */
-const known = (op: Operator, ids: number[]): number[] => ids.filter((id) => op.site.servers.has(id));
+const known = (op: Operator, ids: number[]): number[] =>
+  ids.filter((id) => op.site.members.some(({ sid }) => sid === id));
 
 async function onKnown(op: Operator, ids: number[], step: (ids: number[]) => unknown): Promise<void> {
   if (known(op, ids).length > 0) await step(known(op, ids));
@@ -108,13 +109,13 @@ const oldCopy = (op: Operator, id: number): string => join(op.site.settings.dire
 
 /** Copies the files of all members, frozen for that moment as in a snapshot of their virtual machines. */
 export async function saveCopies(op: Operator): Promise<void> {
-  const running = op.members.filter(({ isFrozen }) => !isFrozen);
-  for (const server of running) server.freeze();
+  const running = op.members.filter(({ isRunning, isPaused }) => isRunning && !isPaused);
+  for (const server of running) server.pause();
   for (const { id, files } of op.members) {
     rmSync(oldCopy(op, id), { recursive: true, force: true });
     copyFiles(files, oldCopy(op, id));
   }
-  for (const server of running) server.thaw();
+  for (const server of running) server.resume();
 }
 
 /** Puts back what {@link saveCopies} saved. */
@@ -147,7 +148,7 @@ export const listServers = (op: Operator, ids: number[], listed: number[]): Prom
 
 /** Adds a voter, by reconfig if that is enabled, and otherwise by a rolling restart. */
 export async function addVoter(op: Operator, id: number): Promise<void> {
-  if (op.site.servers.has(id)) return;
+  if (op.site.members.some(({ sid }) => sid === id)) return;
   const server = await op.addServer(id);
   await op.start(id);
   if (op.site.setup.reconfig) {

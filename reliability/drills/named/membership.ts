@@ -150,7 +150,7 @@ export const DRILLS: readonly Drill[] = [
     config: { localSessionsEnabled: true, localSessionsUpgradingEnabled: true },
     async run(op) {
       await op.stop(2, 3);
-      const isReadOnly = async (): Promise<boolean> => (await op.server(1).ask("isro")) === "ro";
+      const isReadOnly = async (): Promise<boolean> => (await op.server(1).poll("isro")) === "ro";
       must(await eventually(op, isReadOnly), "entering read-only mode");
       const client = await connect(op.server(1).address, { readOnly: "allowed" });
       op.expect((await client.children("/")).children.length > 20, "reads are served");

@@ -1,6 +1,6 @@
 // Unchanged clients behind `menagerie proxy`. In the run on Apache they connect directly.
-import { COUNTS } from "../../../bench/leader-changes/client-probes.ts";
-import { type Disturbance, inAll, MovingClients } from "../../../bench/proxy/moving-clients.ts";
+import { COUNTS } from "../../../test/support/probes/client-probes.ts";
+import { type Disturbance, inAll, MovingClients } from "../../../test/support/probes/moving-clients.ts";
 import { ProxyProcess } from "../../../test/support/servers/proxy-process.ts";
 import type { Drill } from "../drill.ts";
 import { SessionGroup } from "../load/session-group.ts";

@@ -124,7 +124,7 @@ export const DRILLS: readonly Drill[] = [
       });
       await op.write();
       if (!op.isApache)
-        op.expect(/other-ensemble/.test(await op.server(1).ask("srvr")), "server 1 stays out");
+        op.expect(/other-ensemble/.test(await op.server(1).poll("srvr")), "server 1 stays out");
     },
   },
   {
@@ -160,8 +160,8 @@ export const DRILLS: readonly Drill[] = [
       const admin = op.members.map(({ host, ports }) => `http://${host}:${ports.admin}/commands`).join();
       const interfaces = {
         "/health/ready": await get("health/ready"),
-        srvr: await server.ask("srvr", 10_000),
-        mntr: await server.ask("mntr", 10_000),
+        srvr: await server.poll("srvr", 10_000),
+        mntr: await server.poll("mntr", 10_000),
         doctor: (await op.programs.menagerie(["doctor", addresses, "--admin", admin])).text,
       };
       for (const [name, text] of Object.entries(interfaces)) {

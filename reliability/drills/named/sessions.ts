@@ -27,7 +27,7 @@ function expectConnected(op: Operator, groups: readonly SessionGroup[]): void {
 
 /** The leader's epoch, which every election raises. */
 async function epochOf(op: Operator): Promise<number> {
-  const status = await op.server(await op.leader()).ask("srvr");
+  const status = await op.server(await op.leader()).poll("srvr");
   return Number(BigInt(/Zxid: (0x\w+)/.exec(status)![1]!) >> 32n);
 }
 

@@ -8,7 +8,7 @@ const MIB = 2 ** 20;
 
 async function expectNoAlarm(op: Operator): Promise<void> {
   for (const id of op.isApache ? [] : [1, 2, 3]) {
-    const mntr = await op.server(id).ask("mntr");
+    const mntr = await op.server(id).poll("mntr");
     op.expect(mntr.includes("zk_set_aside_doubtful\t0"), `server ${id} serves and reports no doubtful txns`);
   }
 }

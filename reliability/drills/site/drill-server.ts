@@ -1,10 +1,8 @@
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { ConfiguredRole } from "../../../test/support/ensemble/ensemble-files.ts";
-import { fourLetterWord, Subject } from "../../../test/support/servers/apache.ts";
+import { ServerProcess } from "../../../test/support/servers/server-process.ts";
 import type { BadMachine, MachineFaults } from "../../faults/bad-machine.ts";
 import type { DrilledProduct } from "../products.ts";
-import type { ConfigEntries } from "../setup.ts";
 
 /** The directory with which every server begins. */
 export const USUAL_DIRECTORY = "data";
@@ -38,19 +36,14 @@ interface ServerPlace {
 }
 
 /** One machine and its server. Changes to the product, the configuration and the files apply at the next start. */
-export class DrillServer {
+export class DrillServer extends ServerProcess {
   readonly id: number;
   /** The id in its `server.N` line. It differs from {@link id} only in another ensemble. */
   readonly myid: number;
-  readonly host: string;
   readonly ports: DrillPorts;
-  /** Holds zoo.cfg and server.log. */
-  readonly directory: string;
   /** Holds every data directory of this machine. An acknowledged write is searched for in all files below it. */
   readonly disk: string;
-  readonly configFile: string;
   product: DrilledProduct;
-  role: ConfiguredRole = "participant";
   properties: Readonly<Record<string, string>> = {};
   /** Additional environment variables. */
   environment: Readonly<Record<string, string>> = {};
@@ -60,35 +53,26 @@ export class DrillServer {
   isMember = true;
   /** Whether the operator has started it and not stopped it. It may have exited since. */
   isWanted = false;
-  isFrozen = false;
   /** Whether its process has started and not yet responded to a poll. */
   isStarting = false;
   /** Whether it reported a safety halt at the last poll. */
   isHalted = false;
-  dataDir = "";
   readonly #place: ServerPlace;
   #faults: MachineFaults = {};
-  #subject: Subject | undefined;
   /** The lengths of its log at which it became foreign and ceased to be, in turn. */
   readonly #foreignBounds: number[] = [];
 
   constructor(place: ServerPlace) {
+    const { id, host, ports, directory, disk } = place;
+    const line = { sid: id, role: "participant", host, ...ports } as const;
+    super(place.product.kind, { line, host, directory, dataDir: disk }, ports.client);
     this.#place = place;
-    this.id = place.id;
+    this.id = id;
     this.myid = place.myid;
-    this.host = place.host;
-    this.ports = place.ports;
-    this.directory = place.directory;
-    this.disk = place.disk;
+    this.ports = ports;
+    this.disk = disk;
     this.product = place.product;
-    this.configFile = join(place.directory, "zoo.cfg");
-    writeFileSync(this.configFile, "");
     this.useDirectory(USUAL_DIRECTORY);
-  }
-
-  /** `host:port` for clients. */
-  get address(): string {
-    return `${this.host}:${this.ports.client}`;
   }
 
   /** The directory of the logs, snapshots and epoch files. */
@@ -111,15 +95,6 @@ export class DrillServer {
     return bounds.map((start, at) => (at % 2 === 0 ? this.log().slice(start, bounds[at + 1]) : "")).join("");
   }
 
-  get isRunning(): boolean {
-    return this.#subject?.isRunning ?? false;
-  }
-
-  get pid(): number {
-    if (this.#subject === undefined) throw new Error(`server ${this.id} has never run`);
-    return this.#subject.pid;
-  }
-
   /** Its `server.N` line, without the client address. */
   line(role = this.role): string {
     return `server.${this.myid}=${this.#place.name}:${this.ports.quorum}:${this.ports.election}:${role}`;
@@ -130,26 +105,11 @@ export class DrillServer {
     return `${this.line(role)};${this.address}`;
   }
 
-  /** Edits zoo.cfg in place, because the server may have rewritten it. */
-  configure(entries: ConfigEntries): void {
-    const added = Object.entries(entries).flatMap(([key, value]) =>
-      value === undefined ? [] : `${key}=${value}`,
-    );
-    this.#rewrite((key) => key in entries, added);
-  }
-
   /** Replaces the `server.N` lines. Without any, it is a standalone server. */
   listServers(lines: readonly string[]): void {
-    const peerType = this.role === "observer" && lines.length > 0 ? ["peerType=observer"] : [];
-    const isReplaced = (key: string): boolean =>
-      /^(server\.|(dynamicConfigFile|peerType|clientPort)$)/.test(key);
-    this.#rewrite(isReplaced, [`clientPort=${this.ports.client}`, ...lines, ...peerType]);
-  }
-
-  #rewrite(isRemoved: (key: string) => boolean, added: readonly string[]): void {
-    const lines = readFileSync(this.configFile, "utf8").split("\n");
-    const kept = lines.filter((line) => line !== "" && !isRemoved(line.split("=")[0]!));
-    writeFileSync(this.configFile, `${[...kept, ...added].join("\n")}\n`);
+    const peerType = this.role === "observer" && lines.length > 0 ? "observer" : undefined;
+    const servers = Object.fromEntries(lines.map((line) => line.split("=")));
+    this.configure({ clientPort: this.port, ...servers, peerType }, /^(server\.|dynamicConfigFile$)/);
   }
 
   /** Points `dataDir` at a directory of its disk. A new one gets a `myid` file. */
@@ -196,16 +156,14 @@ export class DrillServer {
   }
 
   /** Starts the process without waiting, unless it runs. */
-  launch(): void {
+  override launch(): void {
     this.isWanted = true;
     if (this.isRunning) return;
     this.isStarting = true;
     const { kind, checkout } = this.product;
     const variables = Object.entries(this.environment).map(([name, value]) => `${name}=${value}`);
-    const options = {
-      directory: this.directory,
-      dataDir: this.dataDir,
-      host: this.host,
+    this.become(kind);
+    super.launch({
       systemProperties: this.properties,
       launcher: [
         ...this.#place.launcher,
@@ -215,52 +173,27 @@ export class DrillServer {
         ...this.wrapper,
       ],
       ...(checkout === undefined ? {} : { program: join(checkout, "dist/bin/zk-server.js") }),
-    };
-    this.#subject = new Subject(kind, options, this.ports.client);
-    this.#subject.launch();
+    });
   }
 
-  async stop(): Promise<void> {
+  override end(signal: NodeJS.Signals): Promise<number | string> {
     this.isWanted = false;
-    this.thaw();
-    await this.#subject?.stop();
-  }
-
-  async kill(): Promise<void> {
-    this.isWanted = false;
-    await this.#subject?.kill();
-    this.isFrozen = false;
-  }
-
-  freeze(): void {
-    this.isFrozen = this.isRunning;
-    if (this.isFrozen) this.#subject!.pause();
-  }
-
-  thaw(): void {
-    if (this.isFrozen && this.isRunning) this.#subject!.resume();
-    this.isFrozen = false;
+    return super.end(signal);
   }
 
   /** The response to a four-letter word, or "" if there is none. */
-  async ask(word: string, timeoutMs = POLL_TIMEOUT_MS): Promise<string> {
-    if (!this.isRunning || this.isFrozen) return "";
-    return fourLetterWord(this.ports.client, word, timeoutMs, this.host).catch(() => "");
+  async poll(word: string, timeoutMs = POLL_TIMEOUT_MS): Promise<string> {
+    return this.isRunning && !this.isPaused ? this.sendCommand(word, timeoutMs).catch(() => "") : "";
   }
 
   /** Its role according to `srvr`: "none" if it responds but does not serve, and undefined if it does not respond. */
   async mode(): Promise<string | undefined> {
-    const response = await this.ask("srvr");
+    const response = await this.poll("srvr");
     if (response !== "") this.isStarting = false;
     this.isHalted = /halted/.test(response);
     return response === ""
       ? undefined
       : (/^Mode: (leader|follower|observer|standalone)/m.exec(response)?.[1] ?? "none");
-  }
-
-  /** What its servers have logged, of any product. */
-  log(): string {
-    return this.#subject?.log() ?? "";
   }
 }
 

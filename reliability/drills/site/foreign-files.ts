@@ -18,7 +18,7 @@ export async function foreignFiles(site: Site, elections: number): Promise<strin
   const files = join(directory, `foreign-${isRelease(subject) ? subject : "checkout"}-${elections}`);
   if (existsSync(files)) return files;
 
-  const first = FIRST_MACHINE + site.servers.size;
+  const first = FIRST_MACHINE + site.members.length;
   const servers = [await site.add(first, 1), await site.add(first + 1, 2)];
   for (const server of servers) {
     server.isMember = false;

@@ -22,7 +22,7 @@ export class Hazards {
 
   /** Silently drops all packets between these servers and the others. Clients still reach every server. */
   isolate(...ids: number[]): void {
-    for (const other of this.#site.servers.keys()) {
+    for (const { id: other } of this.#site.members) {
       if (ids.includes(other)) continue;
       for (const id of ids) {
         this.drop(id, other);
@@ -38,12 +38,12 @@ export class Hazards {
   }
 
   slowDisk(id: number, diskDelayMs: number): void {
-    this.#site.servers.get(id)!.impair({ diskDelayMs });
+    this.#site.member(id).impair({ diskDelayMs });
   }
 
   /** Leaves this many bytes free. Space that the server frees itself becomes available. */
   fillDisk(id: number, freeBytes = 0): void {
-    const { disk } = this.#site.servers.get(id)!;
+    const { disk } = this.#site.member(id);
     // A file system cannot shrink below its contents, which a running server may enlarge meanwhile.
     const marginBytes = 4 * 2 ** 20;
     const { blocks, bfree, bsize } = statfsSync(disk);
@@ -58,12 +58,12 @@ export class Hazards {
 
   /** Sets the error of a server's wall clock. It stays after {@link heal}, because correcting it is another step. */
   stepClock(id: number, clockOffsetSeconds: number): void {
-    this.#site.servers.get(id)!.impair({ clockOffsetSeconds });
+    this.#site.member(id).impair({ clockOffsetSeconds });
   }
 
   /** Makes all lookups of the servers fail at once, or after 10 s. The drill needs `byName`. */
   breakNameService(nameService: "failing" | "hanging"): void {
-    for (const server of this.#site.servers.values()) server.impair({ nameService });
+    for (const server of this.#site.members) server.impair({ nameService });
   }
 
   heal(): void {
@@ -72,7 +72,7 @@ export class Hazards {
       this.#site.namespaces.resizeDisk(disk, DISK_BYTES);
       rmSync(join(disk, "filler"), { force: true });
     }
-    for (const server of this.#site.servers.values())
+    for (const server of this.#site.members)
       server.impair({ diskDelayMs: this.#site.flushMs, nameService: "working" });
     this.#senders.clear();
     this.#fullDisks.clear();

@@ -22,7 +22,7 @@ export async function within<T>(
 
 export const isServing = (mode: string | undefined): boolean => mode !== undefined && mode !== "none";
 
-export const isActive = ({ isWanted, isFrozen }: DrillServer): boolean => isWanted && !isFrozen;
+export const isActive = ({ isWanted, isPaused }: DrillServer): boolean => isWanted && !isPaused;
 
 /** Whether the operator can expect service from these members. */
 export function hasActiveMajority(

@@ -1,5 +1,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { EnsembleProcesses } from "../../../test/support/ensemble/ensemble.ts";
+import { freeMemberPorts } from "../../../test/support/ensemble/ensemble-files.ts";
 import { freePort } from "../../../test/support/free-port.ts";
 import { BadMachine, compileBadMachine } from "../../faults/bad-machine.ts";
 import { isIsolated, Namespaces } from "../../faults/namespaces.ts";
@@ -38,14 +40,14 @@ export interface RunSettings {
 }
 
 /** The machines of a drill. Each has its own address and disk where namespaces are allowed, and shares them otherwise. */
-export class Site {
+export class Site extends EnsembleProcesses<DrillServer> {
   readonly settings: RunSettings;
   readonly setup: DrillSetup;
-  readonly servers = new Map<number, DrillServer>();
   readonly #namespaces: Namespaces | undefined;
   readonly #names = new Map<string, readonly string[]>();
 
   constructor(setup: DrillSetup, settings: RunSettings) {
+    super(settings.directory, []);
     this.setup = setup;
     this.settings = settings;
     this.#namespaces = isIsolated() ? new Namespaces(settings.directory, []) : undefined;
@@ -85,7 +87,8 @@ export class Site {
       disk,
       host,
       name: setup.byName ? `zk${id}.test` : host,
-      ports: namespaces === undefined ? await freePorts() : USUAL_PORTS,
+      ports:
+        namespaces === undefined ? { ...(await freeMemberPorts()), admin: await freePort() } : USUAL_PORTS,
       machine: new BadMachine(settings.directory, id, compileBadMachine(settings.cache)),
       launcher: namespaces?.launcher(id) ?? [],
       product: this.product(setup.product ?? "subject"),
@@ -102,7 +105,7 @@ export class Site {
     });
     server.impair({ diskDelayMs: this.flushMs });
     void probeForever(server, setup.isIdle !== true);
-    this.servers.set(id, server);
+    this.members.push(server);
     this.resolve(`zk${id}.test`, [host]);
     return server;
   }
@@ -114,16 +117,8 @@ export class Site {
     writeFileSync(join(this.settings.directory, "hosts"), lines.join(""));
   }
 
-  async close(): Promise<void> {
-    await Promise.all([...this.servers.values()].map((server) => server.kill()));
+  /** Kills all servers, and keeps their logs. */
+  close(): Promise<void> {
+    return this.kill(...this.members.map(({ sid }) => sid));
   }
-}
-
-async function freePorts(): Promise<DrillPorts> {
-  return {
-    client: await freePort(),
-    quorum: await freePort(),
-    election: await freePort(),
-    admin: await freePort(),
-  };
 }

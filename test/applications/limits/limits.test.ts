@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { runProgram } from "../../interop/support/program.ts";
-import { startSubject } from "../../support/servers/apache.ts";
+import { startServerProcess } from "../../support/servers/server-process.ts";
 import { CLIENTS } from "./clients.mjs";
 
 /**
@@ -17,7 +17,7 @@ test.each(Object.keys(CLIENTS))(
   "%s keeps its session and its lock under limits and in a full tree",
   async (name) => {
     const { command, env, limitCode = -100 } = CLIENTS[name]!();
-    const subject = await startSubject("menagerie", { config: CONFIG });
+    const subject = await startServerProcess("menagerie", { config: CONFIG });
     onTestFinished(() => subject.dispose());
     const { lines, exitCode, stderr } = await runProgram([...command, subject.address], subject, { env });
     expect(lines, stderr).toEqual([

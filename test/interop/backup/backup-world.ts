@@ -4,12 +4,12 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
 import { connect } from "../../../src/client/index.ts";
+import { freePort } from "../../support/free-port.ts";
 import {
-  freePort,
-  type SubjectKind,
-  type SubjectOptions,
-  startSubject,
-} from "../../support/servers/apache.ts";
+  type ServerKind,
+  type ServerProcessOptions,
+  startServerProcess,
+} from "../../support/servers/server-process.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 import { getCommand } from "../support/admin-answers.ts";
@@ -29,8 +29,8 @@ export function scratch(): string {
 }
 
 /** A server process that is stopped after the test, and a client for it. */
-export async function serve(kind: SubjectKind, options: SubjectOptions) {
-  const server = await startSubject(kind, options);
+export async function serve(kind: ServerKind, options: ServerProcessOptions) {
+  const server = await startServerProcess(kind, options);
   onTestFinished(() => server.dispose());
   const zk = await connect(`127.0.0.1:${server.port}`);
   onTestFinished(() => zk.close({ session: "keep" }));

@@ -3,19 +3,20 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type ClientState, connect } from "../../../src/client/index.ts";
-import { freePort, type Subject, startSubject } from "../../support/servers/apache.ts";
+import { freePort } from "../../support/free-port.ts";
 import { ClientTestServer } from "../../support/servers/client-server.ts";
+import { type ServerProcess, startServerProcess } from "../../support/servers/server-process.ts";
 
 /** One server of an Apache ensemble whose other two do not exist, so it has no quorum and becomes read-only. */
 describe("read-only mode, on Apache 3.8", () => {
   const dataDir = mkdtempSync(join(tmpdir(), "client-read-only-"));
-  let minority: Subject;
+  let minority: ServerProcess;
 
   beforeAll(async () => {
     writeFileSync(join(dataDir, "myid"), "1\n");
     const members: Record<string, string> = {};
     for (const id of [1, 2, 3]) members[`server.${id}`] = `127.0.0.1:${await freePort()}:${await freePort()}`;
-    minority = await startSubject("apache-3.8", {
+    minority = await startServerProcess("apache-3.8", {
       dataDir,
       config: {
         ...members,

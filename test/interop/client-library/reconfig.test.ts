@@ -4,12 +4,13 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { type FaultProxy, startFaultProxy } from "../../../src/testing/index.ts";
-import { freePort, type Subject, startSubject } from "../../support/servers/apache.ts";
+import { freePort } from "../../support/free-port.ts";
+import { type ServerProcess, startServerProcess } from "../../support/servers/server-process.ts";
 
 /** An Apache ensemble of one server with dynamic configuration, so that reconfig works with a single process. */
 describe("reconfig and the configuration, on Apache 3.8", () => {
   const dataDir = mkdtempSync(join(tmpdir(), "client-reconfig-"));
-  let server: Subject;
+  let server: ServerProcess;
   let proxy: FaultProxy;
   let quorumPorts = "";
 
@@ -18,7 +19,7 @@ describe("reconfig and the configuration, on Apache 3.8", () => {
     quorumPorts = `127.0.0.1:${quorum}:${election}`;
     mkdirSync(dataDir, { recursive: true });
     writeFileSync(join(dataDir, "myid"), "1\n");
-    server = await startSubject("apache-3.8", {
+    server = await startServerProcess("apache-3.8", {
       dataDir,
       port,
       config: {

@@ -7,7 +7,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { runZkCli } from "../../../src/cli/shell/run-zk-cli.ts";
 import { connect, type TlsOptions } from "../../../src/client/index.ts";
 import { startFaultProxy } from "../../../src/testing/index.ts";
-import { freePort, type Subject, startSubject } from "../../support/servers/apache.ts";
+import { freePort } from "../../support/free-port.ts";
+import { type ServerProcess, startServerProcess } from "../../support/servers/server-process.ts";
 import { REPOSITORY } from "../support/peers.ts";
 
 /** Certificates and stores, created by openssl, that both the Java server and our client accept. */
@@ -101,13 +102,13 @@ class Certificates {
 
 describe("TLS to Apache 3.9 (Netty)", () => {
   let certificates: Certificates;
-  let server: Subject;
+  let server: ServerProcess;
   let securePort = 0;
 
   beforeAll(async () => {
     certificates = new Certificates();
     securePort = await freePort();
-    server = await startSubject("apache-3.9", {
+    server = await startServerProcess("apache-3.9", {
       config: {
         secureClientPort: securePort,
         serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
@@ -209,7 +210,7 @@ describe("TLS to Apache 3.9 (Netty)", () => {
 
 describe("SASL DIGEST-MD5 to Apache 3.8", () => {
   const directory = mkdtempSync(join(tmpdir(), "client-sasl-"));
-  let server: Subject;
+  let server: ServerProcess;
 
   beforeAll(async () => {
     const jaas = join(directory, "jaas.conf");
@@ -217,7 +218,7 @@ describe("SASL DIGEST-MD5 to Apache 3.8", () => {
       jaas,
       'Server {\n  org.apache.zookeeper.server.auth.DigestLoginModule required\n  user_bob="bobsecret" user_super="adminsecret";\n};\n',
     );
-    server = await startSubject("apache-3.8", {
+    server = await startServerProcess("apache-3.8", {
       config: { "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider" },
       systemProperties: { "java.security.auth.login.config": jaas },
     });

@@ -15,7 +15,7 @@ import {
   setData,
   type WireAcl,
   whoAmI,
-} from "../support/requests.ts";
+} from "../../support/wire/requests.ts";
 import { type Scenario, scenario } from "../support/scenario.ts";
 
 const SHAPES: readonly (readonly [string, readonly WireAcl[] | null])[] = [

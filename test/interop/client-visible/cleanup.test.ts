@@ -7,7 +7,7 @@ import {
   remove,
   setAcl,
   setData,
-} from "../support/requests.ts";
+} from "../../support/wire/requests.ts";
 import { scenario } from "../support/scenario.ts";
 import { defineDifferentialSuite } from "../support/suite.ts";
 

@@ -1,22 +1,22 @@
 import { describe, expect, test } from "vitest";
 import {
-  type Subject,
-  type SubjectKind,
-  type SubjectOptions,
-  startSubject,
-} from "../../support/servers/apache.ts";
-import { handshakeFrame, RawConnection } from "../support/raw-connection.ts";
+  type ServerKind,
+  type ServerProcess,
+  type ServerProcessOptions,
+  startServerProcess,
+} from "../../support/servers/server-process.ts";
+import { handshakeFrame, RawConnection } from "../../support/wire/raw-connection.ts";
 import { SUBJECT } from "../support/suite.ts";
 
-const KINDS: readonly SubjectKind[] = [...new Set<SubjectKind>([SUBJECT, "apache-3.8", "apache-3.9"])];
+const KINDS: readonly ServerKind[] = [...new Set<ServerKind>([SUBJECT, "apache-3.8", "apache-3.9"])];
 
 async function onEach<T>(
-  options: SubjectOptions,
-  act: (subject: Subject) => Promise<T>,
-): Promise<Map<SubjectKind, T>> {
-  const seen = new Map<SubjectKind, T>();
+  options: ServerProcessOptions,
+  act: (subject: ServerProcess) => Promise<T>,
+): Promise<Map<ServerKind, T>> {
+  const seen = new Map<ServerKind, T>();
   for (const kind of KINDS) {
-    const subject = await startSubject(kind, options);
+    const subject = await startServerProcess(kind, options);
     try {
       seen.set(kind, await act(subject));
     } finally {

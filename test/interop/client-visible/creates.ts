@@ -8,7 +8,7 @@ import {
   OPEN,
   remove,
   setData,
-} from "../support/requests.ts";
+} from "../../support/wire/requests.ts";
 import { type Scenario, scenario } from "../support/scenario.ts";
 
 const BAD_PATHS = [

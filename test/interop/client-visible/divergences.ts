@@ -1,4 +1,4 @@
-import type { SubjectKind } from "../../support/servers/apache.ts";
+import type { ServerKind } from "../../support/servers/server-process.ts";
 import type { Divergence, GeneralDivergence } from "../support/compare.ts";
 import TABLE from "./divergences.json" with { type: "json" };
 
@@ -34,7 +34,7 @@ function pattern(text: string | undefined, source: string | undefined): string |
  */
 export const DIVERGENCES: readonly Divergence[] = TABLE.flatMap(({ peer, reason, differences }) =>
   differences.map((row: Row) => ({
-    peer: peer as SubjectKind,
+    peer: peer as ServerKind,
     reason,
     scenario: pattern(row.scenario, row.scenarioPattern),
     step: pattern(row.step, row.stepPattern),

@@ -1,17 +1,17 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { OMITTED_METRICS } from "../../../src/metrics/omitted-metrics.ts";
+import { fourLetterWord } from "../../support/servers/four-letter-word.ts";
 import {
-  fourLetterWord,
-  type Subject,
-  type SubjectKind,
-  startSubject,
-} from "../../support/servers/apache.ts";
+  type ServerKind,
+  type ServerProcess,
+  startServerProcess,
+} from "../../support/servers/server-process.ts";
+import { RawConnection } from "../../support/wire/raw-connection.ts";
+import { addWatch, create, exists, getChildren, getData } from "../../support/wire/requests.ts";
+import { ScenarioClient } from "../../support/wire/scenario-client.ts";
+import { Transcript } from "../../support/wire/transcript.ts";
 import { keysOf, mask } from "../support/four-letter-mask.ts";
-import { RawConnection } from "../support/raw-connection.ts";
-import { addWatch, create, exists, getChildren, getData } from "../support/requests.ts";
-import { ScenarioClient } from "../support/scenario-client.ts";
 import { SUBJECT } from "../support/suite.ts";
-import { Transcript } from "../support/transcript.ts";
 
 /** Empty summaries and sets without a key are omitted. Only a leader has keys for learners. */
 const APACHE_SHOWS_ONCE_USED = new Set<string>([
@@ -29,7 +29,7 @@ function isOmitted(key: string): boolean {
   return metricOf(key) in OMITTED_METRICS;
 }
 
-const PEERS: readonly SubjectKind[] = (["apache-3.8", "apache-3.9"] as const).filter(
+const PEERS: readonly ServerKind[] = (["apache-3.8", "apache-3.9"] as const).filter(
   (kind) => kind !== SUBJECT,
 );
 
@@ -37,7 +37,7 @@ const PEERS: readonly SubjectKind[] = (["apache-3.8", "apache-3.9"] as const).fi
  * Clients with ephemerals and watches of every kind, an idle one, one whose last write is rejected, and one whose only
  * watch has fired. They are the same on every subject.
  */
-async function populate(subject: Subject): Promise<ScenarioClient[]> {
+async function populate(subject: ServerProcess): Promise<ScenarioClient[]> {
   const transcript = new Transcript(0n);
   const clients: ScenarioClient[] = [];
   for (const name of ["one", "two", "idle", "refused", "fired"]) {
@@ -68,11 +68,11 @@ async function populate(subject: Subject): Promise<ScenarioClient[]> {
 }
 
 describe("four-letter words", () => {
-  let subjects: Subject[] = [];
+  let subjects: ServerProcess[] = [];
   let clients: ScenarioClient[] = [];
 
   beforeAll(async () => {
-    subjects = await Promise.all([SUBJECT, ...PEERS].map((kind) => startSubject(kind)));
+    subjects = await Promise.all([SUBJECT, ...PEERS].map((kind) => startServerProcess(kind)));
     clients = (await Promise.all(subjects.map(populate))).flat();
   });
 
@@ -83,7 +83,7 @@ describe("four-letter words", () => {
 
   async function compareAnswers(
     word: string | Uint8Array,
-    shape: (answer: string, subject: Subject) => unknown,
+    shape: (answer: string, subject: ServerProcess) => unknown,
   ) {
     const answers = await Promise.all(
       subjects.map(async (subject) => shape(await fourLetterWord(subject.port, word), subject)),
@@ -216,7 +216,7 @@ describe("four-letter words that are not on the whitelist", () => {
   test("are rejected with Apache's text; srvr always works", async () => {
     const kinds = [SUBJECT, ...PEERS];
     const config = { "4lw.commands.whitelist": "ruok, conf" };
-    const subjects = await Promise.all(kinds.map((kind) => startSubject(kind, { config })));
+    const subjects = await Promise.all(kinds.map((kind) => startServerProcess(kind, { config })));
     try {
       for (const word of ["ruok", "conf", "stat", "mntr", "isro", "srvr", "zzzz", "stmk"]) {
         const answers = await Promise.all(

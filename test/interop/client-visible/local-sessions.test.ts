@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
-import type { SubjectKind } from "../../support/servers/apache.ts";
-import { RawConnection } from "../support/raw-connection.ts";
-import { check, create, exists, getEphemerals, multi, setData } from "../support/requests.ts";
-import { ScenarioClient } from "../support/scenario-client.ts";
+import type { ServerKind } from "../../support/servers/server-process.ts";
+import { RawConnection } from "../../support/wire/raw-connection.ts";
+import { check, create, exists, getEphemerals, multi, setData } from "../../support/wire/requests.ts";
+import { ScenarioClient } from "../../support/wire/scenario-client.ts";
+import { Transcript } from "../../support/wire/transcript.ts";
 import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
-import { Transcript } from "../support/transcript.ts";
 
 const CONFIG = { localSessionsEnabled: true, extendedTypesEnabled: true };
 const EPHEMERAL = { flags: 1 };
@@ -33,9 +33,9 @@ async function seenAt(port: number): Promise<readonly string[]> {
   );
 }
 
-async function seenIn(kind: SubjectKind, role: "leader" | "follower"): Promise<readonly string[]> {
+async function seenIn(kind: ServerKind, role: "leader" | "follower"): Promise<readonly string[]> {
   await using ensemble = await EnsembleProcesses.start({ members: [kind, kind, kind], config: CONFIG }, 2);
-  return await seenAt(ensemble.member(role === "leader" ? 2 : 1).clientPort);
+  return await seenAt(ensemble.member(role === "leader" ? 2 : 1).port);
 }
 
 describe.each(APACHE_KINDS)("local sessions that may not be upgraded, compared with %s", (apache) => {

@@ -1,8 +1,17 @@
-import { Packer } from "../support/jute.ts";
-import { frame } from "../support/raw-connection.ts";
-import { check, create, exists, getChildren, getData, ping, request, setData } from "../support/requests.ts";
+import { Packer } from "../../support/wire/jute.ts";
+import { frame } from "../../support/wire/raw-connection.ts";
+import {
+  check,
+  create,
+  exists,
+  getChildren,
+  getData,
+  ping,
+  request,
+  setData,
+} from "../../support/wire/requests.ts";
+import { frameOf } from "../../support/wire/scenario-client.ts";
 import { type Scenario, scenario } from "../support/scenario.ts";
-import { frameOf } from "../support/scenario-client.ts";
 
 /** Truncated bodies and wrong lengths, for requests that get error -5. */
 const BAD_BODIES: readonly (readonly [string, Buffer])[] = [

@@ -1,4 +1,4 @@
-import { Packer } from "../support/jute.ts";
+import { Packer } from "../../support/wire/jute.ts";
 import {
   acl,
   addWatch,
@@ -15,7 +15,7 @@ import {
   request,
   setAcl,
   setData,
-} from "../support/requests.ts";
+} from "../../support/wire/requests.ts";
 import { type Scenario, scenario } from "../support/scenario.ts";
 
 /** Each runs in its own scenario, because Apache's versions differ in the zxids that these use. */

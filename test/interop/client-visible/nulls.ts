@@ -1,4 +1,4 @@
-import { acl, auth, create, getAcl, multi, setAcl, sync, type WireAcl } from "../support/requests.ts";
+import { acl, auth, create, getAcl, multi, setAcl, sync, type WireAcl } from "../../support/wire/requests.ts";
 import { type Scenario, scenario } from "../support/scenario.ts";
 
 const SCHEMES = ["auth", "world", "digest", "ip", "x509", "sasl", "ensemble", "super", "nope", ""];

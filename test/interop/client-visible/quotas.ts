@@ -1,6 +1,6 @@
-import { create, getChildren, getData, multi, remove, setData } from "../support/requests.ts";
+import { create, getChildren, getData, multi, remove, setData } from "../../support/wire/requests.ts";
+import type { ScenarioClient } from "../../support/wire/scenario-client.ts";
 import { type Scenario, scenario } from "../support/scenario.ts";
-import type { ScenarioClient } from "../support/scenario-client.ts";
 
 const QUOTA = "/zookeeper/quota/t";
 const LIMITS = `${QUOTA}/zookeeper_limits`;

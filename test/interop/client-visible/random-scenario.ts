@@ -26,9 +26,9 @@ import {
   type WireAcl,
   type WireRequest,
   whoAmI,
-} from "../support/requests.ts";
+} from "../../support/wire/requests.ts";
+import type { ScenarioClient } from "../../support/wire/scenario-client.ts";
 import { type Scenario, type ScenarioContext, scenario } from "../support/scenario.ts";
-import type { ScenarioClient } from "../support/scenario-client.ts";
 
 const NAMES = ["a", "b", "c"];
 const CLIENT_NAMES = ["one", "two", "three"];

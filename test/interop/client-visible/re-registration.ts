@@ -1,4 +1,4 @@
-import { Packer } from "../support/jute.ts";
+import { Packer } from "../../support/wire/jute.ts";
 import {
   addWatch,
   checkWatches,
@@ -8,7 +8,7 @@ import {
   removeWatches,
   setData,
   setWatches,
-} from "../support/requests.ts";
+} from "../../support/wire/requests.ts";
 import { type Scenario, scenario } from "../support/scenario.ts";
 
 /** setWatches and setWatches2 after a reconnect (client-protocol 5.8). */

@@ -14,7 +14,7 @@ import {
   setData,
   sync,
   whoAmI,
-} from "../support/requests.ts";
+} from "../../support/wire/requests.ts";
 import { type Scenario, scenario } from "../support/scenario.ts";
 
 const ODD_PATHS = [

@@ -1,5 +1,5 @@
-import { Packer } from "../support/jute.ts";
-import { frame, handshakeFrame } from "../support/raw-connection.ts";
+import { Packer } from "../../support/wire/jute.ts";
+import { frame, handshakeFrame } from "../../support/wire/raw-connection.ts";
 import {
   auth,
   closeSession,
@@ -12,9 +12,9 @@ import {
   setData,
   setWatches,
   whoAmI,
-} from "../support/requests.ts";
+} from "../../support/wire/requests.ts";
+import { frameOf } from "../../support/wire/scenario-client.ts";
 import { type Scenario, scenario } from "../support/scenario.ts";
-import { frameOf } from "../support/scenario-client.ts";
 
 /** Handshake, reconnect, take-over, expiry, special xids (client-protocol 2, 7). */
 export const SESSIONS: readonly Scenario[] = [

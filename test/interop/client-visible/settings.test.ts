@@ -1,4 +1,4 @@
-import { Packer } from "../support/jute.ts";
+import { Packer } from "../../support/wire/jute.ts";
 import {
   acl,
   addWatch,
@@ -14,9 +14,9 @@ import {
   remove,
   setData,
   whoAmI,
-} from "../support/requests.ts";
+} from "../../support/wire/requests.ts";
+import { frameOf } from "../../support/wire/scenario-client.ts";
 import { scenario } from "../support/scenario.ts";
-import { frameOf } from "../support/scenario-client.ts";
 import { defineDifferentialSuite } from "../support/suite.ts";
 
 /** Options whose effect a client sees (client-protocol 6.7, 7.5; configuration 2 to 5). */

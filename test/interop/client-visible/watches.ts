@@ -14,7 +14,7 @@ import {
   setAcl,
   setData,
   sync,
-} from "../support/requests.ts";
+} from "../../support/wire/requests.ts";
 import { type Scenario, scenario } from "../support/scenario.ts";
 
 const DATA = 2;

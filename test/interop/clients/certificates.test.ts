@@ -5,14 +5,10 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import {
-  classPath,
-  fourLetterWord,
-  freePort,
-  Subject,
-  type SubjectKind,
-  startSubject,
-} from "../../support/servers/apache.ts";
+import { freePort } from "../../support/free-port.ts";
+import { classPath } from "../../support/servers/apache.ts";
+import { fourLetterWord } from "../../support/servers/four-letter-word.ts";
+import { type ServerKind, ServerProcess, startServerProcess } from "../../support/servers/server-process.ts";
 import { peers, REPOSITORY } from "../support/peers.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "interop-certificates-"));
@@ -55,15 +51,17 @@ async function run(
   return stdout + stderr;
 }
 
-describe.each<SubjectKind>(["menagerie", "apache-3.8", "apache-3.9"])(
+describe.each<ServerKind>(["menagerie", "apache-3.8", "apache-3.9"])(
   "the printed settings work with %s",
   (kind) => {
-    let server: Subject;
+    let server: ServerProcess;
     let client: string;
 
     beforeAll(async () => {
       const port = await freePort();
-      server = await startSubject(kind, { config: { ...propertiesOf(forServer), secureClientPort: port } });
+      server = await startServerProcess(kind, {
+        config: { ...propertiesOf(forServer), secureClientPort: port },
+      });
       client = forClient.replaceAll("2281", String(port));
     });
     afterAll(() => server?.dispose());
@@ -157,7 +155,7 @@ describe("the stores that are not PEM", () => {
     expect(await run("openssl", [...args, store("alice", "p12")])).toMatch(/AES-256-CBC/);
   });
 
-  it.each<[SubjectKind, string]>([
+  it.each<[ServerKind, string]>([
     ["apache-3.8", "p12"],
     ["apache-3.9", "jks"],
     ["menagerie", "p12"],
@@ -174,7 +172,7 @@ describe("the stores that are not PEM", () => {
       "ssl.keyStore.passwordPath": passwordFile("localhost"),
       "ssl.trustStore.passwordPath": passwordFile("localhost"),
     };
-    const server = await startSubject(kind, { config });
+    const server = await startServerProcess(kind, { config });
     try {
       const [keyStore, trustStore] = ["keystore", "truststore"].map((name) =>
         readFileSync(join(directory, "certs/alice", `${name}.${format}`)),
@@ -209,7 +207,7 @@ it("Apache's servers communicate with each other using them", async () => {
       initLimit: 10,
       syncLimit: 5,
     };
-    return new Subject(
+    return new ServerProcess(
       "apache-3.9",
       {
         directory: folder,

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, onTestFinished, test } from "vitest";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
-import { fourLetterWord } from "../../support/servers/apache.ts";
+import { fourLetterWord } from "../../support/servers/four-letter-word.ts";
 import { ProxyProcess } from "../../support/servers/proxy-process.ts";
 import { until } from "../../support/until.ts";
 import { peers, REPOSITORY } from "../support/peers.ts";
@@ -15,7 +15,7 @@ test("kazoo behind the proxy does not notice that its server is killed or stoppe
     config: { tickTime: 2000 },
   });
   await using proxy = await ProxyProcess.start(ensemble.connectString);
-  const kazoo = spawn("python3", [join(REPOSITORY, "bench/leader-changes/client_probe.py")], {
+  const kazoo = spawn("python3", [join(REPOSITORY, "test/support/probes/client_probe.py")], {
     env: { ...process.env, PYTHONPATH: peers().pythonPath },
     stdio: ["pipe", "pipe", "inherit"],
   });

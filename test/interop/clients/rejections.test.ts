@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { startSubject } from "../../support/servers/apache.ts";
+import { startServerProcess } from "../../support/servers/server-process.ts";
 import { PROGRAMS, peers } from "../support/peers.ts";
 import { runProgram } from "../support/program.ts";
 
@@ -30,7 +30,7 @@ test.each(Object.keys(CLIENTS))(
   "%s gets a final error for an oversize request and a full tree",
   async (name) => {
     const config = { answerOversizeRequests: "true", treeMemoryLimit: "100000" };
-    const subject = await startSubject("menagerie", { config });
+    const subject = await startServerProcess("menagerie", { config });
     onTestFinished(() => subject.dispose());
     const command = [...CLIENTS[name]!(subject.dataDir), subject.address];
     const { lines, exitCode, stderr } = await runProgram(command, subject, {

@@ -5,8 +5,10 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { connectLazily } from "../../../src/client/index.ts";
+import { freePort } from "../../support/free-port.ts";
 import { badKeyStores, TestCa } from "../../support/security/test-ca.ts";
-import { classPath, freePort, startSubject } from "../../support/servers/apache.ts";
+import { classPath } from "../../support/servers/apache.ts";
+import { startServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { PROGRAMS, peers } from "../support/peers.ts";
 import { expectSameRun } from "../support/same-program.ts";
@@ -111,7 +113,7 @@ describe("an expired certificate of an Apache peer is reported", () => {
     ["our own", alice, expired, /certificate of CN=old expired on.*it refused our certificate/s],
   ])("by our server: %s", async (_, ofClient, ofServer, line) => {
     const config = { ...SERVER, "client.portUnification": true, "ssl.keyStore.location": ofServer };
-    const server = await startSubject("menagerie", { config });
+    const server = await startServerProcess("menagerie", { config });
     onTestFinished(() => server.dispose());
     const [command, ...args] = java(classPath("apache-3.9"), "org.apache.zookeeper.ZooKeeperMain", ofClient);
     const shell = execFile(command!, [...args, "-server", server.address, "ls", "/"], () => {});
@@ -121,7 +123,7 @@ describe("an expired certificate of an Apache peer is reported", () => {
 
   test("by our client", async () => {
     const secureClientPort = await freePort();
-    const server = await startSubject("apache-3.9", { config: { ...SERVER, secureClientPort } });
+    const server = await startServerProcess("apache-3.9", { config: { ...SERVER, secureClientPort } });
     onTestFinished(() => server.dispose());
     await using zk = connectLazily(`127.0.0.1:${secureClientPort}`, {
       tls: { ca: issuer.pem, key: pem, cert: pem },

@@ -1,14 +1,18 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Subject, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
+import {
+  type ServerKind,
+  type ServerProcess,
+  startServerProcess,
+} from "../../support/servers/server-process.ts";
 import { COMMON_CONFIG, SUBJECT } from "../support/suite.ts";
 import { type CliResult, type CliStep, ZkCli, zkCliScript } from "../support/zk-cli.ts";
 import { CLI_SCRIPTS } from "./zk-cli-scripts.ts";
 
-const KINDS: readonly SubjectKind[] = [SUBJECT, "apache-3.8"];
+const KINDS: readonly ServerKind[] = [SUBJECT, "apache-3.8"];
 const CONFIG = { ...COMMON_CONFIG, enforceQuota: true };
 
-async function runOn(kind: SubjectKind, steps: readonly CliStep[]): Promise<CliResult[]> {
-  const subject = await startSubject(kind, { config: CONFIG });
+async function runOn(kind: ServerKind, steps: readonly CliStep[]): Promise<CliResult[]> {
+  const subject = await startServerProcess(kind, { config: CONFIG });
   const cli = await ZkCli.start(subject.address);
   try {
     const answers: CliResult[] = [];
@@ -30,10 +34,10 @@ describe("Apache's zkCli 3.8 prints the same output on our server and on Apache 
 });
 
 describe("zkCli.sh of the package, one command at a time", () => {
-  let subjects: Subject[] = [];
+  let subjects: ServerProcess[] = [];
 
   beforeAll(async () => {
-    subjects = await Promise.all(KINDS.map((kind) => startSubject(kind, { config: CONFIG })));
+    subjects = await Promise.all(KINDS.map((kind) => startServerProcess(kind, { config: CONFIG })));
   });
 
   afterAll(async () => {

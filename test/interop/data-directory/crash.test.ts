@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { startSubject } from "../../support/servers/apache.ts";
+import { startServerProcess } from "../../support/servers/server-process.ts";
+import { create, exists, setData } from "../../support/wire/requests.ts";
 import { logNames, recordsOf, snapshotNames } from "../support/apache-files.ts";
 import { peers } from "../support/peers.ts";
-import { create, exists, setData } from "../support/requests.ts";
 import { COMMON_CONFIG, SUBJECT } from "../support/suite.ts";
 import { walkTree } from "../support/tree-walk.ts";
 import { WireSession } from "../support/wire-session.ts";
@@ -57,7 +57,7 @@ describe("kill -9 under load loses no acknowledged write", () => {
 
   beforeAll(async () => {
     for (let round = 0; round < 3; round++) {
-      const subject = await startSubject(SUBJECT, { config: CONFIG, dataDir });
+      const subject = await startServerProcess(SUBJECT, { config: CONFIG, dataDir });
       const paths = Array.from({ length: WRITERS }, (_, i) => `/r${round}-w${i}`);
       const counts: Promise<number>[] = [];
       // Enough writes for several snapshots, and a different position in the log in each round.
@@ -85,7 +85,7 @@ describe("kill -9 under load loses no acknowledged write", () => {
   afterAll(() => rmSync(dataDir, { recursive: true, force: true }));
 
   test("we recover every acknowledged write, and Apache recovers the same tree", async () => {
-    const ours = await startSubject(SUBJECT, { config: CONFIG, dataDir });
+    const ours = await startServerProcess(SUBJECT, { config: CONFIG, dataDir });
     const session = await WireSession.open(ours.port);
     for (const [path, count] of acknowledged) {
       const stat = await session.must(exists(path));
@@ -100,7 +100,7 @@ describe("kill -9 under load loses no acknowledged write", () => {
     const tree = Object.fromEntries(await walkTree(ours.port));
     await ours.kill();
     await ours.dispose();
-    const theirs = await startSubject("apache-3.8", { config: CONFIG, dataDir });
+    const theirs = await startServerProcess("apache-3.8", { config: CONFIG, dataDir });
     expect(Object.fromEntries(await walkTree(theirs.port))).toEqual(tree);
     await theirs.dispose();
   });

@@ -2,9 +2,9 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type SubjectKind, startSubject } from "../../support/servers/apache.ts";
+import { type ServerKind, startServerProcess } from "../../support/servers/server-process.ts";
+import { create } from "../../support/wire/requests.ts";
 import { logNames, recordsOf, snapshotNames } from "../support/apache-files.ts";
-import { create } from "../support/requests.ts";
 import { SUBJECT } from "../support/suite.ts";
 import { walkTree } from "../support/tree-walk.ts";
 import { WireSession } from "../support/wire-session.ts";
@@ -74,10 +74,10 @@ function recordAt(log: Buffer, index: number): { start: number; length: number }
 }
 
 /** "refused", or how many znodes of each round exist. */
-async function outcome(kind: SubjectKind, dataDir: string): Promise<string> {
-  let subject: Awaited<ReturnType<typeof startSubject>>;
+async function outcome(kind: ServerKind, dataDir: string): Promise<string> {
+  let subject: Awaited<ReturnType<typeof startServerProcess>>;
   try {
-    subject = await startSubject(kind, { config: CONFIG, dataDir });
+    subject = await startServerProcess(kind, { config: CONFIG, dataDir });
   } catch (error) {
     if (!String(error).includes("ended while starting")) throw error;
     return "refused";
@@ -182,7 +182,7 @@ describe("damaged and missing files", () => {
 
   beforeAll(async () => {
     for (const round of ROUNDS) {
-      const subject = await startSubject("apache-3.9", { config: CONFIG, dataDir: original });
+      const subject = await startServerProcess("apache-3.9", { config: CONFIG, dataDir: original });
       const session = await WireSession.open(subject.port);
       for (let i = 0; i < CREATES; i++) await session.must(create(`/${round}${i}`));
       session.drop();

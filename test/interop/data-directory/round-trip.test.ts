@@ -2,12 +2,12 @@ import { cpSync, lstatSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { fourLetterWord } from "../../support/servers/four-letter-word.ts";
 import {
-  fourLetterWord,
-  type Subject,
-  type SubjectKind,
-  startSubject,
-} from "../../support/servers/apache.ts";
+  type ServerKind,
+  type ServerProcess,
+  startServerProcess,
+} from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { type LoggedRecord, loggedTxns, snapshotDigest, snapshotNames } from "../support/apache-files.ts";
 import { COMMON_CONFIG, SUBJECT } from "../support/suite.ts";
@@ -19,7 +19,7 @@ type Ending = "stop" | "kill";
 type Config = Readonly<Record<string, string | number | boolean>>;
 
 interface Leg {
-  readonly kind: SubjectKind;
+  readonly kind: ServerKind;
   readonly ending: Ending;
 }
 
@@ -40,7 +40,7 @@ function expectSameDigests(dataDir: string, records: readonly LoggedRecord[]): v
   }
 }
 
-async function mntr(subject: Subject, key: string): Promise<string | undefined> {
+async function mntr(subject: ServerProcess, key: string): Promise<string | undefined> {
   const answer = await fourLetterWord(subject.port, "mntr");
   return answer
     .split("\n")
@@ -50,7 +50,7 @@ async function mntr(subject: Subject, key: string): Promise<string | undefined> 
 
 /** What Apache itself counts when it opens these files. */
 async function mismatchesSeenByApache(config: Config, dataDir: string): Promise<string | undefined> {
-  const verifier = await startSubject("apache-3.9", { config, dataDir });
+  const verifier = await startServerProcess("apache-3.9", { config, dataDir });
   try {
     return await mntr(verifier, "zk_digest_mismatches_count");
   } finally {
@@ -64,7 +64,7 @@ class Relay {
   #tree: Map<string, WalkedNode> | undefined;
   #session: { readonly home: string; readonly key: SessionKey } | undefined;
   #leg = 0;
-  #writer: SubjectKind | undefined;
+  #writer: ServerKind | undefined;
   /** The files as the previous server left them. */
   readonly #copy = mkdtempSync(join(tmpdir(), "interop-copy-"));
 
@@ -80,7 +80,7 @@ class Relay {
     rmSync(this.#copy, { recursive: true, force: true });
     // A killed server leaves its socket file, on which cpSync() fails.
     cpSync(this.#dataDir, this.#copy, { recursive: true, filter: (path) => !lstatSync(path).isSocket() });
-    const subject = await startSubject(leg.kind, { config: this.#config, dataDir: this.#dataDir });
+    const subject = await startServerProcess(leg.kind, { config: this.#config, dataDir: this.#dataDir });
     try {
       if (this.#tree !== undefined) {
         if (isDigesting && isReadable) expectSameDigests(this.#dataDir, before);
@@ -113,7 +113,7 @@ class Relay {
    * it. A reader then sees a mismatch, which the next txn resolves. So Apache's files may have as many mismatches as
    * Apache itself finds, and ours must have none.
    */
-  async #expectNoMismatch(subject: Subject): Promise<void> {
+  async #expectNoMismatch(subject: ServerProcess): Promise<void> {
     const seen = await mntr(subject, "zk_digest_mismatches_count");
     const isOfApache = this.#writer?.startsWith("apache") ?? false;
     const wanted = seen !== "0" && isOfApache ? await mismatchesSeenByApache(this.#config, this.#copy) : "0";
@@ -128,7 +128,7 @@ class Relay {
 
 const us = SUBJECT;
 
-function leg(kind: SubjectKind, ending: Ending): Leg {
+function leg(kind: ServerKind, ending: Ending): Leg {
   return { kind, ending };
 }
 

@@ -10,7 +10,7 @@ import {
   request,
   setAcl,
   setData,
-} from "../support/requests.ts";
+} from "../../support/wire/requests.ts";
 import { type SessionKey, WireSession } from "../support/wire-session.ts";
 
 const LONG_SESSION_MS = 600_000;

@@ -5,7 +5,7 @@ import type { Received } from "../../../reliability/differential/recording-conne
 import { runStream, type StreamRecording } from "../../../reliability/differential/run-stream.ts";
 import { PLANTED_SETTING, search } from "../../../reliability/differential/search.ts";
 import { formatStream, type Stream } from "../../../reliability/differential/stream.ts";
-import { addWatch, create, getData, multi, setData } from "../support/requests.ts";
+import { addWatch, create, getData, multi, setData } from "../../support/wire/requests.ts";
 
 // The run detects an unresponsive server itself. A busy machine must not fail a run that is still making progress.
 vi.setConfig({ testTimeout: 600_000, hookTimeout: 600_000 });

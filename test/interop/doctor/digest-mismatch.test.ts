@@ -7,14 +7,15 @@ import { findingsOf } from "../../../src/monitor/findings.ts";
 import { MemberMonitor } from "../../../src/monitor/member-monitor.ts";
 import { memberAt } from "../../../src/monitor/remote-member.ts";
 import { adlerOf } from "../../../src/storage/checksum.ts";
-import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
+import type { ServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { REPOSITORY } from "../support/peers.ts";
 
 const MARK = "the original value";
 
-function logOf({ dataDir }: ProcessMember): string {
+function logOf({ dataDir }: ServerProcess): string {
   const directory = join(dataDir, "version-2");
   return join(directory, readdirSync(directory).find((name) => name.startsWith("log."))!);
 }
@@ -47,7 +48,7 @@ it("an Apache member's digest mismatches count while its tree differs, and no lo
   await ensemble.startMembers(1);
 
   const monitor = new MemberMonitor(
-    memberAt({ host: "127.0.0.1", port: member.clientPort, adminUrl: undefined }, {}),
+    memberAt({ host: "127.0.0.1", port: member.port, adminUrl: undefined }, {}),
   );
   const isShownAfterWrite = async () => {
     await monitor.refresh();

@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { startSubject } from "../../support/servers/apache.ts";
+import { startServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { REPOSITORY } from "../support/peers.ts";
 
 it("menagerie top monitors an Apache server in tmux, and restores the terminal", async () => {
-  const server = await startSubject("apache-3.9");
+  const server = await startServerProcess("apache-3.9");
   onTestFinished(() => server.dispose());
   const tmux = async (...args: string[]) =>
     (await promisify(execFile)("tmux", ["-S", join(server.dataDir, "tmux"), "-f", "/dev/null", ...args]))

@@ -2,15 +2,16 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
+import type { ServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 import { untilLogsAreEqual } from "./equal-logs.ts";
 
 const MARK = "proposed and never committed";
 
-function logHolds(member: ProcessMember, text: string): boolean {
+function logHolds(member: ServerProcess, text: string): boolean {
   const directory = join(member.dataDir, "version-2");
   const logs = readdirSync(directory).filter((name) => name.startsWith("log."));
   return logs.some((name) => readFileSync(join(directory, name)).includes(text));

@@ -1,12 +1,13 @@
 import { describe, expect, it } from "vitest";
 import { connect, op } from "../../../src/client/index.ts";
-import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
+import type { ServerProcess } from "../../support/servers/server-process.ts";
 import { APACHE_MATRIX } from "../support/suite.ts";
 import { untilLogsAreEqual } from "./equal-logs.ts";
 
 /** Uses the bulk calls through `member`, and returns how many txns and requests the recursive delete took. */
-async function exercise(member: ProcessMember, base: string): Promise<{ txns: number; requests: number }> {
+async function exercise(member: ServerProcess, base: string): Promise<{ txns: number; requests: number }> {
   await using zk = await connect(member.address);
   const received = async () => Number(await member.monitored("zk_packets_received"));
   // After this the client knows the operations, so that every createIfAbsent can use one.

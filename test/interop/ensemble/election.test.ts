@@ -5,7 +5,8 @@ import { afterEach, describe, expect, test } from "vitest";
 import { parseMembershipText } from "../../../src/core/quorum/membership-text.ts";
 import { ElectionMember } from "../../support/core/election-member.ts";
 import { PLAIN_RULES } from "../../support/core/membership.ts";
-import { freePort, Subject, type SubjectKind } from "../../support/servers/apache.ts";
+import { freePort } from "../../support/free-port.ts";
+import { type ServerKind, ServerProcess } from "../../support/servers/server-process.ts";
 
 /** Our election state machine and links, without the rest of a server, among real Apache servers. */
 
@@ -16,7 +17,7 @@ afterEach(async () => {
 });
 
 /** Three servers; those in `apache` are real, and `ours` is an {@link ElectionMember}. */
-async function ensemble(kind: SubjectKind, apache: readonly number[], ours: number, has = {}) {
+async function ensemble(kind: ServerKind, apache: readonly number[], ours: number, has = {}) {
   const lines: string[] = [];
   for (const sid of [1, 2, 3])
     lines.push(`server.${sid}=127.0.0.1:${await freePort()}:${await freePort()}:participant`);
@@ -26,11 +27,11 @@ async function ensemble(kind: SubjectKind, apache: readonly number[], ours: numb
     syncLimit: 5,
     ...Object.fromEntries(lines.map((line) => line.split("="))),
   };
-  const subjects: Subject[] = [];
+  const subjects: ServerProcess[] = [];
   for (const sid of apache) {
     const dataDir = mkdtempSync(join(tmpdir(), "interop-election-"));
     writeFileSync(join(dataDir, "myid"), `${sid}\n`);
-    const subject = new Subject(kind, { config, dataDir }, await freePort());
+    const subject = new ServerProcess(kind, { config, dataDir }, await freePort());
     subjects.push(subject);
     endings.push(async () => {
       await subject.dispose();
@@ -43,7 +44,7 @@ async function ensemble(kind: SubjectKind, apache: readonly number[], ours: numb
   return { subjects, member };
 }
 
-describe.each<SubjectKind>(["apache-3.8", "apache-3.9"])("%s", (kind) => {
+describe.each<ServerKind>(["apache-3.8", "apache-3.9"])("%s", (kind) => {
   test.each([
     { ours: 1, apache: [2, 3] },
     { ours: 2, apache: [1, 3] },

@@ -2,16 +2,17 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { QuorumSecrets } from "../../support/ensemble/quorum-secrets.ts";
 import { freePort } from "../../support/free-port.ts";
+import type { ServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
 
 const RECONFIG = { membership: "dynamic", systemProperties: { "zookeeper.skipACL": "yes" } } as const;
 
 /** Saves a member's configuration files. Returns a function that writes them again, as a new pod does. */
-function saveConfiguration({ directory }: ProcessMember): () => void {
+function saveConfiguration({ directory }: ServerProcess): () => void {
   const files = ["zoo.cfg", "zoo.cfg.dynamic"].map((name) => join(directory, name));
   const texts = files.map((file) => readFileSync(file));
   return () => {

@@ -2,17 +2,17 @@ import { describe, expect, it } from "vitest";
 import { RecordedWorkload } from "../../support/consistency/recorded-workload.ts";
 import { EnsembleProcesses, type MemberOptions } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
-import type { SubjectKind } from "../../support/servers/apache.ts";
+import type { ServerKind } from "../../support/servers/server-process.ts";
 import { APACHE_KINDS, APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 
 interface Mix {
   readonly name: string;
   /** In sid order. The last participant leads. */
-  readonly members: (apache: SubjectKind) => readonly (SubjectKind | MemberOptions)[];
-  readonly releases?: readonly SubjectKind[];
+  readonly members: (apache: ServerKind) => readonly (ServerKind | MemberOptions)[];
+  readonly releases?: readonly ServerKind[];
 }
 
-const observer = (kind: SubjectKind): MemberOptions => ({ kind, role: "observer" });
+const observer = (kind: ServerKind): MemberOptions => ({ kind, role: "observer" });
 
 const MIXES: readonly Mix[] = [
   { name: "ours leads two of Apache's", members: (apache) => [apache, apache, SUBJECT] },
@@ -40,7 +40,7 @@ const MIXES: readonly Mix[] = [
 ];
 
 /** Under load on all members, kills and restarts the leader and then a follower. Afterwards all must agree. */
-async function lifeOf(members: readonly (SubjectKind | MemberOptions)[]): Promise<void> {
+async function lifeOf(members: readonly (ServerKind | MemberOptions)[]): Promise<void> {
   const last = members.findLastIndex((member) => typeof member === "string");
   await using ensemble = await EnsembleProcesses.start({ members }, last + 1);
   await using workload = await RecordedWorkload.start({

@@ -3,14 +3,14 @@ import { RecordedWorkload } from "../../support/consistency/recorded-workload.ts
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
 import { freePort } from "../../support/free-port.ts";
-import type { SubjectKind } from "../../support/servers/apache.ts";
+import type { ServerKind } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 
 /** Server 1 is the observer master, and server 3 leads. */
 interface Mix {
-  readonly master: SubjectKind;
-  readonly leader: SubjectKind;
+  readonly master: ServerKind;
+  readonly leader: ServerKind;
 }
 
 const MIXES = APACHE_MATRIX.flatMap((apache): Mix[] => [
@@ -21,7 +21,7 @@ const MIXES = APACHE_MATRIX.flatMap((apache): Mix[] => [
 describe.each(MIXES)("$master is the observer master, $leader leads", ({ master, leader }) => {
   it("under load, and while their master restarts", async () => {
     // An Apache master drops the commits of txns proposed while it joined. Our observers detect this; Apache's do not.
-    const kinds: readonly SubjectKind[] = master === SUBJECT ? [SUBJECT, leader] : [SUBJECT];
+    const kinds: readonly ServerKind[] = master === SUBJECT ? [SUBJECT, leader] : [SUBJECT];
     const config = { observerMasterPort: await freePort() };
     await using ensemble = await EnsembleProcesses.start(
       {

@@ -2,17 +2,17 @@ import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { RecordedWorkload } from "../../support/consistency/recorded-workload.ts";
-import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
-import type { SubjectKind } from "../../support/servers/apache.ts";
+import type { ServerKind, ServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { SUBJECT } from "../support/suite.ts";
 
-function oracleOf(member: ProcessMember): string {
+function oracleOf(member: ServerProcess): string {
   return join(member.directory, "oracle");
 }
 
-function setOracle(member: ProcessMember, value: 0 | 1): void {
+function setOracle(member: ServerProcess, value: 0 | 1): void {
   writeFileSync(`${oracleOf(member)}.new`, `${value}\n`);
   renameSync(`${oracleOf(member)}.new`, oracleOf(member));
 }
@@ -21,7 +21,7 @@ function setOracle(member: ProcessMember, value: 0 | 1): void {
 async function workAlone(
   ensemble: EnsembleProcesses,
   workload: RecordedWorkload,
-  survivor: ProcessMember,
+  survivor: ServerProcess,
 ): Promise<void> {
   await ensemble.kill(3 - survivor.sid);
   await until(
@@ -37,7 +37,7 @@ async function workAlone(
   await workload.acknowledged(50);
 }
 
-it.each<SubjectKind>([SUBJECT, "apache-3.9"])(
+it.each<ServerKind>([SUBJECT, "apache-3.9"])(
   "ours and %s each work alone in turn, and lose no write",
   async (other) => {
     await using ensemble = await EnsembleProcesses.create({ members: [other, SUBJECT] });

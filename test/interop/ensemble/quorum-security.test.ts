@@ -15,7 +15,7 @@ import {
 } from "../../support/ensemble/quorum-secrets.ts";
 import { freePort } from "../../support/free-port.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
-import type { SubjectKind } from "../../support/servers/apache.ts";
+import type { ServerKind } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { type Kdc, startKdc } from "../support/kdc.ts";
 import { SUBJECT } from "../support/suite.ts";
@@ -77,7 +77,7 @@ async function expectNothingLost(ensemble: EnsembleProcesses, workload: Recorded
 }
 
 describe("a mixed ensemble", () => {
-  it.each<[string, SubjectKind, () => Security]>([
+  it.each<[string, ServerKind, () => Security]>([
     ["TLS", APACHE, tls],
     ["DIGEST-MD5", APACHE, digest],
     ["Kerberos", APACHE, kerberos],
@@ -100,7 +100,7 @@ describe("a mixed ensemble", () => {
     await expectNothingLost(ensemble, workload);
   });
 
-  it.each<[SubjectKind, SubjectKind]>([
+  it.each<[ServerKind, ServerKind]>([
     [SUBJECT, APACHE],
     [APACHE, SUBJECT],
   ])("has a follower of %s send an observer of %s a snapshot over TLS and SASL", async (master, observer) => {

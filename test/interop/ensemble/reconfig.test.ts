@@ -2,11 +2,11 @@ import { describe, expect, it } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
-import type { SubjectKind } from "../../support/servers/apache.ts";
+import type { ServerKind } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 
-const MIXES = APACHE_MATRIX.flatMap((apache): { leader: SubjectKind; others: SubjectKind }[] => [
+const MIXES = APACHE_MATRIX.flatMap((apache): { leader: ServerKind; others: ServerKind }[] => [
   { leader: SUBJECT, others: apache },
   { leader: apache, others: SUBJECT },
 ]);

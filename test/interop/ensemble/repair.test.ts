@@ -2,9 +2,10 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
-import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import { QuorumSecrets, SASL_REQUIRED } from "../../support/ensemble/quorum-secrets.ts";
+import type { ServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 
@@ -12,13 +13,13 @@ const VALUES = ["the first value", "the second value", "the third value"];
 const config = { preAllocSize: "64" };
 
 /** The path of a file whose name starts with `prefix` and that contains `text`. */
-function fileWith(member: ProcessMember, prefix: string, text: string): string | undefined {
+function fileWith(member: ServerProcess, prefix: string, text: string): string | undefined {
   const directory = join(member.dataDir, "version-2");
   const names = readdirSync(directory).filter((name) => name.startsWith(prefix));
   return names.map((name) => join(directory, name)).find((path) => readFileSync(path).includes(text));
 }
 
-function damage(member: ProcessMember, prefix: string, text: string): void {
+function damage(member: ServerProcess, prefix: string, text: string): void {
   const path = fileWith(member, prefix, text)!;
   const bytes = readFileSync(path);
   bytes.write("ROT", bytes.indexOf(text));
@@ -28,11 +29,11 @@ function damage(member: ProcessMember, prefix: string, text: string): void {
 async function writeValues(ensemble: EnsembleProcesses): Promise<void> {
   await using client = await connect(ensemble.connectString);
   for (const [index, data] of VALUES.entries()) await client.create(`/n${index}`, { data });
-  const isLogged = (member: ProcessMember): boolean => fileWith(member, "log.", VALUES.at(-1)!) !== undefined;
+  const isLogged = (member: ServerProcess): boolean => fileWith(member, "log.", VALUES.at(-1)!) !== undefined;
   await until("every server has logged the values", () => ensemble.members.every(isLogged), 20_000);
 }
 
-async function expectRepaired(member: ProcessMember, how: string): Promise<void> {
+async function expectRepaired(member: ServerProcess, how: string): Promise<void> {
   await untilLogged(member, how);
   expect(fileWith(member, "damaged.", "ROT")).toBeDefined();
   await using client = await connect(member.address);
@@ -59,7 +60,7 @@ async function proposeToOne(ensemble: EnsembleProcesses, client: Client, data: s
   return { answer };
 }
 
-function untilLogged(member: ProcessMember, text: string): Promise<unknown> {
+function untilLogged(member: ServerProcess, text: string): Promise<unknown> {
   return until(`the log says "${text}"`, () => member.log().includes(text), 30_000);
 }
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { RecordedWorkload } from "../../support/consistency/recorded-workload.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
-import type { SubjectKind } from "../../support/servers/apache.ts";
+import type { ServerKind } from "../../support/servers/server-process.ts";
 import { APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 
 /** Writes that are acknowledged before the next server is replaced. */
@@ -12,7 +12,7 @@ const BETWEEN = 100;
 async function replaceAll(
   ensemble: EnsembleProcesses,
   workload: RecordedWorkload,
-  kind: SubjectKind,
+  kind: ServerKind,
 ): Promise<void> {
   const leader = await ensemble.leader();
   const followers = ensemble.members.filter((member) => member !== leader);

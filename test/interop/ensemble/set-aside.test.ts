@@ -7,22 +7,23 @@ import { runRecover } from "../../../src/tools/recover/run-recover.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { runTool } from "../../support/clients/tool-run.ts";
 import { range } from "../../support/data/storage.ts";
-import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
+import type { ServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_KINDS } from "../support/suite.ts";
 
 const ZNODES = 300;
-const filesOf = ({ dataDir }: ProcessMember): string => join(dataDir, "version-2");
-const namesOf = (member: ProcessMember, prefix: string): string[] =>
+const filesOf = ({ dataDir }: ServerProcess): string => join(dataDir, "version-2");
+const namesOf = (member: ServerProcess, prefix: string): string[] =>
   readdirSync(filesOf(member)).filter((name) => name.startsWith(prefix));
 
-async function write({ address }: ProcessMember, parent: string, count: number): Promise<void> {
+async function write({ address }: ServerProcess, parent: string, count: number): Promise<void> {
   await using zk = await connect(address);
   await zk.ensurePath(parent);
   await Promise.all(range(1, count).map(() => zk.create(`${parent}/n`, { mode: "persistent-sequential" })));
 }
 
-async function count({ address }: ProcessMember, parent: string): Promise<number> {
+async function count({ address }: ServerProcess, parent: string): Promise<number> {
   await using zk = await connect(address);
   await zk.sync("/");
   return (await zk.exists(parent))?.numChildren ?? 0;

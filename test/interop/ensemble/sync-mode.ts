@@ -1,4 +1,4 @@
-import type { ProcessMember } from "../../support/ensemble/ensemble.ts";
+import type { ServerProcess } from "../../support/servers/server-process.ts";
 
 export type SyncMode = "DIFF" | "TRUNC" | "SNAP";
 
@@ -10,7 +10,7 @@ const WORDS: readonly (readonly [SyncMode, RegExp])[] = [
 ];
 
 /** Starts a member and returns how the leader synchronised it. */
-export async function syncModeOf(learner: ProcessMember, start: () => Promise<void>): Promise<SyncMode> {
+export async function syncModeOf(learner: ServerProcess, start: () => Promise<void>): Promise<SyncMode> {
   const before = learner.log().length;
   await start();
   let last: SyncMode | undefined;

@@ -2,9 +2,9 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
-import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
-import type { SubjectKind } from "../../support/servers/apache.ts";
+import type { ServerKind, ServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 import { untilLogsAreEqual } from "./equal-logs.ts";
@@ -16,9 +16,9 @@ const MARK = "proposed and never committed";
 
 /** Server 2 leads while 3, which it later synchronises, is down. Server 3 leads when all start together. */
 interface Direction {
-  readonly leader: SubjectKind;
-  readonly learner: SubjectKind;
-  readonly third: SubjectKind;
+  readonly leader: ServerKind;
+  readonly learner: ServerKind;
+  readonly third: ServerKind;
 }
 
 const DIRECTIONS: readonly Direction[] = APACHE_MATRIX.flatMap((apache) => [
@@ -26,12 +26,12 @@ const DIRECTIONS: readonly Direction[] = APACHE_MATRIX.flatMap((apache) => [
   { leader: apache, learner: SUBJECT, third: SUBJECT },
 ]);
 
-async function withClient(member: ProcessMember, work: (client: Client) => Promise<void>): Promise<void> {
+async function withClient(member: ServerProcess, work: (client: Client) => Promise<void>): Promise<void> {
   await using client = await connect(member.address);
   await work(client);
 }
 
-function write(member: ProcessMember, count: number): Promise<void> {
+function write(member: ServerProcess, count: number): Promise<void> {
   return withClient(member, async (client) => {
     await client.ensurePath("/written");
     await Promise.all(Array.from({ length: count }, (_, i) => client.set("/written", `${i}`)));
@@ -39,7 +39,7 @@ function write(member: ProcessMember, count: number): Promise<void> {
   });
 }
 
-function logHolds(member: ProcessMember, text: string): boolean {
+function logHolds(member: ServerProcess, text: string): boolean {
   const directory = join(member.dataDir, "version-2");
   const logs = readdirSync(directory).filter((name) => name.startsWith("log."));
   return logs.some((name) => readFileSync(join(directory, name)).includes(text));

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { EXAMPLES, runExample } from "../../support/repository/examples.ts";
-import { type Subject, startSubject } from "../../support/servers/apache.ts";
+import { type ServerProcess, startServerProcess } from "../../support/servers/server-process.ts";
 
 /** The output that the page shows for the example, which was recorded on our server. */
 function documentedOutput(name: string): string {
@@ -11,10 +11,10 @@ function documentedOutput(name: string): string {
 }
 
 describe("the examples print the same output on Apache 3.8 as on our server", () => {
-  let server: Subject;
+  let server: ServerProcess;
 
   beforeAll(async () => {
-    server = await startSubject("apache-3.8", { config: { tickTime: 500, maxClientCnxns: 0 } });
+    server = await startServerProcess("apache-3.8", { config: { tickTime: 500, maxClientCnxns: 0 } });
   });
   afterAll(() => server.dispose());
 

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { connect, op } from "../../../src/client/index.ts";
 import { launchChromium } from "../../support/dashboard/browser.ts";
 import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
-import { startSubject } from "../../support/servers/apache.ts";
+import { startServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 
 const CURL = ["--silent", "--noproxy", "*"];
@@ -76,7 +76,7 @@ test("a browser's EventSource misses nothing while its server is killed, and ano
 }, 240_000);
 
 test("on Apache's server, changes() fails clearly and leaves the client's connection alone", async () => {
-  const apache = await startSubject("apache-3.9");
+  const apache = await startServerProcess("apache-3.9");
   onTestFinished(() => apache.dispose());
   await using zk = await connect(`127.0.0.1:${apache.port}`);
   const states: string[] = [];

@@ -2,7 +2,7 @@ import { readFileSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { connect, op } from "../../../src/client/index.ts";
 import { counterMarker } from "../../../src/protocol/counter-marker.ts";
-import { startSubject } from "../../support/servers/apache.ts";
+import { startServerProcess } from "../../support/servers/server-process.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 
 test.each(["apache-3.8", "apache-3.9"] as const)(
@@ -10,7 +10,7 @@ test.each(["apache-3.8", "apache-3.9"] as const)(
   async (kind) => {
     const dataDir = temporaryDirectory("counter");
     onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
-    const ours = await startSubject("menagerie", { dataDir });
+    const ours = await startServerProcess("menagerie", { dataDir });
     onTestFinished(() => ours.dispose());
     {
       await using zk = await connect(ours.address);
@@ -18,7 +18,7 @@ test.each(["apache-3.8", "apache-3.9"] as const)(
       await zk.multi([op.create("/jobs"), op.create(marker), op.delete(marker)]);
     }
     await ours.stop();
-    const apache = await startSubject(kind, { dataDir });
+    const apache = await startServerProcess(kind, { dataDir });
     onTestFinished(() => apache.dispose());
     await using zk = await connect(apache.address);
     expect((await zk.create("/jobs/n-", { mode: "persistent-sequential" })).path).toBe("/jobs/n-1500000000");

@@ -4,10 +4,11 @@ import { createPrng } from "../../../src/base/prng.ts";
 import { type Client, connect, op } from "../../../src/client/index.ts";
 import { HistoryReader } from "../../../src/history/history-reader.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
+import { freePort } from "../../support/free-port.ts";
 import { HistoryModel, txnsIn, znodeAt } from "../../support/history/history-model.ts";
 import { randomWrites } from "../../support/history/random-writes.ts";
 import { jsonLines, runHistoricalCommand } from "../../support/history/run-command.ts";
-import { freePort, type Subject, startSubject } from "../../support/servers/apache.ts";
+import { type ServerProcess, startServerProcess } from "../../support/servers/server-process.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 import { APACHE_MATRIX } from "../support/suite.ts";
 
@@ -17,7 +18,7 @@ const LONG_TIMEOUT = { timeout: 600_000 };
 /** Each server is an ensemble of one, so that it can be reconfigured, and begins a new epoch at its restart. */
 describe.each(["menagerie", ...APACHE_MATRIX] as const)("the files of %s", LONG_TIMEOUT, (kind) => {
   const rng = createPrng(Number(process.env.HISTORY_SEED ?? 1));
-  let server: Subject;
+  let server: ServerProcess;
   let dataDir: string;
   const open = () => connect(server.address, { auth: [{ scheme: "digest", auth: "alice:secret" }] });
   const run = (line: string) => runHistoricalCommand(`${line} --data-dir ${dataDir}`);
@@ -31,7 +32,7 @@ describe.each(["menagerie", ...APACHE_MATRIX] as const)("the files of %s", LONG_
     writeFileSync(`${dataDir}/myid`, "1\n");
     const port = await freePort();
     const member = `127.0.0.1:${await freePort()}:${await freePort()}:participant;127.0.0.1:${port}`;
-    server = await startSubject(kind, {
+    server = await startServerProcess(kind, {
       dataDir,
       port,
       config: {

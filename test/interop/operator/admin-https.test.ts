@@ -6,15 +6,16 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, parseAcl } from "../../../src/client/index.ts";
+import { freePort } from "../../support/free-port.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
-import { freePort, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
+import { type ServerKind, startServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { SUBJECT } from "../support/suite.ts";
 
 const issuer = new TestCa();
 const operator = (name: string) => issuer.issue(name, { use: "client", hosts: [] });
 
-async function start(kind: SubjectKind, keys: Record<string, string | boolean>) {
+async function start(kind: ServerKind, keys: Record<string, string | boolean>) {
   const directory = mkdtempSync(join(tmpdir(), "admin-https-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const config = { ...keys, "admin.enableServer": true, "admin.serverAddress": "127.0.0.1" };
@@ -28,7 +29,7 @@ async function start(kind: SubjectKind, keys: Record<string, string | boolean>) 
     Object.assign(config, { [`ssl.quorum.${store}.location`]: file, [`ssl.${store}.location`]: file });
   }
   const port = await freePort();
-  const subject = await startSubject(kind, { config: { ...config, "admin.serverPort": port } });
+  const subject = await startServerProcess(kind, { config: { ...config, "admin.serverPort": port } });
   onTestFinished(() => subject.dispose());
   const https = async (command: string, pem?: string) => {
     const options = {
@@ -51,7 +52,7 @@ async function start(kind: SubjectKind, keys: Record<string, string | boolean>) 
   return { subject, https, http: () => fetch(`http://127.0.0.1:${port}/commands/ruok`) };
 }
 
-describe.each<SubjectKind>([SUBJECT, "apache-3.9"])("the same zoo.cfg on %s", (kind) => {
+describe.each<ServerKind>([SUBJECT, "apache-3.9"])("the same zoo.cfg on %s", (kind) => {
   const hsts = "max-age=86400; includeSubDomains";
 
   test("admin.portUnification", async () => {

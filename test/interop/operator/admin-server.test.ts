@@ -1,28 +1,33 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { COMMAND_NAMES } from "../../../src/admin/http/command-table.ts";
 import { OMITTED_METRICS } from "../../../src/metrics/omitted-metrics.ts";
-import { freePort, type Subject, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
+import { freePort } from "../../support/free-port.ts";
+import {
+  type ServerKind,
+  type ServerProcess,
+  startServerProcess,
+} from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
+import { RawConnection } from "../../support/wire/raw-connection.ts";
+import { create, exists, getData } from "../../support/wire/requests.ts";
+import { ScenarioClient } from "../../support/wire/scenario-client.ts";
+import { Transcript } from "../../support/wire/transcript.ts";
 import { type AdminReply, getCommand, shape } from "../support/admin-answers.ts";
-import { RawConnection } from "../support/raw-connection.ts";
-import { create, exists, getData } from "../support/requests.ts";
-import { ScenarioClient } from "../support/scenario-client.ts";
 import { SUBJECT } from "../support/suite.ts";
-import { Transcript } from "../support/transcript.ts";
 
 /** Debian's 3.8 lacks the servlet API that its AdminServer needs; the newer line comes from Maven with all of Jetty. */
-const KINDS: readonly SubjectKind[] = [SUBJECT, "apache-3.9"];
+const KINDS: readonly ServerKind[] = [SUBJECT, "apache-3.9"];
 
 describe("AdminServer: the GET commands respond as in Apache 3.9", () => {
   const ports: number[] = [];
-  let subjects: Subject[] = [];
+  let subjects: ServerProcess[] = [];
   const clients: ScenarioClient[] = [];
 
   beforeAll(async () => {
     for (const _kind of KINDS) ports.push(await freePort());
     subjects = await Promise.all(
       KINDS.map((kind, i) =>
-        startSubject(kind, { config: { "admin.enableServer": true, "admin.serverPort": ports[i]! } }),
+        startServerProcess(kind, { config: { "admin.enableServer": true, "admin.serverPort": ports[i]! } }),
       ),
     );
     // Our AdminServer starts after the client port.

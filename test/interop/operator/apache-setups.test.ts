@@ -4,8 +4,13 @@ import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { connect, parseAcl } from "../../../src/client/index.ts";
+import { freePort } from "../../support/free-port.ts";
 import { type Built, build, buildCa, EXPIRED } from "../../support/security/certificate-builder.ts";
-import { freePort, type Subject, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
+import {
+  type ServerKind,
+  type ServerProcess,
+  startServerProcess,
+} from "../../support/servers/server-process.ts";
 
 const PASSWORD = "pw-of-the-setups";
 const USERS = ["app", "alice/host1@OTHER.COM", "bob/host1@OTHERxCOM"];
@@ -46,11 +51,11 @@ function saslProperties(jaasPrefix: string): Record<string, string> {
   };
 }
 
-function login(server: Subject, username: string) {
+function login(server: ServerProcess, username: string) {
   return connect(server.address, { sasl: { mechanism: "DIGEST-MD5", username, password: PASSWORD } });
 }
 
-async function saslName(server: Subject, username: string): Promise<string | undefined> {
+async function saslName(server: ServerProcess, username: string): Promise<string | undefined> {
   await using zk = await login(server, username);
   return (await zk.whoAmI()).find(({ scheme }) => scheme === "sasl")?.user;
 }
@@ -80,14 +85,14 @@ function isAdmitted(port: number, client?: Built): Promise<boolean> {
   });
 }
 
-describe.each<SubjectKind>(["menagerie", "apache-3.9"])("set-ups that work on Apache: %s", (kind) => {
+describe.each<ServerKind>(["menagerie", "apache-3.9"])("set-ups that work on Apache: %s", (kind) => {
   describe("with empty ssl.keyStore.type, ssl.trustStore.type and ssl.clientAuth", () => {
-    let server: Subject;
+    let server: ServerProcess;
     let securePort: number;
 
     beforeAll(async () => {
       securePort = await freePort();
-      server = await startSubject(kind, {
+      server = await startServerProcess(kind, {
         config: {
           ...SASL_CONFIG,
           secureClientPort: securePort,
@@ -152,7 +157,7 @@ describe.each<SubjectKind>(["menagerie", "apache-3.9"])("set-ups that work on Ap
   });
 
   it.each(["file://", "="])("reads the JAAS file named %s/path", async (prefix) => {
-    const server = await startSubject(kind, {
+    const server = await startServerProcess(kind, {
       config: SASL_CONFIG,
       systemProperties: saslProperties(prefix),
     });

@@ -1,7 +1,11 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Subject, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
+import {
+  type ServerKind,
+  type ServerProcess,
+  startServerProcess,
+} from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
-import { RawConnection } from "../support/raw-connection.ts";
+import { RawConnection } from "../../support/wire/raw-connection.ts";
 import {
   acl,
   auth,
@@ -14,17 +18,17 @@ import {
   remove,
   setAcl,
   setData,
-} from "../support/requests.ts";
-import { ScenarioClient } from "../support/scenario-client.ts";
+} from "../../support/wire/requests.ts";
+import { ScenarioClient } from "../../support/wire/scenario-client.ts";
+import { Transcript } from "../../support/wire/transcript.ts";
 import { SUBJECT } from "../support/suite.ts";
-import { Transcript } from "../support/transcript.ts";
 
 /** 3.8 omits znodes with a TTL, and logs a rejected reconfig as a success. */
-const PEER: SubjectKind = "apache-3.9";
+const PEER: ServerKind = "apache-3.9";
 const SUPER_DIGEST = "super:gG7s8t3oDEtIqF6DM9LlI/R+9Ss=";
 const LAST = "/the-last";
 
-let subjects: Subject[] = [];
+let subjects: ServerProcess[] = [];
 
 beforeAll(async () => {
   const systemProperties = {
@@ -34,10 +38,10 @@ beforeAll(async () => {
   };
   const config = { clientPortAddress: "127.0.0.1" };
   subjects = await Promise.all(
-    [SUBJECT, PEER].map((kind) => startSubject(kind, { config, systemProperties })),
+    [SUBJECT, PEER].map((kind) => startServerProcess(kind, { config, systemProperties })),
   );
   // Apache serves clients before it logs its start, so a request could overtake that line.
-  const hasLoggedStart = (subject: Subject) => subject.log().includes("operation=serverStart");
+  const hasLoggedStart = (subject: ServerProcess) => subject.log().includes("operation=serverStart");
   await until("the start in the audit log", () => subjects.every(hasLoggedStart), 30_000);
 });
 afterAll(async () => {
@@ -45,7 +49,7 @@ afterAll(async () => {
 });
 
 /** Every kind of change and rejection, by a client with several identities. */
-async function act(subject: Subject): Promise<void> {
+async function act(subject: ServerProcess): Promise<void> {
   const transcript = new Transcript(0n);
   const client = new ScenarioClient("one", transcript, subject.port, await RawConnection.open(subject.port));
   await client.handshake({ timeoutMs: 30_000 });
@@ -84,7 +88,7 @@ async function act(subject: Subject): Promise<void> {
 }
 
 /** The lines without run-specific values. Identities and the ephemerals of one session are sorted. */
-async function auditLog(subject: Subject): Promise<string[]> {
+async function auditLog(subject: ServerProcess): Promise<string[]> {
   const lines = await until(
     "the end of the session in the audit log",
     () => {

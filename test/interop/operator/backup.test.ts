@@ -1,13 +1,14 @@
 import { expect, onTestFinished, test } from "vitest";
 import { CREATOR_ACL, connect, op, parseAcl, READ_ACL } from "../../../src/client/index.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
-import { freePort, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
+import { freePort } from "../../support/free-port.ts";
+import { type ServerKind, startServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { getCommand } from "../support/admin-answers.ts";
 import { SUBJECT } from "../support/suite.ts";
 import { walkTree } from "../support/tree-walk.ts";
 
-const APACHE: SubjectKind = "apache-3.9";
+const APACHE: ServerKind = "apache-3.9";
 const ROOT = "root:root-s3cr3t";
 const headers = { Authorization: `digest ${ROOT}` };
 
@@ -21,15 +22,15 @@ const call = (port: number, command: string, init: RequestInit = {}) =>
   fetch(`http://127.0.0.1:${port}/commands/${command}`, { headers, ...init });
 const restore = (port: number, body: ArrayBuffer) => call(port, "restore", { method: "POST", body });
 
-async function standalone(kind: SubjectKind) {
+async function standalone(kind: ServerKind) {
   const admin = await freePort();
-  const subject = await startSubject(kind, { config: adminAt(admin) });
+  const subject = await startServerProcess(kind, { config: adminAt(admin) });
   onTestFinished(() => subject.dispose());
   await answers(admin);
   return { admin, port: subject.port };
 }
 
-async function ensembleOf(...kinds: SubjectKind[]) {
+async function ensembleOf(...kinds: ServerKind[]) {
   const admins: number[] = [];
   for (const _kind of kinds) admins.push(await freePort());
   const members = kinds.map((kind, at) => ({ kind, config: adminAt(admins[at]!) }));

@@ -1,14 +1,15 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { OMITTED_METRICS } from "../../../src/metrics/omitted-metrics.ts";
-import { EnsembleProcesses, type ProcessMember, type ServerMode } from "../../support/ensemble/ensemble.ts";
-import { freePort, type SubjectKind } from "../../support/servers/apache.ts";
+import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
+import { freePort } from "../../support/free-port.ts";
+import type { ServerKind, ServerMode, ServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { type AdminReply, getCommand, shape } from "../support/admin-answers.ts";
 import { keysOf } from "../support/four-letter-mask.ts";
 import { SUBJECT } from "../support/suite.ts";
 
 /** Only 3.9 ships with its AdminServer's dependencies. */
-const APACHE: SubjectKind = "apache-3.9";
+const APACHE: ServerKind = "apache-3.9";
 
 /** Three voters and an observer of one kind. */
 class Observed {
@@ -20,7 +21,7 @@ class Observed {
     this.#adminPorts = adminPorts;
   }
 
-  static async start(kind: SubjectKind): Promise<Observed> {
+  static async start(kind: ServerKind): Promise<Observed> {
     const adminPorts = [await freePort(), await freePort(), await freePort(), await freePort()];
     const members = adminPorts.map((port, at) => ({
       kind,
@@ -47,12 +48,12 @@ class Observed {
   }
 
   /** The first member with this role. */
-  async member(serverMode: ServerMode): Promise<ProcessMember> {
+  async member(serverMode: ServerMode): Promise<ServerProcess> {
     for (const member of this.ensemble.members) if ((await member.serverMode()) === serverMode) return member;
     throw new Error(`there is no ${serverMode}`);
   }
 
-  admin(member: ProcessMember, path: string): Promise<AdminReply> {
+  admin(member: ServerProcess, path: string): Promise<AdminReply> {
     return getCommand(this.#adminPorts[member.sid - 1]!, path);
   }
 }
@@ -158,7 +159,7 @@ describe.each(ROLES)("a %s responds as Apache's does", (role) => {
 
 /** This test breaks up the ensembles, so it comes last. */
 describe("a server without a quorum responds as Apache's does", () => {
-  const alone: ProcessMember[] = [];
+  const alone: ServerProcess[] = [];
 
   beforeAll(async () => {
     for (const { ensemble } of [ours, theirs]) {

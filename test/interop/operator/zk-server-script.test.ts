@@ -4,7 +4,7 @@ import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { freePort } from "../../support/servers/apache.ts";
+import { freePort } from "../../support/free-port.ts";
 import { type CommandResult, WorkingTreeCopy } from "../support/working-tree-copy.ts";
 import { type CliStep, ZkCli, zkCliScript } from "../support/zk-cli.ts";
 

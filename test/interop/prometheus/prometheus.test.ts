@@ -10,7 +10,7 @@ import { EXPORTER, parseScrape, scrape } from "../../support/clients/scrape.ts";
 import { dataDirWithCounters } from "../../support/data/sequence-counters.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { freePort } from "../../support/free-port.ts";
-import { fourLetterWord } from "../../support/servers/apache.ts";
+import { fourLetterWord } from "../../support/servers/four-letter-word.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 import { halt, markDoubtful, stayOut } from "../../support/servers/safety-states.ts";
 import {

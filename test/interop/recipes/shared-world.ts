@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { beforeAll, onTestFinished } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
-import { type SubjectKind, startSubject } from "../../support/servers/apache.ts";
+import { type ServerKind, startServerProcess } from "../../support/servers/server-process.ts";
 import { peers } from "../support/peers.ts";
 
 /** How often each side runs a recipe. */
@@ -58,7 +58,7 @@ export interface SharedWorld extends AsyncDisposable {
 }
 
 /** Starts a server for the tests of the enclosing suite. Returns a function that prepares it for one test. */
-export function sharedServer(kind: SubjectKind): () => Promise<SharedWorld> {
+export function sharedServer(kind: ServerKind): () => Promise<SharedWorld> {
   let address: string;
   beforeAll(async () => {
     if (kind === "menagerie") {
@@ -66,7 +66,7 @@ export function sharedServer(kind: SubjectKind): () => Promise<SharedWorld> {
       address = server.connectString;
       return () => server.close();
     }
-    const subject = await startSubject(kind);
+    const subject = await startServerProcess(kind);
     address = subject.address;
     return () => subject.dispose();
   });

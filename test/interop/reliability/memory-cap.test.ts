@@ -1,10 +1,10 @@
 // These tests need root on Linux, as the other interop tests do. They limit only the servers that they start.
 import { rmSync } from "node:fs";
-import { afterAll, expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { freePort } from "../../support/free-port.ts";
+import { startMainClass } from "../../support/servers/main-class.ts";
 import { MemoryCgroup } from "../../support/servers/memory-cgroup.ts";
-import { removeServerProgram, ServerProcess } from "../../support/servers/server-process.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 
 const CAP_BYTES = 384 * 1024 * 1024;
@@ -12,8 +12,6 @@ const DATA = Buffer.alloc(500_000, 1);
 /** 1.5 times as much as fits. */
 const ZNODES = Math.ceil((1.5 * CAP_BYTES) / DATA.length);
 const IN_FLIGHT = 32;
-
-afterAll(removeServerProgram);
 
 /** Returns the shell command that puts a process under the cap: a cgroup below our own, or else a resource limit. */
 function cap(): { prelude: string; isCgroup: boolean } {
@@ -35,8 +33,8 @@ async function cappedServer(isGuarded: boolean) {
   const flags = ["-Dzookeeper.admin.enableServer=false"];
   if (!isGuarded || !isCgroup) flags.push(`-Dzookeeper.treeMemoryLimit=${isGuarded ? CAP_BYTES / 3 : 0}`);
   return async () => {
-    const server = await ServerProcess.start(port, dataDir, { prelude, flags });
-    onTestFinished(async () => void (await server.kill("SIGKILL")));
+    const server = await startMainClass(port, dataDir, { prelude, flags });
+    onTestFinished(async () => void (await server.end("SIGKILL")));
     const zk = await connect(`127.0.0.1:${port}`, { requestDeadlineMs: 60_000 });
     onTestFinished(() => zk.close().catch(() => {}));
     return { server, zk };
@@ -78,10 +76,10 @@ it("with the guard, the server survives the same writes, rewrites and a restart"
   const shrink = (index: number) =>
     zk.set(`/n${index % count}`, DATA.subarray(1 + Math.floor(index / count)));
   expect(await flood(2 * count, shrink)).toBe(2 * count);
-  expect(server.output).toContain("the tree is full");
+  expect(server.log()).toContain("the tree is full");
   await zk.close();
   expect(server.child.exitCode ?? server.child.signalCode).toBeNull();
-  await server.kill("SIGKILL");
+  await server.end("SIGKILL");
 
   const restarted = (await start()).zk;
   expect((await restarted.children("/")).children).toHaveLength(count + 1);

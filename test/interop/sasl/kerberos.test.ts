@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "v
 import { CREATOR_ACL, connect } from "../../../src/client/index.ts";
 import { hashed } from "../../../src/config/resolve/resolve-login.ts";
 import { startFaultProxy } from "../../../src/testing/index.ts";
-import { type Subject, startSubject } from "../../support/servers/apache.ts";
+import { type ServerProcess, startServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { type Kdc, shiftedClock, startKdc } from "../support/kdc.ts";
 import {
@@ -40,9 +40,9 @@ const aliceFlags = (realm: Kdc): string[] => loginFlags(realm, realm.jaasSection
 
 describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("our client logs in to %s", (kind) => {
   const isOurs = kind === "menagerie";
-  let server: Subject;
+  let server: ServerProcess;
   beforeAll(async () => {
-    server = await startSubject(kind, saslServer(kdc));
+    server = await startServerProcess(kind, saslServer(kdc));
   });
   afterAll(() => server.dispose());
 
@@ -179,9 +179,9 @@ describe("our server", () => {
 });
 
 describe("our client", () => {
-  let server: Subject;
+  let server: ServerProcess;
   beforeAll(async () => {
-    server = await startSubject("menagerie", saslServer(kdc));
+    server = await startServerProcess("menagerie", saslServer(kdc));
   });
   afterAll(() => server.dispose());
 
@@ -230,7 +230,7 @@ describe("our client", () => {
 });
 
 it("the change feed logs in with the client's Kerberos identity", async () => {
-  const server = await startSubject("menagerie", saslServer(kdc));
+  const server = await startServerProcess("menagerie", saslServer(kdc));
   onTestFinished(() => server.dispose());
   const zk = await logIn(server, { keyTab });
   await zk.create("/own", { acl: CREATOR_ACL });

@@ -9,11 +9,11 @@ import {
 } from "../../../src/client/index.ts";
 import { GrowingText } from "../../support/growing-text.ts";
 import {
-  type Subject,
-  type SubjectKind,
-  type SubjectOptions,
-  startSubject,
-} from "../../support/servers/apache.ts";
+  type ServerKind,
+  type ServerProcess,
+  type ServerProcessOptions,
+  startServerProcess,
+} from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import type { Kdc } from "../support/kdc.ts";
 import { peers, REPOSITORY } from "../support/peers.ts";
@@ -45,9 +45,9 @@ export function loginFlags(kdc: Kdc, jaas: string): string[] {
 /** The options of a server that requires a SASL login. */
 export function saslServer(
   kdc: Kdc,
-  config: SubjectOptions["config"] = {},
+  config: ServerProcessOptions["config"] = {},
   jaas = kdc.jaasSection("Server", SERVICE),
-): SubjectOptions {
+): ServerProcessOptions {
   return {
     systemProperties: loginProperties(kdc, jaas),
     readyTimeoutMs: 90_000,
@@ -63,14 +63,14 @@ export function saslServer(
 
 /** Starts a server that is stopped after the test. Only its process gets `env`. */
 export async function serve(
-  kind: SubjectKind,
-  options: SubjectOptions,
+  kind: ServerKind,
+  options: ServerProcessOptions,
   env: Record<string, string> = {},
-): Promise<Subject> {
+): Promise<ServerProcess> {
   const before = { ...process.env };
   for (const name in env) vi.stubEnv(name, env[name]);
   try {
-    const server = await startSubject(kind, options);
+    const server = await startServerProcess(kind, options);
     onTestFinished(() => server.dispose());
     return server;
   } finally {
@@ -80,7 +80,7 @@ export async function serve(
 
 /** Connects our client by Kerberos, and closes it after the test. */
 export async function logIn(
-  { address }: Pick<Subject, "address">,
+  { address }: Pick<ServerProcess, "address">,
   login: Partial<KerberosOptions>,
   options: ConnectOptions = {},
 ): Promise<Client> {
@@ -96,7 +96,7 @@ export async function saslName(client: Client): Promise<string | undefined> {
 }
 
 /** Waits until the server has logged `count` lines that match. */
-export async function expectLogged(server: Subject, pattern: RegExp, count = 1): Promise<void> {
+export async function expectLogged(server: ServerProcess, pattern: RegExp, count = 1): Promise<void> {
   const matches = (): number =>
     server
       .log()
@@ -115,7 +115,10 @@ function apacheShell(flags: readonly string[]): string[] {
  * Waits until Apache's zkCli reports a failed login. It gets no command, because it would exit after that without
  * waiting for the thread that prints the event.
  */
-export async function expectApacheShellRejected(server: Subject, flags: readonly string[]): Promise<void> {
+export async function expectApacheShellRejected(
+  server: ServerProcess,
+  flags: readonly string[],
+): Promise<void> {
   const [program, ...args] = apacheShell(flags);
   const shell = spawn(program!, [...args, "-server", server.address], { stdio: ["pipe", "pipe", "ignore"] });
   const output = new GrowingText();
@@ -130,7 +133,7 @@ export async function expectApacheShellRejected(server: Subject, flags: readonly
 /** Runs `whoami` in our zkCli or in Apache's, and returns all that it printed. */
 export function shellWhoAmI(
   whose: "ours" | "apache",
-  server: Subject,
+  server: ServerProcess,
   flags: readonly string[],
 ): Promise<string> {
   const [program, ...args] =

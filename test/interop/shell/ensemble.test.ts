@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { ADVICE } from "../../support/clients/zk-cli-transcript.ts";
-import { freePort, type Subject, startSubject } from "../../support/servers/apache.ts";
+import { freePort } from "../../support/free-port.ts";
+import { type ServerProcess, startServerProcess } from "../../support/servers/server-process.ts";
 import { REPOSITORY } from "../support/peers.ts";
 import { COMMON_CONFIG } from "../support/suite.ts";
 import { type CliResult, type CliStep, ZkCli } from "../support/zk-cli.ts";
@@ -13,7 +14,7 @@ import { type CliResult, type CliStep, ZkCli } from "../support/zk-cli.ts";
  * servers.
  */
 const OURS = [process.execPath, join(REPOSITORY, "dist/bin/zk-cli.cjs")];
-const subjects: Subject[] = [];
+const subjects: ServerProcess[] = [];
 const directories: string[] = [];
 
 afterEach(async () => {
@@ -22,7 +23,7 @@ afterEach(async () => {
 });
 
 interface Member {
-  readonly subject: Subject;
+  readonly subject: ServerProcess;
   /** This run's ports, keyed by their names in the transcript. */
   readonly names: ReadonlyMap<string, string>;
 }
@@ -42,7 +43,7 @@ async function startMember(
   // Nothing listens there.
   for (let id = 2; id < 2 + others; id++)
     servers[`server.${id}`] = `127.0.0.1:${id}:${id + 10}:participant;127.0.0.1:${id + 20}`;
-  const subject = await startSubject("apache-3.8", {
+  const subject = await startServerProcess("apache-3.8", {
     port,
     dataDir,
     config: { ...COMMON_CONFIG, initLimit: 5, syncLimit: 5, standaloneEnabled: false, ...servers, ...config },

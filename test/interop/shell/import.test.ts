@@ -3,14 +3,14 @@ import type { ExportedZnode } from "../../../src/actions/export/export-format.ts
 import { clientTarget } from "../../../src/actions/import/client-target.ts";
 import { applyImport, planImport } from "../../../src/actions/import/import-plan.ts";
 import { type Client, connect } from "../../../src/client/index.ts";
-import { type Subject, startSubject } from "../../support/servers/apache.ts";
+import { type ServerProcess, startServerProcess } from "../../support/servers/server-process.ts";
 
 /** An import relies on how a server checks and rolls back a multi. */
 describe.each(["apache-3.8", "apache-3.9"] as const)("an import into %s", (kind) => {
-  let server: Subject;
+  let server: ServerProcess;
   let zk: Client;
   beforeAll(async () => {
-    server = await startSubject(kind);
+    server = await startServerProcess(kind);
     zk = await connect(server.address);
   });
   afterAll(async () => {

@@ -2,8 +2,8 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ADVICE } from "../../support/clients/zk-cli-transcript.ts";
-import { startSubject } from "../../support/servers/apache.ts";
 import { ClientTestServer } from "../../support/servers/client-server.ts";
+import { startServerProcess } from "../../support/servers/server-process.ts";
 import { CLI_SCRIPTS } from "../clients/zk-cli-scripts.ts";
 import { REPOSITORY } from "../support/peers.ts";
 import { COMMON_CONFIG } from "../support/suite.ts";
@@ -28,7 +28,7 @@ interface Server {
 }
 
 const SERVERS: Readonly<Record<string, () => Promise<Server>>> = {
-  "Apache ZooKeeper 3.8": () => startSubject("apache-3.8", { config: CONFIG }),
+  "Apache ZooKeeper 3.8": () => startServerProcess("apache-3.8", { config: CONFIG }),
   Menagerie: () =>
     new ClientTestServer(
       Object.fromEntries(Object.entries(CONFIG).map(([key, value]) => [key, String(value)])),

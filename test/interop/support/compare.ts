@@ -1,5 +1,5 @@
-import type { SubjectKind } from "../../support/servers/apache.ts";
-import type { TranscriptStep } from "./transcript.ts";
+import type { ServerKind } from "../../support/servers/server-process.ts";
+import type { TranscriptStep } from "../../support/wire/transcript.ts";
 
 /**
  * One expected difference between two servers: a deliberate one of ours, or one between Apache's versions where we
@@ -7,7 +7,7 @@ import type { TranscriptStep } from "./transcript.ts";
  * outdated entry fails.
  */
 export interface Divergence {
-  readonly peer: SubjectKind;
+  readonly peer: ServerKind;
   readonly reason: string;
   readonly scenario: string | RegExp;
   readonly step: string | RegExp;
@@ -18,7 +18,7 @@ export interface Divergence {
 /** A difference that affects all scenarios. `rewrite` converts our output into that peer's. */
 export interface GeneralDivergence {
   readonly id: string;
-  readonly peer: SubjectKind;
+  readonly peer: ServerKind;
   readonly reason: string;
   rewrite(seen: string): string;
 }
@@ -46,7 +46,7 @@ export class Comparison {
 
   constructor(
     scenario: string,
-    peer: SubjectKind,
+    peer: ServerKind,
     divergences: readonly Divergence[],
     general: readonly GeneralDivergence[],
   ) {
@@ -103,7 +103,7 @@ export class Comparison {
 }
 
 /** Formats a mismatch for the report of a failed test. */
-export function explain(peer: SubjectKind, mismatch: Mismatch): string {
+export function explain(peer: ServerKind, mismatch: Mismatch): string {
   const { what, step, ours, theirs } = mismatch;
   return `${peer}, ${what}: ${step}\n    ours:   ${ours}\n    theirs: ${theirs}`;
 }

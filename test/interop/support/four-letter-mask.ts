@@ -1,4 +1,4 @@
-import type { Subject } from "../../support/servers/apache.ts";
+import type { ServerProcess } from "../../support/servers/server-process.ts";
 
 /** Replaces values that differ between runs of the same server with placeholders. */
 const MASKS: readonly (readonly [RegExp, string])[] = [
@@ -22,7 +22,7 @@ function sessions(answer: string): string {
 }
 
 /** The response without run-specific values. Blocks whose order ZooKeeper does not specify are sorted. */
-export function mask(answer: string, subject: Subject): string {
+export function mask(answer: string, subject: ServerProcess): string {
   const plain = answer.replaceAll(subject.dataDir, "DATA");
   const masked = MASKS.reduce((text, [pattern, word]) => text.replace(pattern, word), sessions(plain));
   return sortBlocks(masked);

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import type { Subject } from "../../support/servers/apache.ts";
+import type { ServerProcess } from "../../support/servers/server-process.ts";
 
 export interface ProgramResult {
   /** Its stdout lines, without the requests to the caller. */
@@ -21,7 +21,7 @@ const NOISE = /^yield:zookeeper_process returned an error: -4 /;
  * Apache never responds on a connection that arrives during startup, and some clients then wait forever, so the client
  * is paused meanwhile. Our server must serve every connection that it accepts, so its client keeps running.
  */
-async function restart(subject: Subject, client: ChildProcess, isCrash: boolean): Promise<void> {
+async function restart(subject: ServerProcess, client: ChildProcess, isCrash: boolean): Promise<void> {
   const ignoresEarlyConnections = subject.kind !== "menagerie";
   if (ignoresEarlyConnections) client.kill("SIGSTOP");
   await (isCrash ? subject.kill() : subject.stop());
@@ -36,7 +36,7 @@ async function restart(subject: Subject, client: ChildProcess, isCrash: boolean)
  */
 export async function runProgram(
   command: readonly string[],
-  subject: Subject,
+  subject: ServerProcess,
   options: ProgramOptions = {},
 ): Promise<ProgramResult> {
   const child = spawn(command[0]!, command.slice(1), { env: { ...process.env, ...options.env } });

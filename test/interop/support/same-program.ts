@@ -1,10 +1,14 @@
 import { expect } from "vitest";
-import { type SubjectKind, type SubjectOptions, startSubject } from "../../support/servers/apache.ts";
+import {
+  type ServerKind,
+  type ServerProcessOptions,
+  startServerProcess,
+} from "../../support/servers/server-process.ts";
 import { type ProgramOptions, type ProgramResult, runProgram } from "./program.ts";
 import { SUBJECT } from "./suite.ts";
 
 /** Every client runs on our server and on this one. */
-const REFERENCE: SubjectKind = "apache-3.8";
+const REFERENCE: ServerKind = "apache-3.8";
 
 const CONFIG = {
   extendedTypesEnabled: true,
@@ -13,12 +17,12 @@ const CONFIG = {
 };
 
 async function runOn(
-  kind: SubjectKind,
+  kind: ServerKind,
   command: (address: string) => readonly string[],
-  options: SubjectOptions,
+  options: ServerProcessOptions,
   program: ProgramOptions,
 ): Promise<ProgramResult> {
-  const subject = await startSubject(kind, { ...options, config: { ...CONFIG, ...options.config } });
+  const subject = await startServerProcess(kind, { ...options, config: { ...CONFIG, ...options.config } });
   try {
     const result = await runProgram(command(subject.address), subject, program);
     expect(`${kind}: exit ${result.exitCode}\n${result.exitCode === 0 ? "" : tail(result)}`).toBe(
@@ -41,7 +45,7 @@ function tail(result: ProgramResult): string {
 export async function expectSameRun(
   command: (address: string) => readonly string[],
   program: ProgramOptions = {},
-  options: SubjectOptions = {},
+  options: ServerProcessOptions = {},
 ): Promise<readonly string[]> {
   const theirs = await runOn(REFERENCE, command, options, program);
   const ours = await runOn(SUBJECT, command, options, program);

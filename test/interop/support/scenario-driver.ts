@@ -1,5 +1,5 @@
-import { Packer, Unpacker } from "./jute.ts";
-import { frame, handshakeFrame, RawConnection } from "./raw-connection.ts";
+import { Packer, Unpacker } from "../../support/wire/jute.ts";
+import { frame, handshakeFrame, RawConnection } from "../../support/wire/raw-connection.ts";
 import {
   auth,
   closeSession,
@@ -9,7 +9,7 @@ import {
   remove,
   setAcl,
   type WireRequest,
-} from "./requests.ts";
+} from "../../support/wire/requests.ts";
 
 interface Reply {
   readonly zxid: bigint;

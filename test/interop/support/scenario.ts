@@ -1,16 +1,13 @@
-import type { Subject } from "../../support/servers/apache.ts";
-import { type HandshakeOptions, RawConnection } from "./raw-connection.ts";
-import { closeSession } from "./requests.ts";
-import { ScenarioClient } from "./scenario-client.ts";
+import type { ServerProcess } from "../../support/servers/server-process.ts";
+import { type HandshakeOptions, RawConnection } from "../../support/wire/raw-connection.ts";
+import { closeSession } from "../../support/wire/requests.ts";
+import { ScenarioClient } from "../../support/wire/scenario-client.ts";
+import { Transcript, type TranscriptStep } from "../../support/wire/transcript.ts";
 import { ScenarioDriver } from "./scenario-driver.ts";
-import { Transcript, type TranscriptStep } from "./transcript.ts";
-
-/** `super:secret` of the digest scheme: every subject of the differential suite knows it. */
-export const SUPER_DIGEST = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";
 
 /** The context of a scenario: its own znode `/t`, and any number of clients. */
 export interface ScenarioContext {
-  readonly subject: Subject;
+  readonly subject: ServerProcess;
   readonly transcript: Transcript;
   /** A client with a fresh session. */
   connect(name: string, options?: HandshakeOptions): Promise<ScenarioClient>;
@@ -43,7 +40,7 @@ async function endSession(client: ScenarioClient): Promise<void> {
  */
 export async function runScenario(
   each: Scenario,
-  subject: Subject,
+  subject: ServerProcess,
   port = subject.port,
 ): Promise<readonly TranscriptStep[]> {
   const driver = await ScenarioDriver.enter(subject.port);

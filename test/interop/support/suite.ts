@@ -1,25 +1,26 @@
 import { appendFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import {
-  type Subject,
-  type SubjectKind,
-  type SubjectOptions,
-  startSubject,
-} from "../../support/servers/apache.ts";
 import { ProxyProcess, USES_PROXY } from "../../support/servers/proxy-process.ts";
+import {
+  type ServerKind,
+  type ServerProcess,
+  type ServerProcessOptions,
+  startServerProcess,
+} from "../../support/servers/server-process.ts";
 import { inFullMatrix } from "../../support/suites/matrix.ts";
+import { SUPER_DIGEST } from "../../support/wire/requests.ts";
 import { DIVERGENCES, GENERAL_DIVERGENCES } from "../client-visible/divergences.ts";
 import { Comparison, explain } from "./compare.ts";
-import { runScenario, type Scenario, SUPER_DIGEST } from "./scenario.ts";
+import { runScenario, type Scenario } from "./scenario.ts";
 
 /** The server under test. Another kind validates the suite itself (INTEROP_SUBJECT=apache-3.9). */
-export const SUBJECT: SubjectKind = (process.env.INTEROP_SUBJECT as SubjectKind | undefined) ?? "menagerie";
+export const SUBJECT: ServerKind = (process.env.INTEROP_SUBJECT as ServerKind | undefined) ?? "menagerie";
 
 /** The Apache versions that we compare with. */
-export const APACHE_KINDS: readonly SubjectKind[] = ["apache-3.8", "apache-3.9"];
+export const APACHE_KINDS: readonly ServerKind[] = ["apache-3.8", "apache-3.9"];
 
 /** The Apache versions of the tests that start servers for each case, which are the costly ones. */
-export const APACHE_MATRIX: readonly SubjectKind[] = [...inFullMatrix("apache-3.8"), "apache-3.9"];
+export const APACHE_MATRIX: readonly ServerKind[] = [...inFullMatrix("apache-3.8"), "apache-3.9"];
 
 export const COMMON_CONFIG = {
   extendedTypesEnabled: true,
@@ -49,20 +50,20 @@ function record(entry: object): void {
  */
 export function defineDifferentialSuite(
   title: string,
-  options: SubjectOptions,
+  options: ServerProcessOptions,
   scenarios: readonly Scenario[],
-  peers: readonly SubjectKind[] = APACHE_KINDS,
+  peers: readonly ServerKind[] = APACHE_KINDS,
 ): ReadonlySet<string> {
   const met = new Set<string>();
   describe(title, () => {
     const config = { ...COMMON_CONFIG, ...options.config };
     const systemProperties = { ...NO_CLEANUP, ...options.systemProperties };
-    const subjects: Subject[] = [];
+    const subjects: ServerProcess[] = [];
     let proxy: ProxyProcess | undefined;
 
     beforeAll(async () => {
       const kinds = [SUBJECT, ...peers.filter((peer) => peer !== SUBJECT)];
-      const start = (kind: SubjectKind) => startSubject(kind, { ...options, config, systemProperties });
+      const start = (kind: ServerKind) => startServerProcess(kind, { ...options, config, systemProperties });
       subjects.push(...(await Promise.all(kinds.map(start))));
       // The session that follows the membership would show in the zxids.
       if (USES_PROXY) proxy = await ProxyProcess.start(subjects[0]!.address, "--fixed-servers");

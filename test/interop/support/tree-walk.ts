@@ -1,5 +1,5 @@
-import type { Unpacker } from "./jute.ts";
-import { auth, getAcl, getChildren, getData } from "./requests.ts";
+import type { Unpacker } from "../../support/wire/jute.ts";
+import { auth, getAcl, getChildren, getData } from "../../support/wire/requests.ts";
 import { WireSession } from "./wire-session.ts";
 
 /** One znode as a super user sees it: its complete Stat, ACL and data. */

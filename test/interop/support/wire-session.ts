@@ -1,6 +1,6 @@
-import { Packer, Unpacker } from "./jute.ts";
-import { type Arrival, frame, handshakeFrame, RawConnection } from "./raw-connection.ts";
-import type { WireRequest } from "./requests.ts";
+import { Packer, Unpacker } from "../../support/wire/jute.ts";
+import { type Arrival, frame, handshakeFrame, RawConnection } from "../../support/wire/raw-connection.ts";
+import type { WireRequest } from "../../support/wire/requests.ts";
 
 export interface WireReply {
   readonly xid: number;

@@ -1,7 +1,5 @@
-import { afterAll } from "vitest";
 import { defineFaultSuite } from "../../support/ensemble/ensemble-fault-suite.ts";
 import { MAIN_FAULTS } from "../../support/ensemble/ensemble-faults.ts";
-import { removeServerProgram, serverProgram } from "../../support/servers/server-process.ts";
 
 /** The short version; test/interop/ensemble/faults.test.ts has all faults, and five servers. */
 defineFaultSuite("three server processes under load and faults", {
@@ -10,7 +8,4 @@ defineFaultSuite("three server processes under load and faults", {
   // A silent leader is replaced after a second. No session is lost, because session timeouts are not capped at 20
   // ticks.
   config: { tickTime: 200, maxSessionTimeout: 60_000 },
-  program: serverProgram,
 });
-
-afterAll(removeServerProgram);

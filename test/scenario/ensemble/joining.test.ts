@@ -1,39 +1,36 @@
-import { type ChildProcess, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
-import { once } from "node:events";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { freeBasePort } from "../../support/free-port.ts";
-import { removeServerProgram, serverProgram } from "../../support/servers/server-process.ts";
+import { MAIN_CLASS } from "../../support/servers/apache.ts";
+import { SERVER_PROGRAM, ServerProcess } from "../../support/servers/server-process.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 
 const ENTRYPOINT = join(import.meta.dirname, "../../../deploy/docker-entrypoint.sh");
-const MAIN_CLASS = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
 const LOGIN = "super:s3cr3t";
 const DEADLINE_MS = 60_000;
 
-afterAll(removeServerProgram);
-
 /** A server process that is configured like a container: by variables, with a zoo.cfg that does not outlive it. */
 class Container {
-  output = "";
   readonly id: number;
   readonly port: number;
   readonly address: string;
   readonly #variables: Record<string, string>;
   readonly #directory: string;
-  #child: ChildProcess | undefined;
+  readonly #process: ServerProcess;
 
   constructor(root: string, id: number, port: number) {
     this.id = id;
     this.port = port;
     this.address = `127.0.0.1:${port}`;
     this.#directory = join(root, String(id));
+    const command = () => ["bash", ENTRYPOINT, process.execPath, SERVER_PROGRAM, MAIN_CLASS, this.configFile];
+    this.#process = new ServerProcess("menagerie", { command, directory: root, isPiped: true }, port);
     const digest = createHash("sha1").update(LOGIN).digest("base64");
     this.#variables = {
       ZOO_CONF_DIR: join(this.#directory, "conf"),
@@ -58,18 +55,16 @@ class Container {
 
   async start(variables: Record<string, string>): Promise<void> {
     rmSync(this.configFile, { force: true });
-    this.output = "";
-    const command = [ENTRYPOINT, process.execPath, await serverProgram(), MAIN_CLASS, this.configFile];
-    const env = { PATH: process.env.PATH, ...this.#variables, ...variables };
-    this.#child = spawn("bash", command, { env, stdio: ["ignore", "pipe", "pipe"] });
-    for (const stream of [this.#child.stdout!, this.#child.stderr!])
-      stream.on("data", (chunk) => (this.output += chunk));
+    const env = Object.entries({ PATH: process.env.PATH, ...this.#variables, ...variables });
+    this.#process.launch({ launcher: ["env", "-i", ...env.map((entry) => entry.join("="))] });
   }
 
-  async kill(): Promise<void> {
-    const child = this.#child;
-    this.#child = undefined;
-    if (child?.kill("SIGKILL")) await once(child, "close");
+  get output(): string {
+    return this.#process.log();
+  }
+
+  kill(): Promise<void> {
+    return this.#process.kill();
   }
 
   async loseDisk(): Promise<void> {

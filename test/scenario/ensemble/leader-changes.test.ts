@@ -1,12 +1,11 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { type Client, connect, parseAcl } from "../../../src/client/index.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { freePort } from "../../support/free-port.ts";
 import { testCa, tlsAs } from "../../support/security/secure-server.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
-import { removeServerProgram, serverProgram } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 
 /** The limits are generous so that a busy machine does not affect the result. */
@@ -14,8 +13,6 @@ const CONFIG = { "leaderChange.holdTime": "20s", maxSessionTimeout: "60000", syn
 const SESSION = { sessionTimeoutMs: 60_000 };
 const DEADLINE_MS = 30_000;
 const WINDOW = 10;
-
-afterAll(removeServerProgram);
 
 /** Pipelines conditional writes with reads between them, and records everything that the client observes. */
 class Load {
@@ -64,7 +61,6 @@ it("clients of the other servers notice neither SIGKILL nor SIGTERM of the leade
   const members = ["menagerie", "menagerie", "menagerie"] as const;
   await using ensemble = await EnsembleProcesses.start({
     members,
-    program: await serverProgram(),
     config: CONFIG,
   });
   for (const end of ["kill", "stop"] as const) {

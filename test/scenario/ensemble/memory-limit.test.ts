@@ -3,7 +3,7 @@ import { runInNewContext } from "node:vm";
 import { expect, it, onTestFinished } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { StorageFactory } from "../../../src/server/disk/storage-factory.ts";
-import { fourLetterWord } from "../../support/servers/apache.ts";
+import { fourLetterWord } from "../../support/servers/four-letter-word.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 import { until } from "../../support/until.ts";
 

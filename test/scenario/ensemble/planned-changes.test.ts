@@ -1,8 +1,8 @@
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { type Client, connect, OPEN_ACL, parseAcl } from "../../../src/client/index.ts";
-import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { transferCommand, WITH_ADMIN_SERVER } from "../../support/ensemble/transfer-command.ts";
-import { removeServerProgram, serverProgram } from "../../support/servers/server-process.ts";
+import type { ServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 
 const WRITERS = 8;
@@ -18,21 +18,20 @@ beforeAll(async () => {
     "audit.enable": true,
   };
   const members = ["menagerie", "menagerie", "menagerie"] as const;
-  ensemble = await EnsembleProcesses.start({ members, config, program: await serverProgram() });
+  ensemble = await EnsembleProcesses.start({ members, config });
 }, 120_000);
 
 afterEach(() => ensemble.heal(), 60_000);
 
 afterAll(async () => {
   await ensemble?.dispose();
-  removeServerProgram();
 });
 
-const connectTo = ({ address }: ProcessMember): Promise<Client> =>
+const connectTo = ({ address }: ServerProcess): Promise<Client> =>
   connect(address, { sessionTimeoutMs: 40_000 });
 
 /** A client of one server that always has several creates in flight. Each writer stops at its first failure. */
-async function startLoad(member: ProcessMember) {
+async function startLoad(member: ServerProcess) {
   const client = await connectTo(member);
   const parent = `/load-${++loads}`;
   await client.create(parent);
@@ -57,7 +56,7 @@ async function startLoad(member: ProcessMember) {
     failures,
     progress,
     /** Stops the load, and checks at `reader` that exactly the acknowledged writes have taken effect. */
-    async verify(reader: ProcessMember): Promise<void> {
+    async verify(reader: ServerProcess): Promise<void> {
       ending.abort();
       if (!member.isRunning) await client.close({ session: "keep" });
       await Promise.all(writers);
@@ -69,19 +68,19 @@ async function startLoad(member: ProcessMember) {
   };
 }
 
-async function roles(): Promise<{ leader: ProcessMember; followers: ProcessMember[] }> {
+async function roles(): Promise<{ leader: ServerProcess; followers: ServerProcess[] }> {
   const leader = await ensemble.leader();
   return { leader, followers: ensemble.members.filter((member) => member !== leader) };
 }
 
-const searches = (members: readonly ProcessMember[]): number[] =>
+const searches = (members: readonly ServerProcess[]): number[] =>
   members.map((each) => each.log().split("LOOKING").length);
 
 test("a transfer under load needs no election and fails no call on any server", {
   timeout: 60_000,
 }, async () => {
   const { leader, followers } = await roles();
-  const [successor, other] = followers as [ProcessMember, ProcessMember];
+  const [successor, other] = followers as [ServerProcess, ServerProcess];
   const all = await Promise.all(ensemble.members.map(startLoad));
   const before = searches(ensemble.members);
   expect(await transferCommand(other, String(successor.sid))).toEqual({

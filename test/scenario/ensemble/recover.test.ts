@@ -5,13 +5,9 @@ import { type Client, connect } from "../../../src/client/index.ts";
 import { recordedCommit } from "../../../src/storage/directory/safety-record.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { range, scanLog } from "../../support/data/storage.ts";
-import {
-  EnsembleProcesses,
-  type EnsembleProcessesOptions,
-  type ProcessMember,
-} from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses, type EnsembleProcessesOptions } from "../../support/ensemble/ensemble.ts";
 import { Checkout, freePort } from "../../support/repository/checkout.ts";
-import { Subject } from "../../support/servers/apache.ts";
+import { ServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 
 /** The procedures of docs/guides/recovery.md, with the real command and real server processes. */
@@ -23,7 +19,7 @@ beforeAll(async () => {
 afterAll(() => checkout.remove());
 
 const program = (): string => checkout.path("dist/bin/zk-server.js");
-const cfg = ({ directory }: ProcessMember): string => join(directory, "zoo.cfg");
+const cfg = ({ directory }: ServerProcess): string => join(directory, "zoo.cfg");
 const filesOf = ({ dataDir }: { readonly dataDir: string }): string => join(dataDir, "version-2");
 
 function startEnsemble(options: Partial<EnsembleProcessesOptions> = {}): Promise<EnsembleProcesses> {
@@ -38,12 +34,12 @@ async function recover(...args: string[]): Promise<string> {
   return stdout;
 }
 
-async function report(member: ProcessMember): Promise<string> {
+async function report(member: ServerProcess): Promise<string> {
   return checkout.write(`zk${member.sid}.json`, await recover(cfg(member), "--json"));
 }
 
 /** Copies the seed that `--keep` has named to the machines of the others, and installs it there. */
-async function seed(keepOutput: string, ...members: ProcessMember[]): Promise<void> {
+async function seed(keepOutput: string, ...members: ServerProcess[]): Promise<void> {
   const source = /starts from (.*)/.exec(keepOutput)![1]!;
   for (const member of members) {
     const copy = join(member.directory, basename(source));
@@ -70,7 +66,7 @@ async function write(server: { readonly address: string }, prefix: string, count
 }
 
 /** Waits until the member's files hold all that it has applied. A follower replies without waiting for its own disk. */
-async function untilStored(member: ProcessMember): Promise<void> {
+async function untilStored(member: ServerProcess): Promise<void> {
   const zxid = Number(await member.zxid());
   const directory = filesOf(member);
   const isLogged = (): boolean =>
@@ -97,7 +93,7 @@ async function expectServed(
   }
 }
 
-function loseDisk(member: ProcessMember): void {
+function loseDisk(member: ServerProcess): void {
   rmSync(filesOf(member), { recursive: true });
 }
 
@@ -119,7 +115,7 @@ async function writeAroundHole(server: { readonly address: string }): Promise<st
 
 it("replaces a lost disk while the others serve", async () => {
   await using ensemble = await startEnsemble();
-  const [one, , three] = ensemble.members as [ProcessMember, ProcessMember, ProcessMember];
+  const [one, , three] = ensemble.members as [ServerProcess, ServerProcess, ServerProcess];
   const names = await write(one, "a");
   await three.kill();
   loseDisk(three);
@@ -135,7 +131,7 @@ it("replaces a lost disk while the others serve", async () => {
 
 it("chooses between diverged histories, one machine at a time", async () => {
   await using ensemble = await startEnsemble();
-  const [one, two, three] = ensemble.members as [ProcessMember, ProcessMember, ProcessMember];
+  const [one, two, three] = ensemble.members as [ServerProcess, ServerProcess, ServerProcess];
   const names = await write(one, "a");
   await untilStored(one);
   await ensemble.kill(1, 2, 3);
@@ -158,7 +154,7 @@ it("chooses between diverged histories, one machine at a time", async () => {
 
 it("restores a copy with a hole, whichever members start first", async () => {
   await using ensemble = await startEnsemble();
-  const [one] = ensemble.members as [ProcessMember];
+  const [one] = ensemble.members as [ServerProcess];
   const names = await writeAroundHole(one);
   await untilStored(one);
   const copy = join(one.directory, "copy");
@@ -177,7 +173,7 @@ it("restores a copy with a hole, whichever members start first", async () => {
 
 it("continues alone after a lost quorum, and grows again with a seed", async () => {
   await using ensemble = await startEnsemble();
-  const [one, two, three] = ensemble.members as [ProcessMember, ProcessMember, ProcessMember];
+  const [one, two, three] = ensemble.members as [ServerProcess, ServerProcess, ServerProcess];
   const names = await write(one, "a");
   await untilStored(one);
   await ensemble.kill(1, 2, 3);
@@ -195,7 +191,7 @@ it("continues alone after a lost quorum, and grows again with a seed", async () 
 
 it("continues alone with a dynamic configuration, and grows again by reconfig", async () => {
   await using ensemble = await startEnsemble({ membership: "dynamic" });
-  const [one, two, three] = ensemble.members as [ProcessMember, ProcessMember, ProcessMember];
+  const [one, two, three] = ensemble.members as [ServerProcess, ServerProcess, ServerProcess];
   const members = (): Promise<string[]> =>
     withClient(one, async (zk) => {
       await zk.sync("/");
@@ -232,7 +228,7 @@ it("continues alone with a dynamic configuration, and grows again by reconfig", 
 
 it("keeps the readable data of a damaged standalone server with a separate log directory", async () => {
   const dataLogDir = checkout.path("standalone-log");
-  const server = new Subject(
+  const server = new ServerProcess(
     "menagerie",
     { program: program(), config: { dataLogDir, preAllocSize: 64 } },
     await freePort(),

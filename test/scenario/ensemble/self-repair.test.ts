@@ -3,8 +3,9 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { range } from "../../support/data/storage.ts";
-import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
+import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { Checkout } from "../../support/repository/checkout.ts";
+import type { ServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 
 /** What real server processes do by themselves when several members have lost data (docs/guides/recovery.md). */
@@ -24,15 +25,15 @@ function startEnsemble(): Promise<EnsembleProcesses> {
   return EnsembleProcesses.start({ members: ["menagerie", "menagerie", "menagerie"], program, config });
 }
 
-const filesOf = ({ dataDir }: ProcessMember): string => join(dataDir, "version-2");
-const wipe = (member: ProcessMember): void => rmSync(filesOf(member), { recursive: true });
+const filesOf = ({ dataDir }: ServerProcess): string => join(dataDir, "version-2");
+const wipe = (member: ServerProcess): void => rmSync(filesOf(member), { recursive: true });
 
-function pathsOf(member: ProcessMember, prefix: string): string[] {
+function pathsOf(member: ServerProcess, prefix: string): string[] {
   const names = readdirSync(filesOf(member)).filter((name) => name.startsWith(prefix));
   return names.map((name) => join(filesOf(member), name));
 }
 
-function logWith(member: ProcessMember, text: string): string | undefined {
+function logWith(member: ServerProcess, text: string): string | undefined {
   return pathsOf(member, "log.").find((path) => readFileSync(path).includes(text));
 }
 
@@ -42,11 +43,11 @@ async function write(ensemble: EnsembleProcesses, batch: string, bytes = 100): P
   await using zk = await connect(running[0]!.address);
   const data = "x".repeat(bytes);
   await Promise.all(range(1, COUNT).map((number) => zk.create(`/${batch}-${number}`, { data })));
-  const isLogged = (member: ProcessMember): boolean => logWith(member, `/${batch}-${COUNT}`) !== undefined;
+  const isLogged = (member: ServerProcess): boolean => logWith(member, `/${batch}-${COUNT}`) !== undefined;
   await until("every member has logged the batch", () => running.every(isLogged), 20_000);
 }
 
-async function expectServed(members: readonly ProcessMember[], ...batches: string[]): Promise<void> {
+async function expectServed(members: readonly ServerProcess[], ...batches: string[]): Promise<void> {
   const names = batches.flatMap((batch) => range(1, COUNT).map((number) => `${batch}-${number}`));
   for (const member of members) {
     await using zk = await connect(member.address);
@@ -56,18 +57,18 @@ async function expectServed(members: readonly ProcessMember[], ...batches: strin
 }
 
 /** Zeroes the first whole sector after the start of a batch, as a torn write or a copy during writes does. */
-function tear(member: ProcessMember, batch: string): void {
+function tear(member: ServerProcess, batch: string): void {
   const path = logWith(member, `/${batch}-1`)!;
   const bytes = readFileSync(path);
   const from = Math.ceil(bytes.indexOf(`/${batch}-1`) / 512) * 512;
   writeFileSync(path, bytes.fill(0, from, from + 512));
 }
 
-function untilLogged(member: ProcessMember, text: string): Promise<unknown> {
+function untilLogged(member: ServerProcess, text: string): Promise<unknown> {
   return until(`server ${member.sid} logs "${text}"`, () => member.log().includes(text), 30_000);
 }
 
-async function launchUntilLooking(member: ProcessMember): Promise<void> {
+async function launchUntilLooking(member: ServerProcess): Promise<void> {
   const searches = (): number => member.log().split("LOOKING").length;
   const before = searches();
   member.launch();
@@ -105,7 +106,7 @@ it("a new disk with db.autocreate=false does not block the member with the torn 
 
 it("empty members do not outvote a directory that was copied from a running server", async () => {
   await using ensemble = await startEnsemble();
-  const [first, second, third] = ensemble.members as [ProcessMember, ProcessMember, ProcessMember];
+  const [first, second, third] = ensemble.members as [ServerProcess, ServerProcess, ServerProcess];
   await write(ensemble, "a");
   await write(ensemble, "copied");
   await ensemble.kill(1, 2, 3);
@@ -143,7 +144,7 @@ it("a bad sector in files without a commit record is not mistaken for a torn wri
 
 it("two members fetch a deleted or shortened log, and lost snapshots, from the third", async () => {
   await using ensemble = await startEnsemble();
-  const [first, second] = ensemble.members as [ProcessMember, ProcessMember];
+  const [first, second] = ensemble.members as [ServerProcess, ServerProcess];
   for (const batch of ["a", "b", "c"]) {
     await write(ensemble, batch);
     await ensemble.kill(1, 2, 3);
@@ -169,7 +170,7 @@ it.each(["an empty directory", "an older copy", "a deleted log"])(
   "the ensemble halts while a member has writes that a quorum with %s lacked",
   async (replacement) => {
     await using ensemble = await startEnsemble();
-    const [first, second, third] = ensemble.members as [ProcessMember, ProcessMember, ProcessMember];
+    const [first, second, third] = ensemble.members as [ServerProcess, ServerProcess, ServerProcess];
     await write(ensemble, "a");
     await ensemble.stop(2);
     await ensemble.leader();

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect, parseAcl, type WatchEvent } from "../../../src/client/index.ts";
 import { Lock } from "../../../src/recipes/index.ts";
-import { EnsembleProcesses, type ProcessMember } from "../../support/ensemble/ensemble.ts";
-import { removeServerProgram, serverProgram } from "../../support/servers/server-process.ts";
+import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
+import type { ServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 
 const WAIT_MS = 60_000;
@@ -12,15 +12,14 @@ let ensemble: EnsembleProcesses;
 beforeAll(async () => {
   const config = { tickTime: 2000, "leaderChange.holdTime": 10_000, "leaderChange.detectionTime": 0 };
   const members = ["menagerie", "menagerie", "menagerie"] as const;
-  ensemble = await EnsembleProcesses.start({ members, config, program: await serverProgram() });
+  ensemble = await EnsembleProcesses.start({ members, config });
 }, 120_000);
 
 afterAll(async () => {
   await ensemble?.dispose();
-  removeServerProgram();
 });
 
-const beginningWith = (first: ProcessMember): string =>
+const beginningWith = (first: ServerProcess): string =>
   [first, ...ensemble.members.filter((member) => member !== first)].map(({ address }) => address).join(",");
 
 test.each([

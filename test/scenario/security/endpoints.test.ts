@@ -7,11 +7,11 @@ import { encodeNotification } from "../../../src/core/election/notification.ts";
 import { encodeElectionFrame, encodeInitialMessage } from "../../../src/protocol/election-wire.ts";
 import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
 import { rejectionNote } from "../../../src/transport/tls/rejection-note.ts";
-import { readDocs, tableWith } from "../../docs/generated-section.ts";
 import { frame } from "../../support/clients/wire-client.ts";
 import { connectPayload } from "../../support/core/core-harness.ts";
 import { QuorumSecrets } from "../../support/ensemble/quorum-secrets.ts";
 import { freePort } from "../../support/free-port.ts";
+import { readDocs, tableWith } from "../../support/repository/generated-section.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 

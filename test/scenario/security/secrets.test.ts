@@ -6,7 +6,8 @@ import { afterAll, afterEach, describe, expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { searchForSecrets, streamSearch, takeLeaks } from "../../support/security/secret-search.ts";
-import { fourLetterWord, Subject } from "../../support/servers/apache.ts";
+import { fourLetterWord } from "../../support/servers/four-letter-word.ts";
+import { ServerProcess } from "../../support/servers/server-process.ts";
 import {
   startInProcessServer,
   stopInProcessServers,
@@ -106,7 +107,7 @@ describe("the search finds a secret that is planted in", () => {
     const program = file("menagerie.js", 'console.error("s3cr3t")');
     await promisify(execFile)(process.execPath, [program]);
     expectLeakIn("the output of a program");
-    const subject = new Subject("menagerie", { program }, 0);
+    const subject = new ServerProcess("menagerie", { program }, 0);
     writeFileSync(subject.logFile, "s3cr3t");
     await subject.dispose();
     expectLeakIn("the log of a server");

@@ -1,11 +1,12 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { JuteReader } from "../../../src/protocol/jute-reader.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { GetDataRequest, GetDataResponse, SetDataRequest } from "../../../src/protocol/records/proto.ts";
 import { WireClient } from "../../support/clients/wire-client.ts";
 import { freePort } from "../../support/repository/checkout.ts";
-import { removeServerProgram, ServerProcess } from "../../support/servers/server-process.ts";
+import { launchMainClass, type MainClassOptions, startMainClass } from "../../support/servers/main-class.ts";
+import type { ServerProcess } from "../../support/servers/server-process.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 
@@ -28,10 +29,9 @@ afterEach(async () => {
   }
   rmSync(dataDir, { recursive: true, force: true });
 });
-afterAll(removeServerProgram);
 
-async function start(options?: Parameters<typeof ServerProcess.start>[2]): Promise<ServerProcess> {
-  const server = await ServerProcess.start(port, dataDir, options);
+async function start(options?: MainClassOptions): Promise<ServerProcess> {
+  const server = await startMainClass(port, dataDir, options);
   processes.push(server);
   return server;
 }
@@ -109,7 +109,7 @@ async function expectAcknowledged(written: readonly Acknowledged[]): Promise<voi
 describe("every acknowledged write survives a restart", () => {
   it("when the process was killed under load", async () => {
     const first = await start();
-    const written = await writeAndEnd(1500, () => first.kill("SIGKILL"));
+    const written = await writeAndEnd(1500, () => first.end("SIGKILL"));
     await start();
     await expectAcknowledged(written);
   });
@@ -120,7 +120,7 @@ describe("every acknowledged write survives a restart", () => {
     for (let round = 0; round < 4; round++) {
       const server = await start({ flags });
       await expectAcknowledged(written);
-      written.push(...(await writeAndEnd(250, () => server.kill("SIGKILL"), `/round-${round}`)));
+      written.push(...(await writeAndEnd(250, () => server.end("SIGKILL"), `/round-${round}`)));
     }
     await start({ flags });
     await expectAcknowledged(written);
@@ -136,8 +136,8 @@ describe("every acknowledged write survives a restart", () => {
     await client.create("/large", Buffer.alloc(900_000));
     for (let i = 0; i < 20; i++) await client.create(`/small-${i}`, Buffer.alloc(0));
     client.destroy();
-    await until("the first snapshot is written", () => first.output.includes("snapshot written"), 30_000);
-    const written = await writeAndEnd(600, async () => expect(await first.kill(signal)).toBe(code));
+    await until("the first snapshot is written", () => first.log().includes("snapshot written"), 30_000);
+    const written = await writeAndEnd(600, async () => expect(await first.end(signal)).toBe(code));
     const names = readdirSync(`${dataDir}/version-2`);
     expect(names.filter((name) => name.startsWith("log."))).toHaveLength(2);
     // The snapshot of the empty tree, and the first one that was due.
@@ -152,7 +152,7 @@ describe("every acknowledged write survives a restart", () => {
       const first = await start();
       let code: number | string = "";
       const written = await writeAndEnd(600, async () => {
-        code = await first.kill(signal);
+        code = await first.end(signal);
       });
       expect(code).toBe(0);
       await start();
@@ -170,7 +170,10 @@ describe("a full disk", () => {
       code = await server.exited;
     });
     expect(code).toBe(1);
-    const fatal = server.output.split("\n").filter((line) => line.includes(" FATAL "));
+    const fatal = server
+      .log()
+      .split("\n")
+      .filter((line) => line.includes(" FATAL "));
     expect(fatal).toHaveLength(1);
     expect(fatal[0]).toMatch(/the transaction log cannot be written: .*log\.1.*EFBIG/);
     await start();
@@ -187,10 +190,13 @@ describe("an unexpected error", () => {
     const isServer = "process.listenerCount('uncaughtException')>0";
     const code = `t=setInterval(()=>{if(${isServer}){clearInterval(t);${fail}}},20)`;
     const prelude = `export NODE_OPTIONS="--import data:text/javascript,globalThis.${code}"`;
-    const server = await ServerProcess.spawn([String(port), dataDir], { prelude });
+    const server = launchMainClass([String(port), dataDir], { prelude });
     processes.push(server);
     expect(await server.exited).toBe(1);
-    const fatal = server.output.split("\n").filter((line) => line.includes(" FATAL "));
+    const fatal = server
+      .log()
+      .split("\n")
+      .filter((line) => line.includes(" FATAL "));
     expect(fatal).toHaveLength(1);
     expect(fatal[0]).toContain("boom");
   });
@@ -199,37 +205,37 @@ describe("an unexpected error", () => {
 describe("a failed start", () => {
   it("a directory in use gives code 3 and names its user", async () => {
     const first = await start();
-    const second = await ServerProcess.spawn([String(await freePort()), dataDir]);
+    const second = launchMainClass([String(await freePort()), dataDir]);
     expect(await second.exited).toBe(3);
-    expect(second.output).toContain(`process ${first.child.pid}`);
-    expect(second.output).toContain("Unable to access datadir, exiting abnormally\n");
+    expect(second.log()).toContain(`process ${first.child.pid}`);
+    expect(second.log()).toContain("Unable to access datadir, exiting abnormally\n");
   });
 
   it("a port in use gives code 1 and advice", async () => {
     await start();
     const other = temporaryDirectory("ends");
-    const second = await ServerProcess.spawn([String(port), other]);
+    const second = launchMainClass([String(port), other]);
     expect(await second.exited).toBe(1);
-    expect(second.output).toContain(`cannot listen on *:${port}: the port is in use`);
+    expect(second.log()).toContain(`cannot listen on *:${port}: the port is in use`);
     rmSync(other, { recursive: true });
   });
 
   it("a damaged log gives code 1 and the position, and the file is unchanged", async () => {
     const first = await start();
-    await writeAndEnd(500, () => first.kill("SIGKILL"));
+    await writeAndEnd(500, () => first.end("SIGKILL"));
     const log = `${dataDir}/version-2/log.1`;
     const damaged = readFileSync(log);
     damaged[2000]! ^= 0xff;
     writeFileSync(log, damaged);
-    const second = await ServerProcess.spawn([String(port), dataDir]);
+    const second = launchMainClass([String(port), dataDir]);
     expect(await second.exited).toBe(1);
-    expect(second.output).toContain(log);
-    expect(second.output).toMatch(/ FATAL .*(checksum|damaged|corrupt)/i);
+    expect(second.log()).toContain(log);
+    expect(second.log()).toMatch(/ FATAL .*(checksum|damaged|corrupt)/i);
     expect(readFileSync(log).equals(damaged)).toBe(true);
   });
 
   it("a directory that cannot be created gives code 3", async () => {
-    const server = await ServerProcess.spawn([String(port), "/dev/null/data"]);
+    const server = launchMainClass([String(port), "/dev/null/data"]);
     expect(await server.exited).toBe(3);
   });
 });

@@ -1,10 +1,11 @@
 import { execFileSync } from "node:child_process";
 import { constants, openSync, readSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, afterEach, expect, it } from "vitest";
+import { afterEach, expect, it } from "vitest";
 import { WireClient } from "../../support/clients/wire-client.ts";
 import { freePort } from "../../support/repository/checkout.ts";
-import { removeServerProgram, ServerProcess } from "../../support/servers/server-process.ts";
+import { startMainClass } from "../../support/servers/main-class.ts";
+import type { ServerProcess } from "../../support/servers/server-process.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 
@@ -23,7 +24,6 @@ afterEach(async () => {
   }
   for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true });
 });
-afterAll(removeServerProgram);
 
 /** Reads what has been written to a pipe since the last call. */
 type Reader = () => string;
@@ -31,7 +31,7 @@ type Reader = () => string;
 async function start(port: number, prelude = ":"): Promise<ServerProcess> {
   const dataDir = temporaryDirectory("log");
   directories.push(dataDir);
-  const server = await ServerProcess.start(port, dataDir, {
+  const server = await startMainClass(port, dataDir, {
     // A slow-disk warning would be counted among the lost lines.
     flags: ["-Dzookeeper.audit.enable=true", "-Dzookeeper.fsync.warningthresholdms=1000000"],
     prelude,
@@ -46,7 +46,7 @@ async function behindSocket(port: number): Promise<Reader> {
   server.child.stdout?.pause();
   return () => {
     server.child.stdout?.resume();
-    return server.output;
+    return server.log();
   };
 }
 

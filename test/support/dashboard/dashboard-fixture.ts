@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { type Client, type ConnectOptions, connect } from "../../../src/client/index.ts";
 import { EnsembleProcesses, type EnsembleProcessesOptions } from "../ensemble/ensemble.ts";
 import { freePort } from "../free-port.ts";
-import type { SubjectKind } from "../servers/apache.ts";
+import type { ServerKind } from "../servers/server-process.ts";
 import { until } from "../until.ts";
 
 /** Three server processes with their AdminServers, and the clients and dashboards that were started for them. */
@@ -19,7 +19,7 @@ export class DashboardFixture implements AsyncDisposable {
   }
 
   static async start(
-    kind: SubjectKind,
+    kind: ServerKind,
     options: Partial<EnsembleProcessesOptions> = {},
   ): Promise<DashboardFixture> {
     const ports = [await freePort(), await freePort(), await freePort()];

@@ -1,15 +1,13 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { RecordedWorkload } from "../consistency/recorded-workload.ts";
-import type { SubjectKind } from "../servers/apache.ts";
+import type { ServerKind } from "../servers/server-process.ts";
 import { EnsembleProcesses, type EnsembleProcessesOptions } from "./ensemble.ts";
 import type { FaultScript } from "./ensemble-faults.ts";
 import { verdict } from "./ensemble-verdict.ts";
 
 export interface FaultSuiteOptions {
-  readonly kinds: readonly SubjectKind[];
+  readonly kinds: readonly ServerKind[];
   readonly faults: readonly FaultScript[];
-  /** Returns the bundle of our server. Called before the ensemble is created. */
-  readonly program?: () => Promise<string>;
   /** Additional keys for every zoo.cfg. */
   readonly config?: EnsembleProcessesOptions["config"];
   /** Per fault, in ms. */
@@ -27,12 +25,10 @@ export function defineFaultSuite(title: string, options: FaultSuiteOptions): voi
     let workload: RecordedWorkload;
 
     beforeAll(async () => {
-      const program = await options.program?.();
       ensemble = await EnsembleProcesses.start({
         members: kinds,
         links: "proxied",
         ...(options.config === undefined ? {} : { config: options.config }),
-        ...(program === undefined ? {} : { program }),
       });
       workload = await RecordedWorkload.start({ servers: ensemble.members.map(({ address }) => address) });
       await workload.acknowledged(50);

@@ -1,6 +1,7 @@
 import type { RecordedWorkload } from "../consistency/recorded-workload.ts";
+import type { ServerProcess } from "../servers/server-process.ts";
 import { until } from "../until.ts";
-import type { EnsembleProcesses, ProcessMember } from "./ensemble.ts";
+import type { EnsembleProcesses } from "./ensemble.ts";
 
 /** The number of acknowledged writes that prove that the ensemble is serving. */
 const SERVICE = 40;
@@ -14,7 +15,7 @@ export interface FaultScript {
   readonly run: (ensemble: EnsembleProcesses, workload: RecordedWorkload) => Promise<void>;
 }
 
-async function aFollower(ensemble: EnsembleProcesses): Promise<ProcessMember> {
+async function aFollower(ensemble: EnsembleProcesses): Promise<ServerProcess> {
   const leader = await ensemble.leader();
   return ensemble.participants.find((each) => each !== leader)!;
 }
@@ -23,7 +24,7 @@ async function aFollower(ensemble: EnsembleProcesses): Promise<ProcessMember> {
 async function failover(
   ensemble: EnsembleProcesses,
   workload: RecordedWorkload,
-  before: ProcessMember,
+  before: ServerProcess,
 ): Promise<void> {
   await ensemble.leaderOtherThan(before.sid);
   await workload.acknowledged(SERVICE);
@@ -49,7 +50,7 @@ async function recovered(ensemble: EnsembleProcesses, workload: RecordedWorkload
 /** A leader fault. The others continue without it. */
 function leaderScript(
   name: string,
-  inject: (leader: ProcessMember, ensemble: EnsembleProcesses) => Promise<void> | void,
+  inject: (leader: ServerProcess, ensemble: EnsembleProcesses) => Promise<void> | void,
 ): FaultScript {
   return {
     name,
@@ -65,7 +66,7 @@ function leaderScript(
 /** A fault in a minority that excludes the leader. Writes continue immediately. */
 function followerScript(
   name: string,
-  inject: (follower: ProcessMember, ensemble: EnsembleProcesses) => Promise<void> | void,
+  inject: (follower: ServerProcess, ensemble: EnsembleProcesses) => Promise<void> | void,
 ): FaultScript {
   return {
     name,

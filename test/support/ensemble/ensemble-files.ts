@@ -1,5 +1,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { freePort } from "../free-port.ts";
 
 export type ConfiguredRole = "participant" | "observer";
 
@@ -8,6 +9,10 @@ export interface MemberPorts {
   readonly client: number;
   readonly quorum: number;
   readonly election: number;
+}
+
+export async function freeMemberPorts(): Promise<MemberPorts> {
+  return { client: await freePort(), quorum: await freePort(), election: await freePort() };
 }
 
 /** A line of the configuration as one member sees it. */

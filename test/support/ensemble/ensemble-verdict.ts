@@ -3,8 +3,9 @@ import { equalTrees } from "../consistency/checks-servers.ts";
 import { checkHistory, type Evidence } from "../consistency/consistency-checker.ts";
 import type { RecordedWorkload } from "../consistency/recorded-workload.ts";
 import { readServerTree, type ServerTree } from "../data/server-tree.ts";
+import type { ServerProcess } from "../servers/server-process.ts";
 import { until } from "../until.ts";
-import type { EnsembleProcesses, ProcessMember } from "./ensemble.ts";
+import type { EnsembleProcesses } from "./ensemble.ts";
 
 /** How long abandoned sessions may take to expire. */
 const EXPIRY_DEADLINE_MS = 30_000;
@@ -85,7 +86,7 @@ async function digestErrors(ensemble: EnsembleProcesses): Promise<string[]> {
   return mismatches;
 }
 
-async function mismatchCount(member: ProcessMember): Promise<number> {
+async function mismatchCount(member: ServerProcess): Promise<number> {
   return Number((await member.monitored("zk_digest_mismatches_count")) ?? 0);
 }
 
@@ -93,7 +94,7 @@ async function mismatchCount(member: ProcessMember): Promise<number> {
  * Tests whether a zxid is one with which an Apache learner has completed a snapshot from its leader. The snapshot may
  * be fuzzy, so the learner counts and remembers wrong digests for these txns (quorum-protocol 7).
  */
-function completesSnapshot(member: ProcessMember): (zxid: string) => boolean {
+function completesSnapshot(member: ServerProcess): (zxid: string) => boolean {
   // The log may be from an Apache server that this one has replaced.
   const log = member.kind === "menagerie" ? "" : member.log();
   const syncs = [...log.matchAll(/Getting a snapshot from leader (0x\w+).*?Snapshotting: (0x\w+)/gs)];
@@ -101,7 +102,7 @@ function completesSnapshot(member: ProcessMember): (zxid: string) => boolean {
 }
 
 /** Whether an Apache member's mismatches began only while it completed a snapshot, and a new txn adds none. */
-async function areMismatchesHarmless(member: ProcessMember, count: number): Promise<boolean> {
+async function areMismatchesHarmless(member: ServerProcess, count: number): Promise<boolean> {
   const firsts = [...member.log().matchAll(/First digest mismatch on txn: -?\d+,-?\d+,(\d+)/g)];
   const isExcused = completesSnapshot(member);
   if (firsts.length === 0 || !firsts.every(([, zxid]) => isExcused(zxid!))) return false;

@@ -1,21 +1,40 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort } from "../free-port.ts";
-import type { SubjectKind, SubjectOptions } from "../servers/apache.ts";
+import {
+  type ServerKind,
+  type ServerMode,
+  ServerProcess,
+  type ServerProcessOptions,
+} from "../servers/server-process.ts";
 import { until } from "../until.ts";
-import { prepareMember, type ServerLine, serverLines, writeDynamicFile } from "./ensemble-files.ts";
+import {
+  type ConfiguredRole,
+  freeMemberPorts,
+  prepareMember,
+  type ServerLine,
+  serverLines,
+  writeDynamicFile,
+} from "./ensemble-files.ts";
 import { MemberLink } from "./member-link.ts";
-import { type MemberOptions, ProcessMember, type ServerMode } from "./process-member.ts";
+import type { ProductionSetup } from "./production-setup.ts";
 
-export { type MemberOptions, ProcessMember, type ServerMode };
+export interface MemberOptions
+  extends Pick<
+    ServerProcessOptions,
+    "host" | "launcher" | "command" | "isJoining" | "config" | "systemProperties"
+  > {
+  readonly kind: ServerKind;
+  /** Default "participant". */
+  readonly role?: ConfiguredRole;
+}
 
 export interface EnsembleProcessesOptions {
   /** Their sids are 1, 2, 3 …, in this order. With equal logs the last participant wins the election. */
-  readonly members: readonly (SubjectKind | MemberOptions)[];
+  readonly members: readonly (ServerKind | MemberOptions)[];
   /** Keys of every zoo.cfg. */
-  readonly config?: SubjectOptions["config"];
-  readonly systemProperties?: SubjectOptions["systemProperties"];
+  readonly config?: ServerProcessOptions["config"];
+  readonly systemProperties?: ServerProcessOptions["systemProperties"];
   /**
    * "static" (default): server.N lines in zoo.cfg, no reconfig. "dynamic": in a separate file, with reconfig enabled.
    */
@@ -25,9 +44,16 @@ export interface EnsembleProcessesOptions {
    * ports.
    */
   readonly links?: "direct" | "proxied";
-  /** Bundle of our server, see {@link SubjectOptions.program}. */
+  /** Another build of our server. */
   readonly program?: string;
+  /** Replaces the timing and sizes that suit tests. */
+  readonly baseConfig?: ServerProcessOptions["config"];
+  /** Where the ensemble's directory is created. Default: the system's temporary directory. */
+  readonly scratch?: string;
 }
+
+/** "init" stands for exactly what `menagerie init` writes, with {@link EnsembleProcesses.production}. */
+type EnsembleShape = EnsembleProcessesOptions | "init";
 
 const CONFIG = {
   tickTime: 500,
@@ -45,27 +71,28 @@ const SERVING_DEADLINE_MS = 40_000;
 const POLL_MS = 80;
 
 /** An ensemble of server processes on this machine, of Apache's and our servers in any mix. */
-export class EnsembleProcesses implements AsyncDisposable {
-  readonly members: readonly ProcessMember[];
+export class EnsembleProcesses<Member extends ServerProcess = ServerProcess> implements AsyncDisposable {
+  readonly members: Member[];
   readonly links: readonly MemberLink[];
   readonly #directory: string;
+  #production: ProductionSetup | undefined;
 
-  private constructor(directory: string, members: readonly ProcessMember[], links: readonly MemberLink[]) {
+  protected constructor(directory: string, members: Member[], links: readonly MemberLink[] = []) {
     this.#directory = directory;
     this.members = members;
     this.links = links;
   }
 
   /** Creates the files and links, but starts nothing. */
-  static async create(options: EnsembleProcessesOptions): Promise<EnsembleProcesses> {
-    const directory = mkdtempSync(join(tmpdir(), "ensemble-"));
+  static async create(options: EnsembleShape): Promise<EnsembleProcesses> {
+    if (options === "init") return EnsembleProcesses.#initialise();
+    const directory = mkdtempSync(join(options.scratch ?? tmpdir(), "ensemble-"));
     const lines: ServerLine[] = [];
     const wanted = options.members.map(
       (each): MemberOptions => (typeof each === "string" ? { kind: each } : each),
     );
     for (const [index, { role = "participant", host }] of wanted.entries()) {
-      const ports = { client: await freePort(), quorum: await freePort(), election: await freePort() };
-      lines.push({ sid: index + 1, role, host, ...ports });
+      lines.push({ sid: index + 1, role, host, ...(await freeMemberPorts()) });
     }
     const links = options.links === "proxied" ? await openLinks(lines) : [];
     const members = lines.map((line, index) => {
@@ -76,11 +103,21 @@ export class EnsembleProcesses implements AsyncDisposable {
     return new EnsembleProcesses(directory, members, links);
   }
 
+  static async #initialise(): Promise<EnsembleProcesses> {
+    // Loaded on demand, because it imports the client.
+    const { ProductionSetup } = await import("./production-setup.ts");
+    const production = await ProductionSetup.write(mkdtempSync(join(tmpdir(), "ensemble-")));
+    const ensemble = new EnsembleProcesses(production.directory, production.members);
+    ensemble.#production = production;
+    return ensemble;
+  }
+
   /** Creates an ensemble and resolves when all members are serving. `ledBy` as in {@link startAll}. */
-  static async start(options: EnsembleProcessesOptions, ledBy?: number): Promise<EnsembleProcesses> {
+  static async start(options: EnsembleShape, ledBy?: number): Promise<EnsembleProcesses> {
     const ensemble = await EnsembleProcesses.create(options);
     try {
       await ensemble.startAll(ledBy);
+      await ensemble.#production?.startClients();
     } catch (error) {
       await ensemble.dispose();
       throw error;
@@ -88,7 +125,13 @@ export class EnsembleProcesses implements AsyncDisposable {
     return ensemble;
   }
 
-  member(sid: number): ProcessMember {
+  /** The administrator, the rule, the proxy and the client of the ensemble "init". */
+  get production(): ProductionSetup {
+    if (this.#production === undefined) throw new Error('only the ensemble "init" has a production set-up');
+    return this.#production;
+  }
+
+  member(sid: number): Member {
     const member = this.members.find((each) => each.sid === sid);
     if (member === undefined) throw new Error(`no server ${sid}`);
     return member;
@@ -99,7 +142,7 @@ export class EnsembleProcesses implements AsyncDisposable {
     return this.members.map(({ address }) => address).join(",");
   }
 
-  get participants(): readonly ProcessMember[] {
+  get participants(): readonly ServerProcess[] {
     return this.members.filter(({ role, isJoining }) => role === "participant" && !isJoining);
   }
 
@@ -144,7 +187,7 @@ export class EnsembleProcesses implements AsyncDisposable {
   }
 
   /** Stops the server, starts one of another kind on its directories, and resolves when that serves. */
-  async replaceKind(sid: number, kind: SubjectKind): Promise<void> {
+  async replaceKind(sid: number, kind: ServerKind): Promise<void> {
     const member = this.member(sid);
     await member.stop();
     member.become(kind);
@@ -158,7 +201,7 @@ export class EnsembleProcesses implements AsyncDisposable {
   }
 
   /** The leader, as soon as exactly one member reports that role. */
-  leader(deadlineMs = SERVING_DEADLINE_MS): Promise<ProcessMember> {
+  leader(deadlineMs = SERVING_DEADLINE_MS): Promise<ServerProcess> {
     return this.#described("a leader", deadlineMs, async () => {
       const leaders = [...(await this.roles())].filter(([, serverMode]) => serverMode === "leader");
       return leaders.length === 1 ? this.member(leaders[0]![0]) : undefined;
@@ -166,7 +209,7 @@ export class EnsembleProcesses implements AsyncDisposable {
   }
 
   /** The member that leads in place of `sid`, which may still believe that it does. */
-  leaderOtherThan(sid: number, deadlineMs = SERVING_DEADLINE_MS): Promise<ProcessMember> {
+  leaderOtherThan(sid: number, deadlineMs = SERVING_DEADLINE_MS): Promise<ServerProcess> {
     return this.#described(`another leader than ${sid}`, deadlineMs, async () => {
       const leaders = [...(await this.roles())].filter(
         ([other, serverMode]) => serverMode === "leader" && other !== sid,
@@ -235,6 +278,7 @@ export class EnsembleProcesses implements AsyncDisposable {
 
   /** Kills the running members and removes all files. */
   async dispose(): Promise<void> {
+    await this.#production?.stopClients();
     await Promise.all(this.members.map((member) => member.kill()));
     await Promise.all(this.links.map((link) => link.close()));
     if (process.env.INTEROP_KEEP === undefined) rmSync(this.#directory, { recursive: true, force: true });
@@ -267,7 +311,7 @@ function createMember(
   view: readonly ServerLine[],
   directory: string,
   ensemble: EnsembleProcessesOptions,
-): ProcessMember {
+): ServerProcess {
   const dataDir = prepareMember(directory, line.sid);
   const membership =
     ensemble.membership === "dynamic"
@@ -276,19 +320,24 @@ function createMember(
           reconfigEnabled: true,
           standaloneEnabled: false,
         }
-      : serverLines(view);
-  return new ProcessMember(line, member, directory, {
-    dataDir,
-    host: member.host,
-    launcher: member.launcher,
-    config: {
-      ...CONFIG,
-      ...membership,
-      ...(line.role === "observer" ? { peerType: "observer" } : {}),
-      ...ensemble.config,
-      ...member.config,
+      : serverLines(ensemble.members.length > 1 ? view : []);
+  return new ServerProcess(
+    member.kind,
+    {
+      ...member,
+      line,
+      directory,
+      dataDir,
+      config: {
+        ...(ensemble.baseConfig ?? CONFIG),
+        ...membership,
+        ...(line.role === "observer" ? { peerType: "observer" } : {}),
+        ...ensemble.config,
+        ...member.config,
+      },
+      systemProperties: { ...ensemble.systemProperties, ...member.systemProperties },
+      program: ensemble.program,
     },
-    systemProperties: { ...ensemble.systemProperties, ...member.systemProperties },
-    ...(ensemble.program === undefined ? {} : { program: ensemble.program }),
-  });
+    line.client,
+  );
 }

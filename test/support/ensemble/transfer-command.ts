@@ -1,6 +1,6 @@
 import { PROGRAM } from "../../../src/cli/definitions/index.ts";
 import { runCommandLine } from "../../../src/cli/frame/run-command-line.ts";
-import type { ProcessMember } from "./ensemble.ts";
+import type { ServerProcess } from "../servers/server-process.ts";
 
 /** The settings with which `menagerie leader transfer` finds and may use a member's AdminServer. */
 export const WITH_ADMIN_SERVER = {
@@ -12,7 +12,7 @@ export const WITH_ADMIN_SERVER = {
 
 /** Runs `menagerie leader transfer` against a member, and returns its exit code and all that it printed. */
 export async function transferCommand(
-  at: Pick<ProcessMember, "address">,
+  at: Pick<ServerProcess, "address">,
   ...args: string[]
 ): Promise<{ exitCode: number; text: string }> {
   let text = "";

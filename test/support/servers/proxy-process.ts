@@ -1,14 +1,11 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { NO_EXTRA_CAS } from "../environment.ts";
+import { spawnChild } from "../processes/spawn-child.ts";
 import { REPOSITORY } from "../repository/root.ts";
 import { until } from "../until.ts";
-import { fourLetterWord } from "./apache.ts";
+import { fourLetterWord } from "./four-letter-word.ts";
 
-/** Kills the proxy if the test run is killed, on systems that support this. */
-const LAUNCHER = existsSync("/usr/bin/setpriv") ? ["/usr/bin/setpriv", "--pdeathsig", "KILL"] : [];
 const START_MS = 60_000;
 
 /** With INTEROP_PROXY=1, the suites that support it reach our servers through `menagerie proxy`. */
@@ -46,12 +43,11 @@ export class ProxyProcess implements AsyncDisposable {
 
   /** Starts the process, on the same port as before if it has run already. */
   async launch(): Promise<void> {
-    const program = [...LAUNCHER, process.execPath, join(REPOSITORY, "dist/bin/menagerie.js"), "proxy"];
-    const [command, ...args] = [...program, "--listen", this.address, ...this.#args];
-    const child = spawn(command!, args, { env: { ...process.env, ...NO_EXTRA_CAS } });
+    const program = [process.execPath, join(REPOSITORY, "dist/bin/menagerie.js"), "proxy"];
+    const child = spawnChild([...program, "--listen", this.address, ...this.#args]);
     this.#child = child;
     const logStart = this.log.length;
-    for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (this.log += text));
+    for (const stream of [child.stdout, child.stderr]) stream!.on("data", (text) => (this.log += text));
     const port = (): string | undefined => /listens on \S+:(\d+)/.exec(this.log.slice(logStart))?.[1];
     await until("the proxy listens", () => !this.isRunning || port() !== undefined, START_MS);
     if (!this.isRunning) throw new Error(`the proxy has exited\n${this.log}`);

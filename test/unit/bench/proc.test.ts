@@ -4,7 +4,7 @@ import {
   ownBusySeconds,
   processCpuSeconds,
   processMemory,
-} from "../../../bench/proc.ts";
+} from "../../support/processes/proc.ts";
 
 describe("process statistics from /proc", () => {
   it("counts the CPU time that this process has used", () => {

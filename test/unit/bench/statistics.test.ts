@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { LatencyHistogram } from "../../../bench/load/latency-histogram.ts";
-import { median, pairRatios, ratio, spread } from "../../../bench/statistics.ts";
+import { median, pairRatios, ratio, spread } from "../../support/figures/statistics.ts";
 
 describe("statistics", () => {
   it("computes the median of an odd or even count, in any order", () => {

@@ -13,8 +13,8 @@ import {
   type StreamRequest,
   type StreamStep,
 } from "../../../reliability/differential/stream.ts";
-import { readDocs } from "../../docs/generated-section.ts";
-import { check, sync } from "../../interop/support/requests.ts";
+import { readDocs } from "../../support/repository/generated-section.ts";
+import { check, sync } from "../../support/wire/requests.ts";
 
 test("everything that the differential proof accepts, normalizes or avoids has one row among the differences", () => {
   const ids = [...readDocs("compatibility.md").matchAll(/<!-- ([a-z-]+) --> \|/g)].map(([, id]) => id);

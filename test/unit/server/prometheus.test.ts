@@ -8,7 +8,7 @@ import { metricsPorts } from "../../../src/config/metrics-ports.ts";
 import { EXPORTER, scrape } from "../../support/clients/scrape.ts";
 import { dataDirWithCounters } from "../../support/data/sequence-counters.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
-import { fourLetterWord } from "../../support/servers/apache.ts";
+import { fourLetterWord } from "../../support/servers/four-letter-word.ts";
 import {
   startInProcessServer,
   stopInProcessServers,

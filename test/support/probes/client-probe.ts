@@ -9,9 +9,9 @@
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as wait } from "node:timers/promises";
-import { REPOSITORY } from "../paths.ts";
+import { REPOSITORY } from "../../../bench/paths.ts";
 
-const { connect }: typeof import("../../src/client/index.ts") = await import(
+const { connect }: typeof import("../../../src/client/index.ts") = await import(
   join(REPOSITORY, "dist/client.js")
 );
 

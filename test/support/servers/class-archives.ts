@@ -2,8 +2,8 @@
 // than most tests do. So one run of each version records them in an archive, which later JVMs map into memory.
 import { existsSync, renameSync } from "node:fs";
 import { connect } from "../../../src/client/index.ts";
-import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
-import { classArchive } from "../../support/servers/apache.ts";
+import { EnsembleProcesses } from "../ensemble/ensemble.ts";
+import { classArchive } from "./apache.ts";
 
 export default async function createClassArchives(): Promise<void> {
   // With its module cache on, vitest's formatter throws for a stack with a frame of a global setup. A socket that times

@@ -197,3 +197,6 @@ export function reconfig(
   const body = new Packer().buffer(joining).buffer(leaving).buffer(members).long(-1n).done();
   return request(16, `reconfig ${joining} ${leaving} ${members}`, body);
 }
+
+/** `super:secret` of the digest scheme: every subject of the differential suite knows it. */
+export const SUPER_DIGEST = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";

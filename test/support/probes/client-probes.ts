@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { buildSync } from "esbuild";
-import { REPOSITORY } from "../paths.ts";
+import { REPOSITORY } from "../repository/root.ts";
 
 /** What a client probe counts, in the order of its report. The second and third apply to Curator only. */
 export const COUNTS = [
@@ -16,7 +16,7 @@ export const COUNTS = [
 ] as const;
 
 const ANSWER_TIMEOUT_MS = 90_000;
-const SOURCES = join(REPOSITORY, "bench/leader-changes");
+const SOURCES = join(REPOSITORY, "test/support/probes");
 const PEERS = join(REPOSITORY, ".cache/interop");
 
 /** What one session has observed since the last report. */

@@ -1,9 +1,10 @@
 import { readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
+import { REPOSITORY } from "./root.ts";
 
 /** Absolute path of a file in docs/. */
 export function docsPath(name: string): string {
-  return fileURLToPath(new URL(`../../docs/${name}`, import.meta.url));
+  return join(REPOSITORY, "docs", name);
 }
 
 export function readDocs(name: string): string {

@@ -1,4 +1,4 @@
-import { ClientProbes, COUNTS } from "../leader-changes/client-probes.ts";
+import { ClientProbes, COUNTS } from "./client-probes.ts";
 
 const SESSIONS_PER_LIBRARY = 2;
 

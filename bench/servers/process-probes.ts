@@ -1,0 +1,44 @@
+// What the benchmarks observe of a server process.
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
+import { processCpuSeconds } from "../../test/support/processes/proc.ts";
+import type { ServerProcess } from "../../test/support/servers/server-process.ts";
+import { bundled } from "../paths.ts";
+
+/** Enough for a large tree, and for writing a CPU profile. */
+export const STOP_TIMEOUT_MS = 60_000;
+/** A server is idle if it uses less CPU time than this (one clock tick) in 100 ms. */
+const QUIET_CPU_SECONDS = 0.011;
+
+/** Returns the longest stall of the event loop since the last call, or NaN for a process without the probe. */
+export async function takeStallMs(server: ServerProcess): Promise<number> {
+  if (!server.child.spawnargs.includes(bundled("stall-probe"))) return Number.NaN;
+  const file = join(server.directory, "stall");
+  rmSync(file, { force: true });
+  server.child.kill("SIGUSR2");
+  while (server.isRunning && !existsSync(file)) await wait(5);
+  return Number(readFileSync(file, "utf8"));
+}
+
+/** Stops the process as fast as possible. Only a CPU profile needs a graceful shutdown. */
+export function discard(server: ServerProcess): Promise<void> {
+  return server.isRunning && server.child.spawnargs.includes("--cpu-prof")
+    ? server.stop(STOP_TIMEOUT_MS)
+    : server.kill();
+}
+
+/** Waits until each server has been nearly idle for 200 ms, with no snapshot, compilation or garbage collection. */
+export async function settle(servers: readonly ServerProcess[], timeoutMs = 60_000): Promise<void> {
+  const cpuOf = (): number[] => servers.map(({ pid }) => processCpuSeconds(pid));
+  const deadline = performance.now() + timeoutMs;
+  let quietFor = 0;
+  let before = cpuOf();
+  while (quietFor < 2 && performance.now() < deadline) {
+    await wait(100);
+    const now = cpuOf();
+    const isQuiet = now.every((cpu, i) => cpu - before[i]! <= QUIET_CPU_SECONDS);
+    quietFor = isQuiet ? quietFor + 1 : 0;
+    before = now;
+  }
+}
