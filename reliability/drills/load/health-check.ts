@@ -23,9 +23,9 @@ export async function checkHealth({ address }: DrillServer): Promise<boolean> {
 }
 
 /** Probes a member until the process exits. Sessions are txns, so even an ensemble without load has a growing log. */
-export async function probeForever(server: DrillServer, opensSessions: boolean): Promise<never> {
+export async function probeForever(server: DrillServer, opensSessions: () => boolean): Promise<never> {
   for (;;) {
     await sleep(INTERVAL_MS);
-    if (server.isMember && isServing(await server.mode()) && opensSessions) await checkHealth(server);
+    if (server.isMember && isServing(await server.mode()) && opensSessions()) await checkHealth(server);
   }
 }

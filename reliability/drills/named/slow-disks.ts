@@ -27,13 +27,20 @@ export const DRILLS: readonly Drill[] = [
     name: "leader-stops-during-disk-stall",
     summary: "The leader is stopped while the disks of both followers stall for 3 s.",
     isQuick: true,
-    // Rare writes leave the followers up to date, so that the leader transfers its role.
-    writeIntervalMs: 1000,
     async run(op) {
       const leader = await op.leader();
-      await op.wait(400);
+      // Only followers that are up to date take part in a transfer.
+      op.site.hasHealthChecks = false;
+      await op.pauseLoad();
+      await op.wait(1000);
       for (const id of await op.followers()) op.hazards.slowDisk(id, 60_000);
-      await Promise.all([op.stop(leader), op.wait(3000).then(() => op.hazards.heal())]);
+      const stopped = op.stop(leader);
+      await op.wait(300);
+      op.site.hasHealthChecks = true;
+      op.resumeLoad();
+      await op.wait(2700);
+      op.hazards.heal();
+      await stopped;
       await awaitRecovery(op);
     },
   },

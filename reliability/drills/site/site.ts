@@ -43,12 +43,15 @@ export interface RunSettings {
 export class Site extends EnsembleProcesses<DrillServer> {
   readonly settings: RunSettings;
   readonly setup: DrillSetup;
+  /** A drill turns this off for a step that needs a moment without any txn. */
+  hasHealthChecks: boolean;
   readonly #namespaces: Namespaces | undefined;
   readonly #names = new Map<string, readonly string[]>();
 
   constructor(setup: DrillSetup, settings: RunSettings) {
     super(settings.directory, []);
     this.setup = setup;
+    this.hasHealthChecks = setup.isIdle !== true;
     this.settings = settings;
     this.#namespaces = isIsolated() ? new Namespaces(settings.directory, []) : undefined;
   }
@@ -104,7 +107,7 @@ export class Site extends EnsembleProcesses<DrillServer> {
       ...setup.config,
     });
     server.impair({ diskDelayMs: this.flushMs });
-    void probeForever(server, setup.isIdle !== true);
+    void probeForever(server, () => this.hasHealthChecks);
     this.members.push(server);
     this.resolve(`zk${id}.test`, [host]);
     return server;
