@@ -110,7 +110,7 @@ describe("an ensemble of Apache 3.8 and 3.9 under writes", () => {
   it("has no doctor findings in its responses or its files", expectSilentDoctor);
 
   it("has every metric that a check reads, except those of Menagerie's own features", async () => {
-    const members = ensemble.members.map(({ port: port }) =>
+    const members = ensemble.members.map(({ port }) =>
       memberAt({ host: "127.0.0.1", port, adminUrl: undefined }, {}),
     );
     const servers = await observeServers(members, async () => 1);
