@@ -5,7 +5,7 @@ import { LongestFirst } from "./test/support/suites/longest-first.ts";
 import { NATIVE_SOURCES } from "./test/support/suites/native-sources.ts";
 import { filesOf, MODULE_CACHE, SHARED_PROCESS, WORKERS } from "./test/support/suites/suites.ts";
 
-const WITH_PROGRAMS = { globalSetup: ["test/support/suites/bundle-once.ts"] };
+const WITH_PROGRAMS = { globalSetup: ["scripts/build/freshness.mjs"] };
 
 /** Vitest does not pass `--exclude` on to projects. */
 const EXCLUDED = process.argv.flatMap((arg) => /^--exclude=(.+)/.exec(arg)?.[1] ?? []);

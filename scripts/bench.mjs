@@ -1,13 +1,13 @@
 // npm run bench: bundles bench/ and runs it. `npm run bench -- --help` lists the suites, workloads and options.
 import { spawn } from "node:child_process";
 import { join } from "node:path";
-import { build } from "esbuild";
+import { bundleTool } from "./build/compile.mjs";
 
 const repository = join(import.meta.dirname, "..");
 const outdir = join(repository, ".cache/bench/dist");
 
 async function bundle() {
-  await build({
+  await bundleTool({
     absWorkingDir: repository,
     entryPoints: {
       main: "bench/main.ts",
@@ -17,13 +17,6 @@ async function bundle() {
       measure: "bench/client/measure.ts",
     },
     outdir,
-    outExtension: { ".js": ".mjs" },
-    bundle: true,
-    platform: "node",
-    target: "node20",
-    format: "esm",
-    packages: "external",
-    logLevel: "warning",
   });
 }
 

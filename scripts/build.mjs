@@ -4,6 +4,7 @@
 //   node scripts/build.mjs [--no-types]
 
 import { execFileSync } from "node:child_process";
+import { rmSync } from "node:fs";
 import { readFile, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -68,7 +69,8 @@ try {
   await Promise.all([bundle(), types ? buildDeclarations(ROOT, NEXT) : undefined]);
   await replaceOutput();
 } catch (error) {
-  await rm(NEXT, { recursive: true, force: true });
+  // Other parts of the build may still be writing.
+  process.once("exit", () => rmSync(NEXT, { recursive: true, force: true }));
   // Only the errors of esbuild have `warnings`, and esbuild has printed them.
   if (error.warnings === undefined) console.error(error.message);
   process.exitCode = 1;

@@ -1,4 +1,5 @@
 import { isBuiltin } from "node:module";
+import { TARGET } from "./build/compile.mjs";
 
 /**
  * Bundled CommonJS packages load Node's modules with `require`, which is missing in ES modules and in users' bundles of
@@ -21,7 +22,7 @@ export const NODE_BUNDLE = {
   bundle: true,
   format: "esm",
   platform: "node",
-  target: "node20.19",
+  target: TARGET,
   plugins: [nodeModulesOfTheProcess],
   logLevel: "warning",
 };

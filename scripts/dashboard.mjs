@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Argument, Command } from "commander";
-import { build } from "esbuild";
+import { bundleTool } from "./build/compile.mjs";
 
 const root = join(import.meta.dirname, "..");
 const [task, argument] = new Command("dashboard")
@@ -18,13 +18,8 @@ process.chdir(root);
 // The test support finds the repository two folders above its own file.
 const outfile = join(root, `.cache/dashboard/${task}.mjs`);
 const entryPoints = [join(root, `bench/dashboard/${task}.ts`)];
-await build({
+await bundleTool({
   entryPoints,
   outfile,
-  bundle: true,
-  platform: "node",
-  target: "node20",
-  format: "esm",
-  packages: "external",
 });
 await (await import(pathToFileURL(outfile).href)).run(argument);

@@ -5,24 +5,11 @@
 // then installed for the build and removed afterwards, as npm does for a package from a git URL.
 
 import { execFileSync } from "node:child_process";
-import { existsSync, readdirSync, statSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { isFresh } from "./build/freshness.mjs";
 
 const ROOT = join(import.meta.dirname, "..");
-const SOURCES = ["src", "dashboard-ui", "scripts", "package.json", "package-lock.json"];
-
-/** Returns the modification time of a file, or of the newest file under a directory. */
-function lastChange(path) {
-  const stat = statSync(path);
-  if (!stat.isDirectory()) return stat.mtimeMs;
-  return Math.max(...readdirSync(path).map((name) => lastChange(join(path, name))));
-}
-
-function isBuilt() {
-  const built = join(ROOT, "dist/client.js");
-  if (!existsSync(built)) return false;
-  return statSync(built).mtimeMs > Math.max(...SOURCES.map((name) => lastChange(join(ROOT, name))));
-}
 
 function npm(...args) {
   const program = process.env.npm_execpath;
@@ -32,7 +19,7 @@ function npm(...args) {
 
 if (existsSync(join(ROOT, "node_modules/esbuild"))) {
   await import("./build.mjs");
-} else if (!isBuilt()) {
+} else if (!isFresh("client.d.ts")) {
   console.log("menagerie: installing the development tools for the build; they are removed after it");
   npm("ci", "--include=dev");
   try {

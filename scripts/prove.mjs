@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { Command } from "commander";
-import { build } from "esbuild";
+import { bundleTool } from "./build/compile.mjs";
 
 process.chdir(join(import.meta.dirname, ".."));
 const PROOFS = readdirSync("reliability").filter((name) => existsSync(`reliability/${name}/main.ts`));
@@ -32,17 +32,11 @@ async function node(...args) {
 
 async function prove(name, args) {
   const outfile = resolve(`.cache/reliability/${name}.mjs`);
-  await build({
+  await bundleTool({
     absWorkingDir: process.cwd(),
     entryPoints: [`reliability/${name}/main.ts`],
     outfile,
-    bundle: true,
-    platform: "node",
-    target: "node20",
-    format: "esm",
-    packages: "external",
     sourcemap: true,
-    logLevel: "warning",
   });
   return node("--enable-source-maps", outfile, ...args);
 }

@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { dirname, join } from "node:path";
 import { build } from "rolldown";
+import { compiler, LINKER } from "./build/compile.mjs";
 
 const repository = join(import.meta.dirname, "..");
 const program = join(repository, ".cache/sim/sim.mjs");
@@ -9,12 +10,11 @@ const program = join(repository, ".cache/sim/sim.mjs");
 await build({
   cwd: repository,
   input: "sim/main.ts",
-  platform: "node",
+  ...LINKER,
+  plugins: [compiler],
   external: (id) => !id.startsWith(".") && !id.endsWith(".ts"),
   // Node defines these two globals as getters, which the simulator would call for every event.
-  transform: { target: "node20", inject: { Buffer: ["node:buffer", "Buffer"], process: "node:process" } },
-  optimization: { inlineConst: { mode: "all" } },
-  checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
+  transform: { inject: { Buffer: ["node:buffer", "Buffer"], process: "node:process" } },
   output: { dir: dirname(program), entryFileNames: "sim.mjs", chunkFileNames: "[name].mjs", sourcemap: true },
 });
 const options = process.argv.slice(2);

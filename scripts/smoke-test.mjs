@@ -1,8 +1,8 @@
-// Runs the built server and client on this Node.js: a write, a watch, `srvr`, the AdminServer, and a restart after a
-// crash. It fails on any output on the server's stderr, such as a deprecation warning.
+// Runs the built server, client and CLI on this Node.js: a write, a watch, `srvr`, the AdminServer, and a restart after
+// a crash. It fails on any output on the server's stderr, such as a deprecation warning.
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { connect as connectTcp } from "node:net";
@@ -61,7 +61,9 @@ await withServer("SIGKILL", async (zk, port, adminUrl) => {
   const response = await fetch(`${adminUrl}/commands/ruok`);
   assert.deepEqual(await response.json(), { command: "ruok", error: null });
 });
-const code = await withServer("SIGTERM", async (zk) => {
+const code = await withServer("SIGTERM", async (zk, port) => {
+  const get = [join(ROOT, "dist/bin/menagerie.js"), "get", "/smoke", "--server", `127.0.0.1:${port}`];
+  assert.equal(execFileSync(process.execPath, get, { encoding: "utf8" }).trim(), "new");
   assert.equal(String((await zk.get("/smoke")).data), "new");
 });
 assert.ok(code === 0 || code === 143, `exit code ${code}`);

@@ -2,7 +2,7 @@
 import { basename, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
-import { build } from "esbuild";
+import { bundleTool } from "../../scripts/build/compile.mjs";
 import type { Problem } from "./check.ts";
 import { INPUT_BYTES_MAX } from "./mutate.ts";
 
@@ -48,14 +48,10 @@ async function bundle(file: string, directory: string): Promise<URL> {
   const outfile = join(directory, `${basename(file, ".ts")}.mjs`);
   // The helpers of the tests find the recorded files relative to their own directory.
   const define = { "import.meta.dirname": JSON.stringify(resolve("test/support/data")) };
-  await build({
+  await bundleTool({
     entryPoints: [file],
     outfile,
     define,
-    bundle: true,
-    format: "esm",
-    platform: "node",
-    packages: "external",
   });
   return pathToFileURL(outfile);
 }

@@ -14,6 +14,8 @@ import { type Mutant, plantMutants } from "./mutants.ts";
 const COPIED = [
   "src",
   "sim",
+  "scripts",
+  "deploy",
   "test",
   "reliability",
   "bench",

@@ -1,13 +1,13 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { isBuiltin } from "node:module";
-import { dirname, join, relative, sep } from "node:path";
+import { basename, dirname, join, relative, sep } from "node:path";
 import { transform } from "esbuild";
 import { rolldown } from "rolldown";
-import { minifySync } from "rolldown/utils";
-import { NODE_BUNDLE, rejectUnresolved, SMALL } from "../bundle-options.mjs";
+import { rejectUnresolved, SMALL } from "../bundle-options.mjs";
+import { compiler, LINKER, TARGET } from "./compile.mjs";
 import { inlineKerberosHelper } from "./kerberos-helper.mjs";
+import { lineMap } from "./line-map.mjs";
 import { PAGES_MODULE } from "./pages.mjs";
-import { plainClasses } from "./plain-classes.mjs";
 import { topLevelAwait } from "./top-level-await.mjs";
 import { buildVendored, VENDORED } from "./vendor.mjs";
 
@@ -40,7 +40,7 @@ const READABLE = /[\\/]src[\\/](client|recipes|testing)[\\/]/;
 
 const VENDOR_MARK = "vendored:";
 
-/** Keeps vendored packages out of the bundle. {@link finish} replaces each marker with the file's path. */
+/** Keeps vendored packages out of the bundle. {@link link} replaces each marker with the file's path. */
 const vendored = {
   name: "vendored",
   resolveId: {
@@ -68,20 +68,20 @@ export async function buildCode(root, out, define) {
 async function bundle(root, define) {
   const { peerDependencies } = JSON.parse(await readFile(join(root, "package.json"), "utf8"));
   const build = await rolldown({
+    ...LINKER,
     cwd: root,
     input: { ...PROGRAMS, ...LIBRARIES },
-    platform: "node",
     external: Object.keys(peerDependencies),
-    transform: { target: NODE_BUNDLE.target, define: { ...define, "import.meta.url": OWN_URL } },
-    optimization: { inlineConst: { mode: "all" } },
-    plugins: [vendored, plainClasses, inlineKerberosHelper, topLevelAwait(Object.values(PROGRAMS))],
-    checks: { bundlerTimings: false },
+    transform: { target: TARGET, define: { ...define, "import.meta.url": OWN_URL } },
+    plugins: [vendored, inlineKerberosHelper, topLevelAwait(Object.values(PROGRAMS)), compiler],
     onLog: rejectUnresolved,
   });
   try {
     const { output } = await build.generate({
       format: "cjs",
       strict: true,
+      sourcemap: "hidden",
+      sourcemapExcludeSources: true,
       keepNames: true,
       esModule: true,
       // Test frameworks that run CommonJS reject `import()`.
@@ -89,20 +89,29 @@ async function bundle(root, define) {
       entryFileNames: ({ name }) => (name in PROGRAMS ? `bin/${name}` : `lib/${name}.cjs`),
       chunkFileNames: "lib/[name].cjs",
     });
-    return output;
+    return output.filter(({ type }) => type === "chunk");
   } finally {
     await build.close();
   }
 }
 
-async function writeChunk(out, { fileName, name, code, isEntry, exports, moduleIds }) {
-  const text = await finish(
-    code,
-    moduleIds.some((id) => READABLE.test(id)),
-  );
-  if (isEntry && name in PROGRAMS) return write(join(out, fileName), `#!/usr/bin/env node\n${text}`, 0o755);
-  await write(join(out, fileName), text);
-  if (!isEntry) return;
+async function writeChunk(out, { fileName, name, code, map, isEntry, exports, moduleIds }) {
+  const isProgram = isEntry && name in PROGRAMS;
+  const isReadable = moduleIds.some((id) => READABLE.test(id));
+  const inputMap = map ? `\n//# sourceMappingURL=${map.toUrl()}` : "";
+  const result = await transform(link(code) + inputMap, {
+    sourcefile: basename(fileName),
+    ...(!isReadable && SMALL),
+    ...(isProgram && { banner: "#!/usr/bin/env node" }),
+    target: TARGET,
+    sourcemap: "external",
+    sourcesContent: false,
+  });
+  // The package has no sources, so a link to the map would hide readable code from a debugger.
+  const mapLink = isReadable ? "" : `//# sourceMappingURL=${basename(fileName)}.map\n`;
+  await write(join(out, fileName), result.code + mapLink, isProgram ? 0o755 : 0o644);
+  await write(join(out, `${fileName}.map`), lineMap(JSON.parse(result.map)));
+  if (isProgram || !isEntry) return;
   await write(join(out, `${name}.cjs`), `module.exports = require("./${fileName}");\n`);
   await write(join(out, `${name}.js`), `export {\n${exports.join(",\n")}\n} from "./${fileName}";\n`);
 }
@@ -110,8 +119,8 @@ async function writeChunk(out, { fileName, name, code, isEntry, exports, moduleI
 const EXPORT_GETTER =
   /^Object\.defineProperty\(exports, ['"](\w+)['"], \{\s*enumerable: true,\s*get: function ?\(\) \{\s*return ([\w$]+);\s*\}\s*\}\);/gm;
 
-/** Links a chunk, and minifies it unless it is readable. */
-async function finish(code, isReadable) {
+/** Rewrites the imports and exports of a chunk. Mapped lines keep their numbers, because the exports come last. */
+function link(code) {
   // A `require` of one of Node's modules would fail if a user bundles the package into an ES module.
   const linked = code.replace(/\brequire\("([\w:/-]+)"\)/g, (call, id) => {
     if (id.startsWith(VENDOR_MARK)) return `require("../vendor/${id.slice(VENDOR_MARK.length)}.cjs")`;
@@ -119,32 +128,18 @@ async function finish(code, isReadable) {
     return isBuiltin(id) ? `globalThis.process.getBuiltinModule("${id}")` : call;
   });
   // The bundler declares classes with `var`. V8 can treat a class as a constant only if it is declared as one.
-  const withConstants = linked
-    // The minifier would rename the second `A` of `const A = class A`, and users see that name.
-    .replace(/^var ([\w$]+) = class \1 /gm, "class $1 ")
-    .replace(/^var(?= [\w$]+ = class\b)/gm, "const")
-    // A getter costs a call in every use from another chunk, and a constant needs none.
-    .replace(EXPORT_GETTER, (getter, name, local, _at, text) =>
-      new RegExp(`^(const|class|(async )?function\\*?) ${local.replaceAll("$", "\\$")}[ (]`, "m").test(text)
-        ? `exports.${name} = ${local};`
-        : getter,
-    );
-  const { target } = NODE_BUNDLE;
-  if (isReadable) return (await transform(withConstants, { target })).code;
-  return (await transform(shortenLocalNames(withConstants), { ...SMALL, target })).code;
-}
-
-/** Stands for `#` while names are shortened, because the minifier has no option to keep the names of private methods. */
-const PRIVATE_MARK = "PRIVATE_MARK_";
-
-/** Shortens parameters and local variables. Functions, classes and methods keep their names for stack traces. */
-function shortenLocalNames(code) {
-  const result = minifySync("chunk.cjs", code.replace(/#(?=[A-Za-z_])/g, PRIVATE_MARK), {
-    compress: false,
-    mangle: { toplevel: false, keepNames: true },
-  });
-  if (result.errors.length > 0) throw new Error(result.errors.map(({ message }) => message).join("\n"));
-  return result.code.replaceAll(PRIVATE_MARK, "#");
+  return (
+    linked
+      // The minifier would rename the second `A` of `const A = class A`, and users see that name.
+      .replace(/^var ([\w$]+) = class \1 /gm, "class $1 ")
+      .replace(/^var(?= [\w$]+ = class\b)/gm, "const")
+      // A getter costs a call in every use from another chunk, and a constant needs none.
+      .replace(EXPORT_GETTER, (getter, name, local, _at, text) =>
+        new RegExp(`^(const|class|(async )?function\\*?) ${local.replaceAll("$", "\\$")}[ (]`, "m").test(text)
+          ? `exports.${name} = ${local};`
+          : getter,
+      )
+  );
 }
 
 async function write(path, text, mode = 0o644) {

@@ -1,11 +1,10 @@
-import { transformSync } from "esbuild";
 import { parseSync, Visitor } from "rolldown/utils";
 
 /**
  * The code that requests pass through. It leaves out values that users compare or serialise, and code that holds
  * credentials, because their private fields must stay invisible.
  */
-export const REQUEST_PATH = {
+const REQUEST_PATH = {
   include: [
     /[\\/]src[\\/](core|storage[\\/]log|server[\\/](clients|disk|ensemble|observability))[\\/].*\.ts$/,
     /[\\/]src[\\/](base[\\/](fifo|summary)|server[\\/](replica|output-pacer))\.ts$/,
@@ -15,16 +14,16 @@ export const REQUEST_PATH = {
   exclude: /[\\/](auth|sasl|security)[\\/]/,
 };
 
-/** Applies {@link withPlainClasses} to the server's request path. */
-export const plainClasses = {
-  name: "plain-classes",
-  transform: { filter: { id: REQUEST_PATH, code: /\bclass\b/ }, handler: withPlainClasses },
-};
+export function isOnRequestPath(path) {
+  // The folders above the checkout may have any name.
+  const own = path.replace(/^.*(?=[\\/]src[\\/])/, "");
+  return REQUEST_PATH.include.some((pattern) => pattern.test(own)) && !REQUEST_PATH.exclude.test(own);
+}
 
 /**
- * Compiles the classes of a TypeScript module to the form that V8 runs fastest (docs/internals/decisions/0031): the
+ * Rewrites the classes of a TypeScript module to the form that V8 runs fastest (docs/internals/decisions/0031): the
  * constructor assigns every field, and a private `#name` becomes the ordinary `$name`. A derived class keeps its private
- * names, which could collide with those of its base.
+ * names, which could collide with those of its base. Every line keeps its number.
  */
 export function withPlainClasses(source) {
   const edits = [];
@@ -47,14 +46,17 @@ export function withPlainClasses(source) {
     // A field without a value would be dropped, and its later assignment would change the object's shape.
     PropertyDefinition({ key, value, end, declare }) {
       if (value === null && !declare && !classes.at(-1).assigned.has(nameOf(key)))
-        edits.push({ start: key.end, end, text: " = undefined;" });
+        edits.push({
+          start: key.end,
+          end,
+          text: ` = undefined;${source.slice(key.end, end).replace(/.+/g, "")}`,
+        });
     },
   }).visit(parseSync("module.ts", source).program);
   let code = source;
   for (const { start, end, text } of edits.sort((a, b) => b.start - a.start))
     code = code.slice(0, start) + text + code.slice(end);
-  const compilerOptions = { useDefineForClassFields: false, verbatimModuleSyntax: true };
-  return transformSync(code, { loader: "ts", tsconfigRaw: { compilerOptions } }).code;
+  return code;
 }
 
 /** The fields that a class's constructor always assigns. */

@@ -1,6 +1,6 @@
 /**
  * Returns a plugin that lets the main files of programs use `await` outside of functions, which CommonJS forbids. It
- * moves everything but their imports and exported types into an async function.
+ * wraps everything after their imports and exported types in an async function. Every line keeps its number.
  */
 export function topLevelAwait(sources) {
   return {
@@ -8,16 +8,14 @@ export function topLevelAwait(sources) {
     transform: {
       filter: { id: sources.map((source) => `**/${source}`), code: /\bawait\b/ },
       handler(code) {
-        const outside = [];
-        const inside = [];
-        for (const { type, start, end } of this.parse(code, { lang: "ts" }).body) {
-          (/^(Import|Export)/.test(type) ? outside : inside).push(code.slice(start, end));
-        }
+        const { end = 0 } =
+          this.parse(code, { lang: "ts" }).body.findLast(({ type }) => /^(Import|Export)/.test(type)) ?? {};
         // As in an ES module, a program whose await never settles exits with code 13 instead of appearing to succeed.
-        return `${outside.join("\n")}
+        const wrapped = `${code.slice(0, end)} async function runProgram() {${code.slice(end)}}
           const markUnfinished = () => { process.exitCode ??= 13; };
           process.on("beforeExit", markUnfinished);
-          (async () => { ${inside.join("\n")} })().then(() => process.off("beforeExit", markUnfinished));`;
+          runProgram().then(() => process.off("beforeExit", markUnfinished));`;
+        return { code: wrapped, map: null };
       },
     },
   };

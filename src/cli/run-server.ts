@@ -11,6 +11,7 @@ import { LogOutput, standardStream } from "./log-output.ts";
 import type { Output } from "./output.ts";
 import { watchParent } from "./parent-watch.ts";
 import { announceReady } from "./readiness.ts";
+import { sourceStack } from "./source-stack.ts";
 import { SystemdNotifier } from "./systemd-notifier.ts";
 import { tuneV8 } from "./v8-flags.ts";
 
@@ -70,7 +71,7 @@ export async function serve(
   const { log } = processLog;
   const onUncaughtError = (error: unknown): never => {
     log.fatal(
-      { stack: error instanceof Error ? error.stack : String(error) },
+      { stack: sourceStack(String(error instanceof Error ? error.stack : error)) },
       "uncaught error, the server is exiting",
     );
     processLog.flush();

@@ -2,33 +2,23 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { build } from "esbuild";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { createNodeDisk } from "../../src/storage/node-disk.ts";
 import { openDirectory, range, recoverZxids } from "../support/data/storage.ts";
+import { bundle } from "../support/repository/bundle.ts";
 
 /** Repeatedly kills a real process that writes to the real disk as fast as it can. */
 
 let scratch: string;
 beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), "menagerie-kill-"));
-  await build({
-    entryPoints: [join(import.meta.dirname, "../support/data/storage-writer.ts")],
-    bundle: true,
-    platform: "node",
-    format: "esm",
-    outfile: join(scratch, "writer.mjs"),
-    logLevel: "silent",
-    banner: {
-      js: 'import { createRequire } from "node:module"; const require = createRequire(import.meta.url);',
-    },
-  });
+  await bundle([join(import.meta.dirname, "../support/data/storage-writer.ts")], scratch);
 });
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
 /** Lets the writer acknowledge `lines` times, kills it, and returns the last zxid that it had acknowledged. */
 async function writeAndKill(dataDir: string, lines: number): Promise<number> {
-  const child: ChildProcess = spawn(process.execPath, [join(scratch, "writer.mjs"), dataDir], {
+  const child: ChildProcess = spawn(process.execPath, [join(scratch, "storage-writer.mjs"), dataDir], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   let text = "";

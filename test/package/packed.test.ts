@@ -1,6 +1,7 @@
 import { readdir, readFile, stat } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
 import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { Project } from "./support/project.ts";
@@ -31,7 +32,12 @@ describe("the package", () => {
   });
 
   test("is small", async () => {
-    expect((await stat(tarball)).size).toBeLessThan(1_900_000);
+    const maps = (await readdir(packed("dist"), { recursive: true })).filter((name) => name.endsWith(".map"));
+    const mapBytes = gzipSync(
+      Buffer.concat(await Promise.all(maps.map((name) => readFile(packed(`dist/${name}`))))),
+    ).length;
+    expect(mapBytes).toBeLessThan(200_000);
+    expect((await stat(tarball)).size - mapBytes).toBeLessThan(1_900_000);
   });
 
   test("has the manual without its internals", async () => {
@@ -116,7 +122,8 @@ describe.each(Object.entries(nodes))("on the %s Node", (_, node) => {
   test("the command menagerie runs, and every file that it may load later loads", async () => {
     const options = { cwd: packed("dist/lib"), node };
     expect(await run(node, ["../bin/menagerie.js", "--help"], options)).toContain("Usage: menagerie");
-    const loadAll = 'for (const name of fs.readdirSync(".")) require("./" + name)';
+    const loadAll =
+      'for (const name of fs.readdirSync(".")) if (!name.endsWith(".map")) require("./" + name)';
     expect(await run(node, ["-e", loadAll], options)).toBe("");
   });
 

@@ -7,7 +7,7 @@ export default defineConfig({
   test: {
     root: new URL("../..", import.meta.url).pathname,
     ...filesOf("package"),
-    globalSetup: ["test/package/support/prepare.ts", "test/support/suites/bundle-once.ts"],
+    globalSetup: ["scripts/build/freshness.mjs", "test/package/support/prepare.ts"],
     maxWorkers: WORKERS,
     sequence: { sequencer: LongestFirst },
     // npm installs in them, and builds.

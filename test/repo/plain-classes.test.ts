@@ -1,16 +1,18 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { compileModule } from "../../scripts/build/compile.mjs";
 // @ts-expect-error The build scripts have no types.
-import { REQUEST_PATH, withPlainClasses } from "../../scripts/build/plain-classes.mjs";
+import { isOnRequestPath, withPlainClasses } from "../../scripts/build/plain-classes.mjs";
+import { Fifo } from "../../src/base/fifo.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
-const evaluate = (source: string, result: string) =>
-  new Function(`${withPlainClasses(source)}; return ${result};`)();
+const evaluate = async (source: string, result: string) =>
+  new Function(`${(await compileModule(source, "/src/core/a.ts")).code}; return ${result};`)();
 
 describe("the build's plain classes", () => {
-  it("give an instance all of its fields in the constructor, and keep their values", () => {
+  it("give an instance all of its fields in the constructor, and keep their values", async () => {
     const source = `const limit = 7;
       class Queue {
         readonly name: string;
@@ -21,16 +23,24 @@ describe("the build's plain classes", () => {
         get #room(): number { return this.#limit - 1; }
         room(): number { return this.#room; }
       }`;
-    const queue = evaluate(source, 'new Queue("a", 1)');
+    const queue = await evaluate(source, 'new Queue("a", 1)');
     expect({ ...queue }).toStrictEqual({ $limit: 7, $last: undefined, next: undefined, name: "a1#limit" });
     expect(queue.room()).toBe(6);
   });
 
-  it("keep the private names of a derived class apart from those of its base", () => {
+  it("keep the private names of a derived class apart from those of its base", async () => {
     const source = `class Base { #id = 1; base() { return this.#id; } }
       class Derived extends Base { #id = 2; own() { return this.#id; } }`;
-    const derived = evaluate(source, "new Derived()");
+    const derived = await evaluate(source, "new Derived()");
     expect([derived.base(), derived.own()]).toEqual([1, 2]);
+  });
+
+  it("are the classes that the tests run", () => {
+    expect(Object.keys(new Fifo())).toContainEqual(expect.stringMatching(/^\$/));
+  });
+
+  it("keep the line numbers of the source", () => {
+    expect(withPlainClasses("class A {\n a?: {\n b: 1;\n };\n last = 1 }").split("\n")[4]).toContain("last");
   });
 
   it("reject a brand check, which an ordinary name cannot answer", () => {
@@ -44,8 +54,7 @@ describe("the build's plain classes", () => {
     const api = reports.map((name) => readFileSync(join(ROOT, "api", name), "utf8")).join("\n");
     const revealed = readdirSync(join(ROOT, "src"), { recursive: true, encoding: "utf8" })
       .map((name) => join(ROOT, "src", name))
-      .filter((file) => REQUEST_PATH.include.some((pattern: RegExp) => pattern.test(file)))
-      .filter((file) => !REQUEST_PATH.exclude.test(file))
+      .filter((file) => isOnRequestPath(file))
       .flatMap((file) => [...readFileSync(file, "utf8").matchAll(/^export class (\w+)(?:(?!^}).)*?#\w/gms)])
       .map(([, name]) => name)
       .filter((name) => new RegExp(`class ${name}\\b`).test(api));

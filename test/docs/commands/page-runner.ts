@@ -66,8 +66,6 @@ export class PageRunner implements AsyncDisposable {
     this.#checkout = checkout;
     this.#ports = ports;
     this.#hosts = hosts;
-    // The built package's shell is a separate program, which starts faster.
-    checkout.write("dist/bin/zk-cli.cjs", 'process.argv.splice(2, 0, "cli");\nimport("./menagerie.js");\n');
     const home = checkout.path("home");
     const programs = checkout.path("home/.programs");
     mkdirSync(programs, { recursive: true });

@@ -1,28 +1,24 @@
 import { execFile } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { bundle } from "../../support/repository/bundle.ts";
+import { installPackage } from "../../support/repository/bundle.ts";
 
 /** What the pages' programs connect to. */
 const ADDRESS = "127.0.0.1:2181";
 
-/** The programs of several pages, built against the sources instead of the package and pointed at a test server. */
+/** The programs of several pages, which run as written against the build and a test server. */
 export class Examples implements Disposable {
   readonly #directory = mkdtempSync(join(tmpdir(), "menagerie-pages-"));
 
   async build(programs: Readonly<Record<string, string>>, server: string): Promise<void> {
-    const written = join(this.#directory, "source");
-    mkdirSync(written);
+    installPackage(this.#directory);
     for (const [name, program] of Object.entries(programs)) {
       if (!program.includes(ADDRESS))
         throw new Error(`the program of ${name} does not connect to ${ADDRESS}`);
-      writeFileSync(join(written, `${name}.mjs`), program.replaceAll(ADDRESS, server));
+      writeFileSync(join(this.#directory, `${name}.mjs`), program.replaceAll(ADDRESS, server));
     }
-    const files = Object.keys(programs).map((name) => join(written, `${name}.mjs`));
-    // Runs as written in the page, so it may use only what the oldest Node supports.
-    await bundle(files, this.#directory, { asWritten: true });
   }
 
   /** Returns its output once it exits. @throws if it fails */

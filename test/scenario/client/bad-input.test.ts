@@ -1,8 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
-import { fileURLToPath } from "node:url";
-import { build } from "esbuild";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { Client, connect, connectLazily, MisuseError } from "../../../src/client/index.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
@@ -288,25 +286,17 @@ describe("invalid input is rejected with a reason", () => {
     });
 
     it("a program exits by itself after close", async () => {
-      const entry = fileURLToPath(new URL("../../../src/client/index.ts", import.meta.url));
       const code = `
-        import { connect } from ${JSON.stringify(entry)};
+        import { connect } from "menagerie";
         const zk = await connect("${server.address}");
         await zk.watch("/", { mode: "persistent" });
         await zk.get("/", { watch() {} });
         await zk.close();
         console.log("closed");`;
-      const { outputFiles } = await build({
-        stdin: { contents: code, resolveDir: process.cwd(), loader: "ts" },
-        bundle: true,
-        platform: "node",
-        format: "esm",
-        write: false,
-      });
       const child = spawn(process.execPath, ["--input-type=module", "-"], {
         stdio: ["pipe", "pipe", "inherit"],
       });
-      child.stdin.end(outputFiles[0]!.text);
+      child.stdin.end(code);
       let output = "";
       child.stdout.on("data", (bytes) => {
         output += bytes;

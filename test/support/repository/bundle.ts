@@ -1,33 +1,16 @@
-import { build } from "esbuild";
+import { mkdirSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { bundleTool } from "../../../scripts/build/compile.mjs";
+import { REPOSITORY } from "./root.ts";
 
-const source = (path: string): string => new URL(`../../../src/${path}`, import.meta.url).pathname;
+/** Lets the programs in `directory` import the built package by its name. */
+export function installPackage(directory: string): void {
+  mkdirSync(join(directory, "node_modules"));
+  symlinkSync(REPOSITORY, join(directory, "node_modules/menagerie"));
+}
 
-/**
- * Bundles programs for plain Node, against the sources, as `<outdir>/<name of the file>.mjs`. Syntax that the oldest
- * supported Node lacks is transpiled, unless `asWritten` is set.
- */
-export async function bundle(
-  files: readonly string[],
-  outdir: string,
-  { asWritten = false }: { readonly asWritten?: boolean } = {},
-): Promise<void> {
-  await build({
-    entryPoints: [...files],
-    outdir,
-    entryNames: "[name]",
-    outExtension: { ".js": ".mjs" },
-    bundle: true,
-    splitting: true,
-    platform: "node",
-    format: "esm",
-    target: asWritten ? "esnext" : "node20.19",
-    alias: {
-      menagerie: source("client/index.ts"),
-      "menagerie/recipes": source("recipes/index.ts"),
-      "menagerie/testing": source("testing/index.ts"),
-    },
-    banner: {
-      js: 'import { createRequire as __createRequire } from "node:module";\nconst require = __createRequire(import.meta.url);',
-    },
-  });
+/** Bundles test programs that import internal modules, as `<outdir>/<name of the file>.mjs`. */
+export async function bundle(files: readonly string[], outdir: string): Promise<void> {
+  await bundleTool({ entryPoints: [...files], outdir, entryNames: "[name]", splitting: true });
+  symlinkSync(join(REPOSITORY, "node_modules"), join(outdir, "node_modules"));
 }

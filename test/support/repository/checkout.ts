@@ -16,7 +16,6 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePort } from "../free-port.ts";
 import { searchForSecrets } from "../security/secret-search.ts";
-import { bundlePrograms } from "./programs.ts";
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..");
 
@@ -27,10 +26,7 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
-/**
- * A separate built checkout in a temporary directory, with our scripts, the sample configuration, and programs bundled
- * from the current sources. Tests may modify it.
- */
+/** A copy of the scripts, the sample configuration and the build in a temporary directory. Tests may modify it. */
 export class Checkout {
   readonly root: string;
 
@@ -40,12 +36,8 @@ export class Checkout {
 
   static async create(): Promise<Checkout> {
     const root = mkdtempSync(join(tmpdir(), "menagerie-checkout-"));
-    for (const directory of ["bin", "conf"])
+    for (const directory of ["bin", "conf", "dist"])
       cpSync(join(ROOT, directory), join(root, directory), { recursive: true });
-    // Set by test/support/suites/bundle-once.ts in the suites that create many checkouts.
-    const bundled = process.env.BUNDLED_PROGRAMS;
-    if (bundled === undefined) await bundlePrograms(join(root, "dist/bin"));
-    else cpSync(bundled, join(root, "dist/bin"), { recursive: true });
     return new Checkout(root);
   }
 

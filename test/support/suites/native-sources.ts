@@ -6,25 +6,22 @@
 
 import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { dirname, join, relative, resolve, sep } from "node:path";
-import { type BuildOptions, build, version } from "esbuild";
+import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import type { Plugin } from "vitest/config";
+import { compileModule, compiler } from "../../../scripts/build/compile.mjs";
 import { REPOSITORY } from "../repository/root.ts";
 
 const FOLDERS = ["src", "sim"];
 const OUT = join(REPOSITORY, ".cache/native");
 const RELATIVE_IMPORT = /\b((?:from |import |import\()"\.[^"]*)\.ts"/g;
-const OPTIONS: BuildOptions = {
-  absWorkingDir: REPOSITORY,
-  outbase: REPOSITORY,
-  outdir: OUT,
-  format: "esm",
-  target: "node20",
-  sourcemap: "linked",
-  sourcesContent: false,
-};
 /** What an output depends on, apart from its source. */
-const SETTINGS = JSON.stringify([version, OPTIONS, readFileSync(join(REPOSITORY, "tsconfig.json"), "utf8")]);
+const SETTINGS = [
+  "scripts/build/compile.mjs",
+  "scripts/build/plain-classes.mjs",
+  "node_modules/esbuild/package.json",
+]
+  .map((file) => hash("sha1", readFileSync(join(REPOSITORY, file))))
+  .join();
 
 let transpiled: Promise<void> | undefined;
 
@@ -33,7 +30,7 @@ const isPlainRun =
   process.argv.includes("run") && !process.argv.some((arg) => /^--(changed|coverage)/.test(arg));
 
 /** Vite plugins that redirect the imports of src/ and sim/ to their transpiled files. */
-export const NATIVE_SOURCES: Plugin[] = isPlainRun ? [redirect()] : [];
+export const NATIVE_SOURCES: Plugin[] = isPlainRun ? [redirect()] : [compiler];
 
 function redirect(): Plugin {
   return {
@@ -57,23 +54,24 @@ function outputOf(source: string): string {
   return join(OUT, source.replace(/\.ts$/, ".js"));
 }
 
-/** Transpiles the sources that have changed. Each output ends with a hash of what it was made from. */
 async function transpile(): Promise<void> {
-  const stamps = new Map<string, string>();
-  const entryPoints = FOLDERS.flatMap((folder) =>
+  const sources = FOLDERS.flatMap((folder) =>
     readdirSync(join(REPOSITORY, folder), { recursive: true, encoding: "utf8" })
       .filter((name) => name.endsWith(".ts"))
       .map((name) => join(folder, name)),
-  ).filter((source) => {
-    const output = outputOf(source);
-    const stamp = `// ${hash("sha1", SETTINGS + readFileSync(join(REPOSITORY, source), "utf8"))}\n`;
-    stamps.set(output, stamp);
-    return !existsSync(output) || !readFileSync(output, "utf8").endsWith(stamp);
-  });
-  if (entryPoints.length === 0) return;
-  const { outputFiles } = await build({ ...OPTIONS, entryPoints, write: false });
-  for (const { path, text } of outputFiles)
-    replace(path, text.replace(RELATIVE_IMPORT, '$1.js"') + (stamps.get(path) ?? ""));
+  );
+  await Promise.all(sources.map(transpileIfChanged));
+}
+
+/** Each output ends with a hash of its inputs. */
+async function transpileIfChanged(source: string): Promise<void> {
+  const [path, output] = [join(REPOSITORY, source), outputOf(source)];
+  const text = readFileSync(path, "utf8");
+  const end = `// ${hash("sha1", SETTINGS + text)}\n//# sourceMappingURL=${basename(output)}.map\n`;
+  if (existsSync(output) && readFileSync(output, "utf8").endsWith(end)) return;
+  const { code, map } = await compileModule(text, path);
+  replace(`${output}.map`, map);
+  replace(output, code.replace(RELATIVE_IMPORT, '$1.js"') + end);
 }
 
 /** Writes atomically, because another suite may be loading the file. */

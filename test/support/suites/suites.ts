@@ -69,5 +69,9 @@ export const MODULE_CACHE = { fsModuleCache: true, fsModuleCachePath: ".cache/vi
 export const SHARED_PROCESS = {
   isolate: false,
   execArgv: CHEAP_COMPILER,
-  setupFiles: ["test/support/suites/global-state.ts", "test/support/secret-watch.ts"],
+  setupFiles: [
+    "test/support/suites/cpu-meter.ts",
+    "test/support/suites/global-state.ts",
+    "test/support/secret-watch.ts",
+  ],
 };

@@ -19,8 +19,7 @@ import types
 import pytest
 from kazoo.testing import KazooTestCase, KazooTestHarness, common
 
-# As CHEAP_COMPILER in test/support/environment.ts.
-NODE = ("node", "--no-turbo-inlining")
+NODE = ("node",)
 LOOPBACK_KEYS = ("clientPortAddress", "secureClientPortAddress", "admin.serverAddress")
 
 # These stop one server and continue on another, or change the members of the ensemble.

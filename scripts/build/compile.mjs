@@ -1,0 +1,59 @@
+// The only translation of src/ and sim/ to JavaScript. The build, the tests, the simulator and the benchmarks all use
+// it, so they run the same classes. They differ only in how the modules are linked.
+
+import { readFile } from "node:fs/promises";
+import { build, transform } from "esbuild";
+import { isOnRequestPath, withPlainClasses } from "./plain-classes.mjs";
+
+export const TARGET = "node20.19";
+
+const SOURCE = /[\\/](src|sim)[\\/].*\.ts$/;
+
+/** Compiles the TypeScript module at `path`, and resolves with its `code` and `map`. */
+export async function compileModule(source, path, sourcemap = "external") {
+  const isPlain = isOnRequestPath(path) && /\bclass\b/.test(source);
+  const { code, map } = await transform(isPlain ? withPlainClasses(source) : source, {
+    loader: "ts",
+    target: TARGET,
+    tsconfigRaw: { compilerOptions: { useDefineForClassFields: !isPlain, verbatimModuleSyntax: true } },
+    sourcefile: path,
+    sourcemap,
+    sourcesContent: false,
+  });
+  return { code, map };
+}
+
+/** {@link compileModule} as a plugin for Rolldown and Vite. */
+export const compiler = {
+  name: "compile",
+  enforce: "pre",
+  transform: {
+    filter: { id: SOURCE },
+    handler: async (source, path) => ({ ...(await compileModule(source, path)), moduleType: "js" }),
+  },
+};
+
+/** Rolldown's options for dist/ and the simulator. */
+export const LINKER = {
+  platform: "node",
+  optimization: { inlineConst: { mode: "all" } },
+  checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
+};
+
+/** Bundles a program of the tests or benchmarks into `.mjs` files. `options` are esbuild's. */
+export function bundleTool(options) {
+  const load = async ({ path }) => ({
+    contents: (await compileModule(await readFile(path, "utf8"), path, "inline")).code,
+  });
+  return build({
+    bundle: true,
+    platform: "node",
+    format: "esm",
+    target: TARGET,
+    packages: "external",
+    outExtension: { ".js": ".mjs" },
+    logLevel: "warning",
+    plugins: [{ name: "compile", setup: ({ onLoad }) => onLoad({ filter: SOURCE }, load) }],
+    ...options,
+  });
+}
