@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../src/client/index.ts";
 import { loadConfig } from "../../src/config/load.ts";
+import { WorkerQueue } from "../../src/recipes/index.ts";
 import { startTestServer } from "../../src/testing/index.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
 import { RELEASES, recordedLines } from "../support/release/releases.ts";
@@ -12,12 +13,15 @@ import {
   menagerie,
   OWNER,
   PASSWORD,
+  rule,
   SETTINGS,
   seedConfig,
   shell,
 } from "../support/release/stored-data.ts";
 import { InProcessEnsemble } from "../support/servers/in-process-ensemble.ts";
 import { RecordedLog, temporaryDirectory } from "../support/servers/test-server.ts";
+
+const parsed = (lines: string[]): object[] => lines.map((line) => JSON.parse(line));
 
 function newDirectory(): string {
   const directory = temporaryDirectory("release");
@@ -110,7 +114,6 @@ describe.each(RELEASES)("what $commit stored", (release) => {
       "--index-dir",
       index,
     ]);
-    const parsed = (lines: string[]): object[] => lines.map((line) => JSON.parse(line));
     expect(parsed(output.trimEnd().split("\n"))).toMatchObject(parsed(recorded("tools/history.jsonl")));
   });
 
@@ -159,5 +162,39 @@ describe.each(RELEASES)("what $commit stored", (release) => {
       "members.cfg",
       [1],
     ]);
+  });
+
+  if (!release.hasFeatureFiles) return;
+
+  it("doubtful set-aside txns stay out of the tree, and are readable after a start and a purge", async () => {
+    const dataDir = dataDirOf("tools/set-aside");
+    await using server = await startTestServer({ storage: "disk", dataDir, settings: SETTINGS });
+    const kept = recorded("plain.txt").filter((line) => !line.startsWith("/c"));
+    expect(await listing(await server.connect(OWNER))).toEqual(kept);
+    await server.stop();
+    await menagerie(["purge", dataDir, "-n", "3"]);
+    const output = await menagerie(["log", dataDir, "--set-aside", "--json"]);
+    expect(parsed(output.trimEnd().split("\n"))).toMatchObject(parsed(recorded("tools/set-aside.jsonl")));
+  });
+
+  it("rules are listed and enforced", async () => {
+    await using server = await startTestServer({ storage: "disk", dataDir: dataDirOf("tools/rules") });
+    const { rules } = JSON.parse(recorded("tools/rules.json").join(""));
+    expect(JSON.parse(await rule(server.connectString, "list --json"))).toMatchObject({ rules });
+    const zk = await server.connect();
+    await expect(zk.set("/restricted", "x")).rejects.toMatchObject({ code: "NOAUTH" });
+    await zk.set("/reported", "x");
+  });
+
+  it("a worker queue keeps its jobs, their order and attempts, and its dead letters", async () => {
+    await using server = await startTestServer({ storage: "disk", dataDir: dataDirOf("tools/worker-queue") });
+    const queue = new WorkerQueue<{ name: string }>(await server.connect(), "/jobs");
+    const letters = await queue.deadLetters();
+    expect(letters).toMatchObject([{ value: { name: "dead" }, attempts: 1, error: "out of paper" }]);
+    await queue.retry(letters[0]!.id);
+    const attempts: string[] = [];
+    await using _worker = queue.work(({ name }, { attempt }) => attempts.push(`${name} ${attempt}`));
+    await queue.drained();
+    expect(attempts).toEqual(["urgent 1", "failed 2", "new 1", "dead 1"]);
   });
 });

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { CHEAP_COMPILER, NO_EXTRA_CAS } from "../support/environment.ts";
 import { RELEASES } from "../support/release/releases.ts";
+import { NATIVE_SOURCES } from "../support/suites/native-sources.ts";
 import { filesOf, WORKERS } from "../support/suites/suites.ts";
 import { extractTests, ownTests, ROOT } from "./support/released-tests.ts";
 
@@ -33,7 +34,7 @@ export default defineConfig({
           server: { deps: { external: [/\/dist\//] } },
         },
       })),
-      { test: { ...COMMON, name: "stored", root: ROOT, ...filesOf("releases") } },
+      { plugins: NATIVE_SOURCES, test: { ...COMMON, name: "stored", root: ROOT, ...filesOf("releases") } },
     ],
   },
 });

@@ -79,7 +79,7 @@ export function extractTests({ commit }: Release): string {
     throw new Error("there is no build: run `npm run build` first");
   const directory = realpathSync(mkdtempSync(join(tmpdir(), `menagerie-release-${commit}-`)));
   process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
-  execFileSync("tar", ["-x", "-C", directory], { input: archive(commit) });
+  extract(commit, ["src", "sim", "test", "examples", "scripts", "package.json", "tsconfig.json"], directory);
   symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
   for (const [entry, modules] of Object.entries(REPLACED)) {
     for (const module of modules) {
@@ -92,8 +92,12 @@ export function extractTests({ commit }: Release): string {
   return directory;
 }
 
-function archive(commit: string): Buffer {
-  const paths = ["src", "sim", "test", "examples", "scripts", "package.json", "tsconfig.json"];
+/** Writes these paths of a commit into `directory`. */
+export function extract(commit: string, paths: readonly string[], directory: string): void {
+  execFileSync("tar", ["-x", "-C", directory], { input: archive(commit, paths) });
+}
+
+function archive(commit: string, paths: readonly string[]): Buffer {
   try {
     return execFileSync("git", ["archive", commit, ...paths], {
       cwd: ROOT,

@@ -47,6 +47,7 @@ const LINES = [
     "delete /c",
     "delete -R /c --dry-run",
     "delete -R /c",
+    "move /copied /moved",
     "status",
   ].map((line) => `${line} --server SERVER --json`),
   "check DIR/other.cfg",

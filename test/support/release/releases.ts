@@ -9,6 +9,8 @@ export interface Release {
   readonly hasOperatorFiles: boolean;
   /** Whether it had lineages, commit records, member lists, recovery reports and redactions. */
   readonly hasRecoveryFiles?: boolean;
+  /** Whether it had set-aside files, rules, worker queues and `init`. */
+  readonly hasFeatureFiles?: boolean;
 }
 
 const recording = (name: string): string => join(import.meta.dirname, "../../golden/vectors/releases", name);
@@ -18,6 +20,13 @@ export const RELEASES: readonly Release[] = [
   { commit: "89656238", recording: recording("0.1.0"), hasOperatorFiles: false },
   { commit: "1b53b295", recording: recording("1b53b295"), hasOperatorFiles: true },
   { commit: "b222ed35", recording: recording("b222ed35"), hasOperatorFiles: true, hasRecoveryFiles: true },
+  {
+    commit: "3f77f50c",
+    recording: recording("3f77f50c"),
+    hasOperatorFiles: true,
+    hasRecoveryFiles: true,
+    hasFeatureFiles: true,
+  },
 ];
 
 /** The lines of a text file in a release's recording. */

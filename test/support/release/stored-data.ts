@@ -50,8 +50,10 @@ export async function listing(zk: Client, parent = ""): Promise<string[]> {
 }
 
 /** Runs the built `menagerie` of the working directory. Resolves with its output, and rejects unless it exits with 0. */
-export async function menagerie(args: readonly string[], input = ""): Promise<string> {
-  const running = promisify(execFile)(process.execPath, ["dist/bin/menagerie.js", ...args]);
+export async function menagerie(args: readonly string[], input = "", variables = {}): Promise<string> {
+  const running = promisify(execFile)(process.execPath, ["dist/bin/menagerie.js", ...args], {
+    env: { ...process.env, ...variables },
+  });
   running.child.stdin!.end(input);
   return (await running).stdout;
 }
@@ -59,6 +61,13 @@ export async function menagerie(args: readonly string[], input = ""): Promise<st
 /** Runs one line in the shell, as {@link OWNER}. */
 export function shell(servers: string, line: string): Promise<string> {
   return menagerie(["cli", "-server", servers], `addauth digest ann:${PASSWORD}\n${line}\n`);
+}
+
+/** Runs a subcommand of `menagerie rule`, as {@link OWNER}. */
+export function rule(servers: string, line: string): Promise<string> {
+  return menagerie(["rule", ...line.split(" "), "--server", servers], "", {
+    MENAGERIE_AUTH: `ann:${PASSWORD}`,
+  });
 }
 
 /** Like {@link menagerie}, for any exit code. */
