@@ -6,6 +6,7 @@ import { connect, connectLazily } from "../../../src/client/index.ts";
 import { startFaultProxy, startTestServer } from "../../../src/testing/index.ts";
 import { dial } from "../../../src/transport/dialer.ts";
 import { SocketLink } from "../../../src/transport/socket-link.ts";
+import { lacks } from "../../support/machine.ts";
 
 describe("one write per turn", () => {
   afterEach(() => vi.restoreAllMocks());
@@ -30,7 +31,7 @@ describe("one write per turn", () => {
 });
 
 describe("addresses", () => {
-  it("a name is resolved again for each connection attempt", async () => {
+  it.skipIf(lacks("127.0.0.2"))("a name is resolved again for each connection attempt", async () => {
     const servers: Server[] = [createServer(), createServer()];
     const accepted = [0, 0];
     for (const [i, server] of servers.entries()) {

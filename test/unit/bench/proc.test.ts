@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { lacks } from "../../support/machine.ts";
 import {
   otherProgramsSeconds,
   ownBusySeconds,
@@ -6,7 +7,7 @@ import {
   processMemory,
 } from "../../support/processes/proc.ts";
 
-describe("process statistics from /proc", () => {
+describe.skipIf(lacks("/proc"))("process statistics from /proc", () => {
   it("counts the CPU time that this process has used", () => {
     const before = processCpuSeconds(process.pid);
     const busy = ownBusySeconds();

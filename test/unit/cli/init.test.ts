@@ -120,6 +120,19 @@ test("nothing is overwritten, and an added host gets the next id and the saved s
   });
 });
 
+test("a used data directory is rejected for a first and for an added host, and nothing is written", async () => {
+  const { directory, init, contents } = workspace();
+  const data = join(directory, "../data");
+  await init("127.0.0.1", "--data-dir", data);
+  mkdirSync(join(data, "127.0.0.2/version-2"), { recursive: true });
+  const before = contents();
+  const rejected = { code: 1, err: expect.stringContaining("is not empty") };
+  expect(await init("--add", "127.0.0.2")).toMatchObject(rejected);
+  expect(await workspace().init("127.0.0.2", "--data-dir", data)).toMatchObject(rejected);
+  expect(contents()).toEqual(before);
+  expect(readdirSync(join(data, "127.0.0.2"))).toEqual(["version-2"]);
+});
+
 test("a directory name stays text in zoo.cfg and in the shell", async () => {
   const { directory, init } = workspace("it's $HOME ü 5%");
   await init("localhost");

@@ -20,6 +20,7 @@ import { diskError } from "../../../src/storage/node-errors.ts";
 import { createNodeLockSystem } from "../../../src/storage/node-lock-system.ts";
 import { SnapshotStore } from "../../../src/storage/snapshot/snapshot-store.ts";
 import { openDirectory, payloadOf, range, recoverZxids, TURNS, zx } from "../../support/data/storage.ts";
+import { lacks } from "../../support/machine.ts";
 import { RecordedLog } from "../../support/servers/test-server.ts";
 
 const clock = { now: () => ({ elapsedMs: performance.now(), wallMs: Date.now() }) };
@@ -113,7 +114,7 @@ describe("files", () => {
     }
   });
 
-  it("reports a full device", async () => {
+  it.skipIf(lacks("/dev/full"))("reports a full device", async () => {
     const file = await disk.openWrite("/dev/full");
     await expect(file.write(Buffer.alloc(10), 0)).rejects.toMatchObject({
       code: "ENOSPC",
@@ -123,7 +124,7 @@ describe("files", () => {
   });
 });
 
-describe("a directory that cannot be synced", () => {
+describe.skipIf(lacks("/proc"))("a directory that cannot be synced", () => {
   // Like some network file systems, /proc does not support fsync.
   const REFUSING = "/proc/self";
 
@@ -151,7 +152,7 @@ describe("the lock", () => {
     expect(readdirSync(dir)).toEqual([]);
   });
 
-  it("is free after its process was killed, and held while it lives", async () => {
+  it.skipIf(lacks("/proc"))("is free after its process was killed, and held while it lives", async () => {
     const child = spawn(process.execPath, ["-e", "process.stdin.resume()"], {
       stdio: ["pipe", "ignore", "ignore"],
     });
@@ -215,7 +216,7 @@ it("a full cycle on a real disk: log, snapshot and recovery", async () => {
   await second.directory.release();
 });
 
-it.each([
+it.skipIf(lacks("/proc")).each([
   ["createDurable", true],
   ["create", false],
 ] as const)("after %s, the kernel syncs each write: %s", async (create, isSynced) => {
@@ -245,9 +246,12 @@ it("the holder of a directory is the process that responds, and not the one that
   expect([holder?.pid, silent]).toEqual([process.pid, undefined]);
 });
 
-it("a socket that refuses connections proves that its process is gone, and a missing one proves nothing", async () => {
-  const system = createNodeLockSystem();
-  writeFileSync(join(dir, "left"), "");
-  expect(await system.isListening(dir, "left")).toBe(false);
-  expect(await system.isListening(dir, "missing")).toBeUndefined();
-});
+it.skipIf(lacks("Linux's socket errors"))(
+  "a socket that refuses connections proves that its process is gone, and a missing one proves nothing",
+  async () => {
+    const system = createNodeLockSystem();
+    writeFileSync(join(dir, "left"), "");
+    expect(await system.isListening(dir, "left")).toBe(false);
+    expect(await system.isListening(dir, "missing")).toBeUndefined();
+  },
+);

@@ -2,6 +2,7 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import { afterEach, expect, it } from "vitest";
 import { type BoundPort, type ListenOptions, listenAt } from "../../../src/transport/listen.ts";
 import { freePort } from "../../support/free-port.ts";
+import { lacks } from "../../support/machine.ts";
 
 /** A name with two addresses. */
 const BOTH = { host: "zk1", resolve: async () => ["127.0.0.1", "127.0.0.2"] };
@@ -33,20 +34,23 @@ function answerAt(host: string, port: number): Promise<string> {
   });
 }
 
-it("listens at every address of a name, on the same port", async () => {
+it.skipIf(lacks("127.0.0.2"))("listens at every address of a name, on the same port", async () => {
   const { port, host, unbound } = await listen(BOTH);
   expect([host, unbound]).toEqual(["127.0.0.1,127.0.0.2", []]);
   expect(await answerAt("127.0.0.1", port)).toBe("127.0.0.1");
   expect(await answerAt("127.0.0.2", port)).toBe("127.0.0.2");
 });
 
-it("reports the addresses where the port is in use, and listens at the others", async () => {
-  // A port that the system chooses for 127.0.0.2 may belong to another process at 127.0.0.1.
-  const taken = await listen({ host: "127.0.0.2", port: await freePort() });
-  const { port, unbound } = await listen({ ...BOTH, port: taken.port });
-  expect(unbound).toEqual([`cannot listen on 127.0.0.2:${port}: the port is in use`]);
-  expect(await answerAt("127.0.0.1", port)).toBe("127.0.0.1");
-});
+it.skipIf(lacks("127.0.0.2"))(
+  "reports the addresses where the port is in use, and listens at the others",
+  async () => {
+    // A port that the system chooses for 127.0.0.2 may belong to another process at 127.0.0.1.
+    const taken = await listen({ host: "127.0.0.2", port: await freePort() });
+    const { port, unbound } = await listen({ ...BOTH, port: taken.port });
+    expect(unbound).toEqual([`cannot listen on 127.0.0.2:${port}: the port is in use`]);
+    expect(await answerAt("127.0.0.1", port)).toBe("127.0.0.1");
+  },
+);
 
 it("fails when no address can be bound", async () => {
   const { port } = await listen(BOTH);
