@@ -1,5 +1,6 @@
 // How the ensemble's rules are stored, and how a member reports on them (docs/guides/rules.md). The dashboard's pages
 // use this file too, so it must not depend on Node.js.
+import type { RuleAuthorities } from "./rule-authorities.ts";
 
 /**
  * Each child is one rule. In every ZooKeeper the parent cannot be deleted and only a super user may create children of
@@ -77,7 +78,9 @@ export interface RulesReport {
   readonly rules: readonly RuleStatus[];
   /** The znodes of the rules that have expired. */
   readonly expired: readonly string[];
-  /** The ways in which a client that is no administrator could remove the rules, as sentences. */
+  /** Absent in the report of an older server, which also exempts the addresses in the ACL of `/`. */
+  readonly authorities?: RuleAuthorities;
+  /** The ways in which a client escapes the rules or could remove them, as sentences. */
   readonly warnings: readonly string[];
 }
 

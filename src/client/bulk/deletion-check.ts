@@ -1,6 +1,7 @@
 import { batches } from "../../base/batches.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, parentOf, ZOOKEEPER_PATH } from "../../protocol/path.ts";
+import { TRIAL_END } from "../../protocol/trial.ts";
 import { formatAcl, Perms } from "../acl.ts";
 import type { BasicCalls, CallContext } from "../call-context.ts";
 import type { CallOptions } from "../call-options.ts";
@@ -10,9 +11,6 @@ import { listPages } from "./children-pages.ts";
 import { forEachPath } from "./path-batches.ts";
 
 const PAGE_SIZE = 1000;
-
-/** No znode has two versions, so a multi that ends with these checks is always rolled back. */
-const ROLLBACK = [0, 1].map((version) => ({ type: "check", path: "/", version }) as const);
 
 /** A znode that has children. */
 export interface Parent {
@@ -105,7 +103,7 @@ async function* pagesOf(
   }
 }
 
-/** Only the server knows its schemes and super users, so it is probed with a multi that is rolled back, once per ACL. */
+/** Only the server knows its schemes and super users, so it is probed with a trial, once per ACL. */
 class DeletePermissions {
   readonly #client: BasicCalls;
   readonly #options: CallOptions;
@@ -126,7 +124,7 @@ class DeletePermissions {
   /** Tries a delete. @throws KeeperError if it would fail for another reason than those returned */
   async probe(path: string): Promise<"OK" | "NOTEMPTY" | "NONODE"> {
     const error = await this.#client
-      .multi([{ type: "delete", path }, ...ROLLBACK], this.#options)
+      .multi([{ type: "delete", path }, ...TRIAL_END], this.#options)
       .catch((error: unknown) => error);
     if (!(error instanceof KeeperError) || error.index === undefined) throw error;
     const { code, codeNumber, zxid, index } = error;

@@ -1,4 +1,5 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
+import { writeListedStat } from "../access/rules/unlisted.ts";
 import { Perms } from "../auth/perms.ts";
 import { readOperation } from "./define.ts";
 
@@ -16,7 +17,7 @@ export const exists = readOperation("exists", (context, reader) => {
   if (node >= 0 && !context.allows(node, Perms.READ)) return ErrorCode.NOAUTH;
   if (watch) context.watches.addDataWatch(context.connection, path);
   if (node < 0) return ErrorCode.NONODE;
-  context.tree.writeStat(node, context.body);
+  writeListedStat(context.tree, node, path, context.body);
   context.countRead(path, 0);
   return ErrorCode.OK;
 });

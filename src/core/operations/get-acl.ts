@@ -1,6 +1,7 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { vector } from "../../protocol/record.ts";
 import { ACL } from "../../protocol/records/data.ts";
+import { writeListedStat } from "../access/rules/unlisted.ts";
 import { maskAcl } from "../auth/acl.ts";
 import { Perms } from "../auth/perms.ts";
 import { readOperation } from "./define.ts";
@@ -19,6 +20,6 @@ export const getACL = readOperation("getACL", (context, reader) => {
   const acl = tree.acl(node);
   const mayAdminister = context.allows(node, Perms.ADMIN) && context.access.may("write", path);
   aclVector.write(body, mayAdminister ? acl : maskAcl(acl));
-  tree.writeStat(node, body);
+  writeListedStat(tree, node, path, body);
   return ErrorCode.OK;
 });

@@ -1,5 +1,8 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
+import { CONFIG_PATH } from "../../protocol/path.ts";
+import { RULES_PATH } from "../../protocol/rules.ts";
 import { Perms } from "../auth/perms.ts";
+import { isInSubtree } from "../tree/subtree-counter.ts";
 import { readOperation } from "./define.ts";
 
 /**
@@ -15,7 +18,12 @@ export const getAllChildrenNumber = readOperation("getAllChildrenNumber", (conte
   if (node < 0) return ErrorCode.NONODE;
   if (!context.allows(node, Perms.READ)) return ErrorCode.NOAUTH;
   let count = tree.countDescendants(node);
-  for (const hidden of context.access.hiddenBelow(path === "" ? "/" : path)) {
+  const hiddenTops = context.access.hiddenBelow(path || "/");
+  const containsRules = (top: string): boolean => isInSubtree(CONFIG_PATH, top);
+  const rules = tree.lookup(RULES_PATH);
+  if (rules >= 0 && containsRules(path || "/") && !hiddenTops.some(containsRules))
+    count -= 1 + tree.countDescendants(rules);
+  for (const hidden of hiddenTops) {
     const top = tree.lookup(hidden);
     if (top >= 0) count -= tree.countDescendants(top);
   }

@@ -1,4 +1,5 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
+import { writeListedNames, writeListedStat } from "../access/rules/unlisted.ts";
 import { Perms } from "../auth/perms.ts";
 import { readOperation } from "./define.ts";
 import type { ReadOperation } from "./operation.ts";
@@ -14,10 +15,10 @@ function childrenOperation(name: "getChildren" | "getChildren2", hasStat: boolea
     if (node < 0) return ErrorCode.NONODE;
     if (!context.allows(node, Perms.READ)) return ErrorCode.NOAUTH;
     const start = body.length;
-    tree.writeChildNames(node, body);
-    const lengths = 4 * (1 + tree.numChildren(node));
+    const count = writeListedNames(tree, node, path, body);
+    const lengths = 4 * (1 + count);
     context.countRead(path, body.length - start - lengths);
-    if (hasStat) tree.writeStat(node, body);
+    if (hasStat) writeListedStat(tree, node, path, body);
     if (watch) context.watches.addChildWatch(context.connection, path);
     return ErrorCode.OK;
   });

@@ -1,6 +1,7 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
+import { writeListedStat } from "../access/rules/unlisted.ts";
 import { Perms } from "../auth/perms.ts";
-import { serveKeeperDiscovery, serveOffer, serveRuleReport } from "./bulk/discovery.ts";
+import { serveKeeperDiscovery, serveOffer, serveReport } from "./bulk/discovery.ts";
 import { readOperation } from "./define.ts";
 
 /** Replies with a znode's data and Stat. The watch is set only if the znode exists and the client may read it. */
@@ -12,10 +13,10 @@ export const getData = readOperation("getData", (context, reader) => {
   if (!context.mayRead(path)) return ErrorCode.NOAUTH;
   const { tree, body } = context;
   const node = tree.lookup(path);
-  if (node < 0) return serveOffer(context, path) ? ErrorCode.OK : serveRuleReport(context, path);
+  if (node < 0) return serveOffer(context, path) ? ErrorCode.OK : serveReport(context, path);
   if (!context.allows(node, Perms.READ)) return ErrorCode.NOAUTH;
   tree.writeData(node, body);
-  tree.writeStat(node, body);
+  writeListedStat(tree, node, path, body);
   if (watch) context.watches.addDataWatch(context.connection, path);
   context.countRead(path, tree.dataLength(node));
   return ErrorCode.OK;

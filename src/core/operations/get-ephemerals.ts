@@ -6,7 +6,7 @@ export const getEphemerals = readOperation("getEphemerals", (context, reader) =>
   const prefix = reader.readString();
   const isAll = prefix === null || prefix.trim() === "" || prefix === "/";
   const all = context.tree.ephemeralsOf(context.session);
-  const paths = all.filter((path) => (isAll || path.startsWith(prefix)) && context.mayRead(path));
+  const paths = isAll ? all : all.filter((path) => path.startsWith(prefix));
   const { body } = context;
   body.writeInt(paths.length);
   for (const path of paths) body.writeString(path);

@@ -2,6 +2,7 @@ import { type BulkMultiOp, readBulkMulti } from "../../protocol/bulk-multi.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { readMultiRequest, writeMultiEnd, writePartHeader } from "../../protocol/multi.ts";
 import { OpCode } from "../../protocol/opcode.ts";
+import { writeListedNames, writeListedStat } from "../access/rules/unlisted.ts";
 import { BULK_REPLY_BYTES_MAX } from "./bulk/dialect.ts";
 import { readable, writeDescendants, writeList } from "./bulk/lists.ts";
 import { ReplyLimit } from "./bulk/reply-limit.ts";
@@ -64,7 +65,7 @@ function readPart(context: ReadContext, op: BulkMultiOp, limit: ReplyLimit): Err
   const node = readable(context, op.path);
   if (node < 0) return node as ErrorCode;
   if (type === OpCode.getData) tree.writeData(node, body);
-  else if (type !== OpCode.exists) tree.writeChildNames(node, body);
-  if (type !== OpCode.getChildren) tree.writeStat(node, body);
+  else if (type !== OpCode.exists) writeListedNames(tree, node, op.path, body);
+  if (type !== OpCode.getChildren) writeListedStat(tree, node, op.path, body);
   return ErrorCode.OK;
 }

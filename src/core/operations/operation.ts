@@ -92,6 +92,8 @@ export interface ReadContext {
   readonly access: ClientAccess;
   /** Encodes this server's report on its rules, or on the writers that it has seen. */
   report(subject: "rules" | "writers"): Uint8Array;
+  /** A context in which this request can prepare writes that it rolls back. */
+  trial(): PrepareContext;
   /** For the metric `read_per_namespace`. */
   countRead(path: string, bytes: number): void;
   /**

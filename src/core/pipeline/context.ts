@@ -97,7 +97,7 @@ export class Context {
     const byId = new Map<ConnectionId, Connection>();
     this.replies = new Replies(outbox, stats);
     this.watchEvents = new WatchEvents(
-      database.tree,
+      this.database,
       this.accessControl,
       this.rules,
       byId,

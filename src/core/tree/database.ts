@@ -4,6 +4,7 @@ import type { ACL, StatPersisted } from "../../protocol/records/data.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
+import { LostEphemerals } from "../access/rules/own-ephemerals.ts";
 import { concernsRules } from "../access/rules/stored-rules.ts";
 import { fixedBudget, type MemoryBudget } from "../memory/memory-budget.ts";
 import type { Journal } from "../move/journal.ts";
@@ -69,6 +70,7 @@ export class Database {
   /** The recent txns, for sessions that move here. A member starts it when it first serves this database. */
   journal: Journal | undefined;
   readonly #fieldBytesMax: number | undefined;
+  readonly #lostEphemerals: LostEphemerals;
   readonly #isStandalone: boolean;
   readonly #sessions = new Map<string, SessionRow>();
   #isLoading = false;
@@ -79,6 +81,7 @@ export class Database {
 
   constructor(options: DatabaseOptions) {
     this.tree = new DataTree(options);
+    this.#lostEphemerals = new LostEphemerals(this.tree);
     this.budget = options.budget ?? fixedBudget(Number.POSITIVE_INFINITY);
     this.committed = new CommittedLog(options.commitLogCount ?? COMMIT_LOG_COUNT, this.budget.bufferBytesMax);
     this.#fieldBytesMax = options.fieldBytesMax;
@@ -110,6 +113,7 @@ export class Database {
     } else if (body.type === OpCode.closeSession) {
       this.#sessions.delete(header.clientId.key);
     }
+    this.#lostEphemerals.record(txn);
     let observed = sink;
     if (this.observers.size > 0) for (const observe of this.observers) observed = observe(txn, observed);
     const isJournaled = this.journal?.begin(txn) === true;
@@ -130,6 +134,11 @@ export class Database {
       session,
       paths: this.tree.removeEphemerals(session, sink),
     }));
+  }
+
+  /** Whether another session may have deleted an ephemeral of this one at `path`. */
+  mayHaveLost(session: SessionId, path: string): boolean {
+    return this.#sessions.has(session.key) && this.#lostEphemerals.mayInclude(session, path);
   }
 
   /** Sessions that own ephemerals and do not exist. */

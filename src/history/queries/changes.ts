@@ -2,6 +2,7 @@ import { Fifo } from "../../base/fifo.ts";
 import { markedCounter } from "../../protocol/counter-marker.ts";
 import type { ChangeLine, HistoryLine, RangeLine } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
+import { isRulePath } from "../../protocol/rules.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { FindActor } from "../actor-journal.ts";
 import { HistoryUnavailableError } from "../history-errors.ts";
@@ -121,9 +122,9 @@ export class ChangeList {
       }
       return false;
     });
-    // Nobody may read the markers that raise a sequence counter, and they hold no data.
+    // Nobody may read the markers that raise a sequence counter, and few the rules. Neither is an application's data.
     const countOwn = (all: readonly HistoricalChange[]) =>
-      all.filter(({ path }) => markedCounter(path) === undefined).length;
+      all.filter(({ path }) => markedCounter(path) === undefined && !isRulePath(path)).length;
     this.#hasHidden ||= countOwn(visible) < countOwn(changes);
     const shown = visible.filter(
       ({ path, before, after }) => !access.isRedacted(path, before) && !access.isRedacted(path, after),

@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import { aclToText } from "../../core/auth/acl.ts";
 import type { HistoryLine } from "../../protocol/history.ts";
 import { childOf } from "../../protocol/path.ts";
+import { RULES_PATH } from "../../protocol/rules.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { HistoricalZnode } from "../history-types.ts";
 import type { PartialTree } from "../replay/partial-tree.ts";
@@ -28,6 +29,8 @@ export async function* walkZxids(context: QueryContext, zxids: readonly Zxid[]):
   for (const zxid of zxids) {
     trees.push(trees[zxids.indexOf(zxid)] ?? (await replayAt(archive, held, zxid, zxid)).tree);
   }
+  // The rules are in no list of children.
+  const visits = focus?.visits ?? ((path: string) => path !== RULES_PATH);
   const pending = [scope];
   for (let count = 1; pending.length > 0; count++) {
     const { path, depth } = pending.pop()!;
@@ -39,7 +42,7 @@ export async function* walkZxids(context: QueryContext, zxids: readonly Zxid[]):
     if (isHidden && path === scope.path) throw isDenied ? notAllowed() : redactedError(path);
     yield { path, znodes, isHidden };
     const names = isHidden || depth === 0 ? [] : [...new Set(trees.flatMap((tree) => tree.childNames(path)))];
-    const wanted = focus ? names.filter((name) => focus.visits(childOf(path, name))) : names;
+    const wanted = names.filter((name) => visits(childOf(path, name)));
     for (const name of wanted.sort().reverse()) pending.push({ path: childOf(path, name), depth: depth - 1 });
     if (count % ZNODES_PER_TURN === 0) await nextTurn();
   }

@@ -1,5 +1,6 @@
 import { OFFER_PATH_PREFIX } from "../../../protocol/bulk-discovery.ts";
 import { CONFIG_PATH } from "../../../protocol/path.ts";
+import { isRulePath } from "../../../protocol/rules.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 import { type AuthId, identityNameOf } from "../../auth/auth-scheme.ts";
@@ -22,7 +23,9 @@ export class ClientAccess {
   readonly ids: readonly AuthId[];
   readonly session: SessionId;
   readonly address: string;
+  /** Whether it is a super user, or a login with all permissions on `/`. No stored rule applies to one. */
   readonly isAdministrator: boolean;
+  readonly managesRules: boolean;
   /** The blocks that select this client. */
   readonly blocks: readonly ActiveRule[];
   readonly #addressBytes: Uint8Array | undefined;
@@ -31,13 +34,20 @@ export class ClientAccess {
   #deniedReads: SubtreeIndex<ActiveRule> | undefined = undefined;
   #deniedWrites: SubtreeIndex<ActiveRule> | undefined = undefined;
 
-  constructor(set: RuleSet, ids: readonly AuthId[], session: SessionId, isAdministrator: boolean) {
+  constructor(
+    set: RuleSet,
+    ids: readonly AuthId[],
+    session: SessionId,
+    isAdministrator: boolean,
+    managesRules: boolean = isAdministrator,
+  ) {
     this.set = set;
     this.ids = ids;
     this.session = session;
     this.address = ids.find(({ scheme }) => scheme === "ip")?.id ?? "";
     this.#addressBytes = set.isEmpty ? undefined : parseIpAddress(this.address);
     this.isAdministrator = isAdministrator;
+    this.managesRules = managesRules;
     this.blocks = isAdministrator ? NO_RULES : set.blocks.filter((rule) => this.namesUnder(rule).length > 0);
   }
 
@@ -66,6 +76,8 @@ export class ClientAccess {
 
   /** Whether the rules leave the client this access to a path, which need not exist. */
   may(kind: AccessKind, path: string, observe?: DenialObserver): boolean {
+    // Whoever may add a rule must be able to remove it.
+    if (this.managesRules && isRulePath(path)) return true;
     // The requests of a blocked client have been counted on arrival.
     if (this.blocks.length > 0 && this.isBlocked()) return false;
     const index = (kind === "read" ? this.#deniedReads : this.#deniedWrites) ?? this.#buildIndex(kind);
@@ -143,7 +155,7 @@ function isBelow(path: string, top: string): boolean {
 }
 
 /** `x509:kafka` is short for the subject `CN=kafka`. */
-function isNamed(identity: string | undefined, name: string): boolean {
+export function isNamed(identity: string | undefined, name: string): boolean {
   return (
     identity === name ||
     (name.startsWith("x509:") && !name.includes("=") && identity === `x509:CN=${name.slice(5)}`)

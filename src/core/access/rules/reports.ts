@@ -7,14 +7,17 @@ import type { ServerStats } from "../../pipeline/accounting/server-stats.ts";
 import type { ServerOptions } from "../../pipeline/server-options.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import { NO_NODE } from "../../tree/tree-types.ts";
-import type { RuleSet } from "./rule-set.ts";
+import { isNamed } from "./client-access.ts";
+import type { RuledClient, RulePolicy } from "./rule-policy.ts";
+import type { ActiveRule } from "./rule-set.ts";
 
 /** Clients reject replies of about 1 MB. */
 const REPORT_BYTES_MAX = 900_000;
 
 /** What the reports are made from. */
 interface ReportSources {
-  readonly rules: { readonly current: RuleSet };
+  readonly rules: RulePolicy;
+  readonly connections: { readonly byId: ReadonlyMap<unknown, RuledClient> };
   readonly database: { readonly tree: DataTree };
   readonly stats: ServerStats;
   readonly options: ServerOptions;
@@ -26,7 +29,13 @@ export function ruleReport(subject: "rules" | "writers", sources: ReportSources)
 }
 
 /** Encodes a {@link RulesReport}, with as many clients of each rule as fit. */
-function rulesReport({ rules: { current: set }, database: { tree }, stats, options }: ReportSources): string {
+function rulesReport(sources: ReportSources): string {
+  const {
+    rules: { current: set },
+    database: { tree },
+    stats,
+    options,
+  } = sources;
   const active = set.rules.map((rule): RuleStatus => {
     const { id, text, effect, znode } = rule;
     const origin = { znode: znode?.path ?? null, created: znode?.createdMs };
@@ -39,7 +48,8 @@ function rulesReport({ rules: { current: set }, database: { tree }, stats, optio
   const rest = {
     serverId: options.serverId,
     expired: set.expired.map(({ path }) => path),
-    warnings: warningsOf(tree, options),
+    authorities: set.authorities,
+    warnings: [...warningsOf(tree, options), ...exemptionWarnings(sources)],
   };
   return fitted(100, (max): RulesReport => {
     const rules = [...active, ...damaged].map((rule) => ({ ...rule, clients: rule.clients.slice(0, max) }));
@@ -76,9 +86,33 @@ function warningsOf(tree: DataTree, options: ServerOptions): string[] {
     warnings.push(
       "Any client can make itself an administrator and remove the rules. Run `menagerie init-admin USER`.",
     );
+  const addresses = tree
+    .acl(tree.lookup(ROOT_PATH))
+    .filter(({ id, perms }) => id.scheme === "ip" && perms & Perms.ADMIN);
+  if (addresses.length > 0)
+    warnings.push(
+      `Any client at ${addresses.map(({ id }) => id.id).join(", ")} can make itself an administrator and remove the rules. In the ACL of /, give the admin permission only to logins.`,
+    );
   if (isOpen(CONFIG_PATH, Perms.CREATE | Perms.DELETE | Perms.ADMIN))
     warnings.push(
       `The ACL of ${CONFIG_PATH} is open, so any client could have stored rules under an Apache or older leader.`,
     );
   return warnings;
+}
+
+/** The rules that name an administrator, or the session of one that is connected to this server. */
+function exemptionWarnings({ rules, connections }: ReportSources): string[] {
+  const { authorities, rules: all } = rules.current;
+  const sessions = [...connections.byId.values()]
+    .filter((client) => rules.accessOf({}, client.ids, client.sessionId).isAdministrator)
+    .map(({ sessionId }) => String(sessionId));
+  const selectsExempt = ({ scope, name, znode }: ActiveRule): boolean =>
+    znode !== undefined &&
+    (scope === "session" ? sessions : authorities.exempt).some((each) => isNamed(each, name));
+  return all
+    .filter(selectsExempt)
+    .map(
+      ({ id, name }) =>
+        `Rule ${id} has no effect on ${name}, which is exempt as an administrator. Reduce its permissions in the ACL of /.`,
+    );
 }

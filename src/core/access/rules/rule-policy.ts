@@ -1,9 +1,10 @@
 import type { Instant } from "../../../base/ports.ts";
 import { ROOT_PATH } from "../../../protocol/path.ts";
+import type { ACL } from "../../../protocol/records/data.ts";
+import { grantsAll } from "../../../protocol/rule-authorities.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
 import type { AccessControl } from "../../auth/acl.ts";
 import { type AuthId, SUPER_SCHEME } from "../../auth/auth-scheme.ts";
-import { Perms } from "../../auth/perms.ts";
 import type { MachineEvent } from "../../machine-event.ts";
 import type { ServerStats } from "../../pipeline/accounting/server-stats.ts";
 import type { Database } from "../../tree/database.ts";
@@ -14,7 +15,6 @@ import { readStoredRules } from "./stored-rules.ts";
 
 const LOG_INTERVAL_MS = 1000;
 const HOLDERS_MAX = 10_000;
-const EACH_PERMISSION = [Perms.READ, Perms.WRITE, Perms.CREATE, Perms.DELETE, Perms.ADMIN];
 
 /** A client whose {@link ClientAccess} is cached: a connection, or on a leader the session of a learner's client. */
 export interface AccessHolder {
@@ -83,12 +83,14 @@ export class RulePolicy {
     return set;
   }
 
-  /** Whether these identities are a super user's, or have all permissions on `/` by name. No rule applies to them. */
-  isAdministrator(ids: readonly AuthId[]): boolean {
+  /** Whether these identities may see and change the rules. */
+  managesRules(ids: readonly AuthId[]): boolean {
+    return this.#hasAllPermissions(ids, this.current.managersAcl);
+  }
+
+  #hasAllPermissions(ids: readonly AuthId[], acl: readonly ACL[]): boolean {
     if (ids.some(({ scheme }) => scheme === SUPER_SCHEME)) return true;
-    const { accessControl } = this.#deps;
-    const own = this.current.namedRootAcl.filter((entry) => accessControl.names(entry, ids));
-    return EACH_PERMISSION.every((bit) => own.some(({ perms }) => (perms & bit) !== 0));
+    return grantsAll(acl.filter((entry) => this.#deps.accessControl.names(entry, ids)));
   }
 
   /** What the present rules mean for a client. The result is cached in `holder`, which must stand for one session. */
@@ -97,7 +99,8 @@ export class RulePolicy {
     const { access } = holder;
     if (access !== undefined && access.set === set && (access.ids === ids || areEqual(access.ids, ids)))
       return access;
-    holder.access = new ClientAccess(set, ids, session, this.isAdministrator(ids));
+    const isAdministrator = this.#hasAllPermissions(ids, set.administratorsAcl);
+    holder.access = new ClientAccess(set, ids, session, isAdministrator, this.managesRules(ids));
     return holder.access;
   }
 

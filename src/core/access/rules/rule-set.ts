@@ -1,5 +1,6 @@
 import { QUOTA_PATH } from "../../../protocol/path.ts";
 import type { ACL } from "../../../protocol/records/data.ts";
+import { namesLogin, type RuleAuthorities, ruleAuthoritiesOf } from "../../../protocol/rule-authorities.ts";
 import { type IpPrefix, parseIpPrefix } from "../../auth/ip-address.ts";
 import type { Rule } from "./rule.ts";
 import type { RuleZnode } from "./stored-rules.ts";
@@ -26,8 +27,11 @@ export class RuleSet {
   readonly expired: readonly RuleZnode[];
   /** When the next rule expires, on the wall clock. */
   readonly validUntilMs: number;
-  /** The entries of the root's ACL that name somebody. */
-  readonly namedRootAcl: readonly ACL[];
+  /** The entries of the root's ACL that can make a client an administrator. */
+  readonly administratorsAcl: readonly ACL[];
+  /** Those that can let it change the rules. They include addresses only while there is no administrator. */
+  readonly managersAcl: readonly ACL[];
+  readonly authorities: RuleAuthorities;
   readonly blocks: readonly ActiveRule[];
   readonly restrictions: readonly ActiveRule[];
   readonly isEmpty: boolean;
@@ -53,7 +57,12 @@ export class RuleSet {
       (min, znode) => Math.min(min, expiryOf(znode)),
       Number.POSITIVE_INFINITY,
     );
-    this.namedRootAcl = rootAcl.filter(({ id }) => id.scheme !== "world");
+    this.authorities = ruleAuthoritiesOf(rootAcl);
+    this.administratorsAcl = rootAcl.filter(namesLogin);
+    this.managersAcl =
+      this.authorities.exempt.length > 0
+        ? this.administratorsAcl
+        : rootAcl.filter(({ id }) => id.scheme !== "world");
     this.blocks = this.rules.filter(({ effect }) => effect === "block");
     const restrictions = this.rules.filter(({ effect }) => effect === "restrict");
     this.restrictions = restrictions;

@@ -1,6 +1,7 @@
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { JuteError } from "../../../protocol/jute-reader.ts";
 import { ChildrenPageRequest, LAST_PAGE } from "../../../protocol/operations/bulk/reads.ts";
+import { unlistedChildOf, writeListedStat } from "../../access/rules/unlisted.ts";
 import { readOperation } from "../define.ts";
 import { readable } from "./lists.ts";
 import { REPLY_FRAME_BYTES } from "./reply-limit.ts";
@@ -22,7 +23,9 @@ export const getChildrenPaginated = readOperation("getChildrenPaginated", (conte
   let czxid = minCzxid;
   let offset = 0;
   let isLast = true;
+  const unlisted = unlistedChildOf(tree, path);
   tree.visitChildrenByAge(parent, minCzxid, (child) => {
+    if (child === unlisted) return true;
     if (tree.czxid(child) !== czxid) {
       czxid = tree.czxid(child);
       offset = 0;
@@ -40,7 +43,7 @@ export const getChildrenPaginated = readOperation("getChildrenPaginated", (conte
   if (count === 0 && !isLast) throw new JuteError("a name that does not fit into a page");
   body.setInt(countAt, count);
   context.countRead(path!, body.length - countAt - 4 * (count + 1));
-  tree.writeStat(parent, body);
+  writeListedStat(tree, parent, path, body);
   body.writeLong(isLast ? LAST_PAGE : czxid);
   body.writeInt(isLast ? LAST_PAGE : offset);
   if (isLast && watch) context.watches.addChildWatch(context.connection, path!);

@@ -7,6 +7,7 @@ import { Stat } from "../../../protocol/records/data.ts";
 import { RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "../../../protocol/rules.ts";
 import type { ReadContext } from "../operation.ts";
 import { BULK_REPLY_BYTES_MAX, KEEPER_DIALECT } from "./dialect.ts";
+import { inspectionAt } from "./inspection.ts";
 
 /** Keeper's feature flags, by their bit numbers. */
 const Flag = {
@@ -74,10 +75,15 @@ export function serveOffer(context: ReadContext, path: string): boolean {
   );
 }
 
-/** Serves the getData with which an administrator reads a report on the rules. Any other path gives NONODE. */
-export function serveRuleReport(context: ReadContext, path: string): ErrorCode {
+/** Serves the getData of an inspection, or of a report on the rules. Any other path gives NONODE. */
+export function serveReport(context: ReadContext, path: string): ErrorCode {
+  const inspection = inspectionAt(context, path);
+  if (inspection !== undefined) {
+    writeReply(context, new TextEncoder().encode(JSON.stringify(inspection)));
+    return ErrorCode.OK;
+  }
   if (path !== RULES_REPORT_PATH && path !== WRITERS_REPORT_PATH) return ErrorCode.NONODE;
-  if (!context.access.isAdministrator) return ErrorCode.NOAUTH;
+  if (!context.access.managesRules) return ErrorCode.NOAUTH;
   writeReply(context, context.report(path === RULES_REPORT_PATH ? "rules" : "writers"));
   return ErrorCode.OK;
 }

@@ -7,6 +7,8 @@ import {
 } from "../../../protocol/operations/bulk/reads.ts";
 import type { ValueOf } from "../../../protocol/record.ts";
 import { Stat } from "../../../protocol/records/data.ts";
+import { RULES_PATH } from "../../../protocol/rules.ts";
+import { unlistedChildOf, writeListedStat } from "../../access/rules/unlisted.ts";
 import { Perms } from "../../auth/perms.ts";
 import { childOf } from "../../tree/path.ts";
 import { NO_NODE, type NodeRef } from "../../tree/tree-types.ts";
@@ -43,8 +45,10 @@ export function writeList(context: ReadContext, request: ListRequest, limit: Rep
   if (filter === ListFilter.all) limit.require(tree.numChildren(parent) * (fixedBytes + 1));
   const isRuled = revealsChildren && context.access.set.deniesReads;
   const children: NodeRef[] = [];
+  const unlisted = unlistedChildOf(tree, path);
   let bytes = 0;
   for (let child = tree.firstChild(parent); child !== NO_NODE; child = tree.nextSibling(child)) {
+    if (child === unlisted) continue;
     if (revealsChildren && !context.allows(child, Perms.READ)) return ErrorCode.NOAUTH;
     if (isRuled && !context.mayRead(childOf(path!, tree.nameOf(child)))) return ErrorCode.NOAUTH;
     if (
@@ -58,7 +62,7 @@ export function writeList(context: ReadContext, request: ListRequest, limit: Rep
   }
   body.writeInt(children.length);
   for (const child of children) tree.writeName(child, body);
-  tree.writeStat(parent, body);
+  writeListedStat(tree, parent, path, body);
   if (hasVectors) {
     body.writeInt(withStat ? children.length : 0);
     if (withStat) for (const child of children) tree.writeStat(child, body);
@@ -91,7 +95,7 @@ export function writeDescendants(
     for (; child !== NO_NODE && count < countMax; child = tree.nextSibling(child)) {
       if (!context.allows(child, Perms.READ)) continue;
       const path = childOf(parent.path, tree.nameOf(child));
-      if (!context.mayRead(path)) continue;
+      if (path === RULES_PATH || !context.mayRead(path)) continue;
       body.writeString(path);
       limit.require();
       count++;

@@ -29,6 +29,9 @@ export function readCost({ operation, frame }: Request, replyBytes: number, visi
   switch (operation.type) {
     case OpCode.getData:
       return cost;
+    case OpCode.multi:
+      // A trial.
+      return cost + (CHANGE_MICROS * frame.length) / PATH_BYTES_PER_MICRO;
     case OpCode.multiRead:
     case OpCode.setWatches:
     case OpCode.setWatches2:

@@ -1,10 +1,11 @@
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import { JuteWriter } from "../../../protocol/jute-writer.ts";
-import { writeMultiEnd, writePartHeader } from "../../../protocol/multi.ts";
 import { OpCode, opName } from "../../../protocol/opcode.ts";
 import { CONFIG_PATH } from "../../../protocol/path.ts";
+import { isRulePath } from "../../../protocol/rules.ts";
 import type { ClientAccess } from "../../access/rules/client-access.ts";
+import { ownerAt } from "../../access/rules/own-ephemerals.ts";
 import { isSequentialFlags } from "../../operations/create-flags.ts";
+import { failedMulti } from "../../operations/trial.ts";
 import { NO_NODE } from "../../tree/tree-types.ts";
 import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
@@ -26,12 +27,10 @@ export function needsCheck(
  * operation. Returns the request to pass on.
  */
 export function checkRules(context: Context, request: Request, connection: Connection): Request {
-  const { accessControl, database, makesTxns, rules } = context;
+  const { makesTxns, rules } = context;
   const access = rules.accessOf(connection, request.ids, connection.sessionId);
   if (access.blocks.length > 0) {
-    // The HTTP API logs in with whoAmI, and a caller who could not would lose its lease.
-    if (request.operation.type === OpCode.whoAmI) return request;
-    if (isSentByLibrary(request) || releasesEphemerals(request, database.tree, accessControl)) return request;
+    if (passesBlock(context, request, access)) return request;
     const isBlocked = access.isBlocked(
       opName(request.operation.type) ?? "",
       firstPathOf(request),
@@ -52,8 +51,32 @@ export function checkRules(context: Context, request: Request, connection: Conne
   const kept = request.keep();
   kept.rejection = ErrorCode.NOAUTH;
   if (kept.operation.type === OpCode.multi)
-    kept.collected = { events: [], body: failedMulti(parts.length, deniedAt), err: ErrorCode.OK };
+    kept.collected = {
+      events: [],
+      body: failedMulti(parts.length, deniedAt, ErrorCode.NOAUTH),
+      err: ErrorCode.OK,
+    };
   return kept;
+}
+
+/** What a blocked client may still do. */
+function passesBlock(
+  { accessControl, database: { tree } }: Context,
+  request: Request,
+  access: ClientAccess,
+): boolean {
+  const { kind, type } = request.operation;
+  // The HTTP API logs in with whoAmI, and a caller who could not would lose its lease.
+  if (type === OpCode.whoAmI || type === OpCode.getEphemerals) return true;
+  if (isSentByLibrary(request) || releasesEphemerals(request, tree, accessControl)) return true;
+  const passes = ({ path }: RequestPart): boolean =>
+    path !== undefined &&
+    ((access.managesRules && isRulePath(path)) ||
+      (kind === "read" && ownerAt(tree, path)?.equals(access.session) === true));
+  return (
+    (access.managesRules || tree.ephemeralCountOf(access.session) > 0) &&
+    partsOfRequest(request).every(passes)
+  );
 }
 
 function isPermitted({ database, rules }: Context, access: ClientAccess, part: RequestPart): boolean {
@@ -76,17 +99,4 @@ function isPermitted({ database, rules }: Context, access: ClientAccess, part: R
   }
   // Only the leader knows the sequence number.
   return access.may("write", isSequentialFlags(flags) ? `${path}0` : path, rules.count);
-}
-
-/** The results of a multi that a leader would have given (client-protocol 3.3). */
-function failedMulti(count: number, deniedAt: number): Uint8Array {
-  const body = new JuteWriter();
-  for (let at = 0; at < count; at++) {
-    const err =
-      at < deniedAt ? ErrorCode.OK : at === deniedAt ? ErrorCode.NOAUTH : ErrorCode.RUNTIMEINCONSISTENCY;
-    writePartHeader(body, OpCode.error, err);
-    body.writeInt(err);
-  }
-  writeMultiEnd(body);
-  return body.bytes();
 }

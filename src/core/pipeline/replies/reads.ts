@@ -5,12 +5,18 @@ import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { OpCode, Xid } from "../../../protocol/opcode.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
 import type { ClientAccess } from "../../access/rules/client-access.ts";
+import { ownerAt } from "../../access/rules/own-ephemerals.ts";
 import { ruleReport } from "../../access/rules/reports.ts";
 import type { AccessControl } from "../../auth/acl.ts";
 import type { AuthId } from "../../auth/auth-scheme.ts";
 import type { ConnectionId } from "../../connection-id.ts";
 import type { Dialect } from "../../operations/bulk/dialect.ts";
-import type { PendingWatchEvent, ReadContext, ReadOperation } from "../../operations/operation.ts";
+import type {
+  PendingWatchEvent,
+  PrepareContext,
+  ReadContext,
+  ReadOperation,
+} from "../../operations/operation.ts";
 import { OPEN_ACL_ID } from "../../tree/acl-cache.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import type { NodeRef } from "../../tree/tree-types.ts";
@@ -18,6 +24,7 @@ import type { WatchManager } from "../../watch/watch-manager.ts";
 import { type Connection, REQUEST_HEADER_BYTES, type Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import type { ServerOptions } from "../server-options.ts";
+import { PrepareTrial } from "../stages/prepare.ts";
 
 /**
  * Runs read requests against the tree and writes their replies. All reads reuse this object as their context and share
@@ -33,6 +40,7 @@ export class Reads implements ReadContext {
   #request!: Request;
   #connection!: Connection;
   #body!: JuteWriter;
+  #trial: PrepareTrial | undefined;
   #xid = 0;
   readonly #database: Context["database"];
   /** The `rulesVersion` at which no rule denied a read. Only a txn can add one. */
@@ -92,7 +100,8 @@ export class Reads implements ReadContext {
 
   #mayReadUnderRules(path: string): boolean {
     const { rules } = this.#context;
-    if (rules.current.deniesReads) return this.access.may("read", path, rules.count);
+    if (rules.current.deniesReads)
+      return ownerAt(this.tree, path)?.equals(this.session) || this.access.may("read", path, rules.count);
     this.#unruledVersion = this.#database.rulesVersion;
     return true;
   }
@@ -103,6 +112,12 @@ export class Reads implements ReadContext {
 
   report(subject: "rules" | "writers"): Uint8Array {
     return new TextEncoder().encode(ruleReport(subject, this.#context));
+  }
+
+  trial(): PrepareContext {
+    this.#trial ??= new PrepareTrial(this.#context);
+    this.#trial.begin(this.#request, this.#database.lastProcessedZxid);
+    return this.#trial;
   }
 
   countRead(path: string, bytes: number): void {

@@ -1,6 +1,9 @@
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
+import { RULES_PATH } from "../../../protocol/rules.ts";
+import type { SessionId } from "../../../protocol/session-id.ts";
 import type { TxnBody } from "../../../protocol/txn.ts";
 import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
+import { ownerAt, ownersDeletedBy } from "../../access/rules/own-ephemerals.ts";
 import type { RulePolicy } from "../../access/rules/rule-policy.ts";
 import { concernsRules } from "../../access/rules/stored-rules.ts";
 import type { AccessControl } from "../../auth/acl.ts";
@@ -9,6 +12,7 @@ import { Perms } from "../../auth/perms.ts";
 import type { ConnectionId } from "../../connection-id.ts";
 import { OPEN_ACL_ID } from "../../tree/acl-cache.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
+import type { Database } from "../../tree/database.ts";
 import type { ChangeSink, WatchedPaths } from "../../tree/tree-types.ts";
 import { WatchManager } from "../../watch/watch-manager.ts";
 import { type DeferredEvent, type DeliverWatchEvent, WatchEventCode } from "../../watch/watch-types.ts";
@@ -40,6 +44,7 @@ export class WatchEvents implements ChangeSink {
   readonly watches: WatchManager;
   /** The number of events that the latest txn has caused, including an estimate of those that are sent later. */
   txnEvents = 0;
+  readonly #database: Database;
   readonly #tree: DataTree;
   readonly #ca: AccessControl;
   readonly #rules: RulePolicy;
@@ -58,9 +63,11 @@ export class WatchEvents implements ChangeSink {
   #fired = 0;
   /** An ACL of this txn that lets everybody read, so that thousands of watchers need one check. */
   #readableAclId: number = OPEN_ACL_ID;
+  /** The owners of the ephemerals that this txn deletes. They are only needed while a rule denies reads. */
+  #formerOwners: ReadonlyMap<string, SessionId> | undefined;
 
   constructor(
-    tree: DataTree,
+    database: Database,
     ca: AccessControl,
     rules: RulePolicy,
     connections: ReadonlyMap<ConnectionId, Connection>,
@@ -69,7 +76,8 @@ export class WatchEvents implements ChangeSink {
     stats: ServerStats,
     watches?: WatchManager,
   ) {
-    this.#tree = tree;
+    this.#database = database;
+    this.#tree = database.tree;
     this.#ca = ca;
     this.#rules = rules;
     this.#connections = connections;
@@ -91,6 +99,7 @@ export class WatchEvents implements ChangeSink {
   startTxn(zxid: Zxid, body: TxnBody): void {
     // A new rule must not withhold an earlier event, because setWatches would not report that one as missed.
     if (this.watches.deferred.isPending && concernsRules(body)) this.watches.deferred.fireAll();
+    this.#formerOwners = this.#rules.current.deniesReads ? ownersDeletedBy(this.#tree, body) : undefined;
     this.txnEvents = 0;
     this.#zxid = zxid;
     this.#readableAclId = OPEN_ACL_ID;
@@ -98,6 +107,8 @@ export class WatchEvents implements ChangeSink {
   }
 
   created(path: string, aclId: number): void {
+    // A cache of the whole tree would descend into the rules, which it may not read.
+    if (path === RULES_PATH) return;
     this.watches.created(path, aclId);
     if (this.#fired > 0) this.#countFired(WatchEventCode.NodeCreated);
   }
@@ -119,7 +130,9 @@ export class WatchEvents implements ChangeSink {
 
   /** Sends an event that a connection missed while disconnected. It has no zxid, and setWatches has checked READ. */
   sendMissed(connection: Connection, type: WatchEventCode, path: string): void {
-    if (!this.passesRules(connection, type, path)) return;
+    const mayBeOwn =
+      type === WatchEventCode.NodeDeleted && this.#database.mayHaveLost(connection.sessionId, path);
+    if (!mayBeOwn && !this.#passesRules(connection, type, path)) return;
     this.#encode(type, path, ZXID_NONE);
     this.#encodedType = 0;
     this.#replies.notify(connection, this.#encoded);
@@ -129,7 +142,9 @@ export class WatchEvents implements ChangeSink {
    * Whether the rules let the connection have an event now. If not, the event is kept until they do, because a client
    * whose watch has been used up without an event would wait forever.
    */
-  passesRules(connection: Connection, type: WatchEventCode, path: string): boolean {
+  #passesRules(connection: Connection, type: WatchEventCode, path: string, formerOwner?: SessionId): boolean {
+    if (!this.#rules.current.deniesReads) return true;
+    if ((formerOwner ?? ownerAt(this.#tree, path))?.equals(connection.sessionId)) return true;
     if (this.#rules.mayRead(connection, path)) return true;
     this.#replies.forbidMove(connection);
     connection.withheldEvents ??= new Map();
@@ -190,7 +205,7 @@ export class WatchEvents implements ChangeSink {
     const connection = this.#connections.get(id);
     if (connection === undefined) return;
     if (aclId !== this.#readableAclId && !this.#mayRead(connection, aclId)) return;
-    if (!this.passesRules(connection, type, path)) return;
+    if (!this.#passesRules(connection, type, path, this.#formerOwners?.get(path))) return;
     if (type !== this.#encodedType || path !== this.#encodedPath) {
       this.#encode(type, path, this.#zxid);
       this.#encodedType = type;
@@ -211,6 +226,7 @@ export class WatchEvents implements ChangeSink {
     const writer = new JuteWriter(256);
     writeNotification(writer, type, path, this.#zxid);
     const frame = writer.bytes();
+    const owner = this.#formerOwners?.get(path) ?? ownerAt(this.#tree, path);
     let fired = 0;
     return {
       deliver: (id) => {
@@ -218,7 +234,7 @@ export class WatchEvents implements ChangeSink {
         const connection = this.#connections.get(id);
         if (connection === undefined || !(isPublic || this.#ca.allows(acl, Perms.READ, connection.ids)))
           return;
-        if (!this.passesRules(connection, type, path)) return;
+        if (!this.#passesRules(connection, type, path, owner)) return;
         // Since the change, a rule may have expired or the client may have logged in. Earlier events go first.
         if (connection.withheldEvents !== undefined) this.releaseWithheld([connection]);
         this.#replies.notify(connection, frame);

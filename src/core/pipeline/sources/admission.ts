@@ -12,6 +12,7 @@ import { operationOf } from "../../operations/index.ts";
 import type { ConnectionOperation, ConnectionOutcome } from "../../operations/operation.ts";
 import { ping } from "../../operations/ping.ts";
 import { saslOutcome } from "../../operations/sasl.ts";
+import { isTrial, trial } from "../../operations/trial.ts";
 import type { TicketChecked } from "../../sasl/sasl-login.ts";
 import { SaslManager } from "../../sasl/sasl-manager.ts";
 import { type Connection, REQUEST_HEADER_BYTES, Request } from "../connections/connection.ts";
@@ -122,7 +123,7 @@ export class Admission {
       return;
     }
     const request = this.#request;
-    request.operation = operation;
+    request.operation = type === trial.type && isTrial(reader, bytes.length) ? trial : operation;
     request.connection = connection;
     request.session = connection.session;
     request.xid = xid;

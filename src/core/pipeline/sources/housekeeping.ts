@@ -4,6 +4,7 @@
 import { ROOT_PATH } from "../../../protocol/path.ts";
 import { SetACLRequest } from "../../../protocol/records/proto.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
+import { RuleReaper } from "../../access/rules/rule-reaper.ts";
 import { NO_IDS } from "../../auth/auth-scheme.ts";
 import { closeSession } from "../../operations/close-session.ts";
 import { deleteContainer } from "../../operations/delete-container.ts";
@@ -20,13 +21,14 @@ const COMPACTION_PAUSE_MS = 1;
 
 /**
  * Runs the timed tasks: it fires deferred watches, expires sessions, closes idle connections, deletes empty containers
- * and compacts.
+ * and expired rules, and compacts.
  */
 export class Housekeeping {
   readonly #context: Context;
   readonly #next: Stage;
   /** Defined only on a server that creates txns: a standalone server or a leader. */
   readonly #reaper: ContainerReaper | undefined;
+  readonly #ruleReaper: RuleReaper | undefined;
   #compactAtMs = 0;
 
   constructor(context: Context, next: Stage) {
@@ -35,6 +37,7 @@ export class Housekeeping {
     const { containerCheckIntervalMs, containersPerMinuteMax, containerNeverUsedMaxMs } =
       context.options.containers;
     if (!context.makesTxns) return;
+    this.#ruleReaper = new RuleReaper(context.rules, context.provided.startedAt);
     this.#reaper = new ContainerReaper(
       context.database.tree,
       {
@@ -67,9 +70,15 @@ export class Housekeeping {
     this.#compact();
     this.#context.memory.check();
     leases?.tick();
+    if (this.#ruleReaper !== undefined) this.#delete(this.#ruleReaper.step(turn));
     const reaper = this.#reaper;
     if (reaper === undefined || turn.elapsedMs < reaper.nextDeadline) return;
-    for (const path of reaper.step(turn)) {
+    this.#delete(reaper.step(turn));
+  }
+
+  #delete(paths: readonly string[]): void {
+    const { turn } = this.#context;
+    for (const path of paths) {
       this.#next.take(ownRequest(turn, deleteContainer, null, (body) => body.writeString(path)));
     }
   }

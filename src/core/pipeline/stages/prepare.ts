@@ -19,7 +19,7 @@ import { namespaceOf } from "../accounting/server-stats.ts";
 import { REQUEST_HEADER_BYTES, type Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import type { Stage } from "../stage.ts";
-import type { OutstandingChanges } from "../txns/outstanding-changes.ts";
+import { OutstandingChanges } from "../txns/outstanding-changes.ts";
 import { TxnBudget } from "../txns/txn-budget.ts";
 
 /**
@@ -43,8 +43,8 @@ export class Prepare implements Stage, PrepareContext {
   #zxid: Zxid = ZXID_ZERO;
   #quotaPath: string | undefined;
 
-  constructor(context: Context, next: Stage) {
-    const { accessControl, changes, database, provided, options } = context;
+  constructor(context: Context, next: Stage, changes: OutstandingChanges = context.changes) {
+    const { accessControl, database, provided, options } = context;
     this.tree = database.tree;
     this.changes = changes;
     this.accessControl = accessControl;
@@ -80,15 +80,20 @@ export class Prepare implements Stage, PrepareContext {
     return this.#request.ids;
   }
 
-  /** Builds the txn and stores it on the request. The txn's buffers are views into the frame. */
-  #makeTxn(request: Request, operation: WriteOperation): void {
-    const { broadcast, options, outbox, stats, turn } = this.#context;
+  /** Makes this the context of a request. */
+  begin(request: Request, zxid: Zxid): void {
     this.#request = request;
+    this.#zxid = zxid;
     this.#quotaPath = undefined;
     this.budget.start(request.frame.length);
     this.growth.reset();
+  }
+
+  /** Builds the txn and stores it on the request. The txn's buffers are views into the frame. */
+  #makeTxn(request: Request, operation: WriteOperation): void {
+    const { broadcast, options, outbox, stats, turn } = this.#context;
     const zxid = nextZxid(broadcast.proposed);
-    this.#zxid = zxid;
+    this.begin(request, zxid);
     const changesBefore = this.changes.length;
     const body = this.#body(request, operation);
     if (body.type !== OpCode.error) this.#context.memory.prepared(zxid, this.growth.bytes);
@@ -146,7 +151,7 @@ export class Prepare implements Stage, PrepareContext {
 
   mayWrite(path: string): boolean {
     const { rules } = this.#context;
-    if (isRulePath(path)) return rules.isAdministrator(this.ids);
+    if (isRulePath(path)) return rules.managesRules(this.ids);
     return !rules.current.deniesWrites || this.#access.may("write", path, this.#count);
   }
 
@@ -157,7 +162,7 @@ export class Prepare implements Stage, PrepareContext {
 
   mayWriteAll(top: string): boolean {
     const { rules } = this.#context;
-    if (isRulePath(top)) return rules.isAdministrator(this.ids);
+    if (isRulePath(top)) return rules.managesRules(this.ids);
     return !rules.current.deniesWrites || this.#access.mayWriteAll(top, this.#count);
   }
 
@@ -185,5 +190,21 @@ export class Prepare implements Stage, PrepareContext {
     const namespace = namespaceOf(path);
     counts.set(namespace, (counts.get(namespace) ?? 0) + 1);
     return true;
+  }
+}
+
+/** The context of trials, in any role. It has changes of its own, so it sees no txn that is not committed. */
+export class PrepareTrial extends Prepare {
+  constructor(context: Context) {
+    super(context, { take() {} }, new OutstandingChanges(context.database.tree, false));
+  }
+
+  /** As for any read, the pipeline has checked the session. */
+  override checkSession(): ErrorCode {
+    return ErrorCode.OK;
+  }
+
+  override checkGlobalSession(): ErrorCode {
+    return ErrorCode.OK;
   }
 }

@@ -3,6 +3,7 @@ import { ReadPolicy } from "../../../../src/core/access/read-policy.ts";
 import { SERVED_OPERATIONS } from "../../../../src/core/operations/index.ts";
 import type { Request } from "../../../../src/core/pipeline/connections/connection.ts";
 import { NO_CHANGE_SINK } from "../../../../src/core/tree/tree-types.ts";
+import { WatchEventCode } from "../../../../src/core/watch/watch-types.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { readMultiResponse } from "../../../../src/protocol/multi.ts";
 import { OpCode, type OpName, Xid } from "../../../../src/protocol/opcode.ts";
@@ -15,6 +16,7 @@ import {
 import { boolean, buffer, int, long, ustring } from "../../../../src/protocol/record.ts";
 import { SetACLRequest, SetWatches } from "../../../../src/protocol/records/proto.ts";
 import { RULES_PATH, RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "../../../../src/protocol/rules.ts";
+import { TRIAL_VERSIONS } from "../../../../src/protocol/trial.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { trafficView } from "../../../../src/server/observability/traffic/traffic-view.ts";
 import { ANY_STAT, bulkMulti, createOp, removeOp } from "../../../support/core/bulk-requests.ts";
@@ -260,7 +262,7 @@ describe("a restriction", () => {
     const { body } = other.call(OpCode.listRecursive, READS.listRecursive!("/t"));
     expect([body.readInt(), body.readString()]).toEqual([1, "/t/kafka2"]);
     expect(outcome(other, "listWithData", READS.listWithData!("/t"))).toBe(NOAUTH);
-    expect(other.call(OpCode.getEphemerals, encode(ustring, "/")).body.readInt()).toBe(0);
+    expect(other.call(OpCode.getEphemerals, encode(ustring, "/")).body.readInt()).toBe(1);
   });
 
   it("hides password hashes from a client that may no longer change the ACL", () => {
@@ -365,6 +367,107 @@ describe("no rule", () => {
   });
 });
 
+describe.each(["address * block", "subtree /t block"])("under the rule %s, a client", (rule) => {
+  const DELETIONS: Bodies = {
+    delete: versioned,
+    multi: (path) => bulkMulti([{ type: OpCode.delete, path, version: -1 }]),
+    removeRecursive: () => WRITES.removeRecursive!("/t"),
+  };
+
+  it.each(Object.entries(DELETIONS))("watches its own ephemeral until a %s", (name, body) => {
+    const { admin, kafka, other } = start();
+    zk.create(other, "/t/lock", { flags: 1 });
+    for (const client of [kafka, other]) zk.getData(client, "/t/lock", true);
+    storeRule(admin, rule);
+    zk.setData(admin, "/t/lock", null);
+    expect(other.event()).toMatchObject({ type: WatchEventCode.NodeDataChanged });
+    expect([kafka, other].map((client) => zk.getData(client, "/t/lock", true))).toEqual([NOAUTH, OK]);
+    expect(outcome(admin, name, body("/t/lock"))).toBe(OK);
+    expect([other.event(), kafka.frames]).toMatchObject([
+      { type: WatchEventCode.NodeDeleted, path: "/t/lock" },
+      [],
+    ]);
+    expect(other.call(OpCode.getEphemerals, encode(ustring, "/")).body.readInt()).toBe(0);
+  });
+
+  it("learns of a deletion that it missed while it was disconnected", () => {
+    const { admin, other } = start();
+    zk.create(other, "/t/lock", { flags: 1 });
+    zk.delete(admin, "/t/lock");
+    storeRule(admin, rule);
+    const watches = {
+      relativeZxid: 0,
+      dataWatches: ["/t/missing", "/t/lock"],
+      existWatches: [],
+      childWatches: [],
+    };
+    other.request(OpCode.setWatches, SetWatches.encode(watches));
+    expect(other.event()).toMatchObject({ type: WatchEventCode.NodeDeleted, path: "/t/lock" });
+  });
+});
+
+describe("an address range in the ACL of /", () => {
+  const RANGE = { perms: 31, id: { scheme: "ip", id: "192.0.2.0/24" } };
+
+  it("exempts nobody, and the report names who is exempt", () => {
+    const { admin, other } = start();
+    zk.setAcl(admin, "/", [...ADMIN_ACL, RANGE]);
+    for (const rule of [ONLY_KAFKA_READS, "identity digest:root block", `session ${admin.sessionId} block`])
+      storeRule(admin, rule);
+    expect(["/t/kafka", RULES_REPORT_PATH].map((path) => zk.getData(other, path))).toEqual([NOAUTH, NOAUTH]);
+    expect(reportOf(admin)).toMatchObject({
+      authorities: { exempt: ["digest:root"], managers: ["digest:root", "ip:192.0.2.0/24"] },
+      warnings: ["Any client at 192.0.2.0/24", "Rule 1 has no effect", "Rule 2 has no effect"].map((text) =>
+        expect.stringContaining(text),
+      ),
+    });
+  });
+
+  it("can remove a rule that blocks it, if there is no administrator", () => {
+    const { admin, other } = start();
+    const rule = storeRule(admin, "address * block");
+    zk.setAcl(admin, "/", [RANGE]);
+    expect([zk.getData(other, "/t"), reportOf(other).rules.length]).toEqual([NOAUTH, 1]);
+    expect([zk.delete(other, rule), zk.getData(other, "/t")]).toEqual([OK, OK]);
+  });
+});
+
+it("no list or count shows the znodes of the rules", () => {
+  const { admin, other } = start();
+  storeRule(admin, "address 192.0.2.9 requests=1");
+  const count = (name: OpName, path: string) => other.call(OpCode[name], READS[name]!(path)).body.readInt();
+  for (const name of [
+    "getChildren",
+    "getChildren2",
+    "getChildrenPaginated",
+    "filteredList",
+    "listWithData",
+    "listRecursive",
+    "getAllChildrenNumber",
+  ] as const)
+    expect([count(name, "/zookeeper"), count(name, "/zookeeper/config")], name).toEqual([2, 0]);
+  expect(zk.data(other, "/zookeeper/config").stat).toMatchObject({ numChildren: 0, cversion: 0 });
+});
+
+it("a trial gets the leader's verdict from any member, without a txn", () => {
+  const { harness, admin, other } = start();
+  storeRule(admin, ONLY_KAFKA_WRITES);
+  const { follower, forwarded } = followerOf(harness);
+  const errorsOf = (client: HarnessClient, path: string, versions: readonly number[]) => {
+    const checks = versions.map((version) => ({ type: OpCode.check, path: "/", version }) as const);
+    return readMultiResponse(
+      client.call(OpCode.multi, bulkMulti([createOp("/new"), createOp(path), ...checks])).body,
+    );
+  };
+  for (const path of ["/new/a", "/t/kafka/x", "/t", "/missing/a"]) {
+    const expected = errorsOf(other, path, [7, 8]);
+    const logged = harness.log.length;
+    for (const client of [other, follower.connect()])
+      expect(errorsOf(client, path, TRIAL_VERSIONS)).toEqual(expected);
+    expect([harness.log.length, forwarded]).toEqual([logged, []]);
+  }
+});
+
 describe("a stored rule", () => {
   it("limits like clientLimits, and names who waits", () => {
     const { harness, admin, other, kafka } = start();
@@ -406,7 +509,7 @@ describe("a stored rule", () => {
     expect(zk.getData(other, "/t")).toBe(NOAUTH);
     harness.advance(1);
     expect(zk.getData(other, "/t")).toBe(OK);
-    expect(reportOf(admin)).toMatchObject({ rules: [], expired: [path] });
+    expect([reportOf(admin), zk.exists(admin, path)]).toMatchObject([{ rules: [], expired: [] }, NONODE]);
     expect(harness.eventsOf("ruleChanged").map(({ change }) => change)).toEqual(["added", "ended"]);
   });
 

@@ -1,0 +1,88 @@
+import { INSPECTIONS, type SubtreePolicy, type ZnodeInspection } from "../../../protocol/inspection.ts";
+import { childOf, nameOf, parentOf, QUOTA_PATH, validatePath } from "../../../protocol/path.ts";
+import type { ActiveRule } from "../../access/rules/rule-set.ts";
+import { Perms } from "../../auth/perms.ts";
+import { isInSubtree } from "../../tree/subtree-counter.ts";
+import { NO_NODE } from "../../tree/tree-types.ts";
+import type { ReadContext } from "../operation.ts";
+
+const MODES = {
+  none: "persistent",
+  session: "ephemeral",
+  container: "container",
+  ttl: "persistent-ttl",
+} as const;
+/** Bounds the reply and its cost, because any client can add quotas. */
+const QUOTAS_MAX = 1000;
+
+/** The result of the inspection that a missing path stands for (`protocol/inspection.ts`), if any. */
+export function inspectionAt(context: ReadContext, path: string): object | undefined {
+  const isInspection = path.endsWith(INSPECTIONS.znode) || path.endsWith(INSPECTIONS.policies);
+  if (!isInspection || validatePath(path) !== undefined) return undefined;
+  if (nameOf(path) === INSPECTIONS.znode) return inspectZnode(context, parentOf(path)!);
+  return nameOf(path) === INSPECTIONS.policies ? policiesOf(context, parentOf(path)!) : undefined;
+}
+
+function inspectZnode(context: ReadContext, path: string): ZnodeInspection | undefined {
+  const { tree } = context;
+  const node = tree.lookup(path);
+  if (node === NO_NODE || !context.allows(node, Perms.READ | Perms.ADMIN)) return undefined;
+  const kind = tree.ownerKind(node);
+  return {
+    mayAdminister: context.allows(node, Perms.ADMIN),
+    mode: MODES[kind],
+    ttlMs: kind === "ttl" ? tree.ttlMs(node) : undefined,
+  };
+}
+
+function policiesOf(context: ReadContext, path: string): SubtreePolicy[] {
+  const { access, tree } = context;
+  const isRelevant = (top: string): boolean =>
+    isInSubtree(path, top) || (isInSubtree(top, path) && mayListDownTo(context, path, top));
+  const rules = access.set.rules.filter(({ scope, isReportOnly }) => scope === "subtree" && !isReportOnly);
+  // A rule's text is for administrators, so one rule with the same effect stands for it.
+  const ids = new Map(rules.map((rule) => [effectOf(rule), rule.id]));
+  const policies = rules
+    .filter(({ name }) => isRelevant(name))
+    .map(
+      (rule): SubtreePolicy => ({
+        name: `rule ${rule.id}`,
+        top: rule.name,
+        terms: `rule ${ids.get(effectOf(rule))}`,
+        restrictsReads: rule.readers !== undefined,
+        deniesWrites: !access.may("write", rule.name),
+      }),
+    );
+  for (const top of tree.quota.prefixes) {
+    if (policies.length >= rules.length + QUOTAS_MAX) break;
+    if (!isRelevant(top)) continue;
+    const limitsPath = `${QUOTA_PATH}${top}/zookeeper_limits`;
+    const node = tree.lookup(limitsPath);
+    const isReadable = node !== NO_NODE && context.allows(node, Perms.READ) && access.may("read", limitsPath);
+    const terms = isReadable ? new TextDecoder().decode(tree.data(node)?.subarray(0, 200)) : top;
+    policies.push({
+      name: "a quota",
+      top,
+      terms: `quota ${terms}`,
+      restrictsReads: false,
+      deniesWrites: false,
+    });
+  }
+  return policies;
+}
+
+function effectOf({ max, readers, writers }: ActiveRule): string {
+  return JSON.stringify([max, readers?.toSorted(), writers?.toSorted()]);
+}
+
+/** ACLs and rules protect the names of children, so a policy must not reveal them. */
+function mayListDownTo(context: ReadContext, path: string, top: string): boolean {
+  if (!context.access.may("read", parentOf(top)!)) return false;
+  let node = context.tree.lookup(path);
+  for (const name of top.slice(childOf(path, "").length).split("/")) {
+    if (node === NO_NODE) break;
+    if (!context.allows(node, Perms.READ)) return false;
+    node = context.tree.child(node, name);
+  }
+  return true;
+}

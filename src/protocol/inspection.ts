@@ -1,0 +1,33 @@
+// What an action needs to know about a path, and cannot learn from ZooKeeper's requests. It reads a child that does
+// not exist, so the query works below a chroot, and other servers return NONODE. The reply is JSON with a czxid of 0.
+
+/** The names of those children. */
+export const INSPECTIONS = {
+  znode: ".menagerie-inspect-znode",
+  policies: ".menagerie-inspect-policies",
+} as const;
+
+export interface Inspections {
+  readonly znode: ZnodeInspection;
+  readonly policies: readonly SubtreePolicy[];
+}
+
+export interface ZnodeInspection {
+  /** Whether its ACL lets the caller change that ACL. */
+  readonly mayAdminister: boolean;
+  readonly mode: "persistent" | "ephemeral" | "container" | "persistent-ttl";
+  readonly ttlMs?: number | undefined;
+}
+
+/** An enforced rule or a quota whose subtree contains the inspected path, or lies below it. */
+export interface SubtreePolicy {
+  /** Such as `rule 3` or `a quota`. */
+  readonly name: string;
+  /** The top of its subtree, as a path on the server. */
+  readonly top: string;
+  /** Equal for two rules with the same effect, and for two quotas with the same limits. */
+  readonly terms: string;
+  readonly restrictsReads: boolean;
+  /** Whether the rules keep the caller from writing at `top`. */
+  readonly deniesWrites: boolean;
+}
