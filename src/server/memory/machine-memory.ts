@@ -6,12 +6,11 @@ import { readFileOnDisk } from "../../config/load.ts";
 export type ReadText = (path: string) => string | undefined;
 
 const UNLIMITED = Number.POSITIVE_INFINITY;
-const VERSION_1 = {
-  root: "/sys/fs/cgroup/memory",
-  hard: "memory.limit_in_bytes",
-  soft: "memory.soft_limit_in_bytes",
-};
-const VERSION_2 = { root: "/sys/fs/cgroup", hard: "memory.max", soft: "memory.high" };
+const VERSION_1 = { root: "/sys/fs/cgroup/memory", limits: ["memory.limit_in_bytes"] };
+/** Above `memory.high`, the kernel all but stops a process that cannot swap. */
+const VERSION_2 = { root: "/sys/fs/cgroup", limits: ["memory.max", "memory.high"] };
+/** Version 1 applies this limit only while the whole machine is short of memory. */
+const SOFT_LIMIT = "memory.soft_limit_in_bytes";
 
 /** The memory that this process can have: that of the machine, or the hard limit of its container. */
 export function machineMemoryBytes(): number {
@@ -31,14 +30,17 @@ export function hardLimitBytes(read: ReadText, constrainedBytes = 0): number {
     const [, controllers, group] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? [];
     if (controllers === undefined || group === undefined) continue;
     if (controllers !== "" && !controllers.split(",").includes("memory")) continue;
-    const { root, hard, soft } = controllers === "" ? VERSION_2 : VERSION_1;
+    const { root, limits } = controllers === "" ? VERSION_2 : VERSION_1;
     // A container may see its own cgroup at the root, so the walk continues past directories that do not exist.
     for (let directory = group; ; directory = posix.dirname(directory)) {
       const text = (file: string) => read(posix.join(root, directory, file)) ?? "";
       // Version 1 also shows the limits of ancestors that are not mounted in the container.
       const inherited = /^hierarchical_memory_limit (\d+)/m.exec(text("memory.stat"))?.[1];
-      lowest = Math.min(lowest, Number(text(hard)) || UNLIMITED, Number(inherited) || UNLIMITED);
-      isSoft ||= Number(text(soft)) === constrainedBytes;
+      lowest = Math.min(
+        lowest,
+        ...[...limits.map(text), inherited].map((limit) => Number(limit) || UNLIMITED),
+      );
+      isSoft ||= Number(text(SOFT_LIMIT)) === constrainedBytes;
       if (directory === "/") break;
     }
   }

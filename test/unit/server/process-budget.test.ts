@@ -24,17 +24,15 @@ it.each<[string, string | undefined, Record<string, string>, number]>([
 });
 
 it.each([
-  ["4:memory:/\n", "memory/memory.limit_in_bytes", "memory/memory.soft_limit_in_bytes"],
-  ["0::/\n", "memory.max", "memory.high"],
-])("takes Node's figure unless it is the soft limit: %j", (own, hard, soft) => {
+  ["4:memory:/\n", "memory/memory.limit_in_bytes", "memory/memory.soft_limit_in_bytes", [4096, 300, 4096]],
+  ["0::/zookeeper.service\n", "memory.max", "memory.high", [256, 256, 256]],
+])("obeys memory.high, but not the soft limit of version 1: %j", (own, hard, soft, expected) => {
   const files = {
     "/proc/self/cgroup": own,
     [`/sys/fs/cgroup/${hard}`]: "4096\n",
     [`/sys/fs/cgroup/${soft}`]: "256\n",
   };
-  expect([256, 300, 0].map((bytes) => hardLimitBytes((path) => files[path], bytes))).toEqual([
-    4096, 300, 4096,
-  ]);
+  expect([256, 300, 0].map((bytes) => hardLimitBytes((path) => files[path], bytes))).toEqual(expected);
 });
 
 it.each([
