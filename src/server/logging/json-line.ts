@@ -18,10 +18,11 @@ function jsonOf(value: unknown): string | undefined {
   return JSON.stringify(value, function (this: unknown, _key, member: unknown) {
     if (typeof member === "bigint") return Number(member);
     if (typeof member !== "object" || member === null) return member;
-    ancestors.length = ancestors.indexOf(this) + 1;
+    ancestors.length = ancestors.lastIndexOf(this) + 1;
     if (ancestors.includes(member)) return "[Circular]";
-    ancestors.push(member);
-    return member;
+    const described = member instanceof Error ? describeError(member, []) : member;
+    ancestors.push(member, described);
+    return described;
   });
 }
 

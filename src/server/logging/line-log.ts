@@ -74,13 +74,27 @@ export function formatLine(record: LogMessage, serverId: number | null): string 
 }
 
 function formatValue(value: unknown): string {
-  const text = typeof value === "string" ? value : jsonOf(value);
+  const text = typeof value === "string" ? value : value instanceof Error ? errorText(value) : jsonOf(value);
   return /[\s"=]/.test(text) || text === "" ? oneLine(JSON.stringify(text)) : oneLine(text);
+}
+
+/** JSON would omit the message and the causes, which are not enumerable. */
+function errorText(error: Error, ancestors: readonly Error[] = []): string {
+  const { code, cause, errors } = error as Partial<AggregateError & NodeJS.ErrnoException>;
+  const path = [...ancestors, error];
+  const causes = [cause, errors]
+    .flat()
+    .filter((each): each is Error => each instanceof Error && !path.includes(each));
+  const own = code === undefined || error.message.includes(code) ? String(error) : `${error} (${code})`;
+  return [own, ...causes.map((each) => errorText(each, path))].join("; caused by ");
 }
 
 function jsonOf(value: unknown): string {
   try {
-    return JSON.stringify(value) ?? String(value);
+    return (
+      JSON.stringify(value, (_, member) => (member instanceof Error ? errorText(member) : member)) ??
+      String(value)
+    );
   } catch {
     // JSON.stringify throws for a BigInt or a circular structure.
     return inspect(value, { breakLength: Number.POSITIVE_INFINITY });
