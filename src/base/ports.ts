@@ -71,7 +71,7 @@ export interface Disk {
   /** Opens an existing file for reading. */
   openRead(path: string): Promise<DiskReader>;
   /** Creates or empties the file; its writes are durable after `sync`. A new file gets `mode`, by default 0o644. */
-  create(path: string, mode?: number): Promise<DiskFile>;
+  create(path: string, mode?: FileMode): Promise<DiskFile>;
   /** Creates or empties the file. Each write is durable when it resolves (O_DSYNC), which saves the call to `sync`. */
   createDurable(path: string): Promise<DiskFile>;
   /** Opens an existing file for writing without emptying it. */
@@ -88,6 +88,9 @@ export interface Disk {
    */
   lock(directory: string): Promise<DiskLock>;
 }
+
+/** Permission bits, or a file whose permissions and owner are copied if it exists. */
+export type FileMode = number | { readonly like: string };
 
 export interface DiskReader {
   readonly size: number;

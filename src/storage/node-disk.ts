@@ -6,12 +6,14 @@ import {
   type DiskFile,
   type DiskLock,
   type DiskReader,
+  type FileMode,
   type Log,
 } from "../base/ports.ts";
 import { lockDirectory } from "./directory/directory-lock.ts";
 import { explained, makeDirectory } from "./node-directory.ts";
 import { attempt, codeOf, diskError } from "./node-errors.ts";
 import { createNodeLockSystem } from "./node-lock-system.ts";
+import { copyPermissions } from "./node-permissions.ts";
 
 const { O_CREAT, O_DSYNC, O_RDWR, O_TRUNC } = fs.constants;
 /** Where O_DSYNC is missing or does not reach the medium (macOS), a durable write is a write and an fdatasync. */
@@ -80,8 +82,19 @@ class NodeDisk implements Disk {
     return new NodeReader(fd, path, size);
   }
 
-  async create(path: string, mode?: number): Promise<DiskFile> {
+  async create(path: string, mode?: FileMode): Promise<DiskFile> {
+    if (typeof mode === "object") return this.#createLike(path, mode.like);
     return new NodeFile(await open(path, O_RDWR | O_CREAT | O_TRUNC, mode), path, false);
+  }
+
+  async #createLike(path: string, original: string): Promise<DiskFile> {
+    const stats = await fs.promises.stat(original).catch(() => undefined);
+    // The copy that a crash has left of a read-only file could not be opened again.
+    if (stats !== undefined && (stats.mode & 0o200) === 0)
+      await fs.promises.unlink(path).catch(() => undefined);
+    const fd = await open(path, O_RDWR | O_CREAT | O_TRUNC, stats && stats.mode & 0o777);
+    if (stats !== undefined) copyPermissions(fd, stats);
+    return new NodeFile(fd, path, false);
   }
 
   async createDurable(path: string): Promise<DiskFile> {

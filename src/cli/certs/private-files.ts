@@ -1,6 +1,17 @@
-import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  mkdtempSync,
+  openSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { makeDirectory } from "../../storage/node-directory.ts";
+import { copyPermissions } from "../../storage/node-permissions.ts";
 import { CertsError } from "./certs-error.ts";
 
 type Files = Readonly<Record<string, string | Buffer>>;
@@ -28,12 +39,20 @@ export function makeFolder(parent: string, name: string, files: Files): void {
   }
 }
 
-/** Replaces each file atomically, so that a server never reads a half-written one. */
+/** Replaces each file atomically, so that a server never reads a half-written one. Its permissions are kept. */
 export function replaceFiles(folder: string, files: Files): void {
   for (const [file, content] of Object.entries(files)) {
     const path = join(folder, file);
     rmSync(`${path}.new`, { force: true });
-    writeFileSync(`${path}.new`, content, OWNER_ONLY);
+    const old = statSync(path, { throwIfNoEntry: false });
+    const descriptor = openSync(`${path}.new`, OWNER_ONLY.flag, OWNER_ONLY.mode);
+    try {
+      if (old !== undefined) copyPermissions(descriptor, old);
+      writeFileSync(descriptor, content);
+      fsyncSync(descriptor);
+    } finally {
+      closeSync(descriptor);
+    }
     renameSync(`${path}.new`, path);
   }
 }

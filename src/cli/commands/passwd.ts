@@ -22,6 +22,7 @@ import {
 import { hashed } from "../../config/resolve/resolve-login.ts";
 import { SaslScheme } from "../../core/auth/sasl-scheme.ts";
 import { ExitCode } from "../../server/startup/exit-code.ts";
+import { copyPermissions } from "../../storage/node-permissions.ts";
 import type { Output } from "../output.ts";
 
 /** The options of `menagerie passwd`. */
@@ -100,11 +101,13 @@ function replace(file: string, text: string): void {
   const descriptor = openSync(temporary, "wx", old === undefined ? NEW_FILE_MODE : old.mode & 0o777);
   try {
     try {
+      if (old !== undefined) copyPermissions(descriptor, old);
       writeFileSync(descriptor, text);
       fsyncSync(descriptor);
     } finally {
       closeSync(descriptor);
     }
+    // Fails rather than leave a file that the server cannot read.
     if (old !== undefined && old.uid !== statSync(temporary).uid) chownSync(temporary, old.uid, old.gid);
     renameSync(temporary, target);
   } catch (error) {

@@ -38,8 +38,9 @@ export class MembershipFiles {
   /** Copies a static file that still has the `server.N` lines to `<cfg>.bak`, before a reconfig removes them. */
   async backUp(): Promise<void> {
     if (this.#name === null) return;
-    const bytes = await this.#disk.readFile(pathIn(this.#directory, this.#name));
-    await writeAtomically(this.#disk, this.#directory, `${this.#name}.bak`, bytes);
+    const path = pathIn(this.#directory, this.#name);
+    const bytes = await this.#disk.readFile(path);
+    await writeAtomically(this.#disk, this.#directory, `${this.#name}.bak`, bytes, { like: path });
   }
 
   /**

@@ -1,4 +1,4 @@
-import type { Disk, DiskFile } from "../../base/ports.ts";
+import type { Disk, DiskFile, FileMode } from "../../base/ports.ts";
 import { pathIn, TEMPORARY_SUFFIX } from "./file-names.ts";
 
 /**
@@ -6,14 +6,14 @@ import { pathIn, TEMPORARY_SUFFIX } from "./file-names.ts";
  * failure at any point, the file has either the old or the new content. Apache omits the last step (storage-formats 1).
  *
  * @param content the bytes, or a callback that writes them to the new file
- * @param mode the permissions of the new file
+ * @param mode the permissions of the new file, by default those of the old one
  */
 export async function writeAtomically(
   disk: Disk,
   directory: string,
   name: string,
   content: Uint8Array | ((file: DiskFile) => Promise<void>),
-  mode?: number,
+  mode: FileMode = { like: pathIn(directory, name) },
 ): Promise<void> {
   const temporary = pathIn(directory, name + TEMPORARY_SUFFIX);
   const file = await disk.create(temporary, mode);

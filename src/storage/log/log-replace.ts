@@ -11,7 +11,7 @@ export async function replaceLog(
 ): Promise<void> {
   // Apache and older tools would take `log.<zxid>.tmp` for a log file, so the new file starts under another name.
   const draft = `mended.${name}`;
-  await writeAtomically(disk, logDir, draft, write);
+  await writeAtomically(disk, logDir, draft, write, { like: pathIn(logDir, name) });
   await disk.rename(pathIn(logDir, draft), pathIn(logDir, name));
   await disk.syncDirectory(logDir);
 }
