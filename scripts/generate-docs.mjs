@@ -1,5 +1,5 @@
 // Generates the reference sections of the manual, between `<!-- begin NAME -->` and `<!-- end NAME -->`, from the
-// tables in src/. Each page has its generator in scripts/docs/. The Helm chart's table of options is generated whole.
+// tables in src/. Each page has its generator in scripts/docs/. The files in deploy/ are generated whole.
 //
 //   node scripts/generate-docs.mjs            writes the pages
 //   node scripts/generate-docs.mjs --check    changes nothing; exits with code 1 if a page is out of date
@@ -29,6 +29,8 @@ const GENERATORS = {
   "docs/reference/metrics.md": metricSections,
   "docs/reference/shell.md": shellSections,
   "deploy/helm/menagerie/files/options.yaml": chartOptions,
+  "deploy/menagerie-proxy.service": ({ proxyUnit }) => proxyUnit(),
+  "deploy/zookeeper.service": ({ serverUnit }) => serverUnit(),
 };
 
 const sources = await loadSources();

@@ -16,6 +16,7 @@ const MODULES = [
   "cli/frame/definition.ts",
   "cli/frame/flags.ts",
   "cli/history/usage.ts",
+  "cli/init/systemd-units.ts",
   "cli/shell/command-table.ts",
   "config/schema.ts",
   "config/schema/auth-options.ts",

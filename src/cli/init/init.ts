@@ -28,7 +28,8 @@ import {
   settingsOf,
 } from "./ensemble-plan.ts";
 import { adminEnvironment, installScript, nextSteps } from "./instructions.ts";
-import { systemdUnit, zooCfg } from "./server-files.ts";
+import { zooCfg } from "./server-files.ts";
+import { serverUnit } from "./systemd-units.ts";
 
 /** The flags of `menagerie init`. */
 export interface InitFlags {
@@ -147,7 +148,7 @@ function writeHost(
       write(join(staging, name, folder, file), readFileSync(join(directory, name, file), "utf8"));
   write(join(staging, name, "zoo.cfg"), zooCfg(plan, host, isAdded));
   write(join(staging, name, "myid"), `${host.id}\n`);
-  write(join(staging, name, "zookeeper.service"), systemdUnit(plan, host));
+  write(join(staging, name, "zookeeper.service"), serverUnit(pathsOf(plan, host)));
   if (!isLocal) write(join(staging, name, "install.sh"), installScript(plan, host));
   write(join(staging, name, "README.txt"), nextSteps(plan, [host], isAdded));
   write(join(root, QUORUM_CERTS, IDS, String(host.id)), `${host.name}\n`);

@@ -69,17 +69,6 @@ test("install.sh takes over no directory that has files", async () => {
   });
 });
 
-test("the unit has every setting of the one in deploy/", async () => {
-  const { init, read } = workspace();
-  await init("zk1.example");
-  const shipped = readFileSync(new URL("../../../deploy/zookeeper.service", import.meta.url), "utf8").split(
-    "\n",
-  );
-  // install.sh creates the data directory, which may be anywhere.
-  const settings = shipped.filter((line) => !/^(#|StateDirectory)/.test(line));
-  expect(read("zk1.example/zookeeper.service").split("\n")).toEqual(expect.arrayContaining(settings));
-});
-
 test("the unit hides no directory of the server, and does not require that of the backups", async () => {
   const { init, read } = workspace();
   await init("zk1.example", "--data-dir", "/home/zk", "--backup-to", "/var/tmp/zk");

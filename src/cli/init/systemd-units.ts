@@ -1,0 +1,82 @@
+import type { HostPaths } from "./ensemble-plan.ts";
+
+/** The template of all units. `npm run docs` writes those in deploy/. */
+function unit(name: string, dependencies: readonly string[], service: readonly string[]): string {
+  return `${[
+    "[Unit]",
+    `Description=ZooKeeper ${name} (Menagerie)`,
+    "Wants=network-online.target",
+    "After=network-online.target",
+    "# Restarts never give up, because even a missing file or a busy port can be temporary.",
+    "StartLimitIntervalSec=0",
+    ...dependencies,
+    "",
+    "[Service]",
+    `# The ${name} is ready when it has opened its ports. It does not wait for a quorum.`,
+    "Type=notify",
+    "NotifyAccess=all",
+    "Restart=on-failure",
+    "LimitNOFILE=65536",
+    "NoNewPrivileges=true",
+    ...service,
+    "",
+    "[Install]",
+    "WantedBy=multi-user.target",
+  ].join("\n")}\n`;
+}
+
+/** A server's unit. Without its paths, the directories in zoo.cfg may be anywhere, so the unit protects none. */
+export function serverUnit(paths?: HostPaths): string {
+  const { configDir = "/etc/zookeeper", dataDir = "/var/lib/zookeeper" } = paths ?? {};
+  return unit(
+    "server",
+    [
+      "# Prevents a start with an empty data directory before the disk is mounted.",
+      `RequiresMountsFor=${quoted(dataDir)}`,
+    ],
+    [
+      "RestartSec=5",
+      "TimeoutStartSec=infinity",
+      "User=zookeeper",
+      "# The directory has zoo.cfg, and may have java.env and zookeeper-env.sh.",
+      `ExecStart=/opt/menagerie/bin/zkServer --config ${quoted(configDir)} start-foreground`,
+      "# A private /tmp would be deleted at every stop, with any data in it.",
+      "PrivateTmp=false",
+      ...(paths === undefined ? ["StateDirectory=zookeeper", "StateDirectoryMode=0750"] : protection(paths)),
+    ],
+  );
+}
+
+function protection({ configDir, dataDir, backupTo }: HostPaths): string[] {
+  const backups = backupTo.startsWith("s3://") ? [] : [backupTo];
+  // systemd would hide these from the server, whatever ReadWritePaths says.
+  const usesHome = [configDir, dataDir, ...backups].some((path) =>
+    /^\/(home|root|run\/user)(\/|$)/.test(path),
+  );
+  return [
+    `ProtectHome=${usesHome ? "read-only" : true}`,
+    "ProtectSystem=full",
+    "# The server rewrites its configuration when the members change. It starts without the directory of the backups too.",
+    `ReadWritePaths=${[...new Set([configDir, dataDir]), ...backups.map((path) => `-${path}`)].map(quoted).join(" ")}`,
+  ];
+}
+
+/** The unit of `menagerie proxy`. */
+export function proxyUnit(): string {
+  return unit(
+    "proxy",
+    [],
+    [
+      "# The clients must reconnect within their session timeout.",
+      "RestartSec=500ms",
+      "DynamicUser=true",
+      "# Sets MENAGERIE_SERVER, and any variables for TLS and a login.",
+      "EnvironmentFile=/etc/zookeeper/proxy.env",
+      "ExecStart=/opt/menagerie/bin/menagerie proxy --listen 127.0.0.1:2181",
+    ],
+  );
+}
+
+function quoted(path: string): string {
+  return /^[\w./+@=,-]+$/.test(path) ? path : JSON.stringify(path).replaceAll("%", "%%");
+}
