@@ -15,29 +15,44 @@ if [ -z "$ZOOCFGDIR" ]; then
   fi
 fi
 
+ZOOBIN=$ZOOBINDIR
+ZOOKEEPER_PREFIX=$ZOOBINDIR/..
+
+# Cluster scripts use NODE for a host's name or number, and ssh runs them without the PATH of a login shell. A global
+# installation may have Node.js in its prefix.
+zk_node() {
+  case $NODE in
+    */*) type -P "$NODE" ;;
+    *) type -P "$NODE" || type -P node || type -P "$ZOOBINDIR/../../../../bin/node" ;;
+  esac
+}
+
 # Bash stumbles over byte order marks, UTF-16 and the line ends of Windows, and takes letters of ISO-8859-1 for others.
 zk_plain_text() {
-  "${NODE:-node}" "$ZOOBINDIR/../dist/bin/plain-text.js" "$1" 2>/dev/null ||
+  "$(zk_node)" "$ZOOBINDIR/../dist/bin/plain-text.js" "$1" 2>/dev/null ||
     # The file may be what says where Node is.
     LC_ALL=C tr -d '\000\376\377' <"$1" | LC_ALL=C sed -e $'1s/^\xef\xbb\xbf//' -e $'s/\r$//' | LC_ALL=C tr '\r' '\n'
 }
+set -a
 for zk_file in "$ZOOCFGDIR/zookeeper-env.sh" "$ZOOCFGDIR/java.env"; do
-  if [ ! -f "$zk_file" ]; then
-    continue
-  elif [ -n "$(LC_ALL=C tr -d '\t\n -~' <"$zk_file" | LC_ALL=C tr '\000' x)" ]; then
+  [ -f "$zk_file" ] || continue
+  # Tells the program not to run these files again.
+  MENAGERIE_ENV_DIR=${zk_file%/*}
+  if [ -n "$(LC_ALL=C tr -d '\t\n -~' <"$zk_file" | LC_ALL=C tr '\000' x)" ]; then
     eval "$(zk_plain_text "$zk_file")"
   else
     . "$zk_file"
   fi
 done
+set +a
 
 export ZOOBINDIR ZOOCFGDIR ZOOCFG ZOO_LOG_DIR ZOO_LOG_FILE ZOOPIDFILE ZOO_DATADIR_AUTOCREATE_DISABLE
 export SERVER_JVMFLAGS CLIENT_JVMFLAGS JVMFLAGS ZK_SERVER_HEAP ZK_CLIENT_HEAP USER HOSTNAME
 export JMXDISABLE JMXPORT JMXAUTH JMXSSL JMXLOG4J JMXHOSTNAME
 
-NODE=${NODE:-node}
-if ! command -v "$NODE" >/dev/null 2>&1; then
+if ! NODE=$(zk_node); then
   echo "Error: node could not be found in PATH. Node.js 20.19 or newer is needed." >&2
+  echo "If it is installed, write NODE=/path/to/node in $ZOOCFGDIR/java.env." >&2
   exit 1
 fi
 

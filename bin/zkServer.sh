@@ -11,9 +11,6 @@ ZOOBINDIR=$(cd "$(dirname "$(readlink -f "$0" || echo "$0")")" && pwd)
 . "$ZOOBINDIR/zkEnv.sh"
 program=$(zk_program zk-server.js) || exit 1
 
-# Half of these threads may look up names. With Node's 4, two lookups that hang would hold up all others.
-export UV_THREADPOOL_SIZE=${UV_THREADPOOL_SIZE:-8}
-
 if [ "$1" = start-foreground ]; then
   if [ -n "$ZK_SERVER_HEAP" ]; then
     export NODE_OPTIONS="$NODE_OPTIONS --max-old-space-size=$ZK_SERVER_HEAP"

@@ -63,7 +63,7 @@ async function openStore(
     const { S3Store } = await import("./locations/s3-store.ts");
     return new S3Store(location, s3Endpoint ?? undefined);
   }
-  if (location === "" || /^\w{2,}:\//.test(location)) {
+  if (location === "" || /^["']?\w{2,}:\//.test(location)) {
     throw new BackupRejectedError("usage", `"${location}" is not a file, a directory or s3://bucket/prefix`);
   }
   if (s3Endpoint)

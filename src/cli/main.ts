@@ -2,6 +2,10 @@ import { PROGRAM } from "./definitions/index.ts";
 import { runCommandLine } from "./frame/run-command-line.ts";
 import { processOutput } from "./output.ts";
 
+// A release may be installed while these run. A server pins its code itself.
+if (["dashboard", "migrate", "rollout"].includes(process.argv[2] ?? ""))
+  (await import("./pin-code.ts")).pinCode();
+
 /** The `menagerie` program. It exits at once, so that a handle that a command left open cannot keep it alive. */
 process.exit(
   await runCommandLine(PROGRAM, process.argv.slice(2), {

@@ -1,5 +1,7 @@
 import type { Config } from "../config/config.ts";
 import { ConfigError } from "../config/config-error.ts";
+import { ignoredSettings } from "../config/environment/ignored-settings.ts";
+import { jvmFlagsOf } from "../config/environment/jvm-flags.ts";
 import { configFromArguments, loadConfig } from "../config/load.ts";
 import { ProcessLog } from "../server/logging/process-log.ts";
 import type { RunningServer } from "../server/running-server.ts";
@@ -7,9 +9,13 @@ import { startServer } from "../server/start-server.ts";
 import { ExitCode, ServerFailure } from "../server/startup/exit-code.ts";
 import { diagnosticReport } from "./diagnostic-report.ts";
 import { endOnSignal, stopSignals } from "./end-on-signal.ts";
+import { RELAUNCHED_VARIABLE } from "./enter-environment.ts";
 import { LogOutput, standardStream } from "./log-output.ts";
+import { outFileRotation } from "./out-file.ts";
 import type { Output } from "./output.ts";
 import { watchParent } from "./parent-watch.ts";
+import { pinCode } from "./pin-code.ts";
+import { privateTmpWarning } from "./private-tmp.ts";
 import { announceReady } from "./readiness.ts";
 import { sourceStack } from "./source-stack.ts";
 import { SystemdNotifier } from "./systemd-notifier.ts";
@@ -38,14 +44,19 @@ export async function runServer(
     return ExitCode.invalidInvocation;
   }
   let config: Config;
+  let ignored: string[];
   try {
-    config = readConfig(flags, args);
+    const allFlags = jvmFlagsOf(process.env, flags);
+    config = readConfig(allFlags, args);
+    ignored = ignoredSettings(config.files.configFile, process.env, allFlags);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     output.err(`${EXIT_MESSAGES[ExitCode.invalidInvocation]}\n${error.message}\n`);
     return ExitCode.invalidInvocation;
   }
-  return serve(config);
+  const warnings = [...ignored, privateTmpWarning(config.files) ?? []].flat();
+  const notices = warnings.map((message) => ({ level: "warn", key: undefined, message }) as const);
+  return serve({ ...config, notices: [...notices, ...config.notices] });
 }
 
 function readConfig(flags: readonly string[], args: readonly string[]): Config {
@@ -63,11 +74,17 @@ export async function serve(
   greeting: (server: RunningServer) => Promise<string> = async () => "",
 ): Promise<number> {
   tuneV8();
+  pinCode();
   const { level, format } = config.log;
   const serverId =
     config.files.serverId === 0 && !config.ensemble.isDistributed ? null : config.files.serverId;
   const logOutput = new LogOutput(standardStream(1));
-  const processLog = new ProcessLog({ level, format, serverId, write: (line) => logOutput.write(line) });
+  const rotation = outFileRotation(process.env, (err) => log.warn({ err }, "cannot rotate this log"));
+  const write = (line: string): void => {
+    void rotation?.written(line.length);
+    logOutput.write(line);
+  };
+  const processLog: ProcessLog = new ProcessLog({ level, format, serverId, write });
   const { log } = processLog;
   const onUncaughtError = (error: unknown): never => {
     log.fatal(
@@ -106,6 +123,8 @@ export async function serve(
     // A script that starts the servers one by one must not wait for the first to be admitted.
     const started = await startServer(config, { log, waiting: announce });
     server = started;
+    if (process.env[RELAUNCHED_VARIABLE])
+      for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"]) process.on(signal, () => {});
     // Scripts call the AdminServer right after `start`. A standalone server that could not open it is about to exit.
     void started.ready().then(() => {
       if (config.ensemble.isDistributed || started.view.isServing()) announce();

@@ -1,9 +1,15 @@
 import { existsSync } from "node:fs";
 import { hostname, userInfo } from "node:os";
-import { dirname, join, sep } from "node:path";
+import { dirname, join, resolve, sep } from "node:path";
 import { fileURLToPath } from "node:url";
-import { splitFlags } from "../config/settings.ts";
-import type { Variables } from "../tools/differences/environment-file.ts";
+import { knownVariables, type Variables } from "../config/environment/assignments.ts";
+import {
+  applyEnvironmentFiles,
+  environmentFilesIn,
+  type HostEnvironment,
+  type Purpose,
+} from "../config/environment/environment-files.ts";
+import { jvmFlagsOf, scriptFlagsOf } from "../config/environment/jvm-flags.ts";
 import type { Output } from "./output.ts";
 
 /** The settings derived from the command line and the environment variables of Apache's scripts (configuration 7). */
@@ -11,6 +17,7 @@ export interface ScriptEnvironment {
   /** The configuration file: as given, or in the configuration directory. */
   readonly configFile: string;
   readonly serverFlags: readonly string[];
+  readonly variables: Variables;
   /** `ZOOPIDFILE`; null means `<dataDir>/zookeeper_server.pid`. */
   readonly pidFile: string | null;
   readonly logDir: string;
@@ -54,6 +61,35 @@ function packageBinDirectory(): string {
   return join(dirname(fileURLToPath(import.meta.url)), "..", "..", "bin");
 }
 
+/**
+ * Applies `zookeeper-env.sh` and `java.env` of the configuration directory, or if it has neither, those beside the
+ * configuration file. Every command that needs a server's settings begins here.
+ * @throws ConfigError
+ */
+export function hostEnvironment(
+  call: Partial<ScriptInvocation>,
+  variables: Variables,
+  purpose: Purpose,
+): HostEnvironment {
+  const binDir = variables.ZOOBINDIR || packageBinDirectory();
+  const configDir = call.configDir || variables.ZOOCFGDIR || defaultConfigDir(binDir);
+  const directory =
+    environmentFilesIn(configDir).length > 0
+      ? configDir
+      : dirname(scriptEnvironment(call, variables).configFile);
+  const ofScripts = { ZOOBINDIR: binDir, ZOOBIN: binDir, ZOOKEEPER_PREFIX: `${binDir}/..` };
+  return applyEnvironmentFiles(directory, { ...ofScripts, ...variables }, purpose);
+}
+
+/** The environment and all flags that a server with this file would have, for a command that starts none. */
+export function inspectHost(
+  configFile: string,
+  variables: Variables,
+): { readonly environment: HostEnvironment; readonly flags: readonly string[] } {
+  const environment = hostEnvironment({ configName: resolve(configFile) }, variables, "inspect");
+  return { environment, flags: jvmFlagsOf(knownVariables(environment.variables)) };
+}
+
 /** Resolves the settings from a script's arguments and environment variables. */
 export function scriptEnvironment(call: Partial<ScriptInvocation>, variables: Variables): ScriptEnvironment {
   const binDir = variables.ZOOBINDIR || packageBinDirectory();
@@ -64,7 +100,8 @@ export function scriptEnvironment(call: Partial<ScriptInvocation>, variables: Va
   const heap = variables.ZK_SERVER_HEAP;
   return {
     configFile: locateConfig(configDir, call.configName || variables.ZOOCFG || "zoo.cfg"),
-    serverFlags: serverFlagsOf(variables),
+    serverFlags: scriptFlagsOf(variables),
+    variables,
     pidFile: variables.ZOOPIDFILE || null,
     logDir,
     logFile: variables.ZOO_LOG_FILE || `zookeeper-${user}-server-${host}.log`,
@@ -82,11 +119,6 @@ export function configAndArgs(args: readonly string[], variables: Variables): [s
     scriptEnvironment({ configDir }, variables).configFile,
     args.slice(configDir === undefined ? 0 : 2),
   ];
-}
-
-/** The flags from `SERVER_JVMFLAGS`, then those from `JVMFLAGS`. Later flags override earlier ones. */
-export function serverFlagsOf({ SERVER_JVMFLAGS, JVMFLAGS }: Variables): string[] {
-  return [...splitFlags(SERVER_JVMFLAGS), ...splitFlags(JVMFLAGS)];
 }
 
 function defaultConfigDir(binDir: string): string {

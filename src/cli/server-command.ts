@@ -9,13 +9,8 @@ import type { ScriptEnvironment } from "./script-environment.ts";
 export const SERVER_MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
 
 /** Returns the JVM-style flags of a server in this environment. */
-export function systemFlags({ logDir, logFile, requiresData, serverFlags }: ScriptEnvironment): string[] {
-  return [
-    `-Dzookeeper.log.dir=${logDir}`,
-    `-Dzookeeper.log.file=${logFile}`,
-    ...(requiresData ? ["-Dzookeeper.datadir.autocreate=false"] : []),
-    ...serverFlags,
-  ];
+export function systemFlags({ logDir, logFile, serverFlags }: ScriptEnvironment): string[] {
+  return [`-Dzookeeper.log.dir=${logDir}`, `-Dzookeeper.log.file=${logFile}`, ...serverFlags];
 }
 
 /** Returns the program and the arguments that run a server in this environment. */

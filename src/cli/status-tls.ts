@@ -1,4 +1,5 @@
 import type { TlsOptions } from "../client/options.ts";
+import { jvmFlagsOf } from "../config/environment/jvm-flags.ts";
 import { loadSettings } from "../config/load.ts";
 import type { TlsConnectionOptions } from "../transport/dial-options.ts";
 import type { ScriptEnvironment } from "./script-environment.ts";
@@ -16,7 +17,7 @@ const STORE_KEYS = ["keyStore", "trustStore"].flatMap((store) =>
  * @throws CliError when a store cannot be read
  */
 export function statusTls(environment: ScriptEnvironment): TlsConnectionOptions {
-  const { CLIENT_JVMFLAGS = "", JVMFLAGS = "" } = process.env;
+  const { CLIENT_JVMFLAGS = "", JVMFLAGS = "" } = environment.variables;
   const hasStores = /-Dzookeeper\.ssl\.\w+Store\.location=/.test(CLIENT_JVMFLAGS);
   if (!hasStores) return serversOwn(environment) as TlsConnectionOptions;
   const provided = new ProvidedProperties(`${CLIENT_JVMFLAGS} ${JVMFLAGS}`, undefined);
@@ -24,7 +25,7 @@ export function statusTls(environment: ScriptEnvironment): TlsConnectionOptions 
   return tlsOptions(provided, () => {}) as TlsConnectionOptions;
 }
 
-function serversOwn({ configFile, serverFlags }: ScriptEnvironment): TlsOptions {
+function serversOwn({ configFile, variables }: ScriptEnvironment): TlsOptions {
   const settings = loadSettings(configFile);
   // Each key keeps its line number, so that a message points to the right line of the file.
   const lines: string[] = [];
@@ -34,7 +35,7 @@ function serversOwn({ configFile, serverFlags }: ScriptEnvironment): TlsOptions 
       lines[(setting.origin.line ?? lines.length + 1) - 1] =
         `zookeeper.${key}=${setting.value.replaceAll("\\", "\\\\")}`;
   }
-  const provided = new ProvidedProperties(serverFlags.join(" "), {
+  const provided = new ProvidedProperties(jvmFlagsOf(variables).join(" "), {
     name: configFile,
     bytes: Buffer.from(lines.join("\n")),
   });

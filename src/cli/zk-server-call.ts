@@ -1,8 +1,17 @@
 import { existsSync } from "node:fs";
 import { VERSION_LINE } from "../base/version.ts";
+import { knownVariables } from "../config/environment/assignments.ts";
+import { enterEnvironment, serveIn } from "./enter-environment.ts";
 import { reportFileProblems } from "./file-problems.ts";
 import type { Output } from "./output.ts";
-import { parseCall, type ServerVerb, scriptEnvironment, type Variables } from "./script-environment.ts";
+import {
+  hostEnvironment,
+  parseCall,
+  type ScriptInvocation,
+  type ServerVerb,
+  scriptEnvironment,
+  type Variables,
+} from "./script-environment.ts";
 import { shellCommandLine, systemFlags } from "./server-command.ts";
 import { dataDirectoriesOf } from "./static-config.ts";
 
@@ -26,6 +35,8 @@ const VERBS: Readonly<Record<string, ServerVerb>> = {
   },
 };
 
+type Caller = "script" | "menagerie";
+
 /** Whether an argument is a subcommand of `zkServer.sh`. */
 export function isServerVerb(arg: string | undefined): boolean {
   return arg !== undefined && Object.hasOwn(VERBS, arg);
@@ -37,14 +48,35 @@ const NEEDS_NO_CONFIG = new Set(["version", "print-cmd", "start-foreground"]);
 /**
  * Implements `zkServer.sh` and `zkServer`: `[--config DIR] VERB [cfgfile]`. Resolves with the exit code. The messages
  * and exit codes match Apache's (command-line 1.1).
+ * @param properties further `-D` flags, which override those of the environment
  */
-export async function callZkServer(
+export function callZkServer(
   args: readonly string[],
-  variables: Variables,
+  provided: Variables,
   output: Output,
-  caller: "script" | "menagerie" = "script",
+  caller: Caller = "script",
+  properties: readonly string[] = [],
 ): Promise<number> {
   const call = parseCall(args);
+  const starts = ["start", "start-foreground", "restart"].includes(call.verb ?? "");
+  return reportFileProblems(output, () => {
+    const host = hostEnvironment(call, provided, starts || call.verb === "print-cmd" ? "start" : "inspect");
+    const variables = knownVariables(host.variables);
+    const JVMFLAGS = [variables.JVMFLAGS ?? "", ...properties].join(" ");
+    const run = (): Promise<number> => runVerb(call, { ...variables, JVMFLAGS }, output, caller);
+    if (!starts || provided !== process.env) return run();
+    if (call.verb === "start-foreground") return serveIn(host, output, run);
+    enterEnvironment(host, output);
+    return run();
+  });
+}
+
+async function runVerb(
+  call: ScriptInvocation,
+  variables: Variables,
+  output: Output,
+  caller: Caller,
+): Promise<number> {
   const environment = scriptEnvironment(call, variables);
   const { configFile, jmxLines } = environment;
   const { verb = "" } = call;
@@ -67,12 +99,10 @@ export async function callZkServer(
     output.err(`${configFile}: no such file. Copy conf/zoo_sample.cfg there and set dataDir.\n`);
     return 1;
   }
-  return reportFileProblems(output, async () => {
-    const missing = needsConfig && environment.requiresData ? missingDirectory(configFile) : undefined;
-    if (missing === undefined) return VERBS[verb]!({ environment, output });
-    output.out(`ZooKeeper ${missing} fix the path or run initialize\n`);
-    return 1;
-  });
+  const missing = needsConfig && environment.requiresData ? missingDirectory(configFile) : undefined;
+  if (missing === undefined) return VERBS[verb]!({ environment, output });
+  output.out(`ZooKeeper ${missing} fix the path or run initialize\n`);
+  return 1;
 }
 
 function missingDirectory(configFile: string): string | undefined {

@@ -4,7 +4,7 @@ import { type ConfigProblem, type ProblemCode, showHidden } from "./config-error
 import { nearestKey } from "./known-keys.ts";
 import type { Option, OptionSection, ValuesOf } from "./option.ts";
 import type { FileSettings, Setting } from "./settings.ts";
-import { commentWarning, hasComment, pathWarning } from "./value-warnings.ts";
+import { commentWarning, hasComment, locationWarning, pathWarning } from "./value-warnings.ts";
 
 /** Reads options from the raw settings. It collects all errors and warnings, so that an operator sees them at once. */
 export class OptionReader {
@@ -32,8 +32,9 @@ export class OptionReader {
    * Returns an option's value, or its default if it is unset. An invalid value is recorded and the default returned.
    */
   read<T>(option: Option<T>): T {
-    const setting = this.find(option);
-    if (setting === undefined) return option.default;
+    const written = this.find(option);
+    if (written === undefined) return option.default;
+    const setting = unquoted(option, written);
     this.#warnOfMissingFeature(option, setting);
     const isFromFile = setting.origin.kind !== "flag";
     if (setting.value === "" && takesDefaultIfEmpty(option)) {
@@ -114,6 +115,7 @@ export class OptionReader {
       if (text !== undefined) this.warn(setting.key, showHidden(`${placeOf(setting)}${text}`), code);
     };
     if (type.name === "path") warn(pathWarning(setting), "path-misread");
+    if (type.name === "path or URL") warn(pathWarning(setting) ?? locationWarning(setting), "path-misread");
     warn(commentWarning(setting, type.isSecret), "comment-in-value");
     warn(setting.remark);
   }
@@ -128,6 +130,18 @@ export class OptionReader {
     this.notices[at] = { level: "warn", key: setting.key, message };
     this.#missing.set(feature, { at, keys });
   }
+}
+
+/** Removes the quotes around a location. Apache's options keep them, because Apache may have stored data there. */
+function unquoted({ type, since }: Option<unknown>, setting: Setting): Setting {
+  if (!since.startsWith("Menagerie") || !/path|URL/.test(type.name)) return setting;
+  const value = /^["'“‘](.*)["'”’]$/.exec(setting.value)?.[1];
+  if (value === undefined) return setting;
+  return {
+    ...setting,
+    value,
+    remark: `the quotes around the value of ${setting.key} are ignored. Leave them out`,
+  };
 }
 
 const COMMENT_ADVICE = "A comment cannot follow a value: write the comment on a line of its own";

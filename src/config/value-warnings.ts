@@ -56,3 +56,9 @@ const LOST_BACKSLASH = /^(?:[^\\]|\\[\\:=#!\s]|\\u[0-9a-fA-F]{4})*\\(?!u[0-9a-fA
 export function isImplicitlyRelative(path: string): boolean {
   return path !== "" && !isAbsolute(path) && !path.startsWith("./");
 }
+
+/** Returns a warning for a location that is neither a URL nor clearly a path, such as `s3:bucket`. */
+export function locationWarning({ key, value }: Setting): ValueWarning | undefined {
+  if (/^\w{2,}:\//.test(value) || !isImplicitlyRelative(value)) return undefined;
+  return `${key} is ${fullPath(value)} on this server's own disk. Write an absolute path or s3://bucket/prefix`;
+}

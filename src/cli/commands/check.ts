@@ -1,6 +1,8 @@
 import { wallMs } from "../../base/real-time.ts";
 import type { Config } from "../../config/config.ts";
 import { ConfigError } from "../../config/config-error.ts";
+import { knownVariables } from "../../config/environment/assignments.ts";
+import { jvmFlagsOf } from "../../config/environment/jvm-flags.ts";
 import { fullPath } from "../../config/full-path.ts";
 import { loadConfig } from "../../config/load.ts";
 import { SILENT_LOG } from "../../server/start-server.ts";
@@ -13,7 +15,12 @@ import {
 } from "../../tools/differences/find-differences.ts";
 import { printable } from "../../tools/printable.ts";
 import type { Output } from "../output.ts";
-import { type ScriptInvocation, scriptEnvironment, type Variables } from "../script-environment.ts";
+import {
+  hostEnvironment,
+  type ScriptInvocation,
+  scriptEnvironment,
+  type Variables,
+} from "../script-environment.ts";
 
 /**
  * `menagerie check [--config DIR] [cfgfile]`: validates a configuration without starting a server. It prints the
@@ -34,23 +41,20 @@ export async function check(
     output.err(`${mistake}\n`);
     return ExitCode.invalidInvocation;
   }
-  const environment = scriptEnvironment(call, variables);
-  const { serverFlags } = environment;
   // Without --config, treat the name as a path, as `menagerie server` does.
   const { configDir, configName } = call;
   const isPath = configDir === undefined && configName !== undefined;
-  const configFile = isPath ? fullPath(configName) : environment.configFile;
-  const sources = {
-    variables,
-    nowMs: wallMs(),
-    environmentDir: configDir || variables.ZOOCFGDIR || undefined,
-  };
+  const located = isPath ? { configName: fullPath(configName) } : call;
+  const environment = hostEnvironment(located, variables, "inspect");
+  const known = knownVariables(environment.variables);
+  const { configFile } = scriptEnvironment(located, known);
+  const sources = { variables, nowMs: wallMs(), environment };
   const { found, gaps } = await differencesBeyondStart(configFile, sources, accept);
   const blockers = found
     .filter(({ impact }) => impact !== "note")
     .map(({ text }) => `${call.strict ? "error" : "warn"}: ${printable(text)}\n`);
   try {
-    const config = loadConfig(configFile, serverFlags);
+    const config = loadConfig(configFile, jvmFlagsOf(known));
     for (const { level, message } of config.notices) output.out(`${level}: ${message}\n`);
     const warn = (_fields: object, message: string): void => output.out(`warn: ${message}\n`);
     await checkStart(config, { ...SILENT_LOG, warn });

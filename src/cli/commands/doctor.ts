@@ -25,7 +25,7 @@ import type { AdminFlags } from "../frame/flags.ts";
 import { accessEnsemble, addressesOf, reportBadInput } from "../frame/members.ts";
 import { printResult } from "../output.ts";
 import { stepProgress } from "../print/step-progress.ts";
-import { serverFlagsOf, type Variables } from "../script-environment.ts";
+import { inspectHost, type Variables } from "../script-environment.ts";
 
 /** The flags of `menagerie doctor`. */
 export interface DoctorFlags extends AdminFlags, ReportOptions {
@@ -109,15 +109,12 @@ async function examine(
   }
   if (/(^|[\\/])(log|snapshot)\.[0-9a-f]+(\.\w+)?$/.test(target))
     throw new BadInputError(`${target} is a data file. Name its directory.`);
-  const examination = await examineConfig(
-    target,
-    { flags: serverFlagsOf(variables), withData: flags.data },
-    machine,
-  );
+  const { environment, flags: serverFlags } = inspectHost(target, variables);
+  const examination = await examineConfig(target, { flags: serverFlags, withData: flags.data }, machine);
   if (examination.isNew) return examination;
   return withDifferences(
     examination,
-    await differencesBeyondStart(target, { variables, nowMs: machine.nowMs() }),
+    await differencesBeyondStart(target, { variables, environment, nowMs: machine.nowMs() }),
   );
 }
 

@@ -1,5 +1,5 @@
 import { type RecoverCommandOptions, runRecover } from "../../tools/recover/run-recover.ts";
-import { serverFlagsOf, type Variables } from "../script-environment.ts";
+import { inspectHost, type Variables } from "../script-environment.ts";
 import { onTerminal } from "../toolkits/terminal.ts";
 
 /** `menagerie recover`: resolves with the exit code. */
@@ -8,5 +8,6 @@ export function recover(
   options: RecoverCommandOptions,
   variables: Variables,
 ): Promise<number> {
-  return onTerminal((terminal) => runRecover(sources, options, serverFlagsOf(variables), terminal), false);
+  const flagsOf = (configFile: string): readonly string[] => inspectHost(configFile, variables).flags;
+  return onTerminal((terminal) => runRecover(sources, options, flagsOf, terminal), false);
 }

@@ -1,15 +1,20 @@
+import { resolve } from "node:path";
 import type { Config } from "../../config/config.ts";
 import { ConfigError } from "../../config/config-error.ts";
+import { knownVariables } from "../../config/environment/assignments.ts";
+import { jvmFlagsOf, scriptFlagsOf } from "../../config/environment/jvm-flags.ts";
 import { configFromEntries } from "../../config/load.ts";
 import type { RunningServer } from "../../server/running-server.ts";
 import { ExitCode } from "../../server/startup/exit-code.ts";
 import { openPortsLine } from "../../server/startup/open-ports.ts";
+import { serveIn } from "../enter-environment.ts";
+import { reportFileProblems } from "../file-problems.ts";
 import { CliError } from "../frame/cli-error.ts";
 import type { Invocation } from "../frame/definition.ts";
 import { isFree } from "../free-port.ts";
 import { LOCAL_SETTINGS, serverVariableHint } from "../local-settings.ts";
 import { runServer, serve } from "../run-server.ts";
-import { serverFlagsOf } from "../script-environment.ts";
+import { hostEnvironment, type Variables } from "../script-environment.ts";
 import { callZkServer, isServerVerb } from "../zk-server-call.ts";
 
 /** The options of `menagerie server`. All except `define` apply only to `--quickstart`. */
@@ -44,12 +49,15 @@ export async function server({
     );
   }
   const properties = options.define.map((property) => `-D${property}`);
-  if (isServerVerb(args[0])) {
-    const flags = [variables.JVMFLAGS ?? "", ...properties].join(" ");
-    return callZkServer(args, { ...variables, JVMFLAGS: flags }, output, "menagerie");
-  }
-  const flags = [...serverFlagsOf(variables), ...properties];
-  return isQuickstart ? quickstart(options, flags) : runServer(flags, args, output);
+  if (isServerVerb(args[0])) return callZkServer(args, variables, output, "menagerie", properties);
+  const flagsOf = (source: Variables): string[] => [...scriptFlagsOf(source), ...properties];
+  if (isQuickstart) return quickstart(options, jvmFlagsOf(variables, flagsOf(variables)));
+  if (args.length !== 1) return runServer(flagsOf(variables), args, output);
+  return reportFileProblems(output, () => {
+    const host = hostEnvironment({ configName: resolve(args[0]!) }, variables, "start");
+    const run = (): Promise<number> => runServer(flagsOf(knownVariables(host.variables)), args, output);
+    return variables === process.env ? serveIn(host, output, run) : run();
+  });
 }
 
 /** Maps the configuration key of each quickstart option that was given to the option's name. */

@@ -5,7 +5,7 @@ import type { Readable } from "node:stream";
 import { isOutOfSpace } from "../../storage/disk-errors.ts";
 import { HANGUP_VARIABLE } from "../end-on-signal.ts";
 import { fileProblem } from "../file-problems.ts";
-import { openOutFile } from "../out-file.ts";
+import { OUT_FILE_VARIABLE, openOutFile } from "../out-file.ts";
 import { isZooKeeper, pidFileOf, readPid, removePidFile, writePid } from "../pid-file.ts";
 import { READY_DESCRIPTOR, READY_DESCRIPTOR_VARIABLE } from "../readiness.ts";
 import { runningServerOf } from "../running-server.ts";
@@ -92,6 +92,7 @@ function launch(environment: ScriptEnvironment, outDescriptor: number): ChildPro
     stdio: ["ignore", outDescriptor, outDescriptor, "pipe"],
     env: {
       ...process.env,
+      [OUT_FILE_VARIABLE]: environment.outFile,
       [HANGUP_VARIABLE]: "ignore",
       [READY_DESCRIPTOR_VARIABLE]: String(READY_DESCRIPTOR),
     },

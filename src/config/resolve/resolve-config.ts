@@ -200,7 +200,11 @@ function checkClientTls({ clients, tls }: Config, reader: OptionReader): void {
 
 function noticesAboutFlags(flags: JvmFlags): ConfigNotice[] {
   const foreign = [...flags.properties.keys()].filter((name) => !isOurs(name)).map((name) => `-D${name}`);
-  const ignored = [...flags.ignored, ...foreign];
+  // The options of an agent can contain a password.
+  const ignored = [
+    ...flags.ignored.map((flag) => flag.replace(/^(-\w*agent\w*:[^=]*)=.*/s, "$1")),
+    ...foreign,
+  ];
   if (ignored.length === 0) return [];
   const message = `these JVM flags do not apply to this server and are ignored: ${ignored.join(" ")}`;
   return [{ level: "info", key: undefined, message }];

@@ -38,25 +38,15 @@ export function findDifferences(setup: Setup, accepted: readonly string[] = []):
   });
 }
 
-/**
- * The differences that a trial start with the same variables does not report itself. That start does not see the flags
- * in `java.env` and `zookeeper-env.sh`, so errors that only they cause are included.
- */
+/** The differences that a trial start in the same environment does not report itself. */
 export async function differencesBeyondStart(
   file: string,
-  sources: SetupSources,
+  sources: Required<SetupSources>,
   accepted: readonly string[] = [],
 ): Promise<DifferenceReport> {
   try {
-    const [whole, tried] = await Promise.all([
-      readSetup(file, sources),
-      readSetup(file, { ...sources, environmentDir: null }),
-    ]);
-    const known = findDifferences(tried).filter(({ impact }) => impact === "refused");
-    return {
-      found: findDifferences(whole, accepted).filter(({ text }) => !known.some((each) => each.text === text)),
-      gaps: whole.gaps.filter((gap) => !tried.gaps.includes(gap)),
-    };
+    const found = findDifferences(await readSetup(file, sources), accepted);
+    return { found: found.filter(({ impact }) => impact !== "refused"), gaps: sources.environment.gaps };
   } catch (error) {
     // The trial start reports a zoo.cfg that cannot be read.
     if (error instanceof ConfigError) return { found: [], gaps: [] };

@@ -1,8 +1,12 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { decodeText } from "../../base/decode-text.ts";
 import { ConfigError } from "../../config/config-error.ts";
+import { UNKNOWN, type Variables } from "../../config/environment/assignments.ts";
+import { applyEnvironmentFiles, type HostEnvironment } from "../../config/environment/environment-files.ts";
+import { ignoredSettings } from "../../config/environment/ignored-settings.ts";
+import { jvmFlagsOf } from "../../config/environment/jvm-flags.ts";
 import { jaasFilePath } from "../../config/java-properties.ts";
 import { readTlsStores } from "../../config/jvm-tls.ts";
 import { loadSettings, readFileOnDisk } from "../../config/load.ts";
@@ -10,24 +14,20 @@ import type { LoginSection } from "../../config/login-section.ts";
 import { OptionReader } from "../../config/option-reader.ts";
 import { readJaasSection } from "../../config/resolve/resolve-login.ts";
 import { schema } from "../../config/schema.ts";
-import { splitFlags } from "../../config/settings.ts";
 import { visibleProperties } from "../../config/system-properties.ts";
 import { StoreError } from "../../transport/tls/stores/read-store.ts";
 import { readTlsFiles } from "../../transport/tls/tls-material.ts";
 import { certificatesIn } from "../doctor/config/read-certificates.ts";
 import { matching } from "./difference.ts";
-import { applyAssignments, UNKNOWN, type Variables } from "./environment-file.ts";
 import { type Setup, type StoresInUse, setupOf } from "./setup.ts";
 
 /** The environment of a zoo.cfg. */
 export interface SetupSources {
   readonly variables: Variables;
   readonly nowMs: number;
-  /** The directory with `zookeeper-env.sh` and `java.env`. By default it is that of zoo.cfg. Null skips them. */
-  readonly environmentDir?: string | null | undefined;
+  /** That of a server on this host. Without it, the files beside zoo.cfg are read as copies from another host. */
+  readonly environment?: HostEnvironment;
 }
-
-const FLAG_VARIABLES = ["JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "SERVER_JVMFLAGS", "JVMFLAGS"];
 
 /** The settings that put each family of stores to use. */
 const TLS_USERS = {
@@ -41,18 +41,14 @@ const TLS_USERS = {
  */
 export async function readSetup(file: string, sources: SetupSources): Promise<Setup> {
   const settings = loadSettings(file);
-  const gaps: string[] = [];
-  const { environmentDir = dirname(file) } = sources;
-  const variables = readVariables(environmentDir, sources.variables, gaps);
-  const tokens = FLAG_VARIABLES.flatMap((name) => splitFlags(variables[name])).flatMap((word) => {
+  const { environment = applyEnvironmentFiles(dirname(file), sources.variables, "copy") } = sources;
+  const { variables } = environment;
+  const gaps = [...environment.gaps];
+  const tokens = jvmFlagsOf(variables).flatMap((word) => {
     if (!word.includes(UNKNOWN)) return word;
     // An agent is recognized by its name, even if its directory is unknown.
     if (word.startsWith("-javaagent:") || word.includes("jmxremote.port="))
       return word.replaceAll(UNKNOWN, "…");
-    if (word.startsWith("-D") || word === UNKNOWN)
-      gaps.push(
-        `the flag ${word.split("=")[0]!.replaceAll(UNKNOWN, "…")}, whose value only a shell can compute.`,
-      );
     return [];
   });
   const setup = setupOf(settings, tokens, readFileOnDisk);
@@ -61,23 +57,11 @@ export async function readSetup(file: string, sources: SetupSources): Promise<Se
     ...setup,
     ...readLogins(setup, reader, gaps),
     variables,
+    ignored: [...environment.failures, ...ignoredSettings(file, variables, tokens)],
     stores: await readAllStores(setup, reader, sources.nowMs, gaps),
     configText: await readFile(file, "latin1"),
     gaps,
   };
-}
-
-function readVariables(directory: string | null, provided: Variables, gaps: string[]): Variables {
-  if (directory === null) return provided;
-  let variables: Variables = { ZOOCFGDIR: directory, ...provided };
-  for (const name of ["zookeeper-env.sh", "java.env"]) {
-    const bytes = orGap(gaps, () => readFileOnDisk(join(directory, name)));
-    if (bytes === undefined) continue;
-    const text = decodeText(bytes);
-    if (/^\s*(source|\.)\s/m.test(text)) gaps.push(`the files that ${name} includes.`);
-    variables = applyAssignments(text, variables);
-  }
-  return variables;
 }
 
 function readLogins(setup: Setup, reader: OptionReader, gaps: string[]): Partial<Setup> {

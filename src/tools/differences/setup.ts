@@ -1,5 +1,6 @@
 import type { Config, ConfigNotice, TlsStoresConfig } from "../../config/config.ts";
 import { ConfigError, type ConfigProblem } from "../../config/config-error.ts";
+import type { Variables } from "../../config/environment/assignments.ts";
 import type { LoginSection } from "../../config/login-section.ts";
 import { OptionReader } from "../../config/option-reader.ts";
 import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
@@ -8,7 +9,6 @@ import { allOptions } from "../../config/schema.ts";
 import { type FileSettings, type JvmFlags, parseJvmFlags, type ReadFile } from "../../config/settings.ts";
 import type { CertificateFacts } from "../doctor/config/read-certificates.ts";
 import type { ServerDetails } from "../doctor/live/read-server.ts";
-import type { Variables } from "./environment-file.ts";
 
 /** A key store and its trust store that are in use. */
 export interface StoresInUse extends CertificateFacts {
@@ -35,6 +35,8 @@ export interface Setup {
   /** The hosts of the server lines, without wildcard addresses. */
   readonly memberHosts: readonly string[];
   readonly variables: Variables;
+  /** The settings around zoo.cfg that the server does not apply, as sentences. */
+  readonly ignored: readonly string[];
   /** The JAAS sections that are in use, by name. */
   readonly logins: ReadonlyMap<string, LoginSection>;
   readonly stores: readonly StoresInUse[];
@@ -75,6 +77,7 @@ export function setupOf(
     loadErrors,
     memberHosts: hosts.filter((host) => !isAnyAddress(host)),
     variables: {},
+    ignored: [],
     logins: new Map(),
     stores: [],
     configText: "",

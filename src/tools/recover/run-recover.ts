@@ -32,7 +32,7 @@ import {
 import { choicesOf, lossLines, memberLines, missingIds, setChoiceLines } from "./report-text.ts";
 import { loadSeed } from "./seed.ts";
 import { makeSingleVoter } from "./single-voter.ts";
-import { resolveSources } from "./sources.ts";
+import { resolveSources, type ServerFlags } from "./sources.ts";
 
 /** The options of `menagerie recover`. */
 export interface RecoverCommandOptions extends Partial<KeepOptions> {
@@ -47,13 +47,12 @@ export interface RecoverCommandOptions extends Partial<KeepOptions> {
 /**
  * Shows what the members hold, and carries out the choice in `options` if there is one. Resolves with the exit code.
  *
- * @param flags the flags in `SERVER_JVMFLAGS` and `JVMFLAGS`
  * @throws ToolkitError, ConfigError, DiskError
  */
 export async function runRecover(
   paths: readonly string[],
   options: RecoverCommandOptions,
-  flags: readonly string[],
+  flags: ServerFlags,
   terminal: Terminal,
 ): Promise<number> {
   const isChoice = validate(options);

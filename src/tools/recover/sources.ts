@@ -15,17 +15,19 @@ export interface Sources {
   readonly remote: readonly MemberReport[];
 }
 
+/** The JVM flags of the servers: the same for all, or those of each configuration file. */
+export type ServerFlags = readonly string[] | ((configFile: string) => readonly string[]);
+
 /**
  * Resolves configuration files, data directories and reports. A member's files take precedence over its report, so that
  * every machine can be given all reports.
  *
- * @param flags the flags in `SERVER_JVMFLAGS` and `JVMFLAGS`
  * @throws ToolkitError, ConfigError
  */
 export function resolveSources(
   paths: readonly string[],
   dataLogDir: string | undefined,
-  flags: readonly string[],
+  flags: ServerFlags,
 ): Sources {
   const local: InspectedMember[] = [];
   const remote: MemberReport[] = [];
@@ -44,7 +46,7 @@ export function resolveSources(
       remote.push(...parseReports(text, path));
       continue;
     }
-    const config = loadConfig(path, flags);
+    const config = loadConfig(path, typeof flags === "function" ? flags(path) : flags);
     local.push(localMember(config.files.serverId, config.files.dataDir, config.files.dataLogDir, config));
   }
   if (dataLogDir !== undefined && (local.length !== 1 || local[0]!.config !== undefined))

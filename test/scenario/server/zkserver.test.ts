@@ -475,7 +475,7 @@ describe("an incomplete installation", () => {
   test("without Node", async () => {
     const { code, stderr } = await zkServerWith({ NODE: "no-such-node" }, "start");
     expect(code).toBe(1);
-    expect(stderr).toBe("Error: node could not be found in PATH. Node.js 20.19 or newer is needed.\n");
+    expect(stderr).toMatch(/^Error: node could not be found in PATH\..*\n.*NODE=\S+ in \S+java\.env/);
   });
 });
 

@@ -24,6 +24,7 @@ describe("the environment of the scripts", () => {
     expect(environmentOf(["start"])).toEqual({
       configFile: "/opt/zk/bin/../etc/zookeeper/zoo.cfg",
       serverFlags: [],
+      variables: { ZOOBINDIR: "/opt/zk/bin", USER: "zk", HOSTNAME: "h1" },
       pidFile: null,
       logDir: "/opt/zk/bin/../logs",
       logFile: "zookeeper-zk-server-h1.log",
@@ -49,7 +50,8 @@ describe("the environment of the scripts", () => {
     });
     expect(environment).toEqual({
       configFile: "/etc/zk/prod.cfg",
-      serverFlags: ["-Da=1", "-server", "-Db=2"],
+      variables: expect.objectContaining({ JVMFLAGS: "-Db=2" }),
+      serverFlags: ["-Dzookeeper.datadir.autocreate=false", "-Da=1", "-server", "-Db=2"],
       pidFile: "/run/zk.pid",
       logDir: "/var/log/zk",
       logFile: "zk.log",

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { check } from "../../../src/cli/commands/check.ts";
 import { doctor } from "../../../src/cli/commands/doctor.ts";
+import { applyAssignments, UNKNOWN } from "../../../src/config/environment/assignments.ts";
 import type { Impact } from "../../../src/tools/differences/difference.ts";
-import { applyAssignments, UNKNOWN } from "../../../src/tools/differences/environment-file.ts";
 import { DIFFERENCE_IDS, findDifferences } from "../../../src/tools/differences/find-differences.ts";
 import { readSetup } from "../../../src/tools/differences/read-setup.ts";
 import { HOST_CHECKS } from "../../../src/tools/doctor/config/host-checks.ts";
@@ -87,6 +87,9 @@ const CASES: readonly (readonly [id: string, impact: Impact, files: Files])[] = 
   ["jmx-exporter", "breaks", flags("-javaagent:$LIB/jmx_prometheus_javaagent-1.0.1.jar=7071:zk.yaml")],
   ["jmx-port", "breaks", { "zookeeper-env.sh": "export JMXPORT=9999\n" }],
   ["jmx-port", "breaks", flags("-Dcom.sun.management.jmxremote.port=${JMX_PORT}")],
+  ["ignored-flags", "breaks", { "java.env": "KAFKA_OPTS=-Dzookeeper.sessionRequireClientSASLAuth=true" }],
+  ["ignored-flags", "breaks", { environment: 'JAVA_OPTS="-Xmx1g -Djute.maxbuffer=4000000"' }],
+  ["ignored-flags", "breaks", flags("@DIR/missing.options")],
   ["java-class", "breaks", flags("-Dzookeeper.authProvider.1=com.example.Ldap")],
   ["java-class", "breaks", { cfg: "audit.impl.class=com.example.Audit" }],
   ["login-module", "breaks", jaas("com.example.LdapLoginModule required")],
@@ -178,6 +181,14 @@ describe("check, doctor and migrate plan", () => {
   it.each<[string, Files]>([
     ["nothing special", {}],
     ["local JMX and heap options", flags("-Xmx1g -Dcom.sun.management.jmxremote -XX:+UseG1GC")],
+    [
+      "JAVA_OPTS without a setting of the server",
+      { environment: 'JAVA_OPTS="-Xmx1g -Dfile.encoding=UTF-8"' },
+    ],
+    [
+      "JAVA_OPTS that java.env passes on",
+      { "java.env": "JAVA_OPTS=-Dzookeeper.snapCount=90000\nJVMFLAGS=$JAVA_OPTS" },
+    ],
     ["a disabled JMX port", { "java.env": "JMXPORT=9999\nJMXDISABLE=true" }],
     ["an exporter in a comment", { "java.env": '# JVMFLAGS="-javaagent:jmx_prometheus_javaagent.jar"' }],
     ["Apache's classes", { cfg: "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory" }],
@@ -208,7 +219,7 @@ describe("check, doctor and migrate plan", () => {
 
   it("let the operator accept a loss, but not a startup failure", async () => {
     expect((await verdicts({ "java.env": "JMXPORT=9999" }, ["jmx-port"])).codes).toEqual([0, 1, 0]);
-    expect((await verdicts(flags("-Dzookeeper.snapCount=x"), ["invalid-value"])).codes).toEqual([2, 1, 1]);
+    expect((await verdicts(flags("-Dzookeeper.snapCount=x"), ["invalid-value"])).codes).toEqual([2, 2, 1]);
     expect((await verdicts({}, ["jmx"])).texts[0]).toContain('there is no difference "jmx"');
   });
 

@@ -65,10 +65,13 @@ export const jmxExporter = detector("jmx-exporter", "breaks", (setup) =>
 export const jmxPort = detector("jmx-port", "breaks", (setup) => {
   const { JMXPORT: port, JMXDISABLE: disabled } = setup.variables;
   const fromScript = port && (!disabled || disabled === "false") ? [`JMXPORT=${port}`] : [];
-  return [...fromScript, ...matching(setup, /^com\.sun\.management\.jmxremote\.port=./)].map(
+  return [...fromScript, ...matching(setup, /^com\.sun\.management\.jmxremote\.port=/)].map(
     (line) => `${line} opens a JMX port, which Menagerie does not have. ${USE_PROMETHEUS}`,
   );
 });
+
+/** Settings that another start script would apply. */
+export const ignoredFlags = detector("ignored-flags", "breaks", ({ ignored }) => ignored);
 
 /** The remaining options that only a JVM applies. */
 export const jvmOptions = detector("jvm-options", "note", (setup) =>

@@ -1,5 +1,5 @@
 import { adminCommand, adminServerOff } from "../detectors/admin.ts";
-import { jmxExporter, jmxPort, jvmOptions } from "../detectors/java.ts";
+import { ignoredFlags, jmxExporter, jmxPort, jvmOptions } from "../detectors/java.ts";
 import { byteOrderMark, invalidValue, metricsPortShared, propertyInFile } from "../detectors/settings.ts";
 import { type Difference, whenRejected, whenSet } from "../difference.ts";
 
@@ -77,6 +77,13 @@ export const OPERATOR_ROWS: readonly Difference[] = [
     apache: "applied",
     menagerie: "listed in the log and ignored; `ZK_SERVER_HEAP` limits the heap",
     check: jvmOptions,
+  },
+  {
+    case: "flags in `JAVA_OPTS`, `KAFKA_OPTS` or Debian's `environment` file",
+    apache: "applied by the start scripts of Debian and Kafka, but not by its own",
+    menagerie: "not applied, and named in the log",
+    why: "other programs on the host use the same variables",
+    check: ignoredFlags,
   },
   {
     case: "a JMX exporter (`-javaagent:jmx_prometheus_javaagent.jar`, Jolokia)",

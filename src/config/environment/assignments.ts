@@ -19,7 +19,7 @@ export function applyAssignments(text: string, variables: Variables): Variables 
       if (escaped !== undefined) return escaped === "\n" ? "" : escaped;
       const name = bare ?? braced;
       if (name === undefined) return UNKNOWN;
-      return result.get(name) || (fallback ?? (name.endsWith("FLAGS") ? "" : UNKNOWN));
+      return result.get(name) || (fallback ?? (/(FLAGS|OPTS|OPTIONS)$/.test(name) ? "" : UNKNOWN));
     });
   for (const [, name, plus, written = ""] of text.replace(/\r\n?/g, "\n").matchAll(STATEMENT)) {
     if (name === undefined) continue;
@@ -30,4 +30,16 @@ export function applyAssignments(text: string, variables: Variables): Variables 
     result.set(name, plus ? `${result.get(name) ?? ""}${value}` : value);
   }
   return Object.fromEntries(result);
+}
+
+/** The variables without the words that contain {@link UNKNOWN}. */
+export function knownVariables(variables: Variables): Variables {
+  const known = (value: string): string =>
+    value
+      .split(/\s+/)
+      .filter((word) => !word.includes(UNKNOWN))
+      .join(" ");
+  return Object.fromEntries(
+    Object.entries(variables).map(([name, value]) => [name, value?.includes(UNKNOWN) ? known(value) : value]),
+  );
 }

@@ -1,0 +1,144 @@
+import { existsSync, lstatSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { decodeText } from "../../base/decode-text.ts";
+import { ConfigError } from "../config-error.ts";
+import { applyAssignments, UNKNOWN, type Variables } from "./assignments.ts";
+import { FLAG_VARIABLES } from "./jvm-flags.ts";
+
+/** Names the directory whose files have been applied, by `bin/zkEnv.sh` or here, so that they apply only once. */
+const APPLIED_VARIABLE = "MENAGERIE_ENV_DIR";
+const INSPECTION_TIMEOUT_MS = 10_000;
+
+/**
+ * Why the files are read. `start` runs them, as Apache's scripts do. `inspect` runs only those of root and the current
+ * user, so that a check gives no other user the caller's rights. `copy` is for another host's files, and runs nothing.
+ */
+export type Purpose = "start" | "inspect" | "copy";
+
+/** The variables after `zookeeper-env.sh` and `java.env`. */
+export interface HostEnvironment {
+  /** If a file was not run, {@link UNKNOWN} stands for what only a shell can compute. */
+  readonly variables: Variables;
+  /** What could not be evaluated without running a file. */
+  readonly gaps: readonly string[];
+  /** The lines that the shell could not run, whose settings are lost. */
+  readonly failures: readonly string[];
+  /** Present if a shell has run the files. */
+  readonly umask?: number;
+}
+
+/** The files of a directory that Apache's scripts run, in their order. */
+export function environmentFilesIn(directory: string): string[] {
+  return ["zookeeper-env.sh", "java.env"].map((name) => join(directory, name)).filter(existsSync);
+}
+
+/** Whether the variables already include the files of this directory. */
+export function isApplied(directory: string, variables: Variables): boolean {
+  const applied = variables[APPLIED_VARIABLE];
+  return (
+    applied !== undefined &&
+    [applied, directory].every(existsSync) &&
+    realpathSync(applied) === realpathSync(directory)
+  );
+}
+
+/** The text of a shell file in any encoding, or undefined if it cannot be read. */
+export function shellText(file: string): string | undefined {
+  try {
+    return decodeText(readFileSync(file)).replace(/\r\n?/g, "\n");
+  } catch {
+    return undefined;
+  }
+}
+
+/** Applies the files of a directory to the variables. @throws ConfigError if a file ends the shell at a start */
+export function applyEnvironmentFiles(
+  directory: string,
+  provided: Variables,
+  purpose: Purpose,
+): HostEnvironment {
+  const files = environmentFilesIn(directory);
+  if (files.length === 0 || isApplied(directory, provided) || files.some(isPlanted))
+    return { variables: provided, gaps: [], failures: [] };
+  const variables = { ...provided, ZOOCFGDIR: directory, [APPLIED_VARIABLE]: resolve(directory) };
+  const readable = files.filter((file) => shellText(file) !== undefined);
+  const mayRun = purpose === "start" || (purpose === "inspect" && readable.every(isOwn));
+  const ran = mayRun && process.platform !== "win32" ? run(readable, variables, purpose) : undefined;
+  return ran ?? parse(readable, variables);
+}
+
+function isOwn(file: string): boolean {
+  return [lstatSync(file), statSync(file)].every(({ uid }) => uid === 0 || uid === process.geteuid?.());
+}
+
+/** In a shared directory such as /tmp, any user could have put the file beside a configuration. */
+function isPlanted(file: string): boolean {
+  return !isOwn(file) && (statSync(dirname(file)).mode & 0o1002) === 0o1002;
+}
+
+/** Undefined on a machine without bash. */
+function run(files: readonly string[], variables: Variables, purpose: Purpose): HostEnvironment | undefined {
+  const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
+  const steps = files.map((file) => {
+    const text = shellText(file)!;
+    return text === readFileSync(file, "utf8") ? `. ${quoted(resolve(file))}` : `eval ${quoted(text)}`;
+  });
+  // The script goes through a pipe, because the files may hold passwords and a command line is public.
+  const script = [
+    "set -a",
+    ...steps.map((step) => `${step} </dev/null 3>&-`),
+    "set +aeux; unset IFS",
+    `for zk_name in $(compgen -e); do printf '%s=%s\\0' "$zk_name" "\${!zk_name}" >&3; done`,
+    "umask >&3",
+  ];
+  const isStart = purpose === "start";
+  const { error, output } = process
+    .getBuiltinModule("node:child_process")
+    .spawnSync("bash", ["--norc", "-s"], {
+      input: script.join("\n"),
+      env: variables,
+      encoding: "utf8",
+      stdio: isStart ? ["pipe", 2, 2, "pipe"] : ["pipe", "ignore", "pipe", "pipe"],
+      ...(!isStart && { timeout: INSPECTION_TIMEOUT_MS, killSignal: "SIGKILL" }),
+    });
+  if ((error as NodeJS.ErrnoException | undefined)?.code === "ENOENT") return undefined;
+  const entries = (output?.[3] ?? "").split("\0");
+  const umask = Number.parseInt(entries.pop()!, 8);
+  const names = files.join(" or ");
+  if (Number.isNaN(umask)) {
+    const reason = `${names} exits or hangs before its end`;
+    if (isStart) throw new ConfigError([{ reason, advice: "Run it with bash -x to see where" }]);
+    return { ...parse(files, variables), failures: [`${reason}, so the server would not start.`] };
+  }
+  // The rest of bash's message can quote a password.
+  const errors = (output[2] ?? "").matchAll(
+    /: (line \d+): .*?(syntax error|unexpected EOF|command not found|No such file|Permission denied)/g,
+  );
+  return {
+    variables: Object.fromEntries(entries.map((entry) => entry.split(/=(.*)/s, 2))),
+    gaps: [],
+    failures: [...errors].map(
+      ([, line, cause]) => `bash cannot run ${line} of ${names} (${cause}). Correct that line.`,
+    ),
+    umask,
+  };
+}
+
+function parse(files: readonly string[], provided: Variables): HostEnvironment {
+  let variables = provided;
+  const gaps: string[] = [];
+  for (const file of files) {
+    const text = shellText(file)!;
+    const code = text.replace(/^\s*#.*/gm, "");
+    if (/(^|;|&&|\|\||\bthen)\s*(source|\.)\s/m.test(code)) gaps.push(`the files that ${file} includes.`);
+    if (/^\s*(if|case)\s|&&|\|\|/m.test(code))
+      gaps.push(`the conditions in ${file}: every assignment was counted.`);
+    variables = applyAssignments(text, variables);
+  }
+  for (const flag of FLAG_VARIABLES.flatMap((name) => variables[name]?.split(/\s+/) ?? []))
+    if (flag === UNKNOWN || (flag.startsWith("-D") && flag.includes(UNKNOWN)))
+      gaps.push(
+        `the flag ${flag.split("=")[0]!.replaceAll(UNKNOWN, "…")}, whose value only a shell can compute.`,
+      );
+  return { variables, gaps, failures: [] };
+}

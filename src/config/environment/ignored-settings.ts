@@ -1,0 +1,77 @@
+import { dirname, join } from "node:path";
+import { JVM_TLS_PROPERTIES } from "../jvm-tls.ts";
+import { isFamilyKey } from "../known-keys.ts";
+import { loadSettings } from "../load.ts";
+import { allOptions } from "../schema.ts";
+import { parseJvmFlags } from "../settings.ts";
+import { applyAssignments, UNKNOWN, type Variables } from "./assignments.ts";
+import { environmentFilesIn, isApplied, shellText } from "./environment-files.ts";
+import { FLAG_VARIABLES, flagFileOf, splitQuoted } from "./jvm-flags.ts";
+
+/** The variables through which other start scripts, such as Debian's and Kafka's, pass flags to the JVM. */
+const FOREIGN_VARIABLE =
+  /^(?!.*CLIENT)(JAVA|JVM|KAFKA|ZOO|ZK|SERVER|EXTRA|PULSAR)\w*(OPTS|OPTIONS|ARGS|FLAGS)$/;
+
+/**
+ * One sentence for each place with settings that another start script would apply, and this server does not. They name
+ * no values, which may be secret.
+ * @param flags those that are in effect
+ * @throws ConfigError if the configuration file cannot be read
+ */
+export function ignoredSettings(
+  configFile: string | null,
+  variables: Variables,
+  flags: readonly string[],
+): string[] {
+  const found = flags.flatMap((flag) => flagFileOf(flag) ?? []).map(unreadable);
+  const report = (source: Variables, file?: string): void => {
+    for (const [name, text] of Object.entries(source)) {
+      if (FLAG_VARIABLES.includes(name) ? file === undefined : !FOREIGN_VARIABLE.test(name)) continue;
+      const lost = lostFlags(splitQuoted(text), flags, configFile);
+      if (lost.length > 0)
+        found.push(
+          `${name}${file === undefined ? "" : ` in ${file}`} is not applied, so the server runs without ${lost.join(" ")}. ` +
+            "Move the flags to SERVER_JVMFLAGS in the java.env of the configuration directory.",
+        );
+    }
+  };
+  report(variables);
+  for (const directory of new Set([configFile && dirname(configFile), variables.ZOOCFGDIR])) {
+    if (!directory) continue;
+    for (const file of environmentFilesIn(directory)) {
+      const text = shellText(file);
+      if (text === undefined) found.push(unreadable(file));
+      else if (!isApplied(directory, variables)) report(applyAssignments(text, {}), file);
+    }
+    // Debian's service reads these two.
+    const defaults = /^\/etc\/zookeeper(\/|$)/.test(directory) ? ["/etc/default/zookeeper"] : [];
+    for (const file of [join(directory, "environment"), ...defaults])
+      report(applyAssignments(shellText(file) ?? "", {}), file);
+  }
+  return [...new Set(found)];
+}
+
+function unreadable(file: string): string {
+  return `${file} cannot be read, so its settings are not applied. Let the server's user read it.`;
+}
+
+/** The names of the wanted flags that would change the server, and that nothing else sets. */
+function lostFlags(wanted: readonly string[], flags: readonly string[], configFile: string | null): string[] {
+  const { properties, ignored } = parseJvmFlags(wanted);
+  const inEffect = parseJvmFlags(flags).properties;
+  const lost = [...properties].filter(([name, value]) => {
+    const key = name.replace(/^zookeeper\./, "");
+    const isRead =
+      isFamilyKey(key) ||
+      JVM_TLS_PROPERTIES.includes(name) ||
+      allOptions().some(({ effect, properties }) => effect.kind !== "none" && properties.includes(name));
+    const isSet = value.includes(UNKNOWN) ? inEffect.has(name) : inEffect.get(name) === value;
+    // A key of the file overrides the property in Apache too.
+    return isRead && !isSet && !(configFile !== null && loadSettings(configFile).has(key));
+  });
+  const agents = ignored.filter((flag) => flag.startsWith("-javaagent:") && !flags.includes(flag));
+  return [
+    ...lost.map(([name]) => `-D${name}`),
+    ...agents.map((flag) => flag.split("=")[0]!.replaceAll(UNKNOWN, "…")),
+  ];
+}

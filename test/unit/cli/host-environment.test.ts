@@ -1,0 +1,108 @@
+import { chownSync, existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { privateTmpWarning } from "../../../src/cli/private-tmp.ts";
+import { hostEnvironment, inspectHost } from "../../../src/cli/script-environment.ts";
+import { ignoredSettings } from "../../../src/config/environment/ignored-settings.ts";
+import { jvmFlagsOf } from "../../../src/config/environment/jvm-flags.ts";
+import { configFromEntries } from "../../../src/config/load.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { SAVED } from "../../support/repository/saved-text.ts";
+import { temporaryDirectory } from "../../support/servers/test-server.ts";
+
+function host(files: Readonly<Record<string, string | Uint8Array>>): { directory: string; file: string } {
+  const directory = temporaryDirectory("it's a host");
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  for (const [name, text] of Object.entries({
+    "zoo.cfg": `dataDir=${directory}\nclientPort=2181\n`,
+    ...files,
+  })) {
+    mkdirSync(dirname(join(directory, name)), { recursive: true });
+    writeFileSync(join(directory, name), text);
+  }
+  return { directory, file: join(directory, "zoo.cfg") };
+}
+
+test("runs both files in order, with their conditions and includes, and only once", () => {
+  const { file } = host({
+    "zookeeper-env.sh": 'set -eu\necho noise\nJVMFLAGS="$JVMFLAGS -Db=$(echo 2)"\numask 027',
+    "java.env": 'if false; then JVMFLAGS=-Dnever; fi\n. "$ZOOCFGDIR/more"',
+    more: 'JVMFLAGS+=" -Dc=3"',
+  });
+  const { environment, flags } = inspectHost(file, { JVMFLAGS: "-Da=1" });
+  expect(flags).toEqual(["-Da=1", "-Db=2", "-Dc=3"]);
+  expect(environment).toMatchObject({ gaps: [], failures: [], umask: 0o027 });
+  expect(inspectHost(file, environment.variables).flags).toEqual(flags);
+});
+
+test.each(Object.entries(SAVED))("reads java.env: %s", (_, save) => {
+  expect(inspectHost(host({ "java.env": save('JVMFLAGS="-Done=bär"\n') }).file, {}).flags).toEqual([
+    "-Done=bär",
+  ]);
+});
+
+test("an inspection does not run another user's file", () => {
+  const { file, directory } = host({ "java.env": 'JVMFLAGS=-Da=1\n: >"$ZOOCFGDIR/ran"' });
+  if (process.geteuid!() === 0) chownSync(join(directory, "java.env"), 4242, 0);
+  const user = vi.spyOn(process as Required<typeof process>, "geteuid").mockReturnValue(4243);
+  onTestFinished(() => user.mockRestore());
+  expect(inspectHost(file, {}).flags).toEqual(["-Da=1"]);
+  expect(existsSync(join(directory, "ran"))).toBe(false);
+});
+
+test.each(["exit 0", 'JVMFLAGS="-Da=s3cr3t', ". /no/such/file"])(
+  "check --strict fails for %s",
+  async (text) => {
+    const { code, err } = await runMenagerie(["check", "--strict", host({ "java.env": text }).file]);
+    expect([code, err]).toEqual([2, expect.stringContaining("java.env")]);
+  },
+);
+
+test("a file that exits prevents the start", () => {
+  expect(() => hostEnvironment({ configName: host({ "java.env": "exit 1" }).file }, {}, "start")).toThrow(
+    "exits",
+  );
+});
+
+test("adds the JVM's own variables and files in its order", () => {
+  const { directory } = host({ options: "# -Dno=1\n-Dfile='a # b'\n" });
+  const variables = {
+    _JAVA_OPTIONS: "-D5",
+    JVMFLAGS: "-D4",
+    SERVER_JVMFLAGS: "-D3",
+    JDK_JAVA_OPTIONS: `"@${directory}/options"`,
+    JAVA_TOOL_OPTIONS: '-D1="x y"',
+  };
+  expect(jvmFlagsOf(variables)).toEqual(["-D1=x y", "-Dfile=a # b", "-D3", "-D4", "-D5"]);
+});
+
+test("names the file beside zoo.cfg if the configuration directory has its own, and no value", () => {
+  const { file, directory } = host({
+    "conf/java.env": "",
+    "java.env": "JVMFLAGS=-Dzookeeper.ssl.keyStore.password=s3cr3t",
+  });
+  const { environment, flags } = inspectHost(file, { ZOOCFGDIR: join(directory, "conf") });
+  expect(ignoredSettings(file, environment.variables, flags)).toEqual([
+    expect.stringMatching(/java\.env .* -Dzookeeper\.ssl\.keyStore\.password\. /),
+  ]);
+});
+
+test("warns of data in systemd's private /tmp", () => {
+  const mounts = (): string =>
+    "91 80 8:1 /tmp/systemd-private-1-zookeeper.service-a/tmp /tmp rw - ext4 /dev/sda1 rw";
+  const files = { dataDir: "/var/lib/zk", dataLogDir: "/tmp/zk" };
+  expect(privateTmpWarning(files, mounts)).toContain("/tmp/zk");
+  expect(privateTmpWarning(files, () => "")).toBeUndefined();
+  expect(privateTmpWarning({ ...files, dataLogDir: "/tmpfs" }, mounts)).toBeUndefined();
+});
+
+test.each([
+  ['"s3://bucket/zk"', "s3://bucket/zk"],
+  ["'/mnt/my backups'", "/mnt/my backups"],
+  ["~/backups", "~/backups"],
+  ["s3:bucket", "s3:bucket"],
+])("backup.to=%s means %s, with a warning", (written, location) => {
+  const { backup, notices } = configFromEntries({ dataDir: "/d", clientPort: "1", "backup.to": written });
+  expect(backup.location).toBe(location);
+  expect(notices).toContainEqual(expect.objectContaining({ level: "warn", key: "backup.to" }));
+});
