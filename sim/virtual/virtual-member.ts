@@ -5,6 +5,7 @@ import type { Database } from "../../src/core/tree/database.ts";
 import type { Peer } from "../../src/core/zab/peer.ts";
 import type { TransferResult } from "../../src/core/zab/transfer/transfer-result.ts";
 import type { SessionId } from "../../src/protocol/session-id.ts";
+import type { SetAsideWatch } from "../../src/server/disk/set-aside-watch.ts";
 import { prepareMember } from "../../src/server/ensemble/member-start.ts";
 import type { FeedLimits } from "../../src/server/feed/limits.ts";
 import { awaitMembership } from "../../src/server/joining/await-membership.ts";
@@ -62,6 +63,7 @@ export class VirtualMember {
   /** The state machine of the running process, as captured by {@link hookPeers}. */
   peer: Peer | undefined;
   #server: ServerRun | undefined;
+  #setAside: SetAsideWatch | undefined;
   #isExpected = false;
   #isStopping = false;
   #crash: CrashKind = "torn";
@@ -186,7 +188,10 @@ export class VirtualMember {
           rng: createPrng(this.#rng.uint32()),
           log: { ...log, debug: () => {} },
           network: attached,
-          prepareMember,
+          prepareMember: (...[config, ports, storage]: Parameters<typeof prepareMember>) => {
+            this.#setAside = storage.setAside;
+            return prepareMember(config, ports, storage);
+          },
           modules: loadedModules(this.#options.feedLimits),
           maintainsHistory: false,
           listen: listenOn(attached),
@@ -279,7 +284,7 @@ export class VirtualMember {
     if (this.#process === undefined) return false;
     this.#process.kill();
     this.#process = undefined;
-    this.peer = this.#server = undefined;
+    this.peer = this.#server = this.#setAside = undefined;
     this.#options.world.see({ kind: "ended", server: this.sid });
     return true;
   }
@@ -299,7 +304,17 @@ export class VirtualMember {
     return counterMax === undefined ? config : { ...config, ensemble: { ...config.ensemble, counterMax } };
   }
 
+  /** Set-aside advances by disk operations, so it is checked at each of them. */
+  #checkSetAside(): void {
+    try {
+      this.#setAside?.checkInvariants();
+    } catch (error) {
+      this.#options.world.see({ kind: "failed", server: this.sid, reason: String(error), isExpected: false });
+    }
+  }
+
   #diskDelay(isSlow: boolean): Promise<void> {
+    this.#checkSetAside();
     const ms = isSlow ? this.#rng.below(3) + this.diskSlowerByMs : 0;
     return ms === 0 ? Promise.resolve() : (this.#process?.wait(ms) ?? new Promise(() => {}));
   }

@@ -2,10 +2,10 @@ import { Buffer } from "node:buffer";
 import type { Clock, Disk } from "../base/ports.ts";
 import { HistoryReader } from "../history/history-reader.ts";
 import { type ServerDirectories, versionDirectories } from "../storage/directory/data-directory.ts";
-import { installNames, logNames, snapshotNames } from "../storage/directory/file-names.ts";
+import { logNames, snapshotNames } from "../storage/directory/file-names.ts";
 import { BackupRejectedError } from "./backup-rejected-error.ts";
 import { checkpointOf } from "./checkpoint.ts";
-import { loadDirectory, markedDamage } from "./load-directory.ts";
+import { loadDirectory, markedDamage, rejectPendingInstall } from "./load-directory.ts";
 import { namesIn } from "./locations/disk-streams.ts";
 import { encodeSnapshot } from "./snapshot-stream.ts";
 import { loggedTxns, type Source } from "./source.ts";
@@ -28,8 +28,7 @@ export async function directorySource(
   const { snapDir, logDir } = versionDirectories({ dataDir, dataLogDir });
   const names = await namesIn(disk, snapDir);
   const reject = (problem: string) => new BackupRejectedError("usage", `${snapDir} ${problem}`);
-  if (installNames(names).length > 0)
-    throw reject("is being replaced by a snapshot: let its server finish that");
+  rejectPendingInstall(snapDir, names);
   if (snapshotNames(names).length === 0) throw reject("has no snapshot: name the dataDir of a server");
   // A backup of the snapshot alone would silently lack all recent writes. Known damage is reported instead.
   const lacksLog = dataLogDir === undefined && logNames(names).length === 0;

@@ -5,16 +5,23 @@ import { decodeTxn } from "../protocol/txn.ts";
 import { follows, nextZxid, type Zxid, zxidText } from "../protocol/zxid.ts";
 import type { VersionDirectories } from "../storage/directory/data-directory.ts";
 import { EpochFiles } from "../storage/directory/epoch-files.ts";
-import { type LogName, logNames, pathIn } from "../storage/directory/file-names.ts";
+import {
+  installNames,
+  type LogName,
+  logNames,
+  pathIn,
+  snapshotNames,
+} from "../storage/directory/file-names.ts";
 import { COMMITTED, recordedCommit } from "../storage/directory/safety-record.ts";
 import { filesFrom, findRecord } from "../storage/log/log-reader.ts";
 import { type ReplayOptions, replayLog } from "../storage/recovery/log-replay.ts";
 import { loadNewestSnapshot, type SkippedSnapshot } from "../storage/recovery/snapshot-load.ts";
 import { StartRejectedError } from "../storage/start-rejected-error.ts";
-import { damaged } from "./backup-rejected-error.ts";
+import { BackupRejectedError, damaged } from "./backup-rejected-error.ts";
 import { databaseOptions, FIELD_BYTES_MAX } from "./snapshot-stream.ts";
 
 const LOG_DAMAGE = ["log-corrupt", "log-gap", "log-order"];
+const ATTEMPTS_MAX = 3;
 
 /** What could be read from a data directory. */
 export interface LoadedDirectory {
@@ -25,11 +32,46 @@ export interface LoadedDirectory {
 
 /**
  * Loads the newest readable snapshot and as much of the log as is readable. A server may be writing meanwhile.
+ * If a sync or a purge removes the newest files during the load, the result proves nothing, and the load is repeated.
  *
  * @param warn called for defects that lose nothing
  * @throws BackupRejectedError if no snapshot is readable, StartRejectedError for a newer format, DiskError
  */
 export async function loadDirectory(
+  disk: Disk,
+  directories: VersionDirectories,
+  warn: (text: string) => void,
+): Promise<LoadedDirectory> {
+  const { snapDir, logDir } = directories;
+  const list = async (): Promise<string[]> => {
+    const names = await disk.list(snapDir);
+    rejectPendingInstall(snapDir, names);
+    return logDir === snapDir ? names : [...names, ...(await disk.list(logDir))];
+  };
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    const before = await list();
+    const loading = loadOnce(disk, directories, warn);
+    await Promise.allSettled([loading]);
+    const after = await list();
+    const newest = [snapshotNames(before)[0], logNames(before).at(-1)];
+    if (newest.every((file) => file === undefined || after.includes(file.name))) return await loading;
+  }
+  throw new BackupRejectedError(
+    "usage",
+    `${snapDir} changes too quickly to be read: back its server up with --admin`,
+  );
+}
+
+/** During a snapshot install, the remaining files could pass for an older state. */
+export function rejectPendingInstall(snapDir: string, names: readonly string[]): void {
+  if (installNames(names).length > 0)
+    throw new BackupRejectedError(
+      "usage",
+      `${snapDir} is being replaced by a snapshot: let its server finish that`,
+    );
+}
+
+async function loadOnce(
   disk: Disk,
   { snapDir, logDir }: VersionDirectories,
   warn: (text: string) => void,

@@ -38,7 +38,7 @@ export class BackgroundServices {
   /** Starts the services that the configuration enables. */
   async start(): Promise<void> {
     const { config, ports, storage, metrics, history, timeline } = this.#context;
-    this.#stoppers.push(startPurges(config.storage, ports, storage.directory));
+    this.#stoppers.push(startPurges(config.storage, ports, storage.directory, storage.owner));
     this.#stoppers.push(storage.setAside.start(ports.measureDisk));
     if (ports.measureDisk !== undefined) {
       const directories = [config.files.dataDir, config.files.dataLogDir];

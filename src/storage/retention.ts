@@ -1,8 +1,9 @@
 import { Buffer } from "node:buffer";
-import { type Disk, DiskError } from "../base/ports.ts";
+import { DiskError } from "../base/ports.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { readPart } from "./directory/file-chunks.ts";
 import { type LogName, logNames, pathIn, type SnapshotName, snapshotNames } from "./directory/file-names.ts";
+import { unlessMissing } from "./disk-errors.ts";
 import {
   LOG_HEADER_BYTES,
   PAYLOAD_BYTES_MIN,
@@ -28,6 +29,9 @@ export interface KeptHistory {
   readonly nowMs: number;
 }
 
+/** Runs one deletion of a purge while nothing else changes the directory. It rejects if the plan is out of date. */
+export type Deletion = <T>(step: () => Promise<T>) => Promise<T>;
+
 export interface PurgeOptions extends ServerFiles {
   /** `autopurge.snapRetainCount`, at least 3. */
   readonly snapRetainCount: number;
@@ -52,25 +56,29 @@ export interface Purged {
  * A snapshot counts only after it has been read in full and its checksums verified. Apache checks just the last five
  * bytes, and so can delete the last valid snapshot.
  */
-export async function purge(options: PurgeOptions): Promise<Purged> {
-  const { disk, directory } = options;
+export async function purge(options: PurgeOptions, deletion: Deletion = (step) => step()): Promise<Purged> {
+  const { disk, directory, nowMs } = options;
   const { snapDir, logDir } = directory;
   const count = Math.max(SNAP_RETAIN_COUNT_MIN, options.snapRetainCount);
-  const expired = options.nowMs === undefined ? [] : await purgeSets(options, options.nowMs);
+  const expired = nowMs === undefined ? [] : await deletion(() => purgeSets(options, nowMs));
+  // Logs are listed first, because those that follow a snapshot install must not be compared with the old snapshots.
+  const logs = logNames(await disk.list(logDir));
   const snapshots = snapshotNames(await disk.list(snapDir));
   const { oldest: needed, damaged } = await findOldestKept(options, snapshots, count);
   if (needed === undefined) return { removed: expired, damaged };
-  const logs = logNames(await disk.list(logDir));
   const oldest = await oldestForHistory(options, snapshots, logs, needed);
 
   const snapshotsToDelete = snapshots.filter((snapshot) => snapshot.zxid < oldest).reverse();
   const logsToDelete = logs.slice(0, logs.length - filesFrom(logs, oldest).length);
+  const removed = [...expired];
+  const removeAll = async (folder: string, files: readonly { name: string }[]): Promise<void> => {
+    for (const path of files.map(({ name }) => pathIn(folder, name)))
+      await deletion(() => disk.remove(path).then(() => removed.push(path), unlessMissing));
+    if (files.length > 0) await disk.syncDirectory(folder);
+  };
   // Delete snapshots before logs, oldest first, so that a crash never leaves a snapshot without its log.
-  const removed = [
-    ...expired,
-    ...(await removeAll(disk, snapDir, snapshotsToDelete)),
-    ...(await removeAll(disk, logDir, logsToDelete)),
-  ];
+  await removeAll(snapDir, snapshotsToDelete);
+  await removeAll(logDir, logsToDelete);
   return { removed, damaged };
 }
 
@@ -86,11 +94,12 @@ async function findOldestKept(
   const damaged: string[] = [];
   const intact: SnapshotName[] = [];
   for (const snapshot of snapshots) {
+    const path = pathIn(options.directory.snapDir, snapshot.name);
     if (await isIntact(options, snapshot)) intact.push(snapshot);
-    else damaged.push(pathIn(options.directory.snapDir, snapshot.name));
+    else if ((await options.disk.size(path)) !== undefined) damaged.push(path);
     if (intact.length === count) break;
   }
-  const isEnough = intact.length === count || damaged.length === 0;
+  const isEnough = intact.length === Math.min(count, snapshots.length);
   return { oldest: isEnough ? intact.at(-1)?.zxid : undefined, damaged };
 }
 
@@ -131,7 +140,10 @@ async function oldestForHistory(
 /** Whether the first txn of a log file is stamped `timeMs` or earlier. */
 async function beginsBy({ disk, directory }: ServerFiles, log: LogName, timeMs: number): Promise<boolean> {
   const path = pathIn(directory.logDir, log.name);
-  const header = await readPart(disk, path, LOG_HEADER_BYTES + RECORD_HEAD_BYTES, PAYLOAD_BYTES_MIN);
+  const header = await readPart(disk, path, LOG_HEADER_BYTES + RECORD_HEAD_BYTES, PAYLOAD_BYTES_MIN).catch(
+    unlessMissing,
+  );
+  if (header === undefined) return false;
   const bytes = Buffer.concat([header], PAYLOAD_BYTES_MIN);
   return payloadZxid(bytes) === log.zxid && timeOf({ bytes }) <= timeMs;
 }
@@ -144,15 +156,4 @@ async function isIntact({ disk, directory }: ServerFiles, snapshot: SnapshotName
     if (error instanceof DiskError || error instanceof NewerSnapshotError) return false;
     throw error;
   }
-}
-
-async function removeAll(
-  disk: Disk,
-  directory: string,
-  files: readonly { name: string }[],
-): Promise<string[]> {
-  const paths = files.map(({ name }) => pathIn(directory, name));
-  for (const path of paths) await disk.remove(path);
-  if (paths.length > 0) await disk.syncDirectory(directory);
-  return paths;
 }

@@ -4,6 +4,7 @@ import { JuteError } from "../../protocol/jute-reader.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { readAt } from "../../storage/directory/file-chunks.ts";
 import { logNames, pathIn } from "../../storage/directory/file-names.ts";
+import { unlessMissing } from "../../storage/disk-errors.ts";
 import {
   endOf,
   LOG_HEADER_BYTES,
@@ -49,12 +50,14 @@ export class LogIndex {
   }
 
   /**
-   * The segments of the intact part of a log file. Missing indexes are built.
+   * The segments of the intact part of a log file, or none if it has just been purged. Missing indexes are built.
    *
    * @param pace passed by background work, which skips a segment that is still growing
    */
   async segments(logName: string, isNewest: boolean, pace?: Pace): Promise<Segment[]> {
-    const log = await this.#open(logName);
+    const { disk, directory } = this.#files;
+    const log = await disk.openRead(pathIn(directory.logDir, logName)).catch(unlessMissing);
+    if (log === undefined) return [];
     const found: Segment[] = [];
     try {
       for (let start = LOG_HEADER_BYTES; found.at(-1)?.isFollowed !== false; ) {

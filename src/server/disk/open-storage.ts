@@ -17,6 +17,7 @@ import type { DataRepair } from "../ensemble/repair/data-repair.ts";
 import { recoverMember } from "../ensemble/repair/recover-member.ts";
 import type { HostPorts } from "../host-ports.ts";
 import type { ModulePorts } from "../lazy-modules.ts";
+import { DirectoryOwner } from "./directory-owner.ts";
 import { purgeIfNearlyFull } from "./purge-schedule.ts";
 import { SetAsideWatch } from "./set-aside-watch.ts";
 import { StorageFactory, type StorageObserver } from "./storage-factory.ts";
@@ -25,6 +26,7 @@ import { StorageFactory, type StorageObserver } from "./storage-factory.ts";
 export interface OpenStorage {
   readonly storageFactory: StorageFactory;
   readonly directory: DataDirectory;
+  readonly owner: DirectoryOwner;
   readonly recovered: Omit<Recovered<Database>, "target">;
   /** The recovered database. It must not be read after {@link releaseDatabase}. */
   readonly database: Database;
@@ -57,7 +59,8 @@ export async function openStorage(
     const { recovered, repair } = config.ensemble.isDistributed
       ? await recoverMember(config, ports, storageFactory, directory)
       : { recovered: await storageFactory.recover(directory), repair: undefined };
-    const setAside = new SetAsideWatch({ disk: ports.disk, directory }, ports);
+    const owner = new DirectoryOwner();
+    const setAside = new SetAsideWatch({ disk: ports.disk, directory }, ports, owner);
     await setAside.load();
     await purgeIfNearlyFull(config.storage, ports, directory);
     const logs = logNames(await ports.disk.list(directory.logDir));
@@ -66,6 +69,7 @@ export async function openStorage(
     return {
       storageFactory,
       directory,
+      owner,
       recovered: facts,
       repair,
       logStarts: logs.map(({ zxid }) => zxid).filter((zxid) => zxid <= facts.lastZxid),

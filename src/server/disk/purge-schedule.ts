@@ -4,6 +4,7 @@ import type { StorageConfig } from "../../config/config.ts";
 import type { DataDirectory } from "../../storage/directory/data-directory.ts";
 import { purge as purgeDirectory } from "../../storage/retention.ts";
 import type { HostPorts } from "../host-ports.ts";
+import { DirectoryOwner } from "./directory-owner.ts";
 
 /** How often `history.keep` is enforced if `autopurge.purgeInterval` is not set. */
 const HISTORY_PURGE_INTERVAL_MS = 3_600_000;
@@ -13,8 +14,9 @@ export function startPurges(
   config: StorageConfig,
   ports: HostPorts,
   directory: DataDirectory,
+  owner: DirectoryOwner,
 ): () => Promise<void> {
-  return startPurgeSchedule(purgesOf(config, ports, directory));
+  return startPurgeSchedule(purgesOf(config, ports, directory, owner));
 }
 
 /** Whether the configuration lets the server delete old files. */
@@ -22,13 +24,13 @@ export function purges({ purgeIntervalMs, historyKeep }: StorageConfig): boolean
   return purgeIntervalMs > 0 || historyKeep !== null;
 }
 
-/** Runs the configured purge once, if there is one. Resolves with whether it has deleted anything. */
+/** Runs the configured purge once, before the server starts. Resolves with whether it has deleted anything. */
 export async function purgeNow(
   config: StorageConfig,
   ports: HostPorts,
   directory: DataDirectory,
 ): Promise<boolean> {
-  return purges(config) && purgeOnce(purgesOf(config, ports, directory));
+  return purges(config) && purgeOnce(purgesOf(config, ports, directory, new DirectoryOwner()));
 }
 
 /** The first scheduled purge runs while the server serves. On a nearly full disk, a write could fail before it ends. */
@@ -47,6 +49,7 @@ function purgesOf(
   config: StorageConfig,
   { disk, clock, timer, log }: HostPorts,
   directory: DataDirectory,
+  owner: DirectoryOwner,
 ): PurgeScheduleOptions {
   const { purgeIntervalMs, purgeRetainCount: snapRetainCount, historyKeep } = config;
   const history = () => (historyKeep === null ? undefined : { ...historyKeep, nowMs: clock.now().wallMs });
@@ -55,7 +58,12 @@ function purgesOf(
     log,
     intervalMs: purgeIntervalMs || (historyKeep === null ? 0 : HISTORY_PURGE_INTERVAL_MS),
     purge: () =>
-      purgeDirectory({ disk, directory, snapRetainCount, history: history(), nowMs: clock.now().wallMs }),
+      owner.cleanUp((deletion) =>
+        purgeDirectory(
+          { disk, directory, snapRetainCount, history: history(), nowMs: clock.now().wallMs },
+          deletion,
+        ),
+      ),
   };
 }
 

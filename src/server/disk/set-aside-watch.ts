@@ -1,10 +1,12 @@
 import { NEXT_STEPS } from "../../admin/safety-report.ts";
+import { invariant } from "../../base/invariant.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { pathIn, snapshotNames } from "../../storage/directory/file-names.ts";
 import { listSets, type ServerFiles, SetAside } from "../../storage/set-aside/set-aside.ts";
 import { type SetFiles, setName } from "../../storage/set-aside/set-names.ts";
 import { isExpendable, surplusSets } from "../../storage/set-aside/set-retention.ts";
 import type { MeasureDisk, ServicePorts } from "../host-ports.ts";
+import type { DirectoryOwner } from "./directory-owner.ts";
 
 const CHECK_INTERVAL_MS = 1000;
 /** Expendable sets are deleted once a disk has less room than two snapshots and this, or a tenth of a small disk. */
@@ -24,15 +26,19 @@ export interface DoubtfulSet {
 export class SetAsideWatch {
   readonly #files: ServerFiles;
   readonly #ports: ServicePorts;
+  readonly #owner: DirectoryOwner;
   #sets: readonly SetFiles[] = [];
   #doubtful: readonly DoubtfulSet[] = [];
   #measure: MeasureDisk | undefined;
   #isStarted = false;
   #cancel: (() => void) | undefined;
-  /** Checks and changes run one at a time, so that a check never sees a set in the making. */
-  #running: Promise<unknown> = Promise.resolve();
+  /** The set that is being created. */
+  #creating: string | undefined;
+  /** The set that is being deleted. */
+  #deleting: SetFiles | undefined;
 
-  constructor(files: ServerFiles, ports: ServicePorts) {
+  constructor(files: ServerFiles, ports: ServicePorts, owner: DirectoryOwner) {
+    this.#owner = owner;
     this.#files = files;
     this.#ports = ports;
   }
@@ -54,28 +60,39 @@ export class SetAsideWatch {
     return async () => {
       this.#isStarted = false;
       this.#cancel?.();
-      await this.#running;
+      await this.#owner.exclusively(async () => {});
     };
   }
 
-  /** Runs work that may set files aside, then reports its set and deletes the surplus ones. */
-  change(work: (set: SetAside) => Promise<void>): Promise<void> {
-    return this.#inTurn(async () => {
-      const { clock, log } = this.#ports;
-      const name = setName("dropped", clock.now().wallMs, this.#sets);
-      await work(new SetAside(this.#files, name));
-      await this.#refresh();
-      if (this.#sets.some((set) => set.name === name && isExpendable(set)))
-        log.info({ files: `${name}.*` }, "the previous history of this server is set aside in version-2");
-      for (const set of await surplusSets(this.#files, this.#sets)) await this.#remove(set);
-      this.#schedule(0);
+  /** Runs work that may set files aside, then reports its set and deletes the surplus ones. Call it as the owner. */
+  async change(work: (set: SetAside) => Promise<void>): Promise<void> {
+    const { clock, log } = this.#ports;
+    const name = setName("dropped", clock.now().wallMs, this.#sets);
+    this.#creating = name;
+    await work(new SetAside(this.#files, name)).finally(() => {
+      this.#creating = undefined;
     });
+    await this.#refresh();
+    if (this.#sets.some((set) => set.name === name && isExpendable(set)))
+      log.info({ files: `${name}.*` }, "the previous history of this server is set aside in version-2");
+    for (const set of await surplusSets(this.#files, this.#sets)) await this.#remove(set);
+    this.#schedule(0);
   }
 
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#running.then(work);
-    this.#running = done.catch(() => undefined);
-    return done;
+  /** For the simulator and the tests. A server never calls it. */
+  checkInvariants(): void {
+    const [creating, deleting] = [this.#creating, this.#deleting];
+    const namesOf = (sets: readonly { name: string }[]): string => sets.map(({ name }) => name).join();
+    const doubtful = this.#sets.filter(({ state }) => state === "doubtful");
+    invariant(namesOf(this.#doubtful) === namesOf(doubtful), "the reported sets are not the doubtful ones");
+    invariant(
+      deleting === undefined || isExpendable(deleting),
+      "a set that only an operator may delete is being deleted",
+    );
+    if (creating === undefined) return;
+    invariant(deleting === undefined, "a set is being deleted while another is being created");
+    const isNewest = this.#sets.every(({ kind, name }) => kind !== "dropped" || name < creating);
+    invariant(isNewest, "an incomplete set is listed, or is not the newest");
   }
 
   #schedule(delayMs: number): void {
@@ -85,7 +102,8 @@ export class SetAsideWatch {
     if (!this.#isStarted || !isNeeded) return;
     this.#cancel = this.#ports.timer.after(delayMs, () => {
       // A failing disk stops the server at its next write, with a better message than this check could give.
-      void this.#inTurn(() => this.#check())
+      void this.#owner
+        .exclusively(() => this.#check())
         .catch(() => undefined)
         .then(() => this.#schedule(CHECK_INTERVAL_MS));
     });
@@ -120,19 +138,23 @@ export class SetAsideWatch {
   }
 
   async #remove(set: SetFiles): Promise<void> {
-    await new SetAside(this.#files, set.name).remove(set.files);
+    this.#deleting = set;
+    await new SetAside(this.#files, set.name).remove(set.files).finally(() => {
+      this.#deleting = undefined;
+    });
     this.#sets = this.#sets.filter((other) => other !== set);
   }
 
   async #refresh(): Promise<void> {
-    this.#sets = await listSets(this.#files);
+    const sets = await listSets(this.#files);
     const doubtful: DoubtfulSet[] = [];
-    for (const { name, state } of this.#sets) {
+    for (const { name, state } of sets) {
       if (state !== "doubtful") continue;
       doubtful.push(this.#doubtful.find((set) => set.name === name) ?? (await this.#report(name)));
     }
     for (const { name } of this.#doubtful.filter((set) => !doubtful.includes(set)))
       this.#ports.log.info({ files: `${name}.*` }, "an operator has acknowledged the set-aside txns");
+    this.#sets = sets;
     this.#doubtful = doubtful;
   }
 

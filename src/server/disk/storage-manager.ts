@@ -113,20 +113,23 @@ export class StorageManager {
 
   /** Rejects if the disk fails or the data is damaged, after which the server cannot continue. */
   perform(job: StorageJob): Promise<JobDone> {
-    return this.#options.snapshots.exclusively(async () => {
-      await this.#worker.close();
-      this.#holeThrough = -1;
-      switch (job.kind) {
-        case "installSnapshot":
-          return await this.#install(job.zxid, job.database, job.dropped);
-        case "truncate":
-          return await this.#truncate(job.zxid, this.#dropOf(job.dropped, job.zxid));
-        case "reload":
-          return await this.#reload();
-        default:
-          return unreachable(job, "storage job");
-      }
-    });
+    const { snapshots, storage } = this.#options;
+    return snapshots.exclusively(() => storage.owner.replace(() => this.#perform(job)));
+  }
+
+  async #perform(job: StorageJob): Promise<JobDone> {
+    await this.#worker.close();
+    this.#holeThrough = -1;
+    switch (job.kind) {
+      case "installSnapshot":
+        return await this.#install(job.zxid, job.database, job.dropped);
+      case "truncate":
+        return await this.#truncate(job.zxid, this.#dropOf(job.dropped, job.zxid));
+      case "reload":
+        return await this.#reload();
+      default:
+        return unreachable(job, "storage job");
+    }
   }
 
   /** @param common the last txn that is known to remain if the job does not say */

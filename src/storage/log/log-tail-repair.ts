@@ -3,6 +3,7 @@ import type { Disk, DiskFile } from "../../base/ports.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { readPart } from "../directory/file-chunks.ts";
 import { pathIn } from "../directory/file-names.ts";
+import { unlessMissing } from "../disk-errors.ts";
 import { TORN_BYTES_MAX } from "./log-damage.ts";
 import { END_OF_RECORD } from "./log-format.ts";
 
@@ -33,7 +34,7 @@ export async function clearLogTail(disk: Disk, directory: string, tail: TailRepa
   for (const { name, offset } of tail.torn) {
     await change(disk, pathIn(directory, name), (file) => file.truncate(offset));
   }
-  for (const name of tail.empty) await disk.remove(pathIn(directory, name));
+  for (const name of tail.empty) await disk.remove(pathIn(directory, name)).catch(unlessMissing);
   if (tail.empty.length > 0) await disk.syncDirectory(directory);
 }
 

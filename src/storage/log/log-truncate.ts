@@ -110,10 +110,10 @@ export async function truncateLog(options: TruncateOptions): Promise<void> {
       },
     );
   }
-  for (const { name } of newer) await disk.remove(pathIn(snapDir, name));
+  for (const { name } of newer) await disk.remove(pathIn(snapDir, name)).catch(unlessMissing);
   if (newer.length > 0) await disk.syncDirectory(snapDir);
   for (const name of plan.empty) {
-    await disk.remove(pathIn(logDir, name));
+    await disk.remove(pathIn(logDir, name)).catch(unlessMissing);
     await disk.syncDirectory(logDir);
   }
   while (rest !== undefined) {
@@ -143,8 +143,9 @@ async function interruptedSet(
     if (state !== drop.state || after > drop.after) return undefined;
   }
   for (const name of changed) {
-    const kept = await digestOf(files.disk, set.pathOf(name));
-    if (kept !== (await digestOf(files.disk, set.originalPathOf(name)))) return undefined;
+    const kept = await digestOf(files.disk, set.pathOf(name)).catch(unlessMissing);
+    if (kept !== (await digestOf(files.disk, set.originalPathOf(name)).catch(unlessMissing)))
+      return undefined;
   }
   return newest;
 }
@@ -168,16 +169,15 @@ async function keepHistory(
   const newer = snapshots.filter((snapshot) => snapshot.zxid > zxid);
   const base = snapshots.slice(newer.length, newer.length + BASE_SNAPSHOTS);
   const logs = filesFrom(logNames(await disk.list(directory.logDir)), base.at(-1)!.zxid);
-  for (const name of [...newer.map((snapshot) => snapshot.name), ...empty])
-    if (!kept.includes(name) && !(await set.link(name))) await set.copy(name);
-  const keepBase = async (name: string): Promise<void> => {
+  const removed = [...newer.map(({ name }) => name), ...empty];
+  const keep = async (name: string): Promise<void> => {
     if (kept.includes(name) || (await set.link(name))) return;
-    if (drop.state === "doubtful")
+    if (removed.includes(name) || drop.state === "doubtful")
       await set.copy(name, name === cut?.name ? cut.records[0]!.offset : undefined);
   };
-  // A concurrent purge may delete the older ones.
-  for (const { name } of [...base, ...logs])
-    if (!empty.includes(name)) await keepBase(name).catch(unlessMissing);
+  // A cron job may have deleted any of them.
+  for (const name of new Set([...removed, ...[...base, ...logs].map(({ name }) => name)]))
+    await keep(name).catch(unlessMissing);
   const rest = cut && (await keepRecords(options, set, cut, kept));
   if (kept.includes(drop.state)) await settleNames(disk, directory);
   else await set.mark(drop);

@@ -73,9 +73,10 @@ export class SetAside {
     for (const file of files) await this.move([file]);
   }
 
-  /** Moves files into the set, durably. It needs no space. */
+  /** Moves files into the set, durably. It needs no space, and skips files that a cron job has just deleted. */
   async move(files: readonly string[]): Promise<void> {
-    for (const file of files) await this.#disk.rename(this.originalPathOf(file), this.pathOf(file));
+    for (const file of files)
+      await this.#disk.rename(this.originalPathOf(file), this.pathOf(file)).catch(unlessMissing);
     for (const directory of new Set(files.map((file) => this.#directoryOf(file))))
       await this.#disk.syncDirectory(directory);
   }

@@ -1,6 +1,7 @@
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import { settleNames } from "../directory/data-directory.ts";
 import { installNames, logNames, pathIn, snapshotName, snapshotNames } from "../directory/file-names.ts";
+import { unlessMissing } from "../disk-errors.ts";
 import { type Drop, listSets, type ServerFiles, SetAside, UNKNOWN_DROP } from "../set-aside/set-aside.ts";
 import { type SetFiles, setName, setsIn } from "../set-aside/set-names.ts";
 
@@ -19,7 +20,7 @@ export interface CompleteInstallOptions extends ServerFiles {
 export async function prepareInstall(files: ServerFiles, set: SetAside, drop: Drop): Promise<void> {
   const { disk, directory } = files;
   for (const { name, state } of pendingSets(await disk.list(directory.snapDir)))
-    await disk.remove(pathIn(directory.snapDir, `${PENDING}${name}.${state}`));
+    await disk.remove(pathIn(directory.snapDir, `${PENDING}${name}.${state}`)).catch(unlessMissing);
   await set.mark(drop, PENDING);
 }
 
@@ -65,7 +66,7 @@ async function setOldFilesAside(options: CompleteInstallOptions): Promise<void> 
   const isBegun = sets.some(({ name }) => name === set.name);
   const hasNoTxn = old.length === snapshots.length && snapshots.every(({ zxid }) => zxid === ZXID_ZERO);
   if (hasNoTxn && !isBegun && pending?.kind !== "damaged") {
-    for (const name of old) await disk.remove(pathIn(snapDir, name));
+    for (const name of old) await disk.remove(pathIn(snapDir, name)).catch(unlessMissing);
     await disk.remove(marker);
   } else {
     await set.move(old);

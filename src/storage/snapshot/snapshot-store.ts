@@ -10,6 +10,7 @@ import {
   type SnapshotCompression,
   snapshotName,
 } from "../directory/file-names.ts";
+import { unlessMissing } from "../disk-errors.ts";
 import { SnapshotEncoder } from "./snapshot-format.ts";
 import type { SnapshotSource } from "./snapshot-port.ts";
 
@@ -90,7 +91,7 @@ export class SnapshotStore {
   async #removeLeftovers(): Promise<void> {
     const { disk, directory } = this.#options;
     for (const name of (await disk.list(directory)).filter(isSnapshotLeftover)) {
-      await disk.remove(pathIn(directory, name));
+      await disk.remove(pathIn(directory, name)).catch(unlessMissing);
     }
   }
 

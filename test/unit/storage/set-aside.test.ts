@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
+import { DirectoryOwner } from "../../../src/server/disk/directory-owner.ts";
 import { SetAsideWatch } from "../../../src/server/disk/set-aside-watch.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { truncateLog } from "../../../src/storage/log/log-truncate.ts";
@@ -133,7 +134,12 @@ describe("a running server", () => {
     const clock = new VirtualClock();
     const log = { ...SILENT_LOG, error: vi.fn() };
     const files = { disk, directory: await openDirectory(disk) };
-    const watch = new SetAsideWatch(files, { clock, timer: clock, log });
+    const watch = new SetAsideWatch(files, { clock, timer: clock, log }, new DirectoryOwner());
+    const remove = disk.remove.bind(disk);
+    disk.remove = (path) => {
+      expect.soft(() => watch.checkInvariants()).not.toThrow();
+      return remove(path);
+    };
     await watch.load();
     watch.start(freeBytes && (async () => ({ freeBytes: freeBytes(), totalBytes: 2 ** 40 })));
     const wait = () => clock.runUntil(new Promise<void>((resolve) => clock.after(3000, resolve)));
