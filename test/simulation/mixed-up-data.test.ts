@@ -120,7 +120,7 @@ it.each([
   ["a lineage", /^$/],
   ["no lineage either", /^safety\./],
 ])(
-  "younger foreign files without a lineage stay out of an ensemble that has %s",
+  "younger foreign files without a lineage are set aside and reported in an ensemble that has %s",
   { timeout: 120_000 },
   (_, removed) =>
     withEnsemble(3, [], async (ensemble) => {
@@ -139,7 +139,8 @@ it.each([
       for (const member of others) await ensemble.replace(member, real);
       ensemble.writes = writes;
       await restart(ensemble, others);
-      await startOutsider(ensemble, outsider);
+      await restart(ensemble, [outsider]);
+      expect(ensemble.members.map((each) => ensemble.hasDoubt(each))).toEqual([true, false, false]);
     }),
 );
 

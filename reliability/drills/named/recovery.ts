@@ -124,7 +124,10 @@ export const DRILLS: readonly Drill[] = [
       });
       await op.write();
       if (!op.isApache)
-        op.expect(/other-ensemble/.test(await op.server(1).poll("srvr")), "server 1 stays out");
+        op.expect(
+          (await monitored(op.server(1), "set_aside_doubtful")) === 1,
+          "server 1 joins and reports its txns",
+        );
     },
   },
   {

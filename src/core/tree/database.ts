@@ -8,6 +8,7 @@ import { LostEphemerals } from "../access/rules/own-ephemerals.ts";
 import { concernsRules } from "../access/rules/stored-rules.ts";
 import { fixedBudget, type MemoryBudget } from "../memory/memory-budget.ts";
 import type { Journal } from "../move/journal.ts";
+import { changesZnodes } from "./changes-znodes.ts";
 import { CommittedLog } from "./committed-log.ts";
 import { DataTree } from "./data-tree.ts";
 import { DIGEST_VERSION } from "./digest.ts";
@@ -67,6 +68,8 @@ export class Database {
   readonly observers = new Set<TxnObserver>();
   /** Increases with every txn that may change the rules or the administrators. */
   rulesVersion = 0;
+  /** The last applied txn that has changed a znode. Undefined if there has been none since the snapshot. */
+  lastChangeZxid: Zxid | undefined;
   /** The recent txns, for sessions that move here. A member starts it when it first serves this database. */
   journal: Journal | undefined;
   readonly #fieldBytesMax: number | undefined;
@@ -97,6 +100,11 @@ export class Database {
     return this.tree.quota;
   }
 
+  /** The zxid of the snapshot that this database was loaded from, if any. */
+  get snapshotZxid(): Zxid | undefined {
+    return this.#snapshotZxid;
+  }
+
   get lastProcessedZxid(): Zxid {
     return this.tree.lastProcessedZxid;
   }
@@ -118,6 +126,7 @@ export class Database {
     if (this.observers.size > 0) for (const observe of this.observers) observed = observe(txn, observed);
     const isJournaled = this.journal?.begin(txn) === true;
     const result = this.tree.apply(header, body, observed);
+    if (changesZnodes(body)) this.lastChangeZxid = header.zxid;
     if (concernsRules(body)) this.rulesVersion++;
     if (isJournaled) this.journal!.end(result);
     this.tree.checkDigest(header.zxid, txn.digest);

@@ -6,6 +6,7 @@ import type { MachineOptions } from "../pipeline/machine-options.ts";
 import type { Outbox } from "../pipeline/replies/outbox.ts";
 import type { ServerMachine } from "../pipeline/server-machine.ts";
 import type { Input, LogEntry } from "../ready.ts";
+import { changesZnodes } from "../tree/changes-znodes.ts";
 import type { Database } from "../tree/database.ts";
 import type { WatchManager } from "../watch/watch-manager.ts";
 import type { PeerOptions } from "./peer-options.ts";
@@ -62,6 +63,11 @@ export class ClientHold {
   /** The end of the log, if the tree is behind it because of the hold. */
   get lastUndecided(): Zxid | undefined {
     return this.#undecided.at(-1)?.zxid;
+  }
+
+  /** The last of those txns that changes a znode. */
+  get lastUndecidedChange(): Zxid | undefined {
+    return this.#undecided.findLast(({ bytes }) => changesZnodes(decodeTxn(bytes, bytes.length).body))?.zxid;
   }
 
   /** The watches that the next server must be created with. */

@@ -7,8 +7,8 @@ import type { SessionId } from "../../protocol/session-id.ts";
 import { shortLivedWriter } from "../../protocol/short-lived.ts";
 import { type LoggedTxn, writeTxn } from "../../protocol/txn.ts";
 import { makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
-import type { Lineage, LineageOffer } from "./lineage/lineage.ts";
-import { readLineage, writeLineage } from "./lineage/lineage-codec.ts";
+import type { ChangeBounds, Lineage, LineageOffer } from "./lineage/lineage.ts";
+import { CHANGE_BOUNDS, readLineage, writeLineage } from "./lineage/lineage-codec.ts";
 import type { SafetyReason } from "./lineage/safety-status.ts";
 import type { DurablePacket, Packet } from "./peer-io.ts";
 
@@ -164,10 +164,11 @@ export function encodeDecline(reason?: SafetyReason): Packet {
   );
 }
 
-/** Encodes a PING that carries the leader's changed lineage. Earlier versions ignore the data. */
-export function encodeLineagePing(zxid: Zxid, lineage: Lineage): Packet {
+/** Encodes a PING that carries the leader's lineage and last change. Earlier versions ignore the data. */
+export function encodeLineagePing(zxid: Zxid, lineage: Lineage, lastChange: ChangeBounds): Packet {
   const writer = new JuteWriter(64);
   writeLineage(writer, lineage);
+  CHANGE_BOUNDS.write(writer, lastChange);
   return encode(PacketType.PING, zxid, writer.bytes());
 }
 

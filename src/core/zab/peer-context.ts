@@ -17,9 +17,8 @@ import { CONFIG_PATH } from "../tree/path.ts";
 import { NO_CHANGE_SINK } from "../tree/tree-types.ts";
 import { ClientHold } from "./client-hold.ts";
 import { RoundTrips } from "./failure-detection/round-trips.ts";
-import { type History, NO_LINEAGE } from "./lineage/lineage.ts";
+import { type History, isEmpty, NO_LINEAGE } from "./lineage/lineage.ts";
 import { LineageTracker } from "./lineage/lineage-tracker.ts";
-import { newestTxnOf } from "./lineage/tree-evidence.ts";
 import { Oracle } from "./oracle.ts";
 import type { DamagedExtent, StorageJob } from "./peer-io.ts";
 import type { EnsembleOptions, PeerOptions } from "./peer-options.ts";
@@ -93,7 +92,7 @@ export class PeerContext {
     this.extent = options.extent;
     this.lineage =
       options.lineage &&
-      new LineageTracker(options.lineage, options.lastZxid, () => newestTxnOf(this.database));
+      new LineageTracker(options.lineage, options.lastZxid, this.isDamaged ? undefined : database);
     this.acceptedEpoch = options.acceptedEpoch;
     this.currentEpoch = options.currentEpoch;
     // A crash can leave the file of a proposal behind after a newer configuration has been committed.
@@ -138,6 +137,11 @@ export class PeerContext {
     return this.lineage?.yieldedEpoch ?? this.currentEpoch;
   }
 
+  /** The zxid with which this member votes. An empty member that yields votes as if it had no txns. */
+  get votingZxid(): Zxid {
+    return this.lineage?.yieldedEpoch === 0 && isEmpty(this.history) ? ZXID_ZERO : this.lastZxid;
+  }
+
   /** What this member holds, for the comparison with another server's history. */
   get history(): History {
     const { lineage = NO_LINEAGE, committed = ZXID_ZERO, authorship } = this.lineage ?? {};
@@ -148,6 +152,10 @@ export class PeerContext {
       currentEpoch,
       lastZxid,
       committed,
+      lastChange: this.isDamaged
+        ? undefined
+        : (this.hold.lastUndecidedChange ?? this.lineage?.lastChangeIn(this.database).max),
+      committedChange: this.lineage?.committedChange?.min,
       provenance: "unknown",
       ...authorship,
     };

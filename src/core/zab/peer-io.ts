@@ -235,7 +235,7 @@ export interface DroppedTxns {
   /** The last local txn that is known to be in the leader's history too, or 0. Only later ones can be dropped. */
   readonly after: Zxid;
   /**
-   * - `uncommitted`: no quorum can have had the local txns above `after`, if there are any.
+   * - `uncommitted`: no quorum can have had the local txns above `after`, or none of them changes a znode.
    * - `doubtful`: the leader lacks them, and they may have been acknowledged. An operator must be told.
    * - `unknown`: the leader may or may not have them, because it has sent a snapshot and no lineage that shows it.
    */

@@ -108,8 +108,9 @@ export class Peer {
 
   /** What this member holds, or undefined while its data is being replaced. */
   get history(): History | undefined {
-    const { isDatabaseLost, isDamaged, history, database } = this.#context;
-    return isDatabaseLost ? undefined : { ...history, root: isDamaged ? undefined : rootSampleOf(database) };
+    if (this.#context.isDatabaseLost) return undefined;
+    const { isDamaged, history, votingZxid, database } = this.#context;
+    return isDamaged ? history : { ...history, lastZxid: votingZxid, root: rootSampleOf(database) };
   }
 
   get isDamaged(): boolean {
@@ -133,7 +134,7 @@ export class Peer {
 
   takeReady(): PeerReady {
     const { lineage, lastZxid, durable } = this.#context;
-    if (this.isServing) lineage?.served(Math.min(lastZxid, durable) as Zxid);
+    if (this.isServing) lineage?.served(Math.min(lastZxid, durable) as Zxid, this.#context.database);
     return this.#context.peerOutbox.take(this.#context.outbox.take());
   }
 

@@ -74,7 +74,7 @@ class RestoringLeader implements Role {
     this.#zxid = nextZxid(leader.lastProposed);
     this.#giveUpAtMs = context.nowMs + context.initLimitMs;
     context.stopServer();
-    database.tree.lastProcessedZxid = this.#zxid;
+    database.tree.lastProcessedZxid = database.lastChangeZxid = this.#zxid;
     context.database = database;
     // The snapshot may be from another ensemble. Its list of members must not become ours.
     context.showConfiguration();

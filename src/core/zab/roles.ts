@@ -175,6 +175,8 @@ export class Roles {
     const { isLooking, proposedLeader } = this.#election;
     if (!isLooking || (ifSupporting !== undefined && ifSupporting !== proposedLeader)) return;
     if (this.#context.lineage?.rejection !== undefined) this.#context.stopServer();
+    // An unsent vote would go out with the history of the new one, and be counted.
+    this.#context.peerOutbox.forgetNotifications();
     this.#startElection();
   }
 
@@ -260,7 +262,7 @@ export class Roles {
         sid: context.sid,
         view: context.view,
         learnerType: context.learnerType,
-        lastZxid: context.mayVote && !this.#transfer.abstains ? context.lastZxid : ZXID_NONE,
+        lastZxid: context.mayVote && !this.#transfer.abstains ? context.votingZxid : ZXID_NONE,
         damagedLastZxid:
           this.#transfer.requiredZxid ?? (context.extent?.isExact ? context.extent.lastZxid : undefined),
         preferredSid: this.#transfer.preferredSid,

@@ -44,7 +44,7 @@ export function connectMember(server: ServerContext, start: MemberStart): Assemb
   const network: MemberNetwork = new MemberNetwork({ ...context, step: received }, storage.storageManager);
   const notify = (to: number, payload: Uint8Array): void => network.notify(to, payload);
   const exchange = new RepairExchange({ ...context, notify }, server.storage.repair);
-  const commits = new CommitRecorder(ports, server.storage.directory.snapDir, start.lineage.committed);
+  const commits = new CommitRecorder(ports, server.storage.directory.snapDir, machine.lineage!);
   const transfers = new LeaderTransfers(machine, step);
   const clients = connectMemberClients(
     { ...context, snapshots: storage.snapshots, transfers },
@@ -67,7 +67,7 @@ export function connectMember(server: ServerContext, start: MemberStart): Assemb
       }
       exchange.perform(ready, network);
       transfers.observe(ready.events);
-      commits.record(machine.lineage!.committed);
+      commits.record(machine.lineage!);
     },
     late: (delayMs) => reportStall(ports.log, delayMs),
     busy: () => network.links.send(busyPings(machine.role)),

@@ -137,7 +137,11 @@ export class LearnerActivation {
     if (lineage === undefined) return;
     const hasChanged = lineage.addJoined([sid, joined.sid]);
     if (hasChanged) this.#context.storeLineage();
-    const ping = encodeLineagePing(this.#leadership.lastProposed, lineage.lineage);
+    const ping = encodeLineagePing(
+      this.#leadership.lastProposed,
+      lineage.lineage,
+      lineage.lastChangeIn(this.#context.database),
+    );
     for (const learner of hasChanged ? this.#learners : [joined]) {
       if (learner.isOurs && learner.phase === "serving") peerOutbox.send(learner.link, ping);
     }

@@ -57,8 +57,8 @@ export class EpochAcceptance {
       );
       return;
     }
-    const hasTxns = context.history.lastZxid !== ZXID_ZERO;
-    if (context.lineage?.follow(offer ?? unknownLineage(epoch), hasTxns)) context.storeLineage();
+    const keepsTxns = context.history.lastZxid !== ZXID_ZERO && !verdict.needsSnapshot;
+    if (context.lineage?.follow(offer ?? unknownLineage(epoch), keepsTxns)) context.storeLineage();
     link.phase = "acknowledged";
     link.restartClock();
     link.isLeaderOurs = isOurs;

@@ -1,6 +1,13 @@
 import { makeZxid, ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
-import { guessedHistory, type LineageOffer, unknownLineage } from "../lineage/lineage.ts";
-import { type HistoryVerdict, isStandalone, type Join, judge, standaloneData } from "../lineage/verdict.ts";
+import {
+  guessedHistory,
+  isEmpty,
+  isStandalone,
+  type LineageOffer,
+  unknownLineage,
+} from "../lineage/lineage.ts";
+import { rootSampleOf } from "../lineage/tree-evidence.ts";
+import { type HistoryVerdict, type Join, judge } from "../lineage/verdict.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { RoleEnd } from "../role.ts";
 import type { LeaderLink } from "./leader-link.ts";
@@ -13,7 +20,10 @@ export function checkLeader(
   offer?: LineageOffer,
 ): HistoryVerdict {
   const guess = guessedHistory(sid, epoch, offer?.lastProposed);
-  return judge(own.history, { ...guess, lineage: offer ?? guess.lineage });
+  if (offer === undefined) return judge(own.history, guess);
+  const { root, lastChange } = own.lineage?.announced.get(sid) ?? {};
+  const ownRoot = root && !own.isDamaged ? rootSampleOf(own.database) : undefined;
+  return judge({ ...own.history, root: ownRoot }, { ...guess, lineage: offer, root, lastChange });
 }
 
 /**
@@ -32,7 +42,8 @@ export function checkSync(
   const verdict = link.verdict ?? judge(own, leader);
   // No ensemble is known to have a copy of such data.
   const isAtRisk = verdict.kind === "join" && verdict.dropped.evidence === "unknown" && isStandalone(own);
-  return isAtRisk && !keepsLog && context.mayVote ? standaloneData(own, leader) : verdict;
+  if (!isAtRisk || keepsLog || isEmpty(own)) return verdict;
+  return { ...verdict, dropped: { ...verdict.dropped, evidence: "doubtful" } };
 }
 
 /** Returns whether the member joins. If not, it stays out from now on, and its role has ended. */

@@ -7,7 +7,7 @@ import { ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { MembershipError } from "../../quorum/membership.ts";
 import type { LogEntry } from "../../ready.ts";
 import type { LeaderProbes } from "../failure-detection/leader-probes.ts";
-import { readLineage } from "../lineage/lineage-codec.ts";
+import { CHANGE_BOUNDS, readLineage } from "../lineage/lineage-codec.ts";
 import {
   announcesBulkWrites,
   announcesStatusMessages,
@@ -331,7 +331,10 @@ export class Learner implements Role {
   }
 
   #lineageChanged(data: Uint8Array): void {
-    if (this.#context.lineage?.update(readLineage(new JuteReader(data)))) this.#context.storeLineage();
+    const { lineage, database } = this.#context;
+    const reader = new JuteReader(data);
+    if (lineage?.update(readLineage(reader))) this.#context.storeLineage();
+    if (reader.remaining > 0) lineage?.adoptLastChange(database, CHANGE_BOUNDS.read(reader));
   }
 
   #epochChanges(zxid: Zxid): void {

@@ -5,6 +5,8 @@ import {
   electedAtMs,
   type History,
   hasEpoch,
+  isEmpty,
+  isStandalone,
   type Lineage,
   lastCommitted,
   SAMPLED_MAX,
@@ -30,10 +32,43 @@ export function haveOtherOrigins(a: History, b: History): boolean {
   if (a.lastZxid <= ZXID_ZERO || b.lastZxid <= ZXID_ZERO || areRelated(a.lineage, b.lineage)) return false;
   if (originOf(a.lineage) && originOf(b.lineage)) return true;
   if (predates(a.lineage, b.lineage) || predates(b.lineage, a.lineage)) return true;
-  if (lacksZnodeOf(a, b) || lacksZnodeOf(b, a)) return true;
   // A long absence or an Apache leader also leaves no common epoch, but then both were written by members.
-  const haveIds = [a, b].every(({ lineage }) => lineage.epochs.some(({ id }) => id !== 0));
+  const haveIds = hasIds(a.lineage) && hasIds(b.lineage);
   return haveIds && (a.provenance === "non-member" || b.provenance === "non-member");
+}
+
+/** Whether a Menagerie leader has written one of the epochs. */
+export function hasIds({ epochs }: Lineage): boolean {
+  return epochs.some(({ id }) => id !== 0);
+}
+
+/** Whether the two histories hold the data of two different ensembles. */
+export function areForeign(a: History, b: History): boolean {
+  return [a, b].every((each) => !isEmpty(each) && !isStandalone(each)) && haveOtherOrigins(a, b);
+}
+
+/**
+ * Whether only `a` has data, and `b` has shown that it is an empty installation. With a common epoch, Zab decides
+ * instead, because the first change of `a` may never have been committed.
+ */
+export function supersedes(a: History, b: History): boolean {
+  if (a.root === undefined || b.lastChange === undefined || isEmpty(a) || !isEmpty(b)) return false;
+  return !a.lineage.epochs.some((start) => hasEpoch(b.lineage, start));
+}
+
+/** Whether one txn has created one of the oldest znodes of both trees. */
+export function shareZnode({ root: a }: History, { root: b }: History): boolean {
+  return (a?.oldest ?? []).some(({ czxid, ctime }) =>
+    b?.oldest.some((each) => each.czxid === czxid && each.ctime === ctime),
+  );
+}
+
+/**
+ * Whether the oldest znodes of two histories without a common epoch contradict each other. That is no proof of two
+ * ensembles, because Apache lets members with different trees serve together.
+ */
+export function haveConflictingZnodes(a: History, b: History): boolean {
+  return !areRelated(a.lineage, b.lineage) && (lacksZnodeOf(a, b) || lacksZnodeOf(b, a));
 }
 
 /** Whether `b` has the zxid that created one of the oldest znodes of `a`, but not that znode, and has not deleted it. */

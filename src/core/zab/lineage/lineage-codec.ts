@@ -3,7 +3,15 @@ import { JuteError, type JuteReader } from "../../../protocol/jute-reader.ts";
 import type { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { type Codec, int, long, record, vector, zxid } from "../../../protocol/record.ts";
 import { ZXID_NONE } from "../../../protocol/zxid.ts";
-import { EPOCHS_MAX, type History, JOINED_MAX, type Lineage, PROVENANCES, SAMPLED_MAX } from "./lineage.ts";
+import {
+  type ChangeBounds,
+  EPOCHS_MAX,
+  type History,
+  JOINED_MAX,
+  type Lineage,
+  PROVENANCES,
+  SAMPLED_MAX,
+} from "./lineage.ts";
 
 const flag: Codec<boolean> = {
   ...int,
@@ -24,6 +32,8 @@ const Holdings = record("Holdings", {
 });
 const oldest = list(record("Znode", { czxid: zxid, ctime: long }), SAMPLED_MAX);
 const RootSample = record("RootSample", { zxid, hasDeleted: flag, oldest });
+const Changes = record("Changes", { lastChange: zxid, committedChange: zxid });
+export const CHANGE_BOUNDS: Codec<ChangeBounds> = record("ChangeBounds", { min: zxid, max: zxid });
 
 export function writeLineage(writer: JuteWriter, lineage: Lineage): void {
   Outline.write(writer, lineage);
@@ -47,7 +57,10 @@ export function writeHistory(writer: JuteWriter, history: History): void {
   const { lineage, provenance, standaloneAfter: after = ZXID_NONE, root } = history;
   writeLineage(writer, lineage);
   Holdings.write(writer, { ...history, author: PROVENANCES.indexOf(provenance), after });
-  if (root !== undefined) RootSample.write(writer, root);
+  if (root === undefined) return;
+  RootSample.write(writer, root);
+  const { lastChange, committedChange = history.committed } = history;
+  if (lastChange !== undefined) Changes.write(writer, { lastChange, committedChange });
 }
 
 /** @param guess supplies what an earlier release does not send @throws JuteError if the bytes are incomplete */
@@ -56,9 +69,10 @@ export function readHistory(reader: JuteReader, guess: History): History {
   if (reader.remaining === 0) return { ...guess, lineage };
   const { author, after, ...position } = Holdings.read(reader);
   const root = reader.remaining > 0 ? RootSample.read(reader) : undefined;
+  const changes = reader.remaining > 0 ? Changes.read(reader) : undefined;
   const provenance = PROVENANCES[author] ?? "unknown";
   const standaloneAfter = after === ZXID_NONE ? undefined : after;
-  return { sid: guess.sid, lineage, ...position, provenance, standaloneAfter, root };
+  return { sid: guess.sid, lineage, ...position, ...changes, provenance, standaloneAfter, root };
 }
 
 function list<T>(element: Codec<T>, lengthMax: number): Codec<readonly T[]> {

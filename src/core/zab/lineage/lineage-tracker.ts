@@ -1,6 +1,8 @@
 import { counterOf, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
+import type { Database } from "../../tree/database.ts";
 import { areRelated } from "./compare-histories.ts";
 import {
+  type ChangeBounds,
   type EpochStart,
   type History,
   JOINED_MAX,
@@ -10,10 +12,17 @@ import {
   withEpoch,
 } from "./lineage.ts";
 import type { SafetyStatus } from "./safety-status.ts";
+import { lastChangeInSnapshot, newestTxnOf } from "./tree-evidence.ts";
 import type { HistoryRejection } from "./verdict.ts";
 
+/** The last txn that a member knows to be committed, and the last change up to there, which earlier releases omit. */
+export interface CommitRecord {
+  readonly committed: Zxid;
+  readonly committedChange?: ChangeBounds | undefined;
+}
+
 /** What a member has stored about its history. */
-export type StoredLineage = Pick<History, "lineage" | "committed"> & Partial<Authorship>;
+export type StoredLineage = Pick<History, "lineage"> & CommitRecord & Partial<Authorship>;
 
 /** Who wrote the data. */
 type Authorship = Pick<History, "provenance" | "standaloneAfter" | "isNative">;
@@ -22,7 +31,10 @@ type Authorship = Pick<History, "provenance" | "standaloneAfter" | "isNative">;
 export class LineageTracker {
   lineage: Lineage;
   committed: Zxid;
+  committedChange: ChangeBounds | undefined;
   authorship: Authorship;
+  /** The history in each member's last vote, which shows more of its tree than LEADERINFO does. */
+  readonly announced = new Map<number, History>();
   /** Set from the rejection of a history until this member serves again. */
   rejection: HistoryRejection | undefined;
   /** Set while the ensemble is halted. */
@@ -32,19 +44,41 @@ export class LineageTracker {
   /** The lineage that becomes this member's when it has the history of the newest epoch in it. */
   #next: Lineage | undefined;
   #stored: Lineage;
+  readonly #lastChanges = new WeakMap<Database, ChangeBounds>();
 
-  /** @param newestTxn dates the data, and is called only if that has no lineage */
+  /** @param database the recovered data, unless that is damaged */
   constructor(
-    { lineage, committed, ...authorship }: StoredLineage,
+    { lineage, committed, committedChange, ...authorship }: StoredLineage,
     lastZxid: Zxid,
-    newestTxn?: () => Lineage["inherited"],
+    database?: Database,
   ) {
     // After a crash during a sync, the log can be ahead of the stored lineage.
     const epochs = lineage.epochs.filter((start) => !skips(start, lastZxid));
-    this.lineage = epochs.length > 0 ? { ...lineage, epochs } : { ...NO_LINEAGE, inherited: newestTxn?.() };
+    this.lineage =
+      epochs.length > 0
+        ? { ...lineage, epochs }
+        : { ...NO_LINEAGE, inherited: database && newestTxnOf(database) };
     this.#stored = this.lineage;
     this.committed = committed;
     this.authorship = { provenance: "unknown", ...authorship };
+    if (database && database.lastChangeZxid === undefined && committed >= (database.snapshotZxid ?? lastZxid))
+      this.#lastChanges.set(database, lastChangeInSnapshot(database, committedChange));
+    this.committedChange = committedChange ?? (database && this.lastChangeIn(database));
+  }
+
+  /** Walks the tree at most once for each database. */
+  lastChangeIn(database: Database): ChangeBounds {
+    const zxid = database.lastChangeZxid;
+    if (zxid !== undefined) return { min: zxid, max: zxid };
+    if (!this.#lastChanges.has(database)) this.#lastChanges.set(database, lastChangeInSnapshot(database));
+    return this.#lastChanges.get(database)!;
+  }
+
+  /** Adopts the leader's last change, if this member's snapshot hides it. */
+  adoptLastChange(database: Database, bounds: ChangeBounds): void {
+    if (database.lastChangeZxid !== undefined || bounds.max > (database.snapshotZxid ?? ZXID_ZERO)) return;
+    this.#lastChanges.set(database, bounds);
+    this.committedChange = bounds;
   }
 
   /** The lineage that this member has, or is about to have. */
@@ -60,8 +94,11 @@ export class LineageTracker {
   }
 
   /** Called while the member serves. `zxid` is applied and on its disk. */
-  served(zxid: Zxid): void {
-    if (counterOf(zxid) !== 0 && zxid > ZXID_ZERO) this.committed = zxid;
+  served(zxid: Zxid, database: Database): void {
+    if (counterOf(zxid) !== 0 && zxid > ZXID_ZERO && zxid !== this.committed) {
+      this.committed = zxid;
+      this.committedChange = this.lastChangeIn(database);
+    }
     this.rejection = this.halt = undefined;
   }
 
@@ -83,12 +120,12 @@ export class LineageTracker {
   }
 
   /**
-   * This member is about to follow a leader. If it has no txns, it drops an unrelated lineage, which a crash could
+   * This member is about to follow a leader. If it keeps no txns, it drops an unrelated lineage, which a crash could
    * otherwise leave beside the leader's data. Returns whether there is something to store.
    */
-  follow(leader: Lineage, hasTxns: boolean): boolean {
+  follow(leader: Lineage, keepsTxns: boolean): boolean {
     this.#next = leader;
-    const isDropped = !hasTxns && this.lineage.epochs.length > 0 && !areRelated(this.lineage, leader);
+    const isDropped = !keepsTxns && this.lineage.epochs.length > 0 && !areRelated(this.lineage, leader);
     if (isDropped) this.lineage = NO_LINEAGE;
     return isDropped;
   }

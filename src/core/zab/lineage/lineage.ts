@@ -1,4 +1,4 @@
-import { counterOf, makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
+import { counterOf, epochOf, makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 
 /** How an epoch began. */
 export interface EpochStart {
@@ -25,13 +25,19 @@ export interface Lineage {
   readonly founders?: readonly number[] | undefined;
 }
 
-/** The oldest children of a tree's root, which tell two histories apart even if neither has a lineage. */
+/** The oldest children of a tree's root, which suggest whether two histories without a common epoch are related. */
 export interface RootSample {
   /** The last txn in the tree. */
   readonly zxid: Zxid;
   readonly oldest: readonly { readonly czxid: Zxid; readonly ctime: number }[];
   /** Whether a child of the root has ever been deleted. */
   readonly hasDeleted: boolean;
+}
+
+/** Bounds of the last txn that has changed a znode, or 0 if none has. They differ only if a snapshot hides that txn. */
+export interface ChangeBounds {
+  readonly min: Zxid;
+  readonly max: Zxid;
 }
 
 /** What a leader sends to a learner before it synchronizes it. */
@@ -51,6 +57,10 @@ export interface History {
   readonly lastZxid: Zxid;
   /** A txn that is known to be committed. Later ones may be committed too. */
   readonly committed: Zxid;
+  /** No later txn has changed a znode. Undefined if that is unknown, so that every txn counts as a change. */
+  readonly lastChange?: Zxid | undefined;
+  /** The last change to a znode that is known to be committed. If it is undefined, `committed` counts as one. */
+  readonly committedChange?: Zxid | undefined;
   readonly provenance: (typeof PROVENANCES)[number];
   /** The txns after this one were written by a standalone server, under zxids that the ensemble may have used too. */
   readonly standaloneAfter?: Zxid | undefined;
@@ -122,6 +132,27 @@ export function lastCommitted(history: Pick<History, "lineage" | "committed" | "
   const { lineage, committed, lastZxid } = history;
   const zxid = Math.min(committed, lastZxid) as Zxid;
   return lineage.epochs.some((start) => skips(start, zxid)) ? ZXID_ZERO : zxid;
+}
+
+/** The same history, in which only changes to znodes count as committed. */
+export function changesOnly(history: History): History {
+  const committed = Math.min(lastCommitted(history), history.committedChange ?? history.committed) as Zxid;
+  return { ...history, committed };
+}
+
+/** Whether a txn after `zxid` may have changed a znode. */
+export function hasChangesAfter({ lastZxid, lastChange = lastZxid }: History, zxid: Zxid): boolean {
+  return lastChange > zxid;
+}
+
+/** Whether no znode has ever been changed, however many sessions there have been. */
+export function isEmpty(history: History): boolean {
+  return !hasChangesAfter(history, ZXID_ZERO);
+}
+
+/** Ensemble epochs start at 1. */
+export function isStandalone({ lineage, currentEpoch, lastZxid }: History): boolean {
+  return currentEpoch === 0 && lineage.epochs.length === 0 && lastZxid > ZXID_ZERO && epochOf(lastZxid) === 0;
 }
 
 /** A committed txn that the member has had and lost, for example with its log directory. */

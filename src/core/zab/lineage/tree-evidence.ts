@@ -1,10 +1,11 @@
-// What data without a lineage reveals about its origin.
+// What a database reveals about its history, without a lineage.
 import { decodeTxn } from "../../../protocol/txn.ts";
-import { ZXID_ZERO } from "../../../protocol/zxid.ts";
+import { counterOf, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
+import type { DataTree } from "../../tree/data-tree.ts";
 import type { Database } from "../../tree/database.ts";
 import { CONFIG_PATH } from "../../tree/path.ts";
-import { NO_NODE } from "../../tree/tree-types.ts";
-import { type Lineage, type RootSample, SAMPLED_MAX } from "./lineage.ts";
+import { NO_NODE, type NodeRef } from "../../tree/tree-types.ts";
+import { type ChangeBounds, type Lineage, type RootSample, SAMPLED_MAX } from "./lineage.ts";
 
 const samples = new WeakMap<Database, RootSample>();
 
@@ -18,14 +19,47 @@ export function newestTxnOf({ committed, tree }: Database): Lineage["inherited"]
   // Every server sets the time of this znode locally.
   const config = tree.lookup(CONFIG_PATH);
   let newest: Lineage["inherited"];
-  const pending = [tree.lookup("/")];
-  for (let node = pending.pop(); node !== undefined; node = pending.pop()) {
+  visitZnodes(tree, (node) => {
     const [zxid, wallMs] = [tree.mzxid(node), tree.mtime(node)];
     if (node !== config && zxid > ZXID_ZERO && wallMs > (newest?.wallMs ?? 0)) newest = { zxid, wallMs };
-    for (const next of [tree.nextSibling(node), tree.firstChild(node)])
-      if (next !== NO_NODE) pending.push(next);
-  }
+  });
   return newest;
+}
+
+/**
+ * Bounds the last change of a database that no txn has changed since its snapshot. The zxids in the stats are only the
+ * lower bound, because a setACL or a restore leaves none.
+ *
+ * @param recorded the bounds in a commit record that covers the snapshot. An operator may have replaced the data beside
+ * that record, so they apply only if the tree agrees.
+ */
+export function lastChangeInSnapshot(
+  { tree, snapshotZxid }: Database,
+  recorded?: ChangeBounds,
+): ChangeBounds {
+  const config = tree.lookup(CONFIG_PATH);
+  const max = snapshotZxid || tree.lastProcessedZxid;
+  let [mzxid, pzxid, isChanged] = [0, 0, false];
+  visitZnodes(tree, (node) => {
+    isChanged ||= tree.aversion(node) > 0 || tree.cversion(node) !== 0;
+    // Every server sets this znode locally, to a version that is a txn only after a reconfig.
+    if (node !== config || counterOf(tree.mzxid(node)) !== 0) mzxid = Math.max(mzxid, tree.mzxid(node));
+    // A later one is from the end of a session.
+    if (tree.pzxid(node) <= max) pzxid = Math.max(pzxid, tree.pzxid(node));
+  });
+  if (!isChanged && mzxid === 0 && pzxid === 0) return { min: ZXID_ZERO, max: ZXID_ZERO };
+  if (recorded !== undefined && recorded.max >= Math.max(1, mzxid) && recorded.max <= max) return recorded;
+  return { min: Math.min(Math.max(mzxid, pzxid), max) as Zxid, max };
+}
+
+function visitZnodes(tree: DataTree, visit: (node: NodeRef) => void): void {
+  const pending = [tree.lookup("/")];
+  for (let first = pending.pop(); first !== undefined; first = pending.pop()) {
+    for (let node = first; node !== NO_NODE; node = tree.nextSibling(node)) {
+      visit(node);
+      if (tree.firstChild(node) !== NO_NODE) pending.push(tree.firstChild(node));
+    }
+  }
 }
 
 /** Finds the oldest children of the root. The result is kept until the next txn, because every vote carries it. */

@@ -2,21 +2,29 @@
 import { epochOf, makeZxid, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import type { DroppedTxns } from "../peer-io.ts";
 import {
+  areForeign,
   areRelated,
   covers,
   hasCommittedBeyond,
+  hasIds,
+  haveConflictingZnodes,
   haveOtherOrigins,
   lastShared,
   originOf,
   provesLossIn,
   reuses,
+  shareZnode,
+  supersedes,
   txnAtOrBelow,
 } from "./compare-histories.ts";
 import {
+  changesOnly,
   type EpochStart,
   type History,
+  hasChangesAfter,
   hasEpoch,
-  lastCommitted,
+  isEmpty,
+  isStandalone,
   mayHaveJoined,
   skips,
   startOf,
@@ -34,7 +42,7 @@ export interface Join {
 /** The member keeps its files and stays out. */
 export interface HistoryRejection {
   readonly kind: "reject";
-  readonly reason: Exclude<SafetyReason, "committed-txns-missing" | "other-identity">;
+  readonly reason: Extract<SafetyReason, "other-ensemble" | "ahead-of-ensemble">;
   readonly detail: string;
   /** It has proof of a loss. If it is a voter, it asks the servers with the rejected history to halt. */
   readonly objects: boolean;
@@ -46,6 +54,22 @@ export type HistoryVerdict = Join | HistoryRejection;
 
 /** Decides whether the member with the history `own` follows a leader, and what becomes of its txns. */
 export function judge(own: History, leader: History): HistoryVerdict {
+  if (areForeign(own, leader) || supersedes(own, leader)) return otherEnsemble(own, leader);
+  const verdict = judgeTxns(own, leader);
+  if (verdict.kind === "reject" || own.lastZxid <= ZXID_ZERO) return verdict;
+  if (areRelated(own.lineage, leader.lineage) || !hasIds(leader.lineage)) return verdict;
+  // Without a common epoch, equal zxids may name different txns.
+  if (isEmpty(own)) return replaceAll("uncommitted");
+  if (haveConflictingZnodes(own, leader)) return replaceAll("doubtful");
+  return isStandalone(own) && own.root && !shareZnode(own, leader) ? replaceAll("doubtful") : verdict;
+}
+
+function replaceAll(evidence: DroppedTxns["evidence"]): Join {
+  return { kind: "join", dropped: { after: ZXID_ZERO, evidence }, needsSnapshot: true };
+}
+
+/** Judges the txns that the leader lacks according to the zxids and the lineages. */
+function judgeTxns(own: History, leader: History): HistoryVerdict {
   const last = txnAtOrBelow(own.lineage, own.lastZxid);
   const shared = lastShared(own, leader);
   const isRelated = areRelated(own.lineage, leader.lineage);
@@ -53,26 +77,33 @@ export function judge(own: History, leader: History): HistoryVerdict {
     const after = evidence === "unknown" ? ZXID_ZERO : shared === last ? own.lastZxid : shared;
     return { kind: "join", dropped: { after, evidence }, needsSnapshot };
   };
-  if (shared < last && isStandalone(own)) return standaloneData(own, leader);
-  if (haveOtherOrigins(own, leader)) return otherEnsemble(own, leader);
   if (shared === last) {
     if (covers(leader.lineage, last)) return join("uncommitted");
-    const isEmpty = last <= ZXID_ZERO && leader.lineage.epochs.some(({ id }) => id !== 0);
-    return own.currentEpoch > leader.currentEpoch && !isEmpty ? otherEnsemble(own, leader) : join("unknown");
+    return own.currentEpoch > leader.currentEpoch && !isEmpty(own)
+      ? otherEnsemble(own, leader)
+      : join("unknown");
   }
 
   const hasOwnZxids = own.standaloneAfter !== undefined;
   const successor = hasOwnZxids ? undefined : successorOf(last, own, leader);
+  // Held clients may have seen committed txns. A snapshot disconnects them, which a truncation does not.
+  const dropsCommitted = hasCommittedBeyond(own, leader) && hasIds(leader.lineage);
+  const needsSnapshot = successor === undefined || dropsCommitted;
+  if (!hasChangesAfter(own, shared)) {
+    if (isRelated || isEmpty(own)) return join("uncommitted", needsSnapshot);
+    if (hasOwnZxids || shareZnode(own, leader)) return join("unknown", needsSnapshot);
+  }
+  if (isStandalone(own)) return join("doubtful", needsSnapshot);
   const isExplained = successor !== undefined && own.currentEpoch <= leader.currentEpoch;
   if (!isExplained && !isRelated && !hasOwnZxids) return otherEnsemble(own, leader);
-  const committed = txnAtOrBelow(own.lineage, lastCommitted(own));
+  const committed = txnAtOrBelow(own.lineage, changesOnly(own).committed);
   if (committed > shared) {
     const isProof = own.provenance === "member" || (own.provenance === "unknown" && isRelated);
     return aheadOfEnsemble(own, leader, committed, isProof);
   }
   // The leader would have to raise its epoch above these txns, which would let less data win over more.
   if (epochOf(last) > leader.currentEpoch) return aheadOfEnsemble(own, leader, last, false);
-  if (successor === undefined) return join("doubtful", true);
+  if (needsSnapshot) return join("doubtful", true);
   // A leader without a lineage does not reveal whether its quorum had its data.
   if (successor.id === 0) return join("unknown");
   const isEpochKnown = epochOf(last) === epochOf(successor.base) || startOf(leader.lineage, epochOf(last));
@@ -91,18 +122,6 @@ function successorOf(zxid: Zxid, own: History, { lineage }: History): EpochStart
   return lineage.epochs.find((start) => skips(start, zxid));
 }
 
-/** Ensemble epochs start at 1. */
-export function isStandalone({ currentEpoch, lastZxid }: History): boolean {
-  return currentEpoch === 0 && lastZxid > ZXID_ZERO && epochOf(lastZxid) === 0;
-}
-
-export function standaloneData(own: History, other: History): HistoryRejection {
-  const detail =
-    `the data of this server (up to ${zxidText(own.lastZxid)}) was written by a standalone server, and is not in ` +
-    `the history of server ${other.sid}`;
-  return { kind: "reject", reason: "standalone-data", detail, objects: false, epochs: other.lineage.epochs };
-}
-
 /**
  * Data of another origin is usually a mixed-up directory. It is proof of a loss only if this member shared it with the
  * same peers, and those have since started from nothing while it was in their configuration and absent.
@@ -110,8 +129,9 @@ export function standaloneData(own: History, other: History): HistoryRejection {
 export function otherEnsemble(own: History, other: History): HistoryRejection {
   const { epochs, founders, joined } = other.lineage;
   const wasAbsent = founders?.includes(own.sid) && !joined.includes(own.sid);
-  if (wasAbsent && own.isNative && mayHaveJoined(own.lineage, own.sid) && lastCommitted(own) > ZXID_ZERO)
-    return aheadOfEnsemble(own, other, lastCommitted(own), true);
+  const { committed } = changesOnly(own);
+  if (wasAbsent && own.isNative && mayHaveJoined(own.lineage, own.sid) && committed > ZXID_ZERO)
+    return aheadOfEnsemble(own, other, committed, true);
   const detail =
     `the data of this server (up to ${zxidText(own.lastZxid)}) belongs to another ensemble than that of server ` +
     `${other.sid}`;
@@ -138,28 +158,42 @@ export function aheadOfEnsemble(
  * How two servers stand to each other in an election. While every disk keeps its data, they are `compatible`.
  *
  * - `foreign`: they belong to different ensembles.
- * - `diverged`: each has committed txns that the other's history leaves out.
- * - `behind`: only `own` lacks committed txns, but its epoch could let it win.
+ * - `suspect`: only their znodes suggest that. Neither elects the other, but each joins the other's quorum.
+ * - `diverged`: each has committed changes that the other's history leaves out.
+ * - `behind`: `own` has less to lose, but its vote could win.
  */
-export type Relation = "compatible" | "foreign" | "diverged" | "behind";
+export type Relation = "compatible" | "foreign" | "suspect" | "diverged" | "behind";
 
 export function relationOf(own: History, other: History): Relation {
-  if (haveOtherOrigins(own, other)) return "foreign";
+  if (areForeign(own, other)) return "foreign";
+  if (own.lastZxid > ZXID_ZERO && supersedes(other, own)) {
+    const couldWin = (own.currentEpoch - other.currentEpoch || own.lastZxid - other.lastZxid) >= 0;
+    return couldWin || haveOtherOrigins(own, other) ? "behind" : "compatible";
+  }
   const isRelated = areRelated(own.lineage, other.lineage);
   const areMembers = isRelated && own.provenance !== "non-member" && other.provenance !== "non-member";
-  const lacksTxns = provesLossIn(other, own);
-  const areApart = hasCommittedBeyond(own, other) && hasCommittedBeyond(other, own);
-  if (areApart && (lacksTxns || provesLossIn(own, other))) return areMembers ? "diverged" : "foreign";
-  const isEmpty = !isRelated && own.lastZxid === ZXID_ZERO && originOf(own.lineage) !== undefined;
-  const isBehind = isEmpty
+  const [ours, theirs] = [changesOnly(own), changesOnly(other)];
+  const lacksChanges = provesLossIn(theirs, own);
+  const areApart = hasCommittedBeyond(ours, other) && hasCommittedBeyond(theirs, own);
+  if (areApart && (lacksChanges || provesLossIn(ours, other))) return areMembers ? "diverged" : "foreign";
+  if (isSuspect(own, other) || isSuspect(other, own)) return "suspect";
+  const lacksTxns = lacksChanges || (provesLossIn(other, own) && !hasCommittedBeyond(own, other));
+  const isUnused = !isRelated && own.lastZxid === ZXID_ZERO && originOf(own.lineage) !== undefined;
+  const isBehind = isUnused
     ? other.lastZxid > ZXID_ZERO
     : lacksTxns && (areMembers || own.standaloneAfter !== undefined);
   return isBehind && own.currentEpoch >= other.currentEpoch && own.currentEpoch > 0 ? "behind" : "compatible";
 }
 
+/** An ensemble that Menagerie has founded cannot have inherited different trees from Apache. */
+function isSuspect(a: History, b: History): boolean {
+  if (isEmpty(a) || isEmpty(b) || isStandalone(a) || originOf(b.lineage) === undefined) return false;
+  return haveConflictingZnodes(a, b) && !shareZnode(a, b);
+}
+
 /**
  * Whether a member that has rejected a history must keep out of the elections of `other`, because that server has it.
- * The member may still lead a server that has written nothing in that history.
+ * The member may still lead a server that has changed no znode in that history.
  */
 export function isRejected(
   { epochs }: HistoryRejection,
@@ -180,5 +214,6 @@ export function isRejected(
     !other.lineage.epochs.some((start) => epochs.some((each) => matches(start, each)))
   )
     return false;
-  return isServing || other.currentEpoch >= own.currentEpoch || other.lastZxid > makeZxid(first.epoch, 0);
+  if (isServing || hasChangesAfter(other, makeZxid(first.epoch, 0))) return true;
+  return other.currentEpoch >= own.currentEpoch && !supersedes(own, other);
 }

@@ -1,5 +1,6 @@
 import type { DiskFile } from "../../../base/ports.ts";
-import type { Zxid } from "../../../protocol/zxid.ts";
+import { CHANGE_BOUNDS } from "../../../core/zab/lineage/lineage-codec.ts";
+import type { CommitRecord } from "../../../core/zab/lineage/lineage-tracker.ts";
 import { writeAtomically } from "../../../storage/directory/atomic-file.ts";
 import { pathIn } from "../../../storage/directory/file-names.ts";
 import { COMMITTED, encodeSafetyRecord } from "../../../storage/directory/safety-record.ts";
@@ -15,22 +16,23 @@ export class CommitRecorder {
   readonly #ports: HostPorts;
   readonly #directory: string;
   #file: DiskFile | undefined;
-  #wanted: Zxid;
-  #written: Zxid;
+  #wanted: CommitRecord;
+  #written: CommitRecord;
   #unsynced = 0;
   #cancel: (() => void) | undefined;
   #writing: Promise<void> | undefined;
   #isStopped = false;
 
   /** @param directory `DataDirectory.snapDir` */
-  constructor(ports: HostPorts, directory: string, stored: Zxid) {
+  constructor(ports: HostPorts, directory: string, { committed, committedChange }: CommitRecord) {
     this.#ports = ports;
     this.#directory = directory;
-    this.#wanted = this.#written = stored;
+    this.#wanted = this.#written = { committed, committedChange };
   }
 
-  record(committed: Zxid): void {
-    this.#wanted = committed;
+  record({ committed, committedChange }: CommitRecord): void {
+    if (committed !== this.#wanted.committed || committedChange !== this.#wanted.committedChange)
+      this.#wanted = { committed, committedChange };
     this.#schedule();
   }
 
@@ -61,7 +63,11 @@ export class CommitRecorder {
     try {
       if (!isIdle) {
         const { disk } = this.#ports;
-        const bytes = encodeSafetyRecord((writer) => writer.writeZxid(this.#written));
+        const { committed, committedChange } = this.#written;
+        const bytes = encodeSafetyRecord((writer) => {
+          writer.writeZxid(committed);
+          CHANGE_BOUNDS.write(writer, committedChange ?? { min: committed, max: committed });
+        });
         // Overwriting in place is atomic within one sector.
         await (this.#file?.write(bytes, 0) ?? writeAtomically(disk, this.#directory, COMMITTED, bytes));
         this.#file ??= await disk.openWrite(pathIn(this.#directory, COMMITTED));

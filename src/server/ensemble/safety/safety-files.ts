@@ -1,7 +1,7 @@
 import type { Disk, Log } from "../../../base/ports.ts";
 import type { Members, ServerSpec } from "../../../core/quorum/membership.ts";
 import { type Lineage, NO_LINEAGE } from "../../../core/zab/lineage/lineage.ts";
-import { readLineage, writeLineage } from "../../../core/zab/lineage/lineage-codec.ts";
+import { CHANGE_BOUNDS, readLineage, writeLineage } from "../../../core/zab/lineage/lineage-codec.ts";
 import type { StoredLineage } from "../../../core/zab/lineage/lineage-tracker.ts";
 import type { JuteReader } from "../../../protocol/jute-reader.ts";
 import { ZXID_ZERO } from "../../../protocol/zxid.ts";
@@ -51,10 +51,11 @@ export class SafetyFiles {
     // epoch files are recreated with the epoch of the last txn, and the lineage holds up to that one.
     const epochs = lineage.epochs.filter(({ epoch }) => epoch <= accepted);
     const isCurrent = current > 0 && current <= (epochs.at(-1)?.epoch ?? 0);
-    const committed = current > 0 ? (await this.#read(COMMITTED))?.readZxid() : undefined;
+    const record = current > 0 ? await this.#read(COMMITTED) : undefined;
     return {
       lineage: isCurrent ? { ...lineage, epochs } : NO_LINEAGE,
-      committed: committed ?? ZXID_ZERO,
+      committed: record?.readZxid() ?? ZXID_ZERO,
+      committedChange: record?.remaining ? CHANGE_BOUNDS.read(record) : undefined,
       provenance,
       isNative: provenance === "member" && peers.some(isListed),
     };

@@ -2,18 +2,21 @@ import { Buffer } from "node:buffer";
 import { decodeNotification, encodeNotification } from "../../../core/election/notification.ts";
 import type { ElectionVote } from "../../../core/election/vote.ts";
 import { containsAllQuorums, isKnown, votersOf } from "../../../core/quorum/quorum-view.ts";
-import { guessedHistory, type History, lastCommitted } from "../../../core/zab/lineage/lineage.ts";
+import { supersedes } from "../../../core/zab/lineage/compare-histories.ts";
+import { changesOnly, guessedHistory, type History, isEmpty } from "../../../core/zab/lineage/lineage.ts";
 import { readHistory, writeHistory } from "../../../core/zab/lineage/lineage-codec.ts";
 import { aheadOfEnsemble, isRejected, otherEnsemble, relationOf } from "../../../core/zab/lineage/verdict.ts";
 import type { NotificationReceived } from "../../../core/zab/peer-io.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
-import { ZXID_NONE, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
+import { ZXID_NONE, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { type RepairContext, validityTicks } from "../repair/repair-context.ts";
 import { asVersion1, claimIn, type RepairMessage, withRepairMessage } from "../repair/repair-wire.ts";
 
 /** How long an empty member gives absent voters. It is less than the time that Apache needs to start. */
 const ABSENT_VOTERS_MS = 1000;
+/** How often an empty leader steps down for a voter with data, which may be unable to win. */
+const STEP_DOWNS_MAX = 3;
 
 /** What a server's last notification has shown. */
 interface Sender {
@@ -38,6 +41,7 @@ export class VoteScreen {
   #cancelWait: (() => void) | undefined;
   #hasWaited = false;
   #hasWarned = false;
+  #stepDowns = 0;
 
   /** @param holdsForRepair whether this member's own repair needs all votes held, or undefined if it is intact */
   constructor(context: RepairContext, holdsForRepair: () => boolean | undefined) {
@@ -139,10 +143,11 @@ export class VoteScreen {
     if (lineage!.rejection && isRejected(lineage!.rejection, own, history, vote.state !== "looking"))
       return true;
     // An empty member fits any history, so it sides with the members against data from elsewhere.
-    const sides = own.lastZxid <= ZXID_ZERO && history.provenance === "non-member";
+    const sides = isEmpty(own) && history.provenance === "non-member";
     const others = sides ? [...this.#senders.values()].map((each) => each.history) : [];
+    const apart = ["foreign", "diverged", ...(vote.state === "looking" ? ["suspect"] : [])];
     return [own, ...others.filter(({ provenance }) => provenance === "member")].some((each) =>
-      ["foreign", "diverged"].includes(relationOf(each, history)),
+      apart.includes(relationOf(each, history)),
     );
   }
 
@@ -159,6 +164,7 @@ export class VoteScreen {
     const { machine, ports, step } = this.#context;
     const { sid } = sender.history;
     this.#senders.set(sid, sender);
+    machine.lineage!.announced.set(sid, sender.history);
     if (!before?.isIgnored && this.#isApart(sender)) {
       ports.log.warn(
         {},
@@ -166,7 +172,9 @@ export class VoteScreen {
           "this server's. Check its dataDir, or run `menagerie recover` to compare the members",
       );
     }
-    if (machine.role !== null || !votersOf(machine.view).has(sid)) return;
+    if (!votersOf(machine.view).has(sid)) return;
+    if (machine.state === "leading") this.#stepDownIfEmpty(sender);
+    if (machine.role !== null) return;
     if (this.#respond(sender)) step({ kind: "revote" });
     for (const [ifSupporting, each] of this.#senders) {
       if (!this.#ignores(each)) continue;
@@ -176,13 +184,22 @@ export class VoteScreen {
     }
   }
 
+  /** An empty installation elects again once a voter with data has rejected it, which that voter's abstention shows. */
+  #stepDownIfEmpty({ history, vote }: Sender): void {
+    const { machine, step } = this.#context;
+    const own = vote.zxid === ZXID_NONE && history.lastChange !== undefined ? machine.history : undefined;
+    if (own === undefined || !supersedes(history, own) || this.#stepDowns++ >= STEP_DOWNS_MAX) return;
+    step({ kind: "halt", reason: `server ${history.sid} has data, and no znode has ever been changed here` });
+    step({ kind: "resume" });
+  }
+
   /** Responds to a voter's history before a leader is elected. Returns whether this member must search again. */
   #respond({ history, vote }: Sender): boolean {
     const { history: own, lineage, view, server } = this.#context.machine;
     if (own === undefined) return false;
     const relation = relationOf(own, history);
     if (relation === "behind") {
-      lineage!.yieldedEpoch = Math.max(0, history.currentEpoch - 1);
+      lineage!.yieldedEpoch = supersedes(history, own) ? 0 : Math.max(0, history.currentEpoch - 1);
       return true;
     }
     const apart = new Set([...this.#senders].filter(([, each]) => this.#isApart(each)).map(([each]) => each));
@@ -191,7 +208,7 @@ export class VoteScreen {
     if (relation !== "diverged" && !isOutvoted) return false;
     const rejection = isOutvoted
       ? otherEnsemble(own, history)
-      : aheadOfEnsemble(own, history, lastCommitted(own), true);
+      : aheadOfEnsemble(own, history, changesOnly(own).committed, true);
     // The other server has not left an epoch of this history, so it is the one to object.
     if (rejection.epochs.length === 0) return false;
     lineage!.rejection = rejection;

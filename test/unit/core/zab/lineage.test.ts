@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { haveConflictingZnodes } from "../../../../src/core/zab/lineage/compare-histories.ts";
 import {
   type EpochStart,
   epochId,
@@ -114,6 +115,30 @@ describe("a member joins", () => {
       joins("unknown", ZXID_ZERO),
     ],
     [
+      "in doubt with a standalone server's data",
+      migrated(z(0, 5), 0),
+      history([OTHER_ORIGIN]),
+      joins("doubtful", ZXID_ZERO, true),
+    ],
+    [
+      "without doubt if the leader lacks only sessions",
+      { ...MEMBER, lastChange: z(1, 3), committedChange: z(1, 3) },
+      history([ORIGIN, start(2, z(1, 3), UNVERIFIED)]),
+      joins("uncommitted", z(1, 3), true),
+    ],
+    [
+      "in doubt if the leader lacks committed sessions and a later change",
+      { ...MEMBER, lastChange: z(1, 9), committedChange: z(1, 3) },
+      history([ORIGIN, start(2, z(1, 3))]),
+      joins("doubtful", z(1, 3), true),
+    ],
+    [
+      "by a snapshot with another ensemble's sessions",
+      { ...MEMBER, lastChange: ZXID_ZERO },
+      history([OTHER_ORIGIN]),
+      joins("uncommitted", ZXID_ZERO, true),
+    ],
+    [
       "with the standalone data from which the ensemble has grown",
       migrated(z(0, 40), 0),
       history([start(1, z(0, 40))]),
@@ -191,7 +216,6 @@ describe("a member rejects a leader", () => {
       history([OTHER_ORIGIN, start(2, z(1, 2))]),
       staysOut("other-ensemble"),
     ],
-    ["with a standalone server's data", migrated(z(0, 5), 0), restarted, staysOut("standalone-data")],
     [
       "that would have to raise its epoch above txns that it lacks",
       history([ORIGIN, start(3, z(1, 9))], { lastZxid: z(3, 2), committed: z(1, 9) }),
@@ -257,11 +281,17 @@ describe("in an election", () => {
       tree(z(1, 50), [2, 3, 4, 5, 6, 7, 8, 9]),
       "compatible",
     ],
-    ["a zxid has two times", tree(z(1, 5), [2], { atMs: 7 }), tree(z(4, 90), [2], DELETED), "foreign"],
-    ["the later one never had a znode", tree(z(1, 5), [2]), tree(z(4, 90), [8]), "foreign"],
-    ["the earlier one lacks a znode", tree(z(1, 9), [2], DELETED), tree(z(1, 90), [8], DELETED), "foreign"],
-  ])("without lineages, %s", (_, a, b, relation) => {
-    expect([relationOf(a, b), relationOf(b, a)]).toEqual([relation, relation]);
+    ["a zxid has two times", tree(z(1, 5), [2], { atMs: 7 }), tree(z(4, 90), [2], DELETED), "conflicting"],
+    ["the later one never had a znode", tree(z(1, 5), [2]), tree(z(4, 90), [8]), "conflicting"],
+    [
+      "the earlier one lacks a znode",
+      tree(z(1, 9), [2], DELETED),
+      tree(z(1, 90), [8], DELETED),
+      "conflicting",
+    ],
+  ])("without lineages, %s", (_, a, b, znodes) => {
+    expect(haveConflictingZnodes(a, b)).toBe(znodes === "conflicting");
+    expect([relationOf(a, b), relationOf(b, a)]).toEqual(["compatible", "compatible"]);
   });
 
   it("a member avoids the servers with a rejected history, unless they have written nothing and it would win", () => {
@@ -291,11 +321,19 @@ it("a lineage survives encoding, and the only valid prefix is the format of earl
   }
 });
 
-it("a history survives encoding", () => {
-  const writer = new JuteWriter(8);
-  const root = { zxid: z(1, 9), hasDeleted: true, oldest: [{ czxid: z(1, 2), ctime: 1_700_000_000_000 }] };
-  writeHistory(writer, { ...MEMBER, root });
-  const guess = { ...migrated(ZXID_ZERO, 0), isGuessed: true };
-  const lineage = { ...MEMBER.lineage, founders: [] };
-  expect(readHistory(new JuteReader(writer.bytes()), guess)).toEqual({ ...MEMBER, lineage, root });
-});
+it.each([{}, { lastChange: z(1, 7), committedChange: z(1, 2) }])(
+  "a history survives encoding with %o",
+  (changes) => {
+    const writer = new JuteWriter(8);
+    const root = { zxid: z(1, 9), hasDeleted: true, oldest: [{ czxid: z(1, 2), ctime: 1_700_000_000_000 }] };
+    writeHistory(writer, { ...MEMBER, ...changes, root });
+    const guess = { ...migrated(ZXID_ZERO, 0), isGuessed: true };
+    const lineage = { ...MEMBER.lineage, founders: [] };
+    expect(readHistory(new JuteReader(writer.bytes()), guess)).toEqual({
+      ...MEMBER,
+      ...changes,
+      lineage,
+      root,
+    });
+  },
+);

@@ -1,0 +1,212 @@
+import { describe, expect, it } from "vitest";
+import { ScriptedCluster } from "../../sim/damage/scripted-cluster.ts";
+import { OperatedEnsemble } from "../../sim/operator/operated-ensemble.ts";
+import type { Files } from "../../sim/recovery/timeline.ts";
+import { CONFIG_FILE } from "../../sim/virtual/virtual-config.ts";
+import type { VirtualMember } from "../../sim/virtual/virtual-member.ts";
+import { type Client, OPEN_ACL } from "../../src/client/index.ts";
+
+const SLOW = { timeout: 120_000 };
+/** Start orders by id. Servers in one group start together. */
+const ORDERS = ["1 2 3", "2 1 3", "2 3 1", "123"];
+/** Every restart of a follower then leaves it without a log. */
+const WITHOUT_LOGS = ["forceSnapshotSync=true"];
+
+class Site extends OperatedEnsemble {
+  static run(
+    options: { settings?: string[]; observers?: number },
+    script: (site: Site) => Promise<void>,
+  ): Promise<void> {
+    const all = { seed: 1, checkers: [], restartsMembers: false, ...options };
+    return ScriptedCluster.run(all, (cluster) => script(new Site(cluster, 3)));
+  }
+
+  get first(): VirtualMember {
+    return this.members[0]!;
+  }
+
+  /** Runs calls in a session of their own, and waits for the commit record. */
+  async session(calls: (client: Client) => Promise<unknown>): Promise<void> {
+    const serving = this.members.filter(({ isOn, peer, database }) => isOn && (!peer || database));
+    if (serving.length === 0) return;
+    const { client } = this.cluster.client(serving.map(({ sid }) => sid));
+    await this.cluster.clock.runUntil(calls(client).then(() => client.close()));
+    await this.cluster.clock.advance(300);
+  }
+
+  /** Logs a session and a failed write. */
+  healthCheck(): Promise<void> {
+    return this.session((client) => expect(client.delete("/missing")).rejects.toThrow(/missing/));
+  }
+
+  /** Stops all members and starts these, with a health check whenever any of them serves. */
+  async restart(order = "123"): Promise<void> {
+    for (const member of this.members) member.kill();
+    for (const group of order.split(" ")) {
+      for (const sid of group) this.members[Number(sid) - 1]!.start();
+      await this.cluster.clock.advance(1500);
+      await this.healthCheck();
+    }
+  }
+
+  async wipe(): Promise<void> {
+    for (const member of this.members) await this.replace(member, new Map());
+  }
+
+  async runStandalone(member: VirtualMember, work: () => Promise<unknown>): Promise<void> {
+    const config = Buffer.from(member.disk.get(CONFIG_FILE)!).toString();
+    for (const each of this.members) each.kill();
+    member.configure(config.replace(/^(server\.|standaloneEnabled).*$/gm, "").concat("\nclientPort=2181"));
+    member.start();
+    await work();
+    member.kill();
+    member.configure(config);
+  }
+
+  /** Expects all members to serve the same tree and sessions, and only these to report doubtful txns. */
+  async expectServing(doubtful: number[] = []): Promise<void> {
+    await this.settle();
+    await this.write();
+    const states = this.members.map(({ database }) => [
+      database!.tree.treeDigest(),
+      [...database!.sessions.keys()].sort(),
+    ]);
+    expect(states).toEqual(states.map(() => states[0]));
+    expect(this.members.filter((each) => this.hasDoubt(each)).map(({ sid }) => sid)).toEqual(doubtful);
+  }
+}
+
+const asApache = (files: Files): Files => new Map([...files].filter(([name]) => !name.startsWith("safety.")));
+
+describe.each([
+  ["Menagerie", (files: Files) => files],
+  ["Apache", asApache],
+])("with the files of %s", SLOW, (_, convert) => {
+  it.each(ORDERS.flatMap((order) => [1, 3].map((elections) => ({ order, elections }))))(
+    "restored data replaces an installation of $elections elections, in the order $order",
+    ({ order, elections }) =>
+      Site.run({ settings: elections > 1 ? WITHOUT_LOGS : [] }, async (site) => {
+        for (let count = 0; count < elections; count++) await site.restart();
+        const installed = site.members.map((each) => site.files(each));
+        await site.wipe();
+        await site.restart();
+        await site.write();
+        await site.replace(site.first, convert(site.files(site.first)));
+        for (const at of [1, 2]) await site.replace(site.members[at]!, installed[at]!);
+        await site.restart(order);
+        await site.expectServing();
+      }),
+  );
+
+  it.each(ORDERS)("volumes that differ by sessions all serve, in the order %s", (order) =>
+    Site.run({ observers: 1 }, async (site) => {
+      await site.restart("1234");
+      await site.write();
+      const volumes = new Map<VirtualMember, Files>();
+      const copy = (member: VirtualMember) => volumes.set(member, convert(site.files(member)));
+      await site.session(async (client) => {
+        await client.create("/ephemeral", { mode: "ephemeral" });
+        await new Promise<void>((resolve) => site.cluster.clock.after(300, resolve));
+        for (const member of site.voters) copy(member);
+      });
+      await site.healthCheck();
+      copy(site.members[3]!);
+      for (let count = 0; count < 2; count++) await site.restart();
+      copy(site.first);
+      for (const [member, files] of volumes) await site.replace(member, files);
+      await site.restart(`${order} 4`);
+      await site.expectServing();
+    }),
+  );
+
+  it.each(ORDERS)("a member of an empty installation joins, in the order %s", (order) =>
+    Site.run({}, async (site) => {
+      for (let count = 0; count < 3; count++) await site.restart();
+      const installed = convert(site.files(site.first));
+      await site.wipe();
+      await site.restart();
+      await site.write();
+      await site.replace(site.first, installed);
+      await site.restart(order);
+      await site.expectServing();
+    }),
+  );
+});
+
+describe("a former standalone server", SLOW, () => {
+  it.each(ORDERS)("joins after a health check, in the order %s", (order) =>
+    Site.run({}, async (site) => {
+      await site.runStandalone(site.first, () => site.healthCheck());
+      await site.restart(order);
+      await site.expectServing();
+    }),
+  );
+
+  it.each(ORDERS)("brings its data to servers that have had more sessions, in the order %s", (order) =>
+    Site.run({}, async (site) => {
+      await site.runStandalone(site.first, async () => site.writes.push(await site.create([site.first])));
+      for (const member of site.members.slice(1))
+        await site.runStandalone(member, () => site.healthCheck().then(() => site.healthCheck()));
+      await site.restart(order);
+      await site.expectServing();
+    }),
+  );
+
+  it("reports its test znode if another one wins", () =>
+    Site.run({}, async (site) => {
+      for (const member of site.members)
+        await site.runStandalone(member, async () => site.writes.splice(0, 1, await site.create([member])));
+      await site.restart("23 1");
+      await site.expectServing([1, 2]);
+    }));
+});
+
+describe.each([
+  ["a log", []],
+  ["only a snapshot", WITHOUT_LOGS],
+])("a voter with %s", SLOW, (_, settings) => {
+  /** Rolls servers 2 and 3 back to before `calls`, and lets them serve before server 1 returns. */
+  async function lose(site: Site, calls: (client: Client) => Promise<unknown>): Promise<void> {
+    await site.restart();
+    await site.write();
+    const old = site.files(site.leader);
+    await site.session(calls);
+    await site.restart();
+    for (const member of site.members.slice(1)) await site.replace(member, old);
+    await site.restart("23 1");
+  }
+
+  it.each<[string, (client: Client) => Promise<unknown>]>([
+    ["a set", (client) => client.set("/w0", "new")],
+    ["a delete", (client) => client.delete("/w0")],
+    ["a setACL", (client) => client.setAcl("/w0", OPEN_ACL)],
+    ["an ephemeral create", (client) => client.create("/lock", { mode: "ephemeral" })],
+  ])("halts an ensemble that has lost %s", (_, calls) =>
+    Site.run({ settings }, async (site) => {
+      await lose(site, calls);
+      expect(site.members.map(({ peer }) => peer!.safety?.state)).toEqual(["halted", "halted", "halted"]);
+    }),
+  );
+
+  it("joins an ensemble that has lost only sessions", () =>
+    Site.run({ settings }, async (site) => {
+      await lose(site, (client) => client.exists("/"));
+      await site.expectServing();
+    }));
+});
+
+it("younger foreign files without a lineage do not win an election", SLOW, () =>
+  Site.run({}, async (site) => {
+    await site.restart();
+    await site.write();
+    const real = site.files(site.first);
+    await site.wipe();
+    await site.cluster.clock.advance(30_000);
+    await site.restart();
+    for (let count = 0; count < 2; count++) await site.create(site.members);
+    await site.replace(site.first, asApache(site.files(site.leader)));
+    for (const member of site.members.slice(1)) await site.replace(member, real);
+    await site.restart("1 2 3");
+    await site.expectServing([1]);
+  }),
+);
