@@ -3,12 +3,12 @@ import { once } from "node:events";
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
-import { freePort } from "../support/free-port.ts";
-import { temporaryDirectory } from "../support/servers/test-server.ts";
-import { until } from "../support/until.ts";
+import { connect } from "../../../src/client/index.ts";
+import { freePort } from "../../support/free-port.ts";
+import { temporaryDirectory } from "../../support/servers/test-server.ts";
+import { until } from "../../support/until.ts";
 
-const ROOT = join(import.meta.dirname, "../..");
+const ROOT = join(import.meta.dirname, "../../..");
 const UNIT = /^ExecStart=\S+zkServer (.*)/m.exec(
   readFileSync(join(ROOT, "deploy/zookeeper.service"), "utf8"),
 )![1]!;
