@@ -9,7 +9,7 @@ import { boolean, int, record, type ValueOf, zxid } from "./record.ts";
 import type { ConnectRequest } from "./records/proto.ts";
 import { RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "./rules.ts";
 import { NO_SESSION } from "./session-id.ts";
-import { type Zxid, zxidFromHalves } from "./zxid.ts";
+import { ZXID_ZERO, type Zxid, zxidFromHalves } from "./zxid.ts";
 
 /** "move" in ASCII. It is the opcode of the client's frames, and the tag of its field in a handshake's trailer. */
 export const MOVE_OPCODE = 0x6d6f_7665;
@@ -162,6 +162,10 @@ export const MoveNotice = {
   ready: 6,
   /** The leader has rejected a write, because a handshake has given the session to another server. */
   displaced: 7,
+  /** The server is running. The int is the longest time in milliseconds until it sends something again. */
+  heartbeat: 8,
+  /** The server has accepted a SASL login. In place of the int comes the user or full principal, as a string. */
+  loggedIn: 9,
 } as const;
 export type MoveNotice = (typeof MoveNotice)[keyof typeof MoveNotice];
 
@@ -192,6 +196,15 @@ export function writeMoveNotice(writer: JuteWriter, notice: MoveNotice, position
   writer.writeZxid(position);
   writer.writeInt(notice);
   writer.writeInt(value);
+}
+
+/** Appends the whole frame of the notice `loggedIn`. */
+export function writeLoginNotice(writer: JuteWriter, user: string): void {
+  const start = writer.length;
+  const name = Buffer.from(user);
+  writeMoveNotice(writer, MoveNotice.loggedIn, ZXID_ZERO, name.length);
+  writer.writeRaw(name);
+  writer.setInt(start, writer.length - start - 4);
 }
 
 /** The part of its timeout for which a session counts as alive after a confirmed request. The rest is a margin. */

@@ -173,6 +173,8 @@ export type ConnectionOutcome =
       readonly ids: readonly AuthId[];
       /** The SASL token after the header, which may be null. Undefined means that the reply has no body. */
       readonly token: Uint8Array | null | undefined;
+      /** The user or full principal of a SASL login that this step has completed. */
+      readonly user?: string | undefined;
       /** Why it failed; undefined when it did not. */
       readonly failure: string | undefined;
     }

@@ -23,11 +23,11 @@ export const sasl = connectionOperation("sasl", (context, reader) => {
 export function saslOutcome(step: SaslLoginStep): ConnectionOutcome {
   if (step.kind === "ticket") return step;
   if (step.kind === "challenge") return success(NO_IDS, step.token);
-  if (step.kind === "accepted") return success(step.ids, step.token);
+  if (step.kind === "accepted") return success(step.ids, step.token, step.user);
   const { reason, err, token } = step;
   return { kind: "reply", err, scheme: SCHEME, ids: NO_IDS, token, failure: reason };
 }
 
-function success(ids: readonly AuthId[], token: Uint8Array | null): ConnectionOutcome {
-  return { kind: "reply", err: ErrorCode.OK, scheme: SCHEME, ids, token, failure: undefined };
+function success(ids: readonly AuthId[], token: Uint8Array | null, user?: string): ConnectionOutcome {
+  return { kind: "reply", err: ErrorCode.OK, scheme: SCHEME, ids, token, user, failure: undefined };
 }

@@ -8,7 +8,7 @@ import type { SaslLogin } from "./sasl-login.ts";
 /** What a step of an exchange means for the client's connection. */
 export type SaslLoginStep =
   | Extract<SaslStep, { readonly kind: "challenge" }>
-  | { readonly kind: "accepted"; readonly token: Uint8Array | null; readonly ids: readonly AuthId[] }
+  | (Extract<SaslStep, { readonly kind: "accepted" }> & { readonly ids: readonly AuthId[] })
   | {
       readonly kind: "rejected";
       readonly token: Uint8Array | null;
@@ -66,7 +66,7 @@ export class SaslManager {
     if (step.kind === "rejected") return this.#rejected(step.reason, step.token);
     const name = this.#login?.aclNameOf(step.user);
     if (name === undefined) return this.#rejected(`${JSON.stringify(step.user)} is not a valid ACL id`);
-    return { kind: "accepted", token: step.token, ids: saslIds(name, this.#options.saslSuperUsers) };
+    return { ...step, ids: saslIds(name, this.#options.saslSuperUsers) };
   }
 
   /** The code OK keeps the connection open (client-protocol 6.6). A token would then look like a challenge. */

@@ -1,6 +1,8 @@
 // Input: the frames with which a client describes the connection that it has left, from `session-moves.ts`.
 // Output: the replies and watch events that it has missed, and its watches in the watch manager.
+
 import { Buffer } from "node:buffer";
+import { invariant } from "../../../base/invariant.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { DeclineReason, intAt, MOVE_OPCODE, MoveRequest, Resume } from "../../../protocol/move-wire.ts";
 import { WATCH_BITS, WATCH_PATH_CHARS_MAX, WatchBit, type WatchSet } from "../../../protocol/watch-set.ts";
@@ -164,5 +166,14 @@ export class Arrivals {
       if (bits & WatchBit.persistent) manager.addPersistent(id, path);
       if (bits & WatchBit.recursive) manager.addRecursive(id, path);
     }
+  }
+
+  /** For the simulator and tests. @throws InvariantError */
+  checkInvariants(): void {
+    let bytes = 0;
+    for (const arrival of this.#collecting.values()) bytes += arrival.bytes;
+    invariant(bytes === this.#bytes, "the size of the arrivals is miscounted");
+    const holdsMemory = this.#collecting.size > 0 || this.#index !== undefined;
+    invariant(!holdsMemory || this.#cleanAtMs < NEVER, "the memory of an arrival is never released");
   }
 }

@@ -1,6 +1,8 @@
 // Input: handshakes that negotiate moves, the frames of those connections, the clock, and the server's stop.
 // Output: notices that tell each client its position and its lease. Arriving sessions go to `arrivals.ts`.
+
 import { Fifo } from "../../../base/fifo.ts";
+import { invariant } from "../../../base/invariant.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { JuteError } from "../../../protocol/jute-reader.ts";
 import {
@@ -20,12 +22,13 @@ import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import { Arrivals } from "./arrivals.ts";
 import { forbidMove } from "./forbid-move.ts";
+import { Heartbeats } from "./heartbeats.ts";
 import { type Arrival, MoveState } from "./move-state.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 /** How often a busy client gets a new lease, as a fraction of its session timeout. */
 const LEASE_INTERVAL = 1 / 12;
-/** How often idle clients are told their position. With many of them, it is one millisecond for each. */
+/** How often idle clients are told their position. Above 250 clients, the interval is 1 ms per client. */
 const POSITION_INTERVAL_MS = 250;
 /** They are also told when this part of the journal has been written since. */
 const JOURNAL_TURNOVER = 1 / 4;
@@ -35,6 +38,7 @@ export class SessionMoves {
   readonly #context: Context;
   readonly #journal: Journal | undefined;
   readonly #arrivals: Arrivals | undefined;
+  readonly #heartbeats: Heartbeats;
   /** The connections whose fence has not been applied, in the order of their fences. */
   readonly #fenced = new Fifo<Connection>();
   /** Whether a connection may have negotiated moves. */
@@ -45,6 +49,7 @@ export class SessionMoves {
   constructor(context: Context) {
     const { database, provided } = context;
     this.#context = context;
+    this.#heartbeats = new Heartbeats(context);
     if (provided.offersMoves !== true || provided.recordsMoves !== true) return;
     database.journal ??= new Journal(database.tree, database.sessions.keys(), database.budget.bufferBytesMax);
     this.#journal = database.journal;
@@ -53,8 +58,10 @@ export class SessionMoves {
 
   get nextDeadline(): number {
     if (this.#arrivals === undefined) return NEVER;
-    const isBehind = this.#hasClients && this.#context.database.lastProcessedZxid > this.#told.zxid;
-    return Math.min(isBehind ? this.#told.nextMs : NEVER, this.#arrivals.nextDeadline);
+    if (!this.#hasClients) return this.#arrivals.nextDeadline;
+    const positionsMs =
+      this.#context.database.lastProcessedZxid > this.#told.zxid ? this.#told.nextMs : NEVER;
+    return Math.min(positionsMs, this.#heartbeats.nextDeadline, this.#arrivals.nextDeadline);
   }
 
   /** An Apache leader checks who owns a session in another thread than it changes the owner. */
@@ -66,17 +73,20 @@ export class SessionMoves {
   negotiate(connection: Connection, intent: MoveIntent): string | undefined {
     connection.move = null;
     if (intent === MoveIntent.none) return undefined;
-    if (!this.#isOffering) {
-      if (intent !== MoveIntent.move) return undefined;
+    if (intent === MoveIntent.move && !this.#isOffering) {
       // After a bare close, the client would keep trying this server.
       const { unavailable } = DeclineReason;
       writeMoveNotice(this.#context.outbox.writer(connection), MoveNotice.declined, ZXID_ZERO, unavailable);
       return `this server ${declinedBecause(unavailable)}`;
     }
+    if (this.#journal === undefined) return undefined;
+    // Under an Apache leader the session gets no position, so it can move only once that leader is replaced.
     this.#hasClients = true;
     connection.move = new MoveState(intent);
-    if (intent === MoveIntent.move)
-      connection.move.arrival = { watches: new WatchSet(), requests: [], resume: undefined, bytes: 0 };
+    if (intent !== MoveIntent.move) return undefined;
+    connection.move.arrival = { watches: new WatchSet(), requests: [], resume: undefined, bytes: 0 };
+    // The reply waits for the leader, and behind a load balancer the mover may have reached a dead machine instead.
+    this.#heartbeats.send(connection);
     return undefined;
   }
 
@@ -114,7 +124,9 @@ export class SessionMoves {
       const { move } = connection;
       if (move === null) continue;
       this.#hasClients = true;
-      if (!this.#isOffering) forbidMove(this.#context.outbox, connection);
+      move.isMovable &&= this.#isOffering;
+      if (this.#journal === undefined || (!this.#isOffering && move.arrival !== undefined))
+        forbidMove(this.#context.outbox, connection);
       if (move.fence !== undefined) this.#fenced.push(connection);
       if (move.arrival !== undefined) this.#arrivals?.add(connection, move.arrival);
     }
@@ -141,7 +153,9 @@ export class SessionMoves {
     if (move.isMovable) return true;
     if (phase !== "open" || move.isForbidden || move.fence !== undefined || move.arrival !== undefined)
       return false;
-    return session?.isLocal === false && this.#context.database.sessions.has(session.id.key);
+    return (
+      this.#isOffering && session?.isLocal === false && this.#context.database.sessions.has(session.id.key)
+    );
   }
 
   #tell(connection: Connection, move: MoveState, notice: MoveNotice, value: number): void {
@@ -150,6 +164,7 @@ export class SessionMoves {
     move.isMovable = true;
     move.toldZxid = database.lastProcessedZxid;
     writeMoveNotice(outbox.writer(connection), notice, move.toldZxid, value);
+    if (isNew) this.#heartbeats.send(connection);
     if (isNew && this.#isStopping) writeMoveNotice(outbox.writer(connection), MoveNotice.leave, ZXID_ZERO, 0);
   }
 
@@ -202,6 +217,7 @@ export class SessionMoves {
 
   tick(): void {
     this.#arrivals?.tick();
+    if (this.#hasClients) this.#heartbeats.tick();
     if (this.#hasClients && this.#context.turn.elapsedMs >= this.#told.nextMs) this.#tellPositions();
   }
 
@@ -232,5 +248,22 @@ export class SessionMoves {
       this.#tell(connection, connection.move, MoveNotice.position, 0);
       writeMoveNotice(outbox.writer(connection), MoveNotice.leave, ZXID_ZERO, 0);
     }
+  }
+
+  /** For the simulator and tests, after {@link resume}. @throws InvariantError */
+  checkInvariants(): void {
+    const { connections, database } = this.#context;
+    for (const connection of this.#fenced)
+      invariant(connection.move?.fence !== undefined, "a connection awaits no fence");
+    for (const { move, phase } of connections.byId.values()) {
+      if (move === null || phase !== "open") continue;
+      invariant(this.#hasClients, "a mover gets no notices");
+      invariant(move.toldZxid <= database.lastProcessedZxid, "a position is ahead of the tree");
+      invariant(move.arrival === undefined || move.intent === MoveIntent.move, "an arrival without a move");
+      if (!move.isMovable) continue;
+      invariant(move.fence === undefined && move.arrival === undefined, "movable before the replay");
+      invariant(!move.isForbidden && this.#isOffering, "movable without an offer");
+    }
+    this.#arrivals?.checkInvariants();
   }
 }

@@ -1,10 +1,12 @@
 // Input: frames from client connections, passed in by the host. Requests go to the stages. Frames that concern only the
 // connection are served or rejected here.
+
 import { Buffer } from "node:buffer";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { FEED_OPCODE } from "../../../protocol/feed.ts";
 import { HISTORY_OPCODE } from "../../../protocol/history-wire.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
+import { writeLoginNotice } from "../../../protocol/move-wire.ts";
 import { ZXID_NONE } from "../../../protocol/zxid.ts";
 import { hasRequiredLogin } from "../../access/admission-policy.ts";
 import { mergeIds } from "../../auth/auth-scheme.ts";
@@ -196,6 +198,8 @@ export class Admission {
       outbox.event({ kind: "authenticated", connection: connection.id, scheme: id.scheme, id: id.id });
     }
     if (outcome.failure !== undefined) this.#authFailed(connection, outcome.scheme, outcome.failure);
+    if (outcome.user !== undefined && connection.move !== null)
+      writeLoginNotice(outbox.writer(connection), outcome.user);
     const writer = replies.begin(connection, xid, NO_ZXID);
     if (outcome.token !== undefined) writer.writeBuffer(outcome.token);
     replies.end(connection, outcome.err);

@@ -1,0 +1,51 @@
+// Input: the clock. Output: notices by which a mover distinguishes a slow server from a dead machine.
+import { MoveNotice, writeMoveNotice } from "../../../protocol/move-wire.ts";
+import { ZXID_ZERO } from "../../../protocol/zxid.ts";
+import type { Connection } from "../connections/connection.ts";
+import type { Context } from "../context.ts";
+
+/** The interval for a connection that waits for a reply. A session of 4 s tolerates twice as much silence. */
+const WAITING_INTERVAL_MS = 250;
+const IDLE_INTERVAL_MS = 1000;
+/** Above 2,000 clients, the idle interval grows, which limits the rate of heartbeats. */
+const IDLE_MS_PER_CLIENT = 0.5;
+
+/** Sends heartbeats to the connections that have negotiated moves. They wait for neither the disk nor the leader. */
+export class Heartbeats {
+  nextDeadline = 0;
+  readonly #context: Context;
+  #idleIntervalMs = IDLE_INTERVAL_MS;
+  #idleDueMs = 0;
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  send(connection: Connection): void {
+    writeMoveNotice(
+      this.#context.outbox.writer(connection),
+      MoveNotice.heartbeat,
+      ZXID_ZERO,
+      this.#idleIntervalMs,
+    );
+  }
+
+  tick(): void {
+    const { connections, turn } = this.#context;
+    if (turn.elapsedMs < this.nextDeadline) return;
+    const clients = [...connections.byId.values()].filter(
+      ({ move, phase }) => move !== null && phase === "open",
+    );
+    const includesIdle = turn.elapsedMs >= this.#idleDueMs;
+    if (includesIdle) {
+      this.#idleIntervalMs = Math.max(IDLE_INTERVAL_MS, Math.ceil(clients.length * IDLE_MS_PER_CLIENT));
+      this.#idleDueMs = turn.elapsedMs + this.#idleIntervalMs;
+    }
+    this.nextDeadline = Math.min(turn.elapsedMs + WAITING_INTERVAL_MS, this.#idleDueMs);
+    for (const connection of clients) if (includesIdle || isWaiting(connection)) this.send(connection);
+  }
+}
+
+function isWaiting({ requestBytes, isLimited, isReadingPaused }: Connection): boolean {
+  return requestBytes > 0 || isLimited || isReadingPaused;
+}
