@@ -14,7 +14,7 @@ import type { Cluster } from "../servers/cluster.ts";
 import { DEEP } from "../suites/loads.ts";
 import { CPU_COST, cost, type Measured, P50, RATE, RESIDENT, type Workload } from "../workloads.ts";
 
-/** How long the load runs before each fault. The proxy begins to rebalance a second after a server has returned. */
+/** How long the load runs before each fault. */
 const RUN_IN_MS = 1200;
 const WARMUP_MS = 3000;
 const SESSIONS = 1000;

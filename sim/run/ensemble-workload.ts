@@ -9,6 +9,7 @@ import { op } from "../../src/client/operations.ts";
 import { type ClientLog, resolveOptions, type SaslOptions } from "../../src/client/options.ts";
 import type { Stat } from "../../src/protocol/records/data.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
+import { checkMoveInvariants } from "../observe/move-invariants.ts";
 import type { Observation } from "../observe/observation.ts";
 import { dialOn } from "../virtual/virtual-client-port.ts";
 import type { VirtualClock } from "../virtual/virtual-clock.ts";
@@ -91,6 +92,7 @@ export class WorkloadClient {
   constructor(options: WorkloadClientOptions) {
     const { name, servers, seed, clock, network, world, sessionTimeoutMs } = options;
     const { followsEnsemble, takesReadOnly } = options;
+    if (options.movesSession === true) checkMoveInvariants();
     this.#options = options;
     this.thinkMs = options.thinkMs;
     this.#actions = [...ACTIONS, ...(options.actions ?? [])];

@@ -5,6 +5,8 @@ export interface ProxyFlags extends ConnectionFlags {
   readonly listen: string;
   readonly http?: string | undefined;
   readonly fixedServers?: boolean | undefined;
+  readonly saslMovesOnly?: boolean | undefined;
+  readonly showClientAddresses?: boolean | undefined;
   readonly maxConnections: number;
   readonly maxFrameBytes: number;
   readonly stopTimeout: number;

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { NOT_SERVING } from "../admin/not-serving.ts";
-import type { Timer } from "../base/ports.ts";
+import type { Clock, Timer } from "../base/ports.ts";
 import type { ClientConnection, FourLetterWordParser } from "../transport/client-connection.ts";
 import { type ProxyStatus, srvrText } from "./proxy-status.ts";
 import type { ServerDialer } from "./server-dialer.ts";
@@ -21,8 +21,9 @@ export const WORDS: FourLetterWordParser = {
 
 /** What the four-letter words need from the proxy. */
 export interface WordContext {
-  readonly pool: Pick<ServerPool, "ranked" | "has">;
+  readonly pool: Pick<ServerPool, "rotation" | "has">;
   readonly dialer: ServerDialer;
+  readonly clock: Clock;
   readonly timer: Timer;
   status(): ProxyStatus;
 }
@@ -47,12 +48,16 @@ function ownReply(context: WordContext, word: string): string | undefined {
   return undefined;
 }
 
-function forward({ pool, dialer, timer }: WordContext, client: ClientConnection, command: Buffer): void {
+function forward(
+  { pool, dialer, clock, timer }: WordContext,
+  client: ClientConnection,
+  command: Buffer,
+): void {
   let hasReply = false;
   const end = (): void => {
     client.send(Buffer.from(hasReply ? "" : `${NOT_SERVING}\n`), true);
   };
-  const [server] = pool.ranked();
+  const [server] = pool.rotation(clock.now().elapsedMs);
   if (server === undefined) {
     end();
     return;
@@ -61,7 +66,7 @@ function forward({ pool, dialer, timer }: WordContext, client: ClientConnection,
     link.close();
     end();
   });
-  const link = dialer.dial(server.target, {
+  const link = dialer.dial(server, {
     opened: () => link.write(command),
     received(bytes) {
       hasReply = true;

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
+import { invariant } from "../base/invariant.ts";
 import type { Clock, Log, Timer } from "../base/ports.ts";
-import { nextTick } from "../base/real-time.ts";
 import type { ClientLink, ClientLinkHandler, ExternalLogin } from "../client/client-ports.ts";
 import type { LinkFailure } from "../client/machine/ready.ts";
 import type { DialTarget } from "../client/machine/server-list.ts";
@@ -9,13 +9,14 @@ import { ErrorCode } from "../protocol/error-code.ts";
 import { FrameLengthError, FrameReader } from "../protocol/frame.ts";
 import { decodeConnectResponse, encodeConnectRequest } from "../protocol/handshake.ts";
 import { JuteWriter } from "../protocol/jute-writer.ts";
+import { intAt } from "../protocol/move-wire.ts";
 import { OpCode, Xid } from "../protocol/opcode.ts";
 import type { ClientConnection } from "../transport/client-connection.ts";
-import type { SocketLink } from "../transport/socket-link.ts";
+import { isConfigWatch, withoutClientAddresses } from "./config-filter.ts";
 import type { FrameBatch, FrameSink } from "./frame-batch.ts";
-import type { OwnLogin } from "./own-login.ts";
+import { KERBEROS_ADVICE, type OwnLogin } from "./own-login.ts";
 import type { ProxyCounters } from "./proxy-status.ts";
-import type { ServerDialer } from "./server-dialer.ts";
+import type { ServerDialer, ServerLink } from "./server-dialer.ts";
 import type { PooledServer, ServerPool } from "./server-pool.ts";
 
 /** The proxy stops reading from a client whose pending requests take more memory than this. */
@@ -43,12 +44,17 @@ export interface SessionContext {
   readonly requests: FrameBatch;
   readonly replies: FrameBatch;
   readonly frameBytesMax: number;
+  readonly lendsSasl: boolean;
+  readonly hidesClientAddresses: boolean;
+  readonly nextTick: (callback: () => void) => void;
   login: OwnLogin;
+  /** Whether the advice on Kerberos has been logged. */
+  hasAdvised: boolean;
 }
 
 /**
- * Joins a client's connection to a {@link MovingLink}, which makes every decision about a move. This class chooses the
- * servers, adds the proxy's credentials and applies back pressure.
+ * Joins a client's connection to a {@link MovingLink}, which makes every decision about a move. This class adds the
+ * proxy's credentials and applies back pressure.
  */
 export class ProxiedSession {
   readonly #client: ClientConnection;
@@ -62,11 +68,11 @@ export class ProxiedSession {
   #server: PooledServer<ProxiedSession> | undefined;
   /** The server that has last accepted the session. A failed move is reported as its loss. */
   #home: PooledServer<ProxiedSession> | undefined;
-  #socket: SocketLink | undefined;
-  /** Whether the current server has sent anything. */
-  #hasReceived = false;
-  /** The server to which the session was last asked to move. */
-  #destination: DialTarget | undefined;
+  #socket: ServerLink | undefined;
+  /** The xids of the pending reads whose replies must not show the servers' client addresses. */
+  readonly #configWatches: number[] = [];
+  /** Whether the client has sent anything but its handshake, pings and steps of a login. */
+  #hasRequested = false;
   #phase: "new" | "connecting" | "reconnecting" | "connected" | "closing" | "ended" = "new";
   /** Requests with an ordinary xid that have no reply yet. */
   #pending = 0;
@@ -77,28 +83,29 @@ export class ProxiedSession {
   #isDraining = false;
   #awaitsDrain = false;
 
-  constructor(client: ClientConnection, first: PooledServer<ProxiedSession>, context: SessionContext) {
+  constructor(client: ClientConnection, first: DialTarget, context: SessionContext) {
     this.#client = client;
     this.#context = context;
     this.#login = context.login;
     this.#sasl = context.login.newSasl?.();
     this.#replies = new FrameReader(context.frameBytesMax);
-    this.#link = this.#openLink(first.target, this.#sasl);
+    this.#link = this.#openLink(first, context.lendsSasl);
   }
 
-  #openLink(server: DialTarget, sasl: ExternalLogin | undefined): MovingLink {
+  #openLink(server: DialTarget, lendsSasl: boolean): MovingLink {
+    const start = (): ExternalLogin => this.#sasl!;
+    const matches = (user: string, token: Uint8Array): boolean => this.#canRepeatLogin(user, token);
     const { clock, timer, pool, dialer, frameBytesMax } = this.#context;
     return new MovingLink(
       {
         server,
-        servers: () => pool.ranked().map(({ target }) => target),
-        triesOthersFirst: true,
-        marksResume: true,
+        servers: () => pool.rotation(clock.now().elapsedMs),
         isProxied: true,
         requestBytesMax: frameBytesMax,
         replyBytesMax: frameBytesMax,
         watchBytesMax: WATCH_BYTES_MAX,
-        login: sasl && { start: () => sasl, onFirst: true },
+        login: lendsSasl && this.#sasl ? { kind: "lent", start } : { kind: "matched", start, matches },
+        isReadingPaused: () => this.#socket?.isPaused === true,
       },
       {
         clock,
@@ -108,7 +115,8 @@ export class ProxiedSession {
       },
       {
         opened() {},
-        received: (bytes) => this.#fromServer(bytes),
+        received: (bytes) => this.fromServer(bytes),
+        attemptFailed: ({ message }) => this.#serverFailed(message),
         closed: (failure) => this.#serverLost(failure),
         moved: (_, pauseMs) => this.#moved(pauseMs),
       },
@@ -119,27 +127,12 @@ export class ProxiedSession {
     return this.#link.isMovable;
   }
 
-  get mayBeRebalanced(): boolean {
-    return this.#link.mayChooseToMove;
-  }
-
-  /** Whether the server owes the session a reply. */
-  get isWaiting(): boolean {
-    return (
-      !this.#hasReceived || ((this.#pending > 0 || this.#awaitsPing) && this.#socket?.isPaused === false)
+  #canRepeatLogin(user: string, token: Uint8Array): boolean {
+    if (this.#login.matches(user, token)) return true;
+    this.#warn(
+      `a session cannot move: the proxy lacks the SASL credentials of ${JSON.stringify(user)} (see --sasl-moves-only)`,
     );
-  }
-
-  /** Leaves a server that has failed its health check, unless the client could notice that. */
-  leaveSilentServer(): void {
-    if (this.#hasReceived) this.#link.suspectServer();
-    else this.#socket?.abort({ kind: "timeout", message: "does not answer" });
-  }
-
-  /** Moves the session at its next quiet point. Returns false if it cannot move. */
-  moveTo({ target }: PooledServer<ProxiedSession>): boolean {
-    this.#destination = target;
-    return this.#link.moveTo(target);
+    return false;
   }
 
   /** Accepts no more requests, and closes the connection once the accepted ones have completed. */
@@ -151,7 +144,7 @@ export class ProxiedSession {
   // Requests
 
   fromClient(frame: Buffer): void {
-    const { requests, counters } = this.#context;
+    const { requests, counters, nextTick, hidesClientAddresses } = this.#context;
     counters.requests++;
     if (requests.isEmpty) nextTick(requests.flush);
     if (this.#phase === "new") {
@@ -165,6 +158,8 @@ export class ProxiedSession {
       // The reply to a ping has a reserved xid, whichever the request had.
       if (type === OpCode.ping) this.#awaitsPing = true;
       else if (frame.readInt32BE(0) >= 0) this.#pending++;
+      this.#hasRequested ||= type !== OpCode.ping && type !== OpCode.sasl;
+      if (hidesClientAddresses && isConfigWatch(frame)) this.#configWatches.push(frame.readInt32BE(0));
       if (type === OpCode.closeSession && this.#phase === "connected") this.#phase = "closing";
     }
     requests.add(this.#toServer, frame);
@@ -177,8 +172,7 @@ export class ProxiedSession {
     this.#link.close();
     this.#replies.takeRest();
     this.#phase = "reconnecting";
-    this.#destination = this.#server.target;
-    this.#link = this.#openLink(this.#destination, undefined);
+    this.#link = this.#openLink(this.#server.target, false);
     const writer = new JuteWriter(64);
     writer.writeBuffer(
       encodeConnectRequest({ ...decodeConnectResponse(granted).record, lastZxidSeen: this.#lastZxidSeen }),
@@ -216,7 +210,7 @@ export class ProxiedSession {
 
   // Replies
 
-  #fromServer(bytes: Uint8Array): void {
+  fromServer(bytes: Uint8Array): void {
     const { replies, counters } = this.#context;
     const wasConnecting = this.#phase === "connecting" || this.#phase === "reconnecting";
     this.#replies.push(bytes);
@@ -224,7 +218,7 @@ export class ProxiedSession {
       for (let frame = this.#replies.next(); frame !== undefined; frame = this.#replies.next()) {
         if (!this.#isForClient(frame)) continue;
         counters.replies++;
-        replies.add(this.#toClient, frame);
+        replies.add(this.#toClient, this.#filtered(frame));
       }
     } catch (error) {
       if (!(error instanceof FrameLengthError)) throw error;
@@ -235,10 +229,16 @@ export class ProxiedSession {
     this.#regulate();
   }
 
+  #filtered(reply: Buffer): Buffer {
+    if (this.#configWatches.length === 0 || this.#configWatches[0] !== intAt(reply, 0)) return reply;
+    this.#configWatches.shift();
+    return withoutClientAddresses(reply);
+  }
+
   #isForClient(frame: Buffer): boolean {
     if (this.#phase === "connecting" || this.#phase === "reconnecting") {
       const isFirst = this.#phase === "connecting";
-      if (isFirst && this.#sasl !== undefined) this.#granted = Buffer.from(frame);
+      if (isFirst && this.#sasl !== undefined && this.#context.lendsSasl) this.#granted = Buffer.from(frame);
       this.#phase = "connected";
       return isFirst;
     }
@@ -276,27 +276,22 @@ export class ProxiedSession {
 
   #dial(target: DialTarget, handler: ClientLinkHandler): ClientLink {
     const { pool, dialer } = this.#context;
-    this.#leaveServer(target !== this.#destination);
-    this.#destination = undefined;
-    const server = (this.#server = pool.servers.find((each) => each.target === target));
-    server?.sessions.add(this);
-    const socket = dialer.dial(target, {
-      opened: () => handler.opened(),
-      received: (bytes) => {
-        if (socket === this.#socket) this.#hasReceived = true;
-        if (server !== undefined) server.hasSent = true;
-        handler.received(bytes);
-      },
-      closed: (failure) => handler.closed(failure),
-    });
-    return (this.#socket = socket);
+    // A move is a sign that the health of the servers has changed.
+    if (this.#phase === "connected") pool.recheck();
+    this.#leaveServer();
+    this.#server = pool.dialled(target, this);
+    return (this.#socket = dialer.dial(target, handler));
   }
 
-  #leaveServer(hasFailed: boolean): void {
-    if (hasFailed && this.#server !== undefined) this.#context.pool.suspect(this.#server);
+  #leaveServer(): void {
     this.#server?.sessions.delete(this);
     this.#server = this.#socket = undefined;
-    this.#hasReceived = this.#awaitsDrain = false;
+    this.#awaitsDrain = false;
+  }
+
+  #serverFailed(message: string): void {
+    const { pool, clock } = this.#context;
+    pool.failed(this.#server, message, clock.now().elapsedMs);
   }
 
   #moved(pauseMs: number): void {
@@ -311,7 +306,7 @@ export class ProxiedSession {
     if (this.#phase === "connecting") this.#warn(`a client gets no session: ${server} ${message}`);
     if (this.#phase === "connected" && this.#link.sessionId !== undefined) {
       this.#context.counters.failedMoves++;
-      this.#context.pool.recheck();
+      if (this.#server === this.#home) this.#serverFailed(message);
       this.#warn(`a client loses its connection: ${server} ${message}`);
     }
     this.#end();
@@ -320,22 +315,58 @@ export class ProxiedSession {
   /** The client's connection has closed. Its session stays open on the servers. */
   clientClosed(): void {
     this.#context.requests.flush();
+    // The client may have given the server up, and like a direct client it should try another one next.
+    const isWaiting = this.#phase === "connecting" || this.#pending > 0 || this.#awaitsPing;
+    if (isWaiting && this.#phase !== "closing")
+      this.#serverFailed("had not replied when a client disconnected");
     this.#end();
   }
 
   #end(): void {
     if (this.#phase === "ended") return;
+    if (this.#phase === "connected" && !this.#hasRequested && !this.#isDraining) this.#adviseOnKerberos();
     this.#phase = "ended";
     this.#link.close();
     this.#sasl?.close();
-    this.#leaveServer(!this.#hasReceived);
+    this.#leaveServer();
     this.#context.replies.flush();
     this.#client.release();
+  }
+
+  /** A client that gets no ticket from the KDC just disconnects, so this is all that the proxy can see. */
+  #adviseOnKerberos(): void {
+    if (this.#context.hasAdvised || this.#link.sessionId === undefined) return;
+    this.#context.hasAdvised = true;
+    this.#warn(
+      `a connection has ended before its first request. If its login has failed: ${KERBEROS_ADVICE}`,
+    );
   }
 
   #warn(message: string): void {
     const { peerAddress, peerPort } = this.#client;
     const fields = { peer: `${peerAddress}:${peerPort}`, session: this.#link.sessionId?.toString() };
     this.#context.log.warn(fields, message);
+  }
+
+  /** For the simulator and tests. @throws InvariantError */
+  checkInvariants(): void {
+    const { pool, lendsSasl } = this.#context;
+    const hasEnded = this.#phase === "ended";
+    invariant(
+      hasEnded === (this.#socket === undefined),
+      "the phase contradicts the connection to the server",
+    );
+    invariant(!hasEnded || !this.isMovable, "an ended session can move");
+    invariant(
+      this.#ownReplies <= this.#login.authPackets.length,
+      "more replies are hidden than the proxy has caused",
+    );
+    invariant(this.#granted === undefined || lendsSasl, "the SASL login is lent without permission");
+    for (const server of pool.servers)
+      invariant(
+        server.sessions.has(this) === (server === this.#server),
+        "a session counts for the wrong server",
+      );
+    pool.checkInvariants();
   }
 }

@@ -50,9 +50,10 @@ export function srvrText({ connections, movableSessions, servers, counters }: Pr
   return `${lines.join("\n")}\n`;
 }
 
-function serverLine({ name, health, problem, sessions, isMember }: PooledServer): string {
+function serverLine({ name, health, problem, failure, sessions, isMember }: PooledServer): string {
   const state = problem || (health === "serving" ? "is serving" : "has not been checked yet");
-  return `Server ${name}: ${state}; sessions: ${sessions.size}${isMember ? "" : "; fallback"}`;
+  const last = failure !== "" && problem === "" ? `; last failure: ${failure}` : "";
+  return `Server ${name}: ${state}; sessions: ${sessions.size}${isMember ? "" : "; fallback"}${last}`;
 }
 
 /** The metrics of the proxy. docs/guides/proxy.md lists them. */

@@ -1,26 +1,21 @@
-import type { Clock, Log, Rng, Timer } from "../base/ports.ts";
+import type { Clock, Log } from "../base/ports.ts";
 import type { Client } from "../client/client.ts";
 import { dialOptions } from "../client/connect.ts";
 import type { ServerAddress } from "../client/connect-string.ts";
 import type { ConnectOptions } from "../client/options.ts";
 import type { ClientConnection, ClientHandler } from "../transport/client-connection.ts";
-import { type ClientListener, listenForClients } from "../transport/client-listener.ts";
+import type { ClientListener, listenForClients } from "../transport/client-listener.ts";
 import { respondToWord, WORDS } from "./four-letter-words.ts";
 import { FrameBatch } from "./frame-batch.ts";
 import { followMembership } from "./membership.ts";
 import { ownLoginOf } from "./own-login.ts";
 import { ProxiedSession, type SessionContext } from "./proxied-session.ts";
 import { ProxyCounters, type ProxyStatus } from "./proxy-status.ts";
-import { Rebalancer } from "./rebalancer.ts";
-import { ServerDialer } from "./server-dialer.ts";
+import { type DialerPorts, ServerDialer } from "./server-dialer.ts";
 import { ServerPool } from "./server-pool.ts";
 
-/** The interval of health checks and rebalancing. */
-const TICK_MS = 100;
-/** A server that leaves requests without a reply for this many ticks is checked. */
-const QUIET_TICKS = 5;
-/** After a connection has failed, health checks wait this long, so that they do not compete with moves and an election. */
-const CHECK_DELAY_TICKS = 2;
+/** How often due health checks are started. */
+const TICK_MS = 250;
 /** A connection that has sent neither a handshake nor a four-letter word by then is closed. */
 const GREETING_MS = 10_000;
 
@@ -34,52 +29,56 @@ export interface ProxyOptions {
   readonly credentials: ProxyCredentials;
   /** Whether the members of `/zookeeper/config` replace `servers`. */
   readonly followsMembership: boolean;
+  /** Whether clients without a SASL login of their own get the proxy's. */
+  readonly lendsSasl: boolean;
+  /** Whether clients that watch `/zookeeper/config` get it without the servers' client addresses. */
+  readonly hidesClientAddresses: boolean;
   readonly connectionsMax: number;
   /** The largest request and the largest reply. */
   readonly frameBytesMax: number;
 }
 
-export interface ProxyPorts {
+/** The proxy's I/O, which the simulator replaces. */
+export interface ProxyPorts extends DialerPorts {
   readonly clock: Clock;
-  readonly timer: Timer;
-  readonly rng: Rng;
   readonly log: Log;
+  readonly listen: typeof listenForClients;
+  readonly nextTick: (callback: () => void) => void;
 }
 
 /** Accepts ZooKeeper clients and connects each to a server. Their sessions move when that server stops or fails. */
 export class SessionProxy {
   readonly #options: ProxyOptions;
-  readonly #rng: Rng;
+  readonly #ports: ProxyPorts;
   readonly #context: SessionContext;
-  readonly #rebalancer: Rebalancer;
   readonly #sessions = new Map<ClientConnection, ProxiedSession>();
   /** The connections without a session, each with the function that cancels its deadline. */
   readonly #others = new Map<ClientConnection, () => void>();
   #listener: ClientListener | undefined;
   #membership: Client | undefined;
   #cancelTick: (() => void) | undefined;
-  #ticks = 0;
-  #delayedTicks = 0;
   #isStopping = false;
   #allClosed: (() => void) | undefined;
 
   constructor(options: ProxyOptions, ports: ProxyPorts) {
     this.#options = options;
-    this.#rng = ports.rng;
+    this.#ports = ports;
     const pool = new ServerPool<ProxiedSession>(options.servers, ports.rng, ({ name, problem }) =>
       ports.log[problem === "" ? "info" : "warn"]({}, `server ${name} ${problem || "is serving"}`),
     );
     this.#context = {
       ...ports,
       pool,
-      dialer: new ServerDialer(ports.timer, ports.rng, (host, addresses) => pool.resolved(host, addresses)),
+      dialer: new ServerDialer(ports, (host, addresses) => pool.resolved(host, addresses)),
       counters: new ProxyCounters(),
       frameBytesMax: options.frameBytesMax,
       requests: new FrameBatch(),
       replies: new FrameBatch(),
-      login: { authPackets: [] },
+      lendsSasl: options.lendsSasl,
+      hidesClientAddresses: options.hidesClientAddresses,
+      login: ownLoginOf({}, ports.rng),
+      hasAdvised: false,
     };
-    this.#rebalancer = new Rebalancer(this.#context);
   }
 
   /** The port on which clients are accepted. */
@@ -95,7 +94,7 @@ export class SessionProxy {
     const { listen, connectionsMax, frameBytesMax, credentials } = this.#options;
     const { timer, log, counters, pool } = this.#context;
     let connections = 0;
-    this.#listener = await listenForClients({
+    this.#listener = await this.#ports.listen({
       ...listen,
       backlog: -1,
       hasTcpKeepAlive: true,
@@ -124,7 +123,7 @@ export class SessionProxy {
   /** Uses these credentials for every connection to a server that is opened from now on. */
   useCredentials(credentials: ProxyCredentials): void {
     const context = this.#context;
-    context.login = ownLoginOf(credentials, this.#rng);
+    context.login = ownLoginOf(credentials, this.#ports.rng);
     context.dialer.tls = credentials.tls && dialOptions(credentials.tls);
     if (!this.#options.followsMembership || this.#isStopping) return;
     void this.#membership?.close();
@@ -155,7 +154,6 @@ export class SessionProxy {
   async stop(timeoutMs: number): Promise<void> {
     const { timer } = this.#context;
     this.#isStopping = true;
-    this.#rebalancer.stop();
     await this.#listener?.stop();
     const allClosed = new Promise<void>((resolve) => {
       this.#allClosed = resolve;
@@ -202,7 +200,7 @@ export class SessionProxy {
 
   #begin(connection: ClientConnection): ProxiedSession | undefined {
     this.#forgetOther(connection);
-    const [server] = this.#context.pool.ranked();
+    const [server] = this.#context.pool.rotation(this.#ports.clock.now().elapsedMs);
     if (server === undefined) return void connection.destroy();
     const session = new ProxiedSession(connection, server, this.#context);
     this.#sessions.set(connection, session);
@@ -215,14 +213,8 @@ export class SessionProxy {
   }
 
   #tick(): void {
-    const { pool, timer } = this.#context;
-    this.#cancelTick = timer.after(TICK_MS, () => this.#tick());
-    if (++this.#ticks % QUIET_TICKS === 0) pool.checkQuiet((session) => session.isWaiting);
-    const isDelayed =
-      this.#delayedTicks < CHECK_DELAY_TICKS && pool.servers.some(({ isSuspect }) => isSuspect);
-    this.#delayedTicks = isDelayed ? this.#delayedTicks + 1 : 0;
-    if (!isDelayed) this.#checkServers();
-    if (!this.#isStopping) this.#rebalancer.tick();
+    this.#cancelTick = this.#ports.timer.after(TICK_MS, () => this.#tick());
+    this.#checkServers();
   }
 
   #checkServers(): Promise<void>[] {
@@ -230,9 +222,6 @@ export class SessionProxy {
     return pool.takeDueChecks(clock.now().elapsedMs).map(async (server) => {
       const { health, problem } = await dialer.check(server.target);
       pool.checked(server, health, problem, clock.now().elapsedMs);
-      // Each session would find out by itself, but only after half of its timeout.
-      if (health === "silent" && !server.hasSent && pool.has("serving"))
-        for (const session of [...server.sessions]) session.leaveSilentServer();
     });
   }
 }

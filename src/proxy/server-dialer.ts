@@ -3,7 +3,7 @@ import type { Rng, Timer } from "../base/ports.ts";
 import type { DialTarget } from "../client/machine/server-list.ts";
 import { AddressOrder } from "../transport/address-order.ts";
 import type { TlsConnectionOptions } from "../transport/dial-options.ts";
-import { dial } from "../transport/dialer.ts";
+import type { dial } from "../transport/dialer.ts";
 import type { LinkHandler, SocketLink } from "../transport/socket-link.ts";
 import type { ServerHealth } from "./server-pool.ts";
 
@@ -20,24 +20,36 @@ export interface CheckResult {
   readonly problem: string;
 }
 
+/** A connection to a server, with flow control. */
+export type ServerLink = Pick<
+  SocketLink,
+  "write" | "close" | "outputBytes" | "whenDrained" | "isPaused" | "pause" | "resume"
+>;
+
+export interface DialerPorts {
+  readonly timer: Timer;
+  readonly rng: Rng;
+  readonly dial: (...args: Parameters<typeof dial>) => ServerLink;
+}
+
 /** Opens the proxy's connections to the servers. */
 export class ServerDialer {
   /** Applies to the connections that are opened from now on. */
   tls: TlsConnectionOptions | undefined;
   readonly #order: AddressOrder;
-  readonly #timer: Timer;
+  readonly #ports: DialerPorts;
   readonly #resolved: (host: string, addresses: number) => void;
 
   /** @param resolved is told how many servers a name stands for */
-  constructor(timer: Timer, rng: Rng, resolved: (host: string, addresses: number) => void) {
-    this.#order = new AddressOrder(rng.uint32);
-    this.#timer = timer;
+  constructor(ports: DialerPorts, resolved: (host: string, addresses: number) => void) {
+    this.#order = new AddressOrder(ports.rng.uint32);
+    this.#ports = ports;
     this.#resolved = resolved;
   }
 
-  dial({ host, port, addressIndex = 0 }: DialTarget, handler: LinkHandler): SocketLink {
+  dial({ host, port, addressIndex = 0 }: DialTarget, handler: LinkHandler): ServerLink {
     const lookup = this.#order.lookupFrom(addressIndex, (addresses) => this.#resolved(host, addresses));
-    return dial({ host, port, tls: this.tls, lookup }, handler);
+    return this.#ports.dial({ host, port, tls: this.tls, lookup }, handler);
   }
 
   /** Sends `srvr`, which is the only four-letter word that servers allow by default. Never rejects. */
@@ -51,7 +63,7 @@ export class ServerDialer {
         resolve(result);
       };
       const wait = (steps: number): void => {
-        if (steps > 0) cancel = this.#timer.after(CHECK_MS / CHECK_STEPS, () => wait(steps - 1));
+        if (steps > 0) cancel = this.#ports.timer.after(CHECK_MS / CHECK_STEPS, () => wait(steps - 1));
         else done(reply === "" ? { health: "silent", problem: "does not answer" } : resultOf(reply));
       };
       wait(CHECK_STEPS);

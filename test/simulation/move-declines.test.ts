@@ -7,7 +7,7 @@ import { ServerMachine } from "../../src/core/pipeline/server-machine.ts";
 import { Xid } from "../../src/protocol/opcode.ts";
 import { RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "../../src/protocol/rules.ts";
 import { type MoveScene, moveScene } from "../support/move/move-scene.ts";
-import { framesOf, type RelayedApplication, targetOf } from "../support/move/relayed-application.ts";
+import { framesOf, type RelayedApplication } from "../support/move/relayed-application.ts";
 import { leaderOf, member, untilServing } from "./script.ts";
 
 const UNCHECKED = { checkers: [] };
@@ -86,7 +86,7 @@ it("a replay that is too large for the server's memory is declined", () =>
     expect(await interruptAfter(5)).toMatch(/has no room/);
   }, UNCHECKED));
 
-it("a session with more watches than a small server takes does not move by choice", () =>
+it("a session with more watches than a small server takes moves only when its connection has closed", () =>
   moveScene(async (scene) => {
     const application = await scene.application();
     for (const top of ["a", "b"]) {
@@ -95,25 +95,27 @@ it("a session with more watches than a small server takes does not move by choic
       application.send("setWatches", lists, Xid.setWatches);
     }
     await untilAnswered(scene, application, application.send("sync", { path: "/" }));
-    expect(application.link.moveTo(targetOf(scene.leader))).toBe(false);
+    scene.cluster.network.cut(hostOf(scene.followers[0]), application.name);
+    await scene.wait(2200);
+    expect(application.link.server?.host).toBe(hostOf(scene.followers[0]));
     await scene.interrupt(application);
     expect(application.loss).toBeUndefined();
   }, UNCHECKED));
 
 describe("under a leader with which sessions cannot move", () => {
   /** Every member that begins to follow takes its leader for an Apache server. */
-  function followApache(): void {
+  function followApache(): () => void {
     const { get, set } = Object.getOwnPropertyDescriptor(ServerMachine.prototype, "offersBulkWrites")!;
-    onTestFinished(
-      patched(ServerMachine.prototype, {
-        get offersBulkWrites() {
-          return get!.call(this);
-        },
-        set offersBulkWrites(_) {
-          set!.call(this, false);
-        },
-      }),
-    );
+    const restore = patched(ServerMachine.prototype, {
+      get offersBulkWrites() {
+        return get!.call(this);
+      },
+      set offersBulkWrites(_) {
+        set!.call(this, false);
+      },
+    });
+    onTestFinished(restore);
+    return restore;
   }
 
   it("a session that was held through the election stays on its server", () =>
@@ -125,8 +127,28 @@ describe("under a leader with which sessions cannot move", () => {
       await until("there is another leader", () => followers.includes(leaderOf(cluster)!));
       await untilServing(cluster, ...followers);
       await wait(50);
-      const { link, loss } = applications[followers.findIndex((sid) => sid !== leaderOf(cluster))]!;
-      expect([loss, link.moveTo(targetOf(leaderOf(cluster)!))]).toEqual([undefined, false]);
+      const at = followers.findIndex((sid) => sid !== leaderOf(cluster));
+      const application = applications[at]!;
+      await untilAnswered(scene, application, application.send("create", creation("/a")));
+      await scene.interrupt(application);
+      expect(application.loss).toMatch(/could not move/);
+    }, UNCHECKED));
+
+  it("a new session becomes movable on its connection once that leader is replaced", () =>
+    moveScene(async (scene) => {
+      const { cluster, followers, leader, until } = scene;
+      const restore = followApache();
+      member(cluster, followers[0]).kill();
+      member(cluster, followers[0]).start();
+      await untilServing(cluster, 1, 2, 3);
+      const application = await scene.application();
+      await untilAnswered(scene, application, application.send("create", creation("/a")));
+      expect(application.link.isMovable).toBe(false);
+      restore();
+      member(cluster, leader).kill();
+      await until("it can move", () => application.link.isMovable);
+      await scene.interrupt(application);
+      expect(application.movedTo).toEqual([hostOf(followers[1])]);
     }, UNCHECKED));
 
   it("the loss of a dead server is reported as soon as the others have declined", () =>

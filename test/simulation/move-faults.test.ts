@@ -21,7 +21,6 @@ import { MOVE_XID } from "../../src/protocol/move-wire.ts";
 import { Xid } from "../../src/protocol/opcode.ts";
 import { expectNoViolation } from "../support/core/expect-no-violation.ts";
 import { type MoveScene, moveScene } from "../support/move/move-scene.ts";
-import { targetOf } from "../support/move/relayed-application.ts";
 import { leaderOf, member, untilServing } from "./script.ts";
 
 const MOVING = { movesSession: true };
@@ -265,11 +264,11 @@ it("an idle session with a watch moves to a server that has restarted since its 
     expect([application.movedTo, application.events]).toEqual([[hostOf(followers[1])], ["1 /a"]]);
   }));
 
-it("a ping is answered only by a server, and a move by choice waits for the replies", () =>
-  moveScene(async ({ application: connect, leader, until }) => {
+it("a ping is answered only by a server, and a planned move waits for the replies", () =>
+  moveScene(async ({ application: connect, until }) => {
     const application = await connect();
     const xid = application.send("create", creation("/a"));
-    expect(application.link.moveTo(targetOf(leader))).toBe(true);
+    application.askToLeave();
     await until("the write is answered", () => application.errOf(xid) === 0);
     application.withhold();
     application.send("ping", undefined, Xid.ping);
@@ -292,7 +291,7 @@ it("a local session moves only after its upgrade", () =>
   ));
 
 it("members offer no moves with leaderChange.holdTime=0, and record nothing for sessions that cannot move", async () => {
-  await moveScene(async ({ application }) => expect((await application()).link.isOffered).toBe(false), {
+  await moveScene(async ({ application }) => expect((await application()).link.isMovable).toBe(false), {
     settings: ["leaderChange.holdTime=0"],
   });
   await moveScene(async ({ application, cluster, other, settled }) => {

@@ -6,7 +6,7 @@ import { hostOf } from "../../sim/world.ts";
 import { OPEN_ACL } from "../../src/client/index.ts";
 import { Xid } from "../../src/protocol/opcode.ts";
 import { type MoveScene, moveScene } from "../support/move/move-scene.ts";
-import { type RelayedApplication, targetOf } from "../support/move/relayed-application.ts";
+import type { RelayedApplication } from "../support/move/relayed-application.ts";
 import { member, untilServing } from "./script.ts";
 
 const creation = (path: string) => ({ path, data: null, acl: OPEN_ACL, flags: 0 });
@@ -106,26 +106,17 @@ async function pinged({ until }: MoveScene, application: RelayedApplication): Pr
 }
 
 describe("a proxied session", () => {
-  it("leaves a server at once that the proxy suspects, if another is ready", () =>
-    moveScene(async (scene) => {
-      const application = await scene.application();
-      cutOff(scene, [application.name], [scene.followers[0]]);
-      application.link.suspectServer();
-      await scene.wait(1500);
-      expect(application.movedTo).toHaveLength(1);
-    }));
-
   it.each([
-    ["suspects its server", (application: RelayedApplication) => application.link.suspectServer()],
     [
-      "rebalances it",
-      (application: RelayedApplication, leader: number) => application.link.moveTo(targetOf(leader)),
+      "probes other servers",
+      (application: RelayedApplication) => application.send("ping", undefined, Xid.ping),
     ],
-  ])("survives a stall of the network in which the proxy %s", (_name, act) =>
+    ["leaves a stopping server", (application: RelayedApplication) => application.askToLeave()],
+  ])("survives a stall of the network in which it %s", (_name, act) =>
     moveScene(async (scene) => {
       const application = await scene.application();
       const heal = cutOff(scene, [application.name]);
-      act(application, scene.leader);
+      act(application);
       await scene.wait(1900);
       heal();
       await pinged(scene, application);
@@ -141,7 +132,7 @@ describe("a proxied session", () => {
       await wait(2000);
       await pinged(scene, application);
       cutOff(scene, [application.name], [leader]);
-      expect(application.link.moveTo(targetOf(leader))).toBe(true);
+      application.askToLeave();
       await wait(600);
       member(cluster, followers[0]).kill();
       await wait(1100);

@@ -1,12 +1,15 @@
 import { isDeepStrictEqual } from "node:util";
 import { isLoopback } from "../../base/hosts.ts";
 import type { Log } from "../../base/ports.ts";
+import { nextTick } from "../../base/real-time.ts";
 import { dialOptions } from "../../client/connect.ts";
 import { formatAddress, parseConnectString, type ServerAddress } from "../../client/connect-string.ts";
 import { type ProxyCredentials, SessionProxy } from "../../proxy/proxy.ts";
 import { ProcessLog } from "../../server/logging/process-log.ts";
 import { nodeClock, nodeRng, nodeTimer } from "../../server/node-ports.ts";
 import { fileDescriptors } from "../../storage/node-disk.ts";
+import { listenForClients } from "../../transport/client-listener.ts";
+import { dial } from "../../transport/dialer.ts";
 import { cannotListen } from "../../transport/listen.ts";
 import { stopSignals } from "../end-on-signal.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
@@ -74,10 +77,12 @@ export async function startProxy(flags: ProxyFlags, variables: Variables, log: L
       listen,
       credentials,
       followsMembership: flags.fixedServers !== true,
+      lendsSasl: flags.saslMovesOnly !== true,
+      hidesClientAddresses: flags.showClientAddresses !== true,
       connectionsMax: connectionsMaxOf(flags),
       frameBytesMax: flags.maxFrameBytes,
     },
-    { clock: nodeClock, timer: nodeTimer, rng: nodeRng, log },
+    { clock: nodeClock, timer: nodeTimer, rng: nodeRng, log, listen: listenForClients, dial, nextTick },
   );
   const httpPort =
     http &&
@@ -121,8 +126,10 @@ function unusable(message: string): CliError {
   return new CliError(message, CliExit.badConfiguration);
 }
 
+/** A port may become free, and an address or name available, so a supervisor must restart the proxy. */
 function portFailure({ host, port }: ServerAddress, flag: string, error: NodeJS.ErrnoException): never {
-  throw unusable(`${cannotListen(host, port, error)}. Choose another ${flag}`);
+  const exitCode = error.code === "EACCES" ? CliExit.badConfiguration : CliExit.failed;
+  throw new CliError(`${cannotListen(host, port, error)}. Choose another ${flag}`, exitCode);
 }
 
 function serversOf(text: string): readonly ServerAddress[] {
@@ -157,6 +164,8 @@ async function credentialsOf(
   known?: ProxyCredentials,
 ): Promise<ProxyCredentials> {
   const { tls, sasl, auth } = connectOptionsOf(flags, variables);
+  if (flags.saslMovesOnly === true && sasl === undefined)
+    throw unusable("--sasl-moves-only needs a SASL login: name a JAAS file in --client-configuration");
   const read = { tls, sasl, auth };
   if (isDeepStrictEqual(read, known)) return known!;
   if (tls === undefined) return read;

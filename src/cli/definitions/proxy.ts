@@ -10,7 +10,7 @@ export const proxy = defineCommand<ProxyFlags>({
   details:
     "Run it beside an application, and give the application its address as the connect string. When a " +
     "server stops or fails, the proxy moves the sessions to another one. Every client gets the identity " +
-    "that the TLS and login flags give to the proxy.",
+    "that the TLS and login flags give to the proxy, except for the SASL login with --sasl-moves-only.",
   flags: [
     ...CONNECTION_FLAGS,
     {
@@ -25,6 +25,15 @@ export const proxy = defineCommand<ProxyFlags>({
     {
       syntax: "--fixed-servers",
       description: "use only --server, and do not follow the ensemble's membership",
+    },
+    {
+      syntax: "--sasl-moves-only",
+      description: "use the SASL login only to move clients that have logged in with the same credentials",
+    },
+    {
+      syntax: "--show-client-addresses",
+      description:
+        "show the servers' addresses to watchers of /zookeeper/config, which may then bypass the proxy",
     },
     {
       syntax: "--max-connections <number>",

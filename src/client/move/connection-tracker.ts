@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
 import { Fifo } from "../../base/fifo.ts";
+import { invariant } from "../../base/invariant.ts";
 import { OFFER_PATH_PREFIX } from "../../protocol/bulk-discovery.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
@@ -43,6 +44,8 @@ export class ConnectionTracker implements WatchChanges {
   isPinned = false;
   /** The size of the pending requests. */
   bytes = 0;
+  /** The latest step of the application's SASL login. */
+  loginRequest: Uint8Array | undefined;
 
   /** All events, and the replies to all writes, have been received up to this zxid. */
   position: Zxid = ZXID_ZERO;
@@ -50,7 +53,7 @@ export class ConnectionTracker implements WatchChanges {
   readonly #sent = new Fifo<SentRequest>();
   /** A ping's reply can overtake others, so pings have a queue of their own. */
   readonly #pings = new Fifo<SentRequest>();
-  readonly #pending = { barrier: 0, auth: 0, blocking: 0 };
+  readonly #pending = { barrier: 0, auth: 0, login: 0, blocking: 0 };
   readonly #credentials: Buffer[] = [];
   #watches = new WatchSet();
   /** The events that have arrived of the txn after {@link position}. A replay begins with that whole txn. */
@@ -69,7 +72,7 @@ export class ConnectionTracker implements WatchChanges {
   }
 
   get canMove(): boolean {
-    return !this.isPinned && this.#pending.blocking === 0 && this.#missed.length === 0;
+    return !this.isPinned && this.#pending.blocking + this.#pending.login === 0 && this.#missed.length === 0;
   }
 
   get watchBytes(): number {
@@ -98,19 +101,22 @@ export class ConnectionTracker implements WatchChanges {
   /** Whether a request may be sent behind the pending ones. */
   admits(kind: RequestKind): boolean {
     if (kind === "write") return this.#pending.barrier === 0 || this.isPinned;
+    if (kind === "login") return this.isQuiet;
     return kind !== "auth" || this.#sent.length === this.#pending.auth || this.isPinned;
   }
 
   sent(frame: Uint8Array, kind: RequestKind, sentMs: number): void {
     if (kind === "pinning") this.pin();
     if (this.isPinned) return;
+    if (kind === "login") this.loginRequest = frame;
     (kind === "ping" ? this.#pings : this.#sent).push({ frame, kind, sentMs });
     this.bytes += frame.length;
     this.#count(kind, 1);
   }
 
   #count(kind: RequestKind, step: number): void {
-    if (kind === "barrier" || kind === "auth" || kind === "blocking") this.#pending[kind] += step;
+    if (kind === "barrier" || kind === "auth" || kind === "login" || kind === "blocking")
+      this.#pending[kind] += step;
   }
 
   /**
@@ -260,6 +266,23 @@ export class ConnectionTracker implements WatchChanges {
     const out = new JuteWriter();
     for (const { frame } of [...this.#sent, ...this.#pings]) out.writeBuffer(frame);
     return out.bytes();
+  }
+
+  /** For the simulator and tests. @throws InvariantError */
+  checkInvariants(): void {
+    const requests = [...this.#sent, ...this.#pings];
+    const bytes = requests.reduce((sum, { frame }) => sum + frame.length, 0);
+    invariant(bytes === this.bytes, "the size of the pending requests is miscounted");
+    if (this.isPinned) {
+      invariant(bytes + this.watchBytes === 0, "a pinned connection is still tracked");
+      return;
+    }
+    for (const [kind, count] of Object.entries(this.#pending))
+      invariant(
+        requests.filter((each) => each.kind === kind).length === count,
+        () => `${kind} requests are miscounted`,
+      );
+    invariant(requests.findLastIndex(({ kind }) => kind === "login") <= 0, "a login step follows a request");
   }
 }
 

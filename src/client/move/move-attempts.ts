@@ -8,25 +8,33 @@ import type { DialTarget } from "../machine/server-list.ts";
 const PAUSES_MS = [10, 20, 40, 80, 150, 300, 400];
 /** The rounds for the server that was left, once all others have declined. If it has died, so has its journal. */
 const LAST_SERVER_ROUNDS = 3;
+/** Fewer addresses than this may be load balancers, so each is tried again after a rejection. */
+const SERVERS_MIN = 3;
 
-/** Chooses the servers that one move tries. */
+/** Rotates through the servers, for one move or for the start of a proxied connection. */
 export class MoveAttempts {
   readonly #servers: () => readonly DialTarget[];
-  readonly #left: DialTarget;
-  readonly #excluded = new Set<string>();
+  readonly #left: string;
+  readonly #rejections: string[] = [];
   #round: DialTarget[];
   #rounds = 0;
 
-  /** @param left the server that the session leaves. It is tried last, because its address may be a load balancer's. */
-  constructor(servers: () => readonly DialTarget[], left: DialTarget, preferred?: DialTarget) {
+  /**
+   * @param left the server that the session leaves. It is tried last, because its address may be a load balancer's.
+   * @param ready the servers that have accepted a probe. They are the first round.
+   */
+  constructor(servers: () => readonly DialTarget[], left: DialTarget, ready?: readonly DialTarget[]) {
     this.#servers = servers;
-    this.#left = left;
-    this.#round = [...(preferred === undefined ? [] : [preferred]), ...this.#candidates()];
+    this.#left = targetKeyOf(left);
+    this.#round = this.#ordered(ready ?? servers());
+  }
+
+  get rejections(): number {
+    return this.#rejections.length;
   }
 
   /** Returns the next server of this round. */
   next(): DialTarget | undefined {
-    this.#round = this.#round.filter((server) => !this.#excluded.has(targetKeyOf(server)));
     return this.#round.shift();
   }
 
@@ -35,22 +43,27 @@ export class MoveAttempts {
    * @param isPatient whether to go on for as long as any server is left
    */
   nextRound(isPatient: boolean): number | undefined {
-    this.#round = this.#candidates().filter((server) => !this.#excluded.has(targetKeyOf(server)));
-    const hasOthers = this.#round.some((server) => targetKeyOf(server) !== targetKeyOf(this.#left));
-    const isFutile = !hasOthers && this.#excluded.size > 0 && this.#rounds >= LAST_SERVER_ROUNDS;
+    const servers = this.#servers();
+    this.#round = this.#ordered(servers).filter(
+      (server) => this.#rejectionsBy(server) * servers.length < SERVERS_MIN,
+    );
+    const hasOthers = this.#round.some((server) => targetKeyOf(server) !== this.#left);
+    const isFutile = !hasOthers && this.rejections > 0 && this.#rounds >= LAST_SERVER_ROUNDS;
     if (this.#round.length === 0 || (isFutile && !isPatient)) return undefined;
     return PAUSES_MS[this.#rounds++] ?? (isPatient ? PAUSES_MS.at(-1) : undefined);
   }
 
-  /** Does not try this server again. */
-  exclude(server: DialTarget): void {
-    this.#excluded.add(targetKeyOf(server));
+  /** Another attempt with this server would fail in the same way. */
+  rejectedBy(server: DialTarget): void {
+    this.#rejections.push(targetKeyOf(server));
   }
 
-  #candidates(): DialTarget[] {
-    const left = targetKeyOf(this.#left);
-    const servers = this.#servers();
-    const isLeft = (server: DialTarget): boolean => targetKeyOf(server) === left;
+  #rejectionsBy(server: DialTarget): number {
+    return this.#rejections.filter((key) => key === targetKeyOf(server)).length;
+  }
+
+  #ordered(servers: readonly DialTarget[]): DialTarget[] {
+    const isLeft = (server: DialTarget): boolean => targetKeyOf(server) === this.#left;
     return [...servers.filter((server) => !isLeft(server)), ...servers.filter(isLeft)];
   }
 }

@@ -1,17 +1,20 @@
 import { MOVE_LEASE } from "../../protocol/move-wire.ts";
+import type { ConnectRequest } from "../../protocol/records/proto.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 const MOVE_MS_MAX = 5_000;
+const ATTEMPT_MS_MAX = 10_000;
+/** By default, servers raise a shorter session timeout to this. */
+const TIMEOUT_MS_MIN = 4_000;
 // These are fractions of the session's timeout.
 /** The longest move after a connection has closed, as for a hold. */
 const MOVE = 1 / 3;
 /** Every client gives a connection up when it has received nothing for this long (client-protocol 7.1). */
 const READ_TIMEOUT = 2 / 3;
-/** Other servers are probed once the application has received nothing for this long. */
+/** A silent server is left once the application has received nothing for this long. */
 const SILENCE = 1 / 2;
-/** The least time that a silent server has had to reply, and the least lease that a planned move needs. */
-const PATIENCE = 1 / 8;
-const PROBE_INTERVAL = 1 / 32;
+/** The least lease that a planned move needs. */
+const LEASE_MIN = 1 / 8;
 /** With less time for the move than this, a silent server is the better chance. */
 const MOVE_MIN = 1 / 24;
 
@@ -19,37 +22,20 @@ const MOVE_MIN = 1 / 24;
 export class MoveDeadlines {
   /** The session is certain to exist until then. A server starts the lease when the session can move. */
   leaseEndsMs = 0;
-  /** When the server last sent anything. */
-  receivedMs = 0;
   /** When the application last got a frame. */
   deliveredMs = NEVER;
-  #timeoutMs = 0;
-  /** When the other servers were last probed during the current silence. */
-  #probedMs = -NEVER;
-  #isSuspect = false;
-
-  /** The application gets its session. */
-  start(timeoutMs: number, nowMs: number): void {
-    this.#timeoutMs = timeoutMs;
-    this.deliveredMs = nowMs;
-  }
-
-  /** Ends a silence. */
-  received(nowMs: number): void {
-    this.receivedMs = nowMs;
-    this.#probedMs = -NEVER;
-    this.#isSuspect = false;
-  }
+  /** The negotiated session timeout. */
+  timeoutMs = 0;
 
   /** A lease counts from the sending of a request, because a paused process can find old notices in its socket. */
   leased(handshakeMs: number, requestMs: number, leaseMs: number): void {
     const byRequestMs = leaseMs > 0 ? requestMs + leaseMs : 0;
-    this.leaseEndsMs = Math.max(this.leaseEndsMs, handshakeMs + this.#timeoutMs * MOVE_LEASE, byRequestMs);
+    this.leaseEndsMs = Math.max(this.leaseEndsMs, handshakeMs + this.timeoutMs * MOVE_LEASE, byRequestMs);
   }
 
   /** When the application gives up a connection that stays silent. */
   get readTimeoutAtMs(): number {
-    return this.deliveredMs + this.#timeoutMs * READ_TIMEOUT;
+    return this.deliveredMs + this.timeoutMs * READ_TIMEOUT;
   }
 
   get attemptMsMax(): number {
@@ -57,7 +43,7 @@ export class MoveDeadlines {
   }
 
   get #moveMsMax(): number {
-    return Math.min(this.#timeoutMs * MOVE, MOVE_MS_MAX);
+    return Math.min(this.timeoutMs * MOVE, MOVE_MS_MAX);
   }
 
   /**
@@ -70,35 +56,34 @@ export class MoveDeadlines {
   }
 
   allowsPlannedMove(nowMs: number): boolean {
-    return this.leaseEndsMs - nowMs >= this.#timeoutMs * PATIENCE;
+    return this.leaseEndsMs - nowMs >= this.timeoutMs * LEASE_MIN;
   }
 
   /** @param mayClosePrevious whether the move itself can make the silent server close the connection */
   allowsLeavingSilent(nowMs: number, mayClosePrevious: boolean): boolean {
     const endsMs = Math.min(this.readTimeoutAtMs, mayClosePrevious ? this.leaseEndsMs : NEVER);
-    return nowMs < endsMs - this.#timeoutMs * MOVE_MIN;
+    return nowMs < endsMs - this.timeoutMs * MOVE_MIN;
   }
 
-  get isProbing(): boolean {
-    return this.#probedMs !== -NEVER;
+  /** When a silent server must be left for the move to end in time. An idle client's lease can end first. */
+  get leaveByMs(): number {
+    return Math.min(
+      this.deliveredMs + this.timeoutMs * SILENCE,
+      this.leaseEndsMs - this.timeoutMs * LEASE_MIN,
+    );
   }
+}
 
-  /** When the other servers are to be probed next, or Infinity. */
-  probeAtMs(awaitedSinceMs: number): number {
-    const patienceMs = this.#timeoutMs * PATIENCE;
-    // The lease of an idle client counts from the ping before its last, so it can end before the silence does.
-    const dueMs = Math.min(this.deliveredMs + this.#timeoutMs * SILENCE, this.leaseEndsMs - patienceMs);
-    const silentMs = Math.max(dueMs, Math.max(awaitedSinceMs, this.receivedMs) + patienceMs);
-    const atMs = Math.max(this.#isSuspect ? 0 : silentMs, this.#probedMs + this.#timeoutMs * PROBE_INTERVAL);
-    return this.allowsLeavingSilent(atMs, false) ? atMs : NEVER;
-  }
-
-  probed(nowMs: number): void {
-    this.#probedMs = nowMs;
-  }
-
-  /** Makes probes due until the server sends something. */
-  suspect(): void {
-    this.#isSuspect = true;
-  }
+/**
+ * How long a server may take for the handshake, and again for the login, with which a proxied connection begins.
+ * A new session waits for the disks, so it gets as long as from a direct client. A resumed one has little time left.
+ */
+export function firstAttemptMs(
+  { sessionId, timeOut }: ConnectRequest,
+  servers: number,
+  failures: number,
+): number {
+  const timeoutMs = Math.max(timeOut, TIMEOUT_MS_MIN);
+  const resumeMs = (Math.min(timeoutMs * MOVE, MOVE_MS_MAX) / 2) * 2 ** failures;
+  return Math.min(sessionId.isZero() ? timeoutMs / Math.min(servers, 3) : resumeMs, ATTEMPT_MS_MAX);
 }

@@ -1,33 +1,39 @@
 import type { LinkFailure, LoginStep } from "../machine/ready.ts";
 import type { DialTarget } from "../machine/server-list.ts";
 
+/** When the host logs in by SASL. */
+export type MoverLogin =
+  /** On every connection. The application has no login of its own. */
+  | { readonly kind: "lent" }
+  /** After a move. The application performs the very same login on the first connection. */
+  | { readonly kind: "repeated" }
+  /** After a move, if a server has accepted a login of the application that `matches` the host's credentials. */
+  | { readonly kind: "matched"; matches(user: string, lastToken: Uint8Array): boolean };
+
 /** The options of a `SessionMover`. Sizes are in bytes. */
 export interface MoverOptions {
   /** The server that is dialled first. */
   readonly server: DialTarget;
-  /** The servers to which the session may move, best first. */
+  /** The servers to which the session may move, in the order in which to try them. */
   servers(): readonly DialTarget[];
-  /** Whether the other servers are tried once each if `server` fails before it has replied to the handshake. */
-  readonly triesOthersFirst: boolean;
-  /** Whether to negotiate when the application resumes a session. That needs a trailer, which Keeper rejects. */
-  readonly marksResume: boolean;
-  /** Whether the application is another process, which may have given the connection up without the host's noticing. */
+  /**
+   * Whether the application is another process. It knows no other server to try if the first one fails, and may give
+   * the connection up without the host's noticing.
+   */
   readonly isProxied?: boolean | undefined;
   readonly requestBytesMax: number;
   readonly replyBytesMax: number;
   /** A session whose watches take more than this does not move. */
   readonly watchBytesMax: number;
-  /**
-   * Present if the host logs in by SASL after a move. With `onFirst` it also does so on the first connection. Without,
-   * the application performs that same login itself there.
-   */
-  readonly login?: { readonly onFirst: boolean } | undefined;
+  readonly login?: MoverLogin | undefined;
   /** Lets the host prevent a move, for example in the middle of the application's login. */
   readonly mayMove?: (() => boolean) | undefined;
 }
 
 /** What the host is to do now, in this order. */
 export interface MoverReady {
+  /** Why the attempt on the server that was dialled last has failed. */
+  readonly failed: LinkFailure | undefined;
   /** Close the connection to the server, and ignore its later events. See `SessionMover.keepsPrevious` first. */
   readonly hangsUp: boolean;
   readonly dial: DialTarget | undefined;

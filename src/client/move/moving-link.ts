@@ -1,8 +1,8 @@
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { ClientLink, ClientLinkHandler, ClientPorts, ExternalLogin } from "../client-ports.ts";
-import type { LoginResult, LoginStep } from "../machine/ready.ts";
+import type { LinkFailure, LoginResult, LoginStep } from "../machine/ready.ts";
 import type { DialTarget } from "../machine/server-list.ts";
-import type { MoverOptions } from "./mover-io.ts";
+import type { MoverLogin, MoverOptions } from "./mover-io.ts";
 import { ServerProbes } from "./server-probes.ts";
 import { SessionMover } from "./session-mover.ts";
 
@@ -10,12 +10,16 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 export interface MovingLinkOptions extends MoverOptions {
   /** `start` is called for each login. The caller closes what it returns, so that it can be shared. */
-  readonly login?: { readonly onFirst: boolean; start(): ExternalLogin } | undefined;
+  readonly login?: (MoverLogin & { start(): ExternalLogin }) | undefined;
+  /** Whether the host has stopped reading from the server, for back pressure. */
+  readonly isReadingPaused?: (() => boolean) | undefined;
 }
 
 export interface MovingLinkHandler extends ClientLinkHandler {
   /** The link has begun or ceased to hold back new requests for a move. */
   moving?(isMoving: boolean): void;
+  /** The server that was dialled last has not taken the session. */
+  attemptFailed?(failure: LinkFailure): void;
   /** The session has continued on `server`. */
   moved?(server: DialTarget, pauseMs: number): void;
 }
@@ -66,18 +70,8 @@ export class MovingLink implements ClientLink {
     return this.#mover.sessionId;
   }
 
-  /** Whether the first server has offered moves. It is undefined until that server has granted a session. */
-  get isOffered(): boolean | undefined {
-    return this.#mover.isOffered;
-  }
-
   get isMovable(): boolean {
     return !this.#isClosed && this.#mover.isMovable;
-  }
-
-  /** Whether the session can move, and is small enough to leave a server that still has it. */
-  get mayChooseToMove(): boolean {
-    return !this.#isClosed && this.#mover.mayChooseToMove;
   }
 
   /** The size of the requests that the link keeps. */
@@ -93,20 +87,6 @@ export class MovingLink implements ClientLink {
       return;
     }
     this.#mover.fromApplication(bytes, this.#nowMs);
-    this.#perform();
-  }
-
-  /** Moves to `server` as soon as no request is in flight. Returns false, and stays, if the session cannot move. */
-  moveTo(server: DialTarget): boolean {
-    if (this.#isClosed || !this.#mover.moveTo(server, this.#nowMs)) return false;
-    this.#perform();
-    return true;
-  }
-
-  /** Leaves the server as soon as another would take the session, unless it sends something first. */
-  suspectServer(): void {
-    if (this.#isClosed) return;
-    this.#mover.suspectServer(this.#nowMs);
     this.#perform();
   }
 
@@ -156,9 +136,11 @@ export class MovingLink implements ClientLink {
   }
 
   #performReady(): void {
-    const { hangsUp, dial, probes, toServer, toApplication, login, moved, ended } = this.#mover.takeReady();
+    const { failed, hangsUp, dial, probes, toServer, toApplication, login, moved, ended } =
+      this.#mover.takeReady();
     const handler = this.#handler;
     const { keepsPrevious } = this.#mover;
+    if (failed !== undefined) handler.attemptFailed?.(failed);
     // One input can complete a move and begin the next.
     if (!keepsPrevious || moved !== undefined) this.#closePrevious();
     if (keepsPrevious && this.#previous === undefined) [this.#previous, this.#link] = [this.#link, undefined];
@@ -212,13 +194,12 @@ export class MovingLink implements ClientLink {
     const ports = this.#ports;
     this.#probes ??= new ServerProbes(
       (server, handler) => ports.dialProbe?.(server, handler) ?? ports.dial(server, handler),
-      (server, journalStart) => {
-        if (journalStart === undefined) return;
-        this.#mover.probeReplyReceived(server, journalStart, this.#nowMs);
+      (server, journalStart, sentMs) => {
+        this.#mover.probeAccepted(server, journalStart, sentMs, this.#nowMs);
         this.#perform();
       },
     );
-    for (const server of servers) this.#probes.send(server);
+    this.#probes.send(servers, this.#nowMs);
   }
 
   #logIn(step: LoginStep): void {
@@ -243,6 +224,7 @@ export class MovingLink implements ClientLink {
     this.#cancelTick = this.#ports.timer.after(Math.max(0, Math.ceil(atMs - this.#nowMs)), () => {
       this.#tickAtMs = NEVER;
       this.#cancelTick = undefined;
+      if (this.#options.isReadingPaused?.() === true) this.#mover.readingPaused(this.#nowMs);
       this.#mover.tick(this.#nowMs);
       this.#perform();
     });

@@ -9,7 +9,7 @@ import { JuteError } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { encodeMoveHandshake, MoveIntent, moveIntentOf, moveOfferOf } from "../../protocol/move-wire.ts";
 import { OpCode } from "../../protocol/opcode.ts";
-import type { ConnectResponse } from "../../protocol/records/proto.ts";
+import type { ConnectRequest, ConnectResponse } from "../../protocol/records/proto.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import { ZXID_ZERO } from "../../protocol/zxid.ts";
 
@@ -19,7 +19,8 @@ const EMPTY = new Uint8Array(0);
 export class Negotiation {
   /** The payload of the ConnectResponse for the application. */
   response: Uint8Array = EMPTY;
-  hasRequest = false;
+  /** What the application has asked for. */
+  request: ConnectRequest | undefined;
   isOffered = false;
   /** The current server's limit for a request. */
   frameBytesMax = 0;
@@ -27,15 +28,10 @@ export class Negotiation {
   pendingHandshakes = 0;
   /** When the latest handshake was sent. */
   sentMs = 0;
-  readonly #marksResume: boolean;
   /** The payload of the ConnectRequest for the first server. */
   #firstRequest: Uint8Array = EMPTY;
   #hasReadOnlyByte = true;
   #session: ConnectResponse | undefined;
-
-  constructor(marksResume: boolean) {
-    this.#marksResume = marksResume;
-  }
 
   get sessionId(): SessionId | undefined {
     return this.#session?.sessionId;
@@ -47,7 +43,8 @@ export class Negotiation {
 
   /** Returns the payload of the ConnectRequest that is sent now. */
   nextRequest(isMove: boolean, nowMs: number): Uint8Array {
-    this.pendingHandshakes++;
+    // An abandoned request for a new session concerns another session.
+    this.pendingHandshakes = isMove || !this.request!.sessionId.isZero() ? this.pendingHandshakes + 1 : 1;
     this.sentMs = nowMs;
     if (!isMove) return this.#firstRequest;
     // The server does not need to have caught up yet, because it first waits for a txn of its own.
@@ -59,9 +56,10 @@ export class Negotiation {
   requested(frame: Uint8Array): void {
     const { record, hasReadOnly } = decodeConnectRequest(frame);
     if (moveIntentOf(record, frame) === MoveIntent.move) throw new JuteError("a move through a relay");
-    const isMarked =
-      record.sessionId.isZero() || (this.#marksResume && record.passwd?.length === PASSWORD_BYTES);
-    this.hasRequest = true;
+    // ClickHouse Keeper rejects a trailer. Its sessions are recognised by their passwords, which are all zeros.
+    const { sessionId, passwd } = record;
+    const isMarked = sessionId.isZero() || (passwd?.length === PASSWORD_BYTES && passwd.some(Boolean));
+    this.request = record;
     this.#hasReadOnlyByte = hasReadOnly;
     this.#firstRequest = isMarked ? encodeMoveHandshake(record, MoveIntent.negotiate, frame) : frame;
   }

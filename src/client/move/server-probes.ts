@@ -5,44 +5,56 @@ import type { ClientLink, ClientPorts } from "../client-ports.ts";
 import type { DialTarget } from "../machine/server-list.ts";
 import { targetKeyOf } from "./move-attempts.ts";
 
-/** Is told the lowest position from which the server takes sessions, or undefined if it takes none. */
-export type ProbeListener = (server: DialTarget, journalStart: Zxid | undefined) => void;
+/** The deadline of a probe. */
+const PROBE_MS = 2_000;
+/** The pending probes, shared among the addresses. A load balancer may pass several in a row to a dead machine. */
+const PENDING_MAX = 5;
+
+/** Is told the lowest position from which a server takes sessions, and when the probe began. */
+export type ProbeListener = (server: DialTarget, journalStart: Zxid, sentMs: number) => void;
 
 /** Asks servers whether they would take a moving session. Unlike a handshake, a probe leaves the session where it is. */
 export class ServerProbes {
   readonly #dial: ClientPorts["dial"];
   readonly #listener: ProbeListener;
-  readonly #open = new Map<string, ClientLink>();
+  readonly #pending = new Map<ClientLink, { readonly key: string; readonly sentMs: number }>();
 
   constructor(dial: ClientPorts["dial"], listener: ProbeListener) {
     this.#dial = dial;
     this.#listener = listener;
   }
 
-  /** Does nothing while the previous probe of this server is pending. */
-  send(server: DialTarget): void {
-    const key = targetKeyOf(server);
-    if (this.#open.has(key)) return;
+  /** Ends the overdue probes, and probes each server that does not have its share of pending ones. */
+  send(servers: readonly DialTarget[], nowMs: number): void {
+    for (const [link, { sentMs }] of this.#pending) if (nowMs - sentMs >= PROBE_MS) this.#end(link);
+    for (const server of servers) {
+      const { length } = [...this.#pending.values()].filter(({ key }) => key === targetKeyOf(server));
+      if (length === 0 || (length + 1) * servers.length <= PENDING_MAX) this.#probe(server, nowMs);
+    }
+  }
+
+  #probe(server: DialTarget, sentMs: number): void {
     let reply = Buffer.alloc(0);
-    const end = (): void => {
-      this.#open.delete(key);
-      this.#listener(server, reply.length < MOVE_NOTICE_BYTES ? undefined : journalStartOf(reply));
-    };
-    const link = this.#dial(server, {
+    const link: ClientLink = this.#dial(server, {
       opened: () => link.write(encodeMoveProbe()),
       received: (bytes) => {
         reply = Buffer.concat([reply, bytes.subarray(0, MOVE_NOTICE_BYTES)]);
         if (reply.length < MOVE_NOTICE_BYTES) return;
-        link.close();
-        end();
+        this.#end(link);
+        const journalStart = journalStartOf(reply);
+        if (journalStart !== undefined) this.#listener(server, journalStart, sentMs);
       },
-      closed: end,
+      closed: () => this.#pending.delete(link),
     });
-    this.#open.set(key, link);
+    this.#pending.set(link, { key: targetKeyOf(server), sentMs });
+  }
+
+  #end(link: ClientLink): void {
+    link.close();
+    this.#pending.delete(link);
   }
 
   close(): void {
-    for (const link of this.#open.values()) link.close();
-    this.#open.clear();
+    for (const link of this.#pending.keys()) this.#end(link);
   }
 }

@@ -11,9 +11,6 @@ const WATCH_BYTES_MAX = 32 * 1024 * 1024;
 export class SessionLinks {
   readonly #machine: ClientMachine;
   readonly #ports: ClientPorts;
-  #latest: MovingLink | undefined;
-  /** Whether any server has offered moves. It is undefined until one has granted a session. */
-  #wasOffered: boolean | undefined;
 
   constructor(machine: ClientMachine, ports: ClientPorts) {
     this.#machine = machine;
@@ -24,13 +21,9 @@ export class SessionLinks {
     const machine = this.#machine;
     const { movesSession, replyBytesMax } = machine.options;
     if (movesSession !== true) return this.#ports.dial(server, handler);
-    this.#wasOffered ||= this.#latest?.isOffered ?? this.#wasOffered;
     const options: MovingLinkOptions = {
       server,
       servers: () => machine.targets,
-      triesOthersFirst: false,
-      // Servers that have never offered moves may be of a product that rejects the trailer.
-      marksResume: this.#wasOffered !== false,
       // The machine enforces its own limit on calls.
       requestBytesMax: 0x7fff_ffff,
       replyBytesMax,
@@ -38,14 +31,14 @@ export class SessionLinks {
       login: this.#login(),
       mayMove: () => machine.server !== undefined,
     };
-    return (this.#latest = new MovingLink(options, this.#ports, handler));
+    return new MovingLink(options, this.#ports, handler);
   }
 
   #login(): MovingLinkOptions["login"] {
     const { startSasl } = this.#machine.options;
     if (startSasl === undefined) return undefined;
     return {
-      onFirst: false,
+      kind: "repeated",
       start: () => (startSasl === "external" ? this.#ports.login! : digestLogin(startSasl)),
     };
   }

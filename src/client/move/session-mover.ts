@@ -1,3 +1,4 @@
+import { invariant } from "../../base/invariant.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { FrameLengthError } from "../../protocol/frame.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
@@ -13,17 +14,19 @@ import { ConnectionTracker } from "./connection-tracker.ts";
 import { FrameRelay } from "./frame-relay.ts";
 import { Move } from "./move.ts";
 import { MoveAttempts, targetKeyOf } from "./move-attempts.ts";
-import { MoveDeadlines } from "./move-deadlines.ts";
+import { firstAttemptMs, MoveDeadlines } from "./move-deadlines.ts";
 import type { MoverOptions, MoverReady } from "./mover-io.ts";
 import { Negotiation, saslFrame } from "./negotiation.ts";
 import { RequestGate } from "./request-gate.ts";
 import { requestKindOf } from "./request-kind.ts";
-import { REPLY_HEADER_BYTES } from "./watch-effects.ts";
+import { SessionLogin } from "./session-login.ts";
+import { SilenceDetector } from "./silence-detector.ts";
+import { REPLY_HEADER_BYTES, readerAt } from "./watch-effects.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** Servers with little memory may all decline more watches, and a move by choice must not cost the connection. */
-const CHOSEN_WATCH_BYTES_MAX = 1024 * 1024;
+/** Servers with little memory may all decline more watches, and a silent server may yet recover. */
+const LEAVING_WATCH_BYTES_MAX = 1024 * 1024;
 
 /**
  * The state of the connection to the server. It is `pausing` between two rounds of a move. `relaying` follows the
@@ -46,9 +49,11 @@ type Phase =
  */
 export class SessionMover {
   readonly #options: MoverOptions;
-  readonly #negotiation: Negotiation;
+  readonly #negotiation = new Negotiation();
   readonly #tracker: ConnectionTracker;
   readonly #deadlines = new MoveDeadlines();
+  readonly #silence = new SilenceDetector(this.#deadlines);
+  readonly #sasl: SessionLogin;
   readonly #requests: FrameRelay;
   readonly #replies: FrameRelay;
   readonly #gate: RequestGate;
@@ -58,11 +63,14 @@ export class SessionMover {
   /** The servers to try if the first one fails. */
   #fallbacks: MoveAttempts | undefined;
   #move: Move | undefined;
-  /** A move that begins when every request has its reply. */
-  #planned: { readonly server: DialTarget | undefined; readonly sinceMs: number } | undefined;
+  /** When the server announced its stop. The move begins when every request has its reply. */
+  #plannedMs: number | undefined;
+  /** The deadline of the current handshake, login or pause. */
+  #stepEndsMs = NEVER;
   #nowMs = 0;
   /** The replies that are due to repeated auth packets. */
   #ownReplies = 0;
+  #failed: LinkFailure | undefined;
   #hangsUp = false;
   #dial: DialTarget | undefined;
   #probes: readonly DialTarget[] | undefined;
@@ -72,11 +80,10 @@ export class SessionMover {
 
   constructor(options: MoverOptions) {
     this.#options = options;
-    this.#negotiation = new Negotiation(options.marksResume);
     this.#tracker = new ConnectionTracker(options.watchBytesMax);
-    const repeatsSasl = options.login?.onFirst === false;
+    this.#sasl = new SessionLogin(options.login, this.#tracker);
     this.#gate = new RequestGate(this.#tracker, (frame) =>
-      requestKindOf(frame, this.#negotiation.frameBytesMax, repeatsSasl),
+      requestKindOf(frame, this.#negotiation.frameBytesMax),
     );
     this.#requests = new FrameRelay(options.requestBytesMax);
     this.#replies = new FrameRelay(options.replyBytesMax);
@@ -91,11 +98,6 @@ export class SessionMover {
     return this.#negotiation.sessionId;
   }
 
-  /** Whether the first server has offered moves. It is undefined until that server has granted a session. */
-  get isOffered(): boolean | undefined {
-    return this.sessionId === undefined ? undefined : this.#negotiation.isOffered;
-  }
-
   /** Whether it passes all bytes on unchanged from now on. */
   get isPiping(): boolean {
     return this.#phase === "piping";
@@ -107,7 +109,7 @@ export class SessionMover {
 
   /** Whether new requests are held back until a move is complete. */
   get isMoving(): boolean {
-    return this.#move !== undefined || this.#planned !== undefined;
+    return this.#move !== undefined || this.#plannedMs !== undefined;
   }
 
   /** Whether the host must keep the connection that the session has left open, and report nothing but its close. */
@@ -117,7 +119,7 @@ export class SessionMover {
 
   /** Whether the replies to probes are still of use. */
   get isProbing(): boolean {
-    return this.#phase === "relaying" && this.#deadlines.isProbing;
+    return this.#phase === "relaying" && this.#silence.isProbing;
   }
 
   /** The size of the requests that are pending, not sent yet, or incomplete. */
@@ -127,16 +129,17 @@ export class SessionMover {
 
   /** The monotonic time in milliseconds at which the next tick is due, or Infinity. */
   get nextDeadline(): number {
-    if (this.#move !== undefined) return this.#move.nextDeadline;
-    return this.#phase === "relaying" ? this.#deadlines.probeAtMs(this.#tracker.awaitedSinceMs) : NEVER;
+    if (this.#phase !== "relaying") return Math.min(this.#stepEndsMs, this.#move?.endsMs ?? NEVER);
+    return this.isMovable ? this.#silence.nextDeadline(this.#tracker.awaitedSinceMs) : NEVER;
   }
 
   get #canMove(): boolean {
-    return this.#tracker.canMove && this.#options.mayMove?.() !== false;
+    return this.#tracker.canMove && this.#sasl.allowsMove && this.#options.mayMove?.() !== false;
   }
 
   takeReady(): MoverReady {
     const ready = {
+      failed: this.#failed,
       hangsUp: this.#hangsUp,
       dial: this.#dial,
       probes: this.#probes,
@@ -147,7 +150,7 @@ export class SessionMover {
       ended: this.#ended,
     };
     this.#hangsUp = false;
-    this.#dial = this.#probes = this.#login = this.#moved = this.#ended = undefined;
+    this.#failed = this.#dial = this.#probes = this.#login = this.#moved = this.#ended = undefined;
     return ready;
   }
 
@@ -177,12 +180,14 @@ export class SessionMover {
   }
 
   readonly #request = (frame: Uint8Array): boolean => {
-    if (!this.#negotiation.hasRequest) {
+    if (this.#negotiation.request === undefined) {
       this.#negotiation.requested(frame);
+      this.#limitStep();
       if (this.#isOpen) this.#sendHandshake();
       return false;
     }
-    if (this.#phase === "relaying") return this.#gate.passes(frame, this.#planned !== undefined, this.#nowMs);
+    if (this.#phase === "relaying")
+      return this.#gate.passes(frame, this.#plannedMs !== undefined, this.#nowMs);
     this.#gate.hold(frame);
     return false;
   };
@@ -190,48 +195,43 @@ export class SessionMover {
   /** Begins a planned move if it is due, or else sends the held requests that may go now. */
   #proceed(): void {
     if (this.#phase !== "relaying") return;
-    if (this.#planned !== undefined && !this.#mayPlanMove) this.#planned = undefined;
-    if (this.#planned === undefined) this.#gate.release(this.#requests, this.#nowMs);
+    if (this.#plannedMs !== undefined && !(this.isMovable && this.#deadlines.allowsPlannedMove(this.#nowMs)))
+      this.#plannedMs = undefined;
+    if (this.#plannedMs === undefined) this.#gate.release(this.#requests, this.#nowMs);
     else if (this.#tracker.isQuiet)
-      this.#begin({ kind: "lost", message: "was left for another server" }, this.#planned.server, true);
-  }
-
-  /** Moves to `server` as soon as no request is in flight. Returns false, and stays, if the session cannot move. */
-  moveTo(server: DialTarget, nowMs: number): boolean {
-    if (!this.#advance(nowMs) || !this.mayChooseToMove || !this.#mayPlanMove) return false;
-    this.#planned = { server, sinceMs: this.#planned?.sinceMs ?? nowMs };
-    this.#proceed();
-    return true;
-  }
-
-  get mayChooseToMove(): boolean {
-    return this.isMovable && this.#tracker.watchBytes <= CHOSEN_WATCH_BYTES_MAX;
-  }
-
-  get #mayPlanMove(): boolean {
-    return this.isMovable && this.#deadlines.allowsPlannedMove(this.#nowMs);
+      this.#begin({ kind: "lost", message: "was left for another server" }, true);
   }
 
   // A silent server
 
-  /** The host has its own evidence that the server is silent, so others are probed at once. */
-  suspectServer(nowMs: number): void {
-    if (this.#phase !== "relaying") return;
-    this.#deadlines.suspect();
-    this.tick(nowMs);
+  /** The host is not reading from the server, so its silence means nothing. */
+  readingPaused(nowMs: number): void {
+    this.#silence.received(nowMs);
   }
 
-  /** A server has replied to a probe. It can replay from `journalStart`. */
-  probeReplyReceived(server: DialTarget, journalStart: Zxid, nowMs: number): void {
-    if (!this.#advance(nowMs) || !this.isProbing || !this.#mayLeaveFor(server)) return;
-    const message = `sent nothing for ${Math.round(nowMs - this.#deadlines.receivedMs)} ms`;
-    if (journalStart <= this.#tracker.position) this.#begin({ kind: "lost", message }, server, true);
+  /** A server has accepted the probe that began at `sentMs`. It can replay from `journalStart`. */
+  probeAccepted(server: DialTarget, journalStart: Zxid, sentMs: number, nowMs: number): void {
+    if (this.#advance(nowMs) && this.isProbing && journalStart <= this.#tracker.position)
+      this.#silence.probeAccepted(targetKeyOf(server), nowMs - sentMs, nowMs);
+  }
+
+  #leaveOrProbe(): void {
+    const silence = this.#silence;
+    const servers = this.#options.servers().filter((server) => this.#mayLeaveFor(server));
+    const ready = servers.filter((server) => silence.ready.has(targetKeyOf(server)));
+    const message = `sent nothing for ${Math.round(this.#nowMs - silence.receivedMs)} ms`;
+    silence.probed(this.#nowMs);
+    if (ready.length === 0) this.#probes = servers;
+    else this.#begin({ kind: "lost", message }, true, ready);
   }
 
   /** A server closes a connection when its session's handshake arrives, or when the leader rejects its write. */
   #mayLeaveFor(server: DialTarget): boolean {
     const mayClose = !this.#tracker.isQuiet || targetKeyOf(server) === targetKeyOf(this.#server);
-    return this.mayChooseToMove && this.#deadlines.allowsLeavingSilent(this.#nowMs, mayClose);
+    return (
+      this.#tracker.watchBytes <= LEAVING_WATCH_BYTES_MAX &&
+      this.#deadlines.allowsLeavingSilent(this.#nowMs, mayClose)
+    );
   }
 
   /** The connection of {@link keepsPrevious} has closed. */
@@ -247,7 +247,7 @@ export class SessionMover {
   opened(nowMs: number): void {
     if (!this.#advance(nowMs)) return;
     this.#isOpen = true;
-    if (this.#negotiation.hasRequest) this.#sendHandshake();
+    if (this.#negotiation.request !== undefined) this.#sendHandshake();
   }
 
   #sendHandshake(): void {
@@ -262,7 +262,7 @@ export class SessionMover {
       return;
     }
     if (!this.#advance(nowMs)) return;
-    this.#deadlines.received(nowMs);
+    this.#silence.received(nowMs);
     try {
       this.#replies.filter(bytes, this.#reply);
     } catch (error) {
@@ -299,17 +299,16 @@ export class SessionMover {
 
   #handshakeReplyReceived(frame: Uint8Array): void {
     const outcome = this.#negotiation.replyReceived(frame, this.#move !== undefined);
-    const { login } = this.#options;
     if (this.#move !== undefined && outcome !== "offered") {
       if (outcome === "plain") this.#attemptFailed({ kind: "rejected", message: declinedBecause(0) }, true);
       else this.#giveUp(this.#move, "reports that the session has expired");
       return;
     }
-    this.#move?.accepted();
-    if (outcome === "rejected" || login === undefined || (this.#move === undefined && !login.onFirst))
-      this.#loggedIn();
+    this.#deadlines.timeoutMs = this.#negotiation.timeoutMs;
+    if (outcome === "rejected" || !this.#sasl.isNeeded(this.#move !== undefined)) this.#loggedIn();
     else {
       this.#phase = "loggingIn";
+      this.#limitStep();
       this.#login = { kind: "start", host: this.#server.host };
     }
   }
@@ -318,13 +317,24 @@ export class SessionMover {
   loginStepped(result: LoginResult, nowMs: number): void {
     if (!this.#advance(nowMs) || this.#phase !== "loggingIn") return;
     if (result.kind === "send") this.#requests.addFrame(saslFrame(result.token));
-    else if (result.kind === "done") this.#loggedIn();
-    else this.#attemptFailed({ kind: "rejected", message: `was left because ${result.message}` }, true);
+    else if (result.kind !== "done")
+      this.#attemptFailed(
+        { kind: "rejected", message: `was left because ${result.message}` },
+        result.kind === "failed",
+      );
+    else if (this.#sasl.isOtherUser)
+      this.#attemptFailed(
+        { kind: "rejected", message: "has not confirmed the login as the session's user" },
+        true,
+      );
+    else this.#loggedIn();
     this.#proceed();
   }
 
   #loggedIn(): void {
     const negotiation = this.#negotiation;
+    // The replay waits for the disks, which no other server could avoid, so it gets the rest of the move's time.
+    this.#stepEndsMs = NEVER;
     if (this.#move !== undefined) {
       this.#phase = "resuming";
       this.#ownReplies = this.#tracker.credentials.length;
@@ -334,7 +344,7 @@ export class SessionMover {
     this.#replies.addFrame(negotiation.response);
     this.#phase = negotiation.isOffered ? "relaying" : "piping";
     if (negotiation.isOffered) {
-      this.#deadlines.start(negotiation.timeoutMs, this.#nowMs);
+      this.#deadlines.deliveredMs = this.#nowMs;
       return;
     }
     this.#replies.addBytes(this.#replies.restart());
@@ -345,7 +355,14 @@ export class SessionMover {
   #notice(frame: Uint8Array): void {
     const notice = intAt(frame, 12);
     const value = intAt(frame, REPLY_HEADER_BYTES);
-    if (notice === MoveNotice.declined)
+    if (notice === MoveNotice.heartbeat) {
+      this.#silence.heartbeatMs = value;
+      if (this.#phase === "handshaking") this.#limitStep();
+    } else if (notice === MoveNotice.loggedIn) {
+      const user = readerAt(frame, REPLY_HEADER_BYTES).readString() ?? "";
+      if (this.#phase === "relaying") this.#sasl.applicationAccepted(user);
+      else this.#sasl.hostUser = user;
+    } else if (notice === MoveNotice.declined)
       this.#attemptFailed({ kind: "rejected", message: declinedBecause(value) }, true);
     else if (notice === MoveNotice.stay) {
       if (this.#move === undefined) this.#tracker.pin();
@@ -358,8 +375,7 @@ export class SessionMover {
       const hasChoice = this.#options
         .servers()
         .some((other) => targetKeyOf(other) !== targetKeyOf(this.#server));
-      if (this.#move === undefined && hasChoice)
-        this.#planned ??= { server: undefined, sinceMs: this.#nowMs };
+      if (this.#move === undefined && hasChoice) this.#plannedMs ??= this.#nowMs;
     } else if (notice === MoveNotice.position || notice === MoveNotice.resumed) {
       this.#tracker.advance(zxidFromHalves(intAt(frame, 4), intAt(frame, 8)));
       const requestMs = Math.min(this.#tracker.awaitedSinceMs, this.#nowMs);
@@ -379,60 +395,86 @@ export class SessionMover {
   lost(failure: LinkFailure, nowMs: number): void {
     if (!this.#advance(nowMs) || this.#phase === "pausing") return;
     if (this.server === undefined) this.#attemptFailed(failure, false);
-    else if (this.isMovable && nowMs < this.#deadlines.leaseEndsMs)
-      this.#begin(failure, this.#planned?.server, false);
+    else if (this.isMovable && nowMs < this.#deadlines.leaseEndsMs) this.#begin(failure, false);
     else this.#end(failure);
   }
 
   tick(nowMs: number): void {
     if (!this.#advance(nowMs) || nowMs < this.nextDeadline) return;
     const move = this.#move;
-    if (move === undefined) {
-      this.#deadlines.probed(nowMs);
-      this.#probes = this.#options.servers().filter((server) => this.#mayLeaveFor(server));
-      return;
-    }
-    if (this.#phase === "dialing" || this.#phase === "handshaking") move.silentServer = this.#server;
-    if (move.hasExpired(nowMs)) this.#end(move.failure());
-    else if (this.#phase === "pausing") this.#tryNext(move);
+    if (move !== undefined && (this.#phase === "dialing" || this.#phase === "handshaking"))
+      move.silentServer = this.#server;
+    if (this.#phase === "relaying") this.#leaveOrProbe();
+    else if (move !== undefined && nowMs >= move.endsMs) this.#end(move.failure());
+    else if (this.#phase === "pausing") this.#tryNext(move!);
     else this.#attemptFailed({ kind: "timeout", message: "did not answer in time" }, false);
   }
 
   // The move
 
-  #begin(cause: LinkFailure, preferred: DialTarget | undefined, isPreviousOpen: boolean): void {
+  #begin(cause: LinkFailure, isPreviousOpen: boolean, ready?: readonly DialTarget[]): void {
     if (!this.#tracker.countMove()) {
       this.#end(cause);
       return;
     }
-    const start = { cause, startedMs: this.#planned?.sinceMs ?? this.#nowMs, isPreviousOpen };
-    const attempts = new MoveAttempts(this.#options.servers, this.#server, preferred);
+    const start = {
+      cause,
+      startedMs: this.#plannedMs ?? this.#nowMs,
+      isPreviousOpen,
+      probeMs: ready && this.#silence.probeMs,
+    };
+    const attempts = new MoveAttempts(this.#options.servers, this.#server, ready);
     this.#move = new Move(start, attempts, this.#deadlines, this.#nowMs);
-    this.#planned = undefined;
+    this.#plannedMs = undefined;
     this.#tryNext(this.#move);
   }
 
   /** @param isFinal whether another attempt with this server would fail in the same way */
   #attemptFailed(failure: LinkFailure, isFinal: boolean): void {
+    this.#failed = failure;
     if (this.#move !== undefined) {
       this.#move.attemptFailed(this.#server, failure, isFinal);
       this.#tryNext(this.#move);
       return;
     }
-    if (this.#options.triesOthersFirst && this.#phase !== "loggingIn")
-      this.#fallbacks ??= new MoveAttempts(this.#options.servers, this.#server);
-    this.#fallbacks?.exclude(this.#server);
-    const server = this.#phase === "loggingIn" ? undefined : this.#fallbacks?.next();
-    if (server === undefined) this.#end(failure);
-    else this.#connect(server);
+    const mayRetry = this.#options.isProxied === true && this.#phase !== "relaying";
+    const server = mayRetry ? this.#nextFallback() : undefined;
+    if (server === undefined) {
+      this.#end(failure);
+      return;
+    }
+    // These came from the server that has failed, perhaps for another session.
+    this.#deadlines.leaseEndsMs = 0;
+    this.#plannedMs = undefined;
+    this.#connect(server);
+    this.#limitStep();
+  }
+
+  /** Every failure counts as a rejection, because the application repeats the whole round by reconnecting. */
+  #nextFallback(): DialTarget | undefined {
+    const attempts = (this.#fallbacks ??= new MoveAttempts(this.#options.servers, this.#server));
+    attempts.rejectedBy(this.#server);
+    attempts.nextRound(true);
+    return attempts.next();
+  }
+
+  /** Starts the deadline of a handshake or a login. Our own client times its first connection itself. */
+  #limitStep(): void {
+    const { isProxied, servers } = this.#options;
+    const { request } = this.#negotiation;
+    if (this.#move !== undefined) this.#stepEndsMs = this.#nowMs + this.#move.attemptMs;
+    else if (isProxied === true && request !== undefined)
+      this.#stepEndsMs =
+        this.#nowMs + firstAttemptMs(request, servers().length, this.#fallbacks?.rejections ?? 0);
   }
 
   #tryNext(move: Move): void {
     // A replay that was cut short may have left the session in a state that cannot move.
     const step = this.#tracker.canMove ? move.nextStep(this.#nowMs) : undefined;
     if (step === undefined) this.#end(move.failure());
-    else if (step === "pause") this.#hangUp("pausing");
-    else this.#connect(step);
+    else if (step.server === undefined) this.#hangUp("pausing");
+    else this.#connect(step.server);
+    this.#stepEndsMs = this.#nowMs + (step?.ms ?? NEVER);
   }
 
   #connect(server: DialTarget): void {
@@ -445,6 +487,8 @@ export class SessionMover {
     this.#hangsUp = true;
     this.#isOpen = false;
     this.#ownReplies = 0;
+    this.#stepEndsMs = this.#silence.heartbeatMs = NEVER;
+    this.#sasl.hostUser = undefined;
     this.#dial = this.#probes = this.#login = undefined;
     this.#requests.take();
     this.#replies.restart();
@@ -457,7 +501,39 @@ export class SessionMover {
 
   #end(failure: LinkFailure): void {
     this.#hangUp("ended");
-    this.#move = this.#planned = undefined;
+    this.#move = this.#plannedMs = undefined;
     this.#ended = failure;
+  }
+
+  /** For the simulator and tests. @throws InvariantError */
+  checkInvariants(): void {
+    const phase = this.#phase;
+    const isSettled = phase === "relaying" || phase === "piping" || phase === "ended";
+    if (this.#move === undefined) invariant(phase !== "resuming" && phase !== "pausing", "a step of no move");
+    else {
+      invariant(!isSettled && this.#plannedMs === undefined, "a move beside a connection or a planned move");
+      invariant(this.#negotiation.isOffered && this.#sasl.allowsMove, "a session moves that must not");
+      invariant(
+        this.keepsPrevious || this.#move.endsMs <= this.#deadlines.leaseEndsMs,
+        "a move outlasts the lease",
+      );
+    }
+    const isTimed =
+      this.#move !== undefined ||
+      (this.#options.isProxied === true && this.#negotiation.request !== undefined);
+    const needsDeadline = isTimed && !isSettled && phase !== "resuming";
+    invariant(
+      needsDeadline === this.#stepEndsMs < NEVER,
+      "only handshakes, logins and pauses have a deadline, and all do",
+    );
+    invariant(
+      this.#isOpen !== (phase === "dialing" || phase === "pausing" || phase === "ended") ||
+        this.#negotiation.request === undefined,
+      "the phase contradicts the connection",
+    );
+    invariant(this.#ownReplies === 0 || phase === "resuming", "credentials are pending outside a replay");
+    invariant(phase !== "resuming" || !this.#sasl.isOtherUser, "a replay as another user");
+    invariant(phase !== "piping" || this.bufferedBytes === 0, "a piped connection holds requests");
+    this.#tracker.checkInvariants();
   }
 }

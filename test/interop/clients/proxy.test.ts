@@ -25,13 +25,17 @@ test("kazoo behind the proxy does not notice that its server is killed or stoppe
     kazoo.stdin.write(`${command}\n`);
     return (await lines.next()).value;
   };
+  await until("all servers are known to serve", async () => (await proxy.spread()).length === 3, 60_000);
   for (const path of ["/a", "/b", "/c"]) await send(`open ${path} ${proxy.address}`);
   const leader = await ensemble.leader();
-  const follower = ensemble.members.find((each) => each !== leader)!;
-  for (const fault of ["kill", "stop"] as const) {
-    if (!follower.isRunning) await ensemble.startMembers(follower.sid);
+  const followers = ensemble.members.filter((each) => each !== leader);
+  for (const [at, fault] of (["kill", "stop"] as const).entries()) {
+    const follower = followers[at]!;
+    if (at > 0) await ensemble.startMembers(followers[0]!.sid);
     const hasSession = async () =>
-      (await fourLetterWord(proxy.port, "srvr")).includes(`${follower.address}: is serving; sessions: 1`);
+      new RegExp(`${follower.address}: is serving; sessions: [12]`).test(
+        await fourLetterWord(proxy.port, "srvr"),
+      );
     await until("a session is on the follower", hasSession, 60_000, 100);
     await send("report").then((report) => expect(report, proxy.log).toMatch(UNDISTURBED));
     await follower[fault]();

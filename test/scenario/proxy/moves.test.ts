@@ -7,7 +7,7 @@ import { until } from "../../support/until.ts";
 
 const DEADLINE_MS = 60_000;
 
-test("sessions leave a stopping member with their logins, return to it, and leave a removed one", async () => {
+test("sessions leave a stopping member with their logins, and new ones use it after its return", async () => {
   const entries = { maxSessionTimeout: "600000", reconfigEnabled: "true", skipACL: "yes", forceSync: "no" };
   const ensemble = await InProcessEnsemble.create(3, entries);
   onTestFinished(() => ensemble.end());
@@ -25,6 +25,8 @@ test("sessions leave a stopping member with their logins, return to it, and leav
         );
     return until(`the spread is ${expected}`, () => spread().sort().join() === expected, DEADLINE_MS);
   };
+  const serving = () => proxy.proxy.status().servers.filter(({ health }) => health === "serving").length;
+  await until("all members are known to serve", () => serving() === 3, DEADLINE_MS);
   const clients = await Promise.all(Array.from({ length: 6 }, () => proxy.connect({ timeoutMs: 600_000 })));
   let writes = 0;
   const expectAllWork = async () => {
@@ -36,14 +38,26 @@ test("sessions leave a stopping member with their logins, return to it, and leav
   await spreads("2,2,follower 2");
   await Promise.all([expectAllWork(), ensemble.stop(follower)]);
   await spreads("3,3,follower 0");
+  await until("the stop is known", () => serving() === 2, DEADLINE_MS);
   await ensemble.start(follower);
-  await spreads("2,2,follower 2");
+  await until("the return is known", () => serving() === 3, DEADLINE_MS);
+  clients.push(await proxy.connect({ timeoutMs: 600_000 }));
+  await spreads("3,3,follower 1");
   await expectAllWork();
 
   await using admin = await connect(addressOf(leader));
+  await using proxied = await connect(proxy.address);
+  const [real, watched] = [await admin.config(), await proxied.config({ watch() {} })];
+  expect(real.text).toContain(";");
+  expect(await proxied.config()).toEqual(real);
+  expect(watched.text).toBe(real.text.replace(/;.*/g, ""));
+  expect(watched.stat).toEqual({ ...real.stat, dataLength: watched.text.length });
+  await proxied.close();
+
   await admin.reconfig({ leaving: [String(follower)] });
-  await spreads("3,3");
+  await ensemble.stop(follower);
+  await spreads("3,4");
   await expectAllWork();
-  expect(proxy.proxy.status()).toMatchObject({ movableSessions: 6, counters: { failedMoves: 0 } });
-  expect(await proxy.word("srvr")).toMatch(/^Moves: ([6-9]|\d\d+)$/m);
+  expect(proxy.proxy.status()).toMatchObject({ movableSessions: 7, counters: { failedMoves: 0 } });
+  expect(await proxy.word("srvr")).toMatch(/^Moves: 3$/m);
 }, 240_000);

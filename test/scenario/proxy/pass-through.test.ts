@@ -131,6 +131,8 @@ describe("identities", () => {
     expect(await identities(address)).toEqual(["ip:127.0.0.1", "sasl:ann"]);
     const sasl = { mechanism: "DIGEST-MD5", username: "bob", password: "s3cr3t" };
     expect(await identities(address, { sasl })).toEqual(["ip:127.0.0.1", "sasl:bob"]);
+    const unlent = await inProcessProxy(plain, { clientConfiguration, saslMovesOnly: true });
+    await expect(identities(unlent.address)).rejects.toMatchObject({ name: "AuthFailedError" });
   });
 
   test("a client's own SASL login passes through", async () => {
@@ -205,19 +207,19 @@ describe("health", () => {
     const allServe = () => proxy.proxy.status().servers.every(({ health }) => health === "serving");
     await until("both serve", allServe, DEADLINE_MS);
     silent.isSilent = true;
-    await Promise.all([proxy.connect(), proxy.connect()]);
+    await Promise.all([1, 2].map(() => proxy.connect({ timeoutMs: 4000 })));
     expect(other.sockets).toHaveLength(2);
-    expect(await proxy.word("srvr")).toContain(`${silent.address}: does not answer; sessions: 0`);
+    expect(await proxy.word("srvr")).toMatch(new RegExp(`${silent.address}: .*not answer`));
   }, 60_000);
 
-  test("an unanswered ping reveals a silent server", async () => {
-    const { server, proxy } = await scripted();
+  test("a client that gives up waiting for a reply makes the proxy avoid its server", async () => {
+    const { proxy, requested } = await scripted();
     const client = await proxy.connect();
-    server.isSilent = true;
     void client.ping().catch(() => {});
-    // Asking the proxy would itself cause a check, and the next regular one is due after 30 s.
-    const isReported = () => proxy.log.messages("warn").join().includes("does not answer");
-    await until("it is reported", isReported, 28_000);
+    await requested(1);
+    client.destroy();
+    await until("the client has gone", () => proxy.proxy.status().connections === 0, DEADLINE_MS);
+    expect(await proxy.word("srvr")).toContain("last failure: had not replied");
   });
 
   test("another proxy is never used as a server, so no loop can form", async () => {
@@ -235,12 +237,24 @@ test.each([
     "--server 127.0.0.1:1 --listen :2181",
     '--listen must be a port or an address such as 127.0.0.1:2181, not ":2181"',
   ],
+  ["--server 127.0.0.1:1 --listen 0 --sasl-moves-only", "--sasl-moves-only needs a SASL login"],
   ["--server 127.0.0.1:1 --listen 0 --http 70000", "--http must be a port"],
   ["--server 127.0.0.1:1 --listen 0 --cert package.json", "package.json has no PEM private key"],
 ])("menagerie proxy %s is refused", async (flags, message) => {
   const { code, err } = await runMenagerie(["proxy", ...flags.split(" ")]);
   expect([code, err]).toEqual([2, expect.stringContaining(message)]);
 });
+
+test.each(["--listen", "--listen 0 --http"])(
+  "a busy port for %s exits with 1, so that a supervisor retries",
+  async (flags) => {
+    const { server, proxy } = await scripted();
+    const { code, err } = await runMenagerie(
+      `proxy --server ${server.address} ${flags} ${proxy.address}`.split(" "),
+    );
+    expect([code, err]).toEqual([1, expect.stringContaining("the port is in use")]);
+  },
+);
 
 test("a port alone means loopback, and any other address gets a warning", async () => {
   const { server } = await scripted();

@@ -1,5 +1,6 @@
 import { allCheckers } from "../../../sim/checkers/all-checkers.ts";
 import { ScriptedCluster, type ScriptedClusterOptions } from "../../../sim/damage/scripted-cluster.ts";
+import { checkMoveInvariants } from "../../../sim/observe/move-invariants.ts";
 import type { Client } from "../../../src/client/client.ts";
 import { leaderOf, start, until, untilServing } from "../../simulation/script.ts";
 import { RelayedApplication } from "./relayed-application.ts";
@@ -25,6 +26,7 @@ export function moveScene(
   steps: (scene: MoveScene) => Promise<void>,
   options: Partial<ScriptedClusterOptions> = {},
 ): Promise<void> {
+  checkMoveInvariants();
   const settings = ["tickTime=2000", "skipACL=no", ...(options.settings ?? [])];
   const all = { seed: 1, restartsMembers: false, checkers: allCheckers(), ...options, settings };
   return ScriptedCluster.run(all, async (cluster) => {

@@ -9,11 +9,12 @@ import { FrameReader } from "../../../src/protocol/frame.ts";
 import { decodeConnectResponse, encodeConnectRequest } from "../../../src/protocol/handshake.ts";
 import { JuteReader } from "../../../src/protocol/jute-reader.ts";
 import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
-import { MOVE_XID } from "../../../src/protocol/move-wire.ts";
+import { MOVE_XID, MoveNotice, writeMoveNotice } from "../../../src/protocol/move-wire.ts";
 import { Xid } from "../../../src/protocol/opcode.ts";
 import { OPERATIONS, type OperationName } from "../../../src/protocol/operations/index.ts";
 import type { Codec } from "../../../src/protocol/record.ts";
 import { NO_SESSION } from "../../../src/protocol/session-id.ts";
+import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
 
 let applications = 0;
 
@@ -67,9 +68,8 @@ export class RelayedApplication {
       {
         server: servers[0]!,
         servers: () => servers,
-        triesOthersFirst: false,
-        marksResume: true,
         isProxied: true,
+        isReadingPaused: () => this.withheld !== undefined,
         ...limits,
       },
       { clock: process, timer: process, dial, dialProbe: dialNetwork },
@@ -128,6 +128,13 @@ export class RelayedApplication {
     const writer = new JuteWriter();
     writer.writeBuffer(payload);
     this.link.write(writer.bytes());
+  }
+
+  /** Acts as if the server had announced its stop. */
+  askToLeave(): void {
+    const writer = new JuteWriter();
+    writeMoveNotice(writer, MoveNotice.leave, ZXID_ZERO, 0);
+    this.#server!.handler.received(writer.bytes());
   }
 
   /** Keeps what the server sends from now on from the link. */

@@ -33,7 +33,7 @@ it("keeps the latest connection open if the server that a session arrives at ask
   const links: { handler: ClientLinkHandler; isOpen: boolean }[] = [];
   const limits = { requestBytesMax: BYTES_MAX, replyBytesMax: BYTES_MAX, watchBytesMax: BYTES_MAX };
   const link = new MovingLink(
-    { server: servers[0]!, servers: () => servers, triesOthersFirst: false, marksResume: true, ...limits },
+    { server: servers[0]!, servers: () => servers, ...limits },
     {
       clock: { now: () => ({ elapsedMs: 0, wallMs: 0 }) },
       timer: { after: () => () => {}, soon() {} },

@@ -14,27 +14,17 @@ function poolOf(servers = "a,b,c", seed = 1) {
     for (const host of hosts) pool.checked(server(host), health, "", nowMs);
   };
   const connect = (count: number) => {
-    for (let i = 0; i < count; i++) pool.ranked()[0]!.sessions.add({});
-  };
-  const rebalance = (nowMs: number) => {
-    let moved = 0;
-    for (const { from, to, count } of pool.rebalancing(nowMs)) {
-      for (const session of [...from.sessions].slice(0, count)) {
-        from.sessions.delete(session);
-        to.sessions.add(session);
-        moved++;
-      }
-    }
-    return moved;
+    for (let i = 0; i < count; i++) pool.dialled(pool.rotation(0)[0]!, {});
+    pool.checkInvariants();
   };
   const spread = (hosts = "abc") => [...hosts].map((host) => server(host).sessions.size);
-  const ranked = () => pool.ranked().map(({ target }) => target.host);
+  const ranked = (nowMs = 0) => pool.rotation(nowMs).map(({ host }) => host);
   const due = (nowMs: number) =>
     pool
       .takeDueChecks(nowMs)
       .map(({ target }) => target.host)
       .sort();
-  return { pool, server, set, connect, rebalance, spread, ranked, due };
+  return { pool, server, set, connect, spread, ranked, due };
 }
 
 describe("the choice of a server", () => {
@@ -46,22 +36,51 @@ describe("the choice of a server", () => {
     expect(spread()).toEqual([5, 0, 5]);
   });
 
-  test("ranks by health, and leaves out proxies and silent servers", () => {
+  test("ranks by health, and leaves out proxies", () => {
     const { pool, server, set, ranked } = poolOf("a,b,c,d,e,f,g");
     set("a", "down");
     set("b", "silent");
     set("c", "readOnly");
     set("df", "serving");
     set("g", "proxy");
-    pool.suspect(server("f"));
-    expect(ranked()).toEqual(["d", "e", "c", "f", "a"]);
+    pool.failed(server("f"), "is slow", 0);
+    expect(ranked()).toEqual(["d", "e", "f", "c", "a", "b"]);
   });
 
-  test("tries silent servers if there are no others", () => {
-    const { set, ranked } = poolOf("a,b");
-    set("a", "silent");
-    set("b", "proxy");
-    expect(ranked()).toEqual(["a"]);
+  test("does not prefer a server for having no sessions", () => {
+    const { set, connect, spread } = poolOf();
+    set("ab", "serving");
+    connect(6);
+    set("c", "serving");
+    connect(3);
+    expect(spread()).toEqual([4, 4, 1]);
+  });
+
+  test("avoids a server for 10 s after it has failed a session, although it passes its checks", () => {
+    const { pool, server, set, connect, ranked } = poolOf("a,b");
+    set("ab", "serving");
+    pool.failed(server("a"), "is slow", 0);
+    connect(1);
+    set("a", "serving", 1000);
+    expect([ranked(9999)[0], ranked(10_000)[0]]).toEqual(["b", "a"]);
+  });
+
+  test("spreads many proxies with one session each", () => {
+    const firsts = Array.from({ length: 300 }, (_, seed) => poolOf("a,b,c", seed + 1).ranked()[0]);
+    for (const host of "abc") expect(firsts.filter((first) => first === host).length).toBeGreaterThan(70);
+  });
+
+  test("gives a removed member no new session, and forgets it after its last", () => {
+    const { pool, server, set, connect, spread, due } = poolOf("a");
+    pool.setMembers(addresses("a,b,c"));
+    set("abc", "serving");
+    connect(3);
+    pool.setMembers(addresses("a,b"));
+    connect(4);
+    expect(spread()).toEqual([3, 3, 1]);
+    server("c").sessions.clear();
+    due(1000);
+    expect(pool.servers.map(({ name }) => name).sort()).toEqual(["a:2181", "b:2181"]);
   });
 
   test("counts each address of a name as a server", () => {
@@ -89,11 +108,11 @@ describe("health checks", () => {
     expect([due(999), due(1000), due(29_999), due(30_000)]).toEqual([[], ["c"], [], ["a", "b"]]);
   });
 
-  test("follow a failure at once, and soon cover the others, which may have lost their quorum", () => {
+  test("cover all servers within a second of a failure, because they may have lost their quorum", () => {
     const { pool, server, set, due } = poolOf();
     set("abc", "serving");
-    pool.suspect(server("a"));
-    expect([due(1), due(1000)]).toEqual([["a"], ["b", "c"]]);
+    pool.failed(server("a"), "is slow", 0);
+    expect([due(1), due(1000)]).toEqual([[], ["a", "b", "c"]]);
     expect(pool.has("serving")).toBe(true);
   });
 
@@ -102,77 +121,6 @@ describe("health checks", () => {
     set("abc", "serving");
     set("a", "down", 5000);
     expect(due(5000)).toEqual(["b", "c"]);
-  });
-
-  test("are due for a server that has sent nothing to a waiting session", () => {
-    const { pool, server, set, connect, due } = poolOf();
-    set("abc", "serving");
-    connect(3);
-    server("a").hasSent = true;
-    pool.checkQuiet((session) => !server("b").sessions.has(session));
-    expect(due(1)).toEqual(["c"]);
-  });
-});
-
-describe("rebalancing", () => {
-  test("gives a returned server its share with the fewest moves, once it has settled", () => {
-    const { set, connect, rebalance, spread } = poolOf();
-    set("ab", "serving");
-    connect(90);
-    set("c", "serving", 5000);
-    expect([rebalance(5999), rebalance(6000), rebalance(6100)]).toEqual([0, 30, 0]);
-    expect(spread()).toEqual([30, 30, 30]);
-  });
-
-  test("spreads many proxies with one session each", () => {
-    const totals = [0, 0, 0];
-    for (let seed = 1; seed <= 300; seed++) {
-      const { set, connect, rebalance, spread } = poolOf("a,b,c", seed);
-      set("a", "serving");
-      connect(1);
-      set("bc", "serving");
-      rebalance(1000);
-      totals[spread().indexOf(1)]!++;
-    }
-    expect(Math.min(...totals)).toBeGreaterThan(70);
-  });
-
-  test("tolerates a small unevenness while the servers stay the same, but not a large one", () => {
-    const { server, set, connect, rebalance } = poolOf();
-    set("abc", "serving");
-    connect(90);
-    const close = (count: number) => {
-      for (const session of [...server("a").sessions].slice(0, count)) server("a").sessions.delete(session);
-    };
-    rebalance(1000);
-    close(6);
-    expect(rebalance(2000)).toBe(0);
-    close(24);
-    expect(rebalance(3000)).toBe(20);
-  });
-
-  test("waits longer each time for a server that passes its checks but rejects sessions", () => {
-    const { pool, server, set, connect } = poolOf();
-    set("ab", "serving");
-    connect(6);
-    set("c", "serving");
-    for (let i = 0; i < 4; i++) {
-      pool.suspect(server("c"));
-      set("c", "serving");
-    }
-    expect([pool.rebalancing(7999).length, pool.rebalancing(8000).length]).toEqual([0, 2]);
-  });
-
-  test("empties a removed member, and then forgets it", () => {
-    const { pool, set, connect, rebalance, spread, due } = poolOf("a");
-    pool.setMembers(addresses("a,b,c"));
-    set("abc", "serving");
-    connect(6);
-    pool.setMembers(addresses("a,b"));
-    rebalance(1000);
-    expect(spread()).toEqual([3, 3, 0]);
-    due(1000);
-    expect(pool.servers.map(({ name }) => name).sort()).toEqual(["a:2181", "b:2181"]);
   });
 });
 

@@ -1,7 +1,9 @@
 import { expect } from "vitest";
+import { connect } from "../../../../src/client/index.ts";
+import { Stat } from "../../../../src/protocol/records/data.ts";
 import type { FlagCases } from "../../../support/cli/flag-cases.ts";
 import type { FlagWorld } from "../../../support/cli/flag-world.ts";
-import { WireClient } from "../../../support/clients/wire-client.ts";
+import { frame, WireClient } from "../../../support/clients/wire-client.ts";
 import { freeBasePort, freePort } from "../../../support/free-port.ts";
 import { ScriptedServer } from "../../../support/servers/scripted-server.ts";
 import { until } from "../../../support/until.ts";
@@ -49,6 +51,24 @@ export default {
       void client.create("/a").catch(() => {});
       await until("the request arrives", () => server.requests.some((each) => each.includes("/a")), 50_000);
       expect(server.sockets).toHaveLength(1);
+    },
+    async "--sasl-moves-only"(t) {
+      // Without the flag, the busy port ends the command.
+      const { err } = await t.run(`${PROXY} --http 127.0.0.1:${t.server.clientPort} --sasl-moves-only`);
+      expect(err).toContain("needs a SASL login");
+    },
+    async "--show-client-addresses"(t) {
+      const { server, proxy } = await startOnScripted(t, "--fixed-servers --show-client-addresses");
+      const zk = await connect(`127.0.0.1:${proxy.port}`);
+      t.after(() => void zk.close());
+      const config = zk.config({ watch() {} });
+      const request = await until("the request arrives", () => server.requests[0], 50_000);
+      const text = "server.1=a:1:2:participant;a:2181";
+      server.reply(
+        request.readInt32BE(0),
+        Buffer.concat([frame(Buffer.from(text)), Buffer.alloc(Stat.bytesMin)]),
+      );
+      expect((await config).text).toBe(text);
     },
     async "--max-connections"(t) {
       const proxy = await start(t, "--max-connections 1");

@@ -1,0 +1,42 @@
+import type { ConnectionTracker } from "./connection-tracker.ts";
+import type { MoverLogin } from "./mover-io.ts";
+import { REQUEST_HEADER_BYTES, readerAt } from "./watch-effects.ts";
+
+/** Decides whether the host may log in by SASL for a session, which must not gain an identity by moving (decision 51). */
+export class SessionLogin {
+  readonly #login: MoverLogin | undefined;
+  readonly #tracker: ConnectionTracker;
+  /** The application's accepted login, if the host can repeat it. */
+  #matched: { readonly user: string; readonly request: Uint8Array } | undefined;
+  /** The user as whom the current server has accepted the host's login. */
+  hostUser: string | undefined;
+
+  constructor(login: MoverLogin | undefined, tracker: ConnectionTracker) {
+    this.#login = login;
+    this.#tracker = tracker;
+  }
+
+  /** False from the first step of the application's login, until a server has accepted it and the host can repeat it. */
+  get allowsMove(): boolean {
+    return this.#login?.kind === "repeated" || this.#tracker.loginRequest === this.#matched?.request;
+  }
+
+  /** Whether the host's completed login has given the connection another identity than the application's. */
+  get isOtherUser(): boolean {
+    return this.#matched !== undefined && this.hostUser !== this.#matched.user;
+  }
+
+  /** Whether the host logs in on a new connection. */
+  isNeeded(isMove: boolean): boolean {
+    const kind = this.#login?.kind;
+    return kind === "lent" || (isMove && (kind === "repeated" || this.#matched !== undefined));
+  }
+
+  /** The server has accepted the application's login. Only one step is ever in flight. @throws JuteError */
+  applicationAccepted(user: string): void {
+    const request = this.#tracker.loginRequest;
+    if (this.#login?.kind !== "matched" || request === undefined || this.#tracker.isPinned) return;
+    const token = readerAt(request, REQUEST_HEADER_BYTES).readBuffer();
+    if (token !== null && this.#login.matches(user, token)) this.#matched = { user, request };
+  }
+}
