@@ -3,12 +3,7 @@ import { NO_EXTRA_CAS } from "./test/support/environment.ts";
 import { PACKAGE_NAMES } from "./test/support/package-names.ts";
 import { LongestFirst } from "./test/support/suites/longest-first.ts";
 import { NATIVE_SOURCES } from "./test/support/suites/native-sources.ts";
-import { filesOf, MODULE_CACHE, SHARED_PROCESS, WORKERS } from "./test/support/suites/suites.ts";
-
-const WITH_PROGRAMS = { globalSetup: ["scripts/build/freshness.mjs"] };
-
-/** Vitest does not pass `--exclude` on to projects. */
-const EXCLUDED = process.argv.flatMap((arg) => /^--exclude=(.+)/.exec(arg)?.[1] ?? []);
+import { FRESH_BUILD, filesOf, MODULE_CACHE, SHARED_PROCESS, WORKERS } from "./test/support/suites/suites.ts";
 
 /** Projects do not extend the root, because an inherited `maxWorkers` would override `--maxWorkers`. */
 function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlineConfiguration {
@@ -23,24 +18,24 @@ function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlin
       ...SHARED_PROCESS,
       experimental: MODULE_CACHE,
       ...test,
-      exclude: [...(test?.exclude ?? []), ...EXCLUDED],
     },
   };
 }
 
-/** The suites that need neither a network nor Java. See test/README.md. */
-export default defineConfig({
-  test: {
-    projects: [
-      project({ name: "unit", ...filesOf("unit") }),
-      project({ name: "components", ...filesOf("components") }),
-      project({ name: "integration", ...filesOf("integration"), ...WITH_PROGRAMS }),
-      project({ name: "processes", ...filesOf("processes"), ...WITH_PROGRAMS }),
-      // These only compute, so inlining pays, and CI runs them beside other suites.
-      project({ name: "simulation", ...filesOf("simulation"), testTimeout: 300_000, execArgv: [] }),
-    ],
-    maxWorkers: WORKERS,
-    sequence: { sequencer: LongestFirst },
-    experimental: MODULE_CACHE,
-  },
+/** The suites that need neither a network nor Java. `--mode quick` selects the first tier (test/README.md). */
+export default defineConfig(({ mode }) => {
+  const tier = mode === "quick" ? mode : undefined;
+  return {
+    test: {
+      projects: [
+        project({ name: "unit", ...filesOf("unit", tier) }),
+        project({ name: "integration", ...filesOf("integration", tier), globalSetup: [FRESH_BUILD] }),
+        // These only compute, so inlining pays.
+        project({ name: "simulation", ...filesOf("simulation", tier), testTimeout: 300_000, execArgv: [] }),
+      ],
+      maxWorkers: WORKERS,
+      sequence: { sequencer: LongestFirst },
+      experimental: MODULE_CACHE,
+    },
+  };
 });

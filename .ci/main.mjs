@@ -4,6 +4,8 @@
 import { spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { cpuSecondsIn, testFilesIn, timed } from "./cpu-time.mjs";
 import { schedule } from "./schedule.mjs";
 import { STEPS } from "./steps.mjs";
 import { totalsOfStep } from "./totals.mjs";
@@ -11,29 +13,37 @@ import { totalsOfStep } from "./totals.mjs";
 const OUTPUT = resolve(".cache/ci");
 const TAIL_LINES = 150;
 const PROGRESS_MS = 60_000;
+const SLOWEST_FILES = 30;
 
-const named = process.argv.slice(2).filter((arg) => arg !== "--full");
-const selected = named.length > 0 ? named : Object.keys(STEPS);
-const matrix = process.argv.includes("--full") ? "full" : "reduced";
-process.env.TEST_MATRIX = matrix;
-const unknown = selected.filter((name) => !Object.hasOwn(STEPS, name));
-if (unknown.length > 0) {
-  console.error(
-    `unknown step: ${unknown.join(", ")}\nusage: .ci/run [--full] [${Object.keys(STEPS).join("] [")}]`,
-  );
-  process.exit(2);
+function readArguments() {
+  try {
+    const options = { full: { type: "boolean" }, shard: { type: "string" } };
+    const { values, positionals } = parseArgs({ options, allowPositionals: true });
+    const unknown = positionals.filter((name) => !Object.hasOwn(STEPS, name));
+    if (unknown.length > 0) throw new Error(`unknown step: ${unknown.join(", ")}`);
+    const [, part, parts] = /^([1-9]\d*)\/(\d+)$/.exec(values.shard ?? "1/1") ?? [];
+    if (!(Number(part) <= Number(parts))) throw new Error("--shard takes a part and a count, such as 1/3");
+    return { ...values, selected: positionals.length > 0 ? positionals : Object.keys(STEPS) };
+  } catch (error) {
+    console.error(
+      `${error.message}\nusage: .ci/run [--full] [--shard I/N] [${Object.keys(STEPS).join("] [")}]`,
+    );
+    process.exit(2);
+  }
 }
 
+const { full, shard, selected } = readArguments();
+const tier = full ? "full" : "ci";
 const running = new Map();
 const results = [];
 const startMs = performance.now();
 const secondsSince = (ms) => Math.round((performance.now() - ms) / 1000);
 
 /** Resolves with the exit code or signal. Output goes to a file, because a leftover process could keep a pipe open. */
-function execute(name, [program, ...args], logFile) {
+function execute(name, [program, ...args], logFile, env) {
   const log = openSync(logFile, "w");
   // Use a separate process group, so that an interrupt can kill everything that the step started.
-  const child = spawn(program, args, { stdio: ["ignore", log, log], detached: true });
+  const child = spawn(program, args, { stdio: ["ignore", log, log], detached: true, env });
   closeSync(log);
   running.set(name, child);
   return new Promise((done) => {
@@ -49,17 +59,22 @@ async function runStep(name, failedNeeds) {
     return false;
   }
   const { command, report } = STEPS[name];
-  const logFile = resolve(OUTPUT, `${name}.log`);
-  const reportFile = resolve(OUTPUT, `${name}.json`);
-  rmSync(reportFile, { force: true });
+  const files = ["log", "json", "times", "cpu"].map((extension) => resolve(OUTPUT, `${name}.${extension}`));
+  for (const file of files) rmSync(file, { force: true });
+  const [logFile, reportFile, timesFile, cpuFile] = files;
+  const args = report === undefined ? [] : [...report(reportFile), ...(shard ? [`--shard=${shard}`] : [])];
+  const env = { ...process.env, TEST_TIER: tier, TEST_CPU_LOG: cpuFile };
   console.log(`== ${name} starts at ${secondsSince(startMs)} s: ${command.join(" ")}`);
   const beginMs = performance.now();
-  const exit = await execute(name, [...command, ...(report?.(reportFile) ?? [])], logFile);
+  const exit = await execute(name, timed([...command, ...args], timesFile), logFile, env);
   const seconds = secondsSince(beginMs);
+  const cpu = Math.round(cpuSecondsIn(timesFile));
   const output = readFileSync(logFile, "utf8").trimEnd();
-  console.log(`== output of ${name}\n${output}\n== ${name} ended with exit code ${exit} after ${seconds} s`);
+  console.log(
+    `== output of ${name}\n${output}\n== ${name} ended with exit code ${exit} after ${seconds} s, ${cpu} CPU s`,
+  );
   const totals = totalsOfStep(name, exit, report === undefined ? undefined : reportFile);
-  results.push({ name, seconds, output, ...totals });
+  results.push({ name, seconds, cpu, testFiles: testFilesIn(cpuFile), output, ...totals });
   return totals.failed === 0;
 }
 
@@ -69,11 +84,17 @@ function summarize() {
     console.log(`\n== ${name} failed; the end of ${resolve(OUTPUT, `${name}.log`)}`);
     console.log(output.split("\n").slice(-TAIL_LINES).join("\n"));
   }
-  console.log(`\n== summary after ${secondsSince(startMs)} s, with the ${matrix} matrix (test/README.md)`);
-  for (const { name, seconds, failed } of results)
-    console.log(`${name.padEnd(12)}${String(seconds).padStart(5)} s  ${failed === 0 ? "ok" : "FAILED"}`);
+  const column = (seconds) => String(Math.round(seconds)).padStart(6);
+  const testFiles = results.flatMap((result) => result.testFiles ?? []).sort((a, b) => b.cpu - a.cpu);
+  if (testFiles.length > 0) console.log(`\n== the slowest files; ${OUTPUT}/*.cpu list all`);
+  for (const { cpu, path } of testFiles.slice(0, SLOWEST_FILES)) console.log(`${column(cpu)} CPU s  ${path}`);
+  const sum = (field) => results.reduce((total, result) => total + (result[field] ?? 0), 0);
+  console.log(`\n== summary of the tier ${tier}: ${secondsSince(startMs)} s, ${sum("cpu")} CPU s`);
+  for (const { name, seconds, cpu = 0, failed } of results)
+    console.log(
+      `${name.padEnd(12)}${column(seconds)} s${column(cpu)} CPU s  ${failed === 0 ? "ok" : "FAILED"}`,
+    );
   for (const reason of results.flatMap(({ reasons }) => reasons)) console.log(`failed: ${reason}`);
-  const sum = (field) => results.reduce((total, result) => total + result[field], 0);
   if (sum("skipped") > 0) console.log(`skipped: ${sum("skipped")}`);
   console.log(`${sum("passed")} passed, ${sum("failed")} failed`);
   return sum("failed") === 0 ? 0 : 1;

@@ -1,6 +1,6 @@
 // Runs the tests against real peers: Apache ZooKeeper 3.8 and 3.9, and the common clients.
 //
-//   node scripts/interop.mjs [--no-build] [--install-only] [--json FILE] [vitest filters and options...]
+//   node scripts/interop.mjs [--install-only] [--json FILE] [vitest filters and options...]
 //
 // Peers are installed into .cache/interop (Debian packages into the system, which needs root) and kept for the next
 // run. If a peer cannot be installed, the run names it and exits with code 1: nothing is skipped.
@@ -18,7 +18,6 @@ const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
 const CACHE = join(ROOT, ".cache/interop");
 
 const command = new Command("interop")
-  .option("--no-build", "test the existing dist/")
   .option("--install-only", "install the peers and run no test")
   .option("--json <file>", "where to write vitest's report", join(CACHE, "report.json"))
   .argument("[vitest arguments...]")
@@ -55,14 +54,10 @@ function runTests() {
 
 install();
 if (!options.installOnly) {
-  if (options.build) {
-    const built = spawnSync("npm", ["run", "build"], { cwd: ROOT, stdio: ["ignore", "inherit", "inherit"] });
-    if (built.status !== 0) fail("the build failed");
-  }
   const code = runTests();
   const totals = totalsOf(options.json);
   // Filters leave tests out on purpose; without them everything must have run.
-  const isComplete = command.args.length > 0 || totals.skipped === 0;
+  const isComplete = command.args.some((arg) => !arg.startsWith("--shard=")) || totals.skipped === 0;
   if (!isComplete) console.error(`interop: ${totals.skipped} tests were skipped`);
   console.log(`interop: ${totals.passed} passed, ${totals.failed} failed`);
   process.exitCode = code === 0 && totals.failed === 0 && isComplete ? 0 : 1;

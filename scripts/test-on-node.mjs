@@ -8,6 +8,15 @@ import { delimiter, dirname, join } from "node:path";
 import { Command } from "commander";
 import { installNode, NODE_VERSIONS } from "./install-cached.mjs";
 
+/** The unit tests of the code that depends on Node's sockets, files and V8. The `ci` tier repeats only these. */
+const CLOSE_TO_NODE = [
+  "unit/transport/",
+  "unit/storage/node-",
+  "unit/cli/v8-flags",
+  "unit/protocol/",
+  "unit/base/",
+];
+
 const command = new Command("test-on-node")
   .option("--node <major>", "the version of Node.js", NODE_VERSIONS.at(-1).split(".")[0])
   .argument("[vitest arguments...]")
@@ -35,8 +44,7 @@ const results = [
     "run",
     "--project",
     "unit",
-    "--project",
-    "components",
+    ...(process.env.TEST_TIER === "ci" ? CLOSE_TO_NODE : []),
     ...command.args,
   ),
 ];

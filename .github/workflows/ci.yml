@@ -4,34 +4,22 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
   workflow_call:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.workflow }}-${{ github.ref }}
+  group: ci-${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
-jobs:
-  static:
-    name: Types, lint and API report
-    runs-on: ubuntu-latest
-    timeout-minutes: 15
-    steps:
-      - uses: actions/checkout@v6
-        with:
-          persist-credentials: false
-      - uses: actions/setup-node@v6
-        with:
-          node-version: 26
-          cache: npm
-      - run: npm ci
-      - run: npm run typecheck
-      - run: npm run lint
-      - run: npm run api:check
-      - run: npm run lint:workflows
+env:
+  # Nightly runs and releases use the full tier (test/README.md).
+  FULL: ${{ (github.event_name == 'schedule' || github.ref_type == 'tag') && 'yes' || '' }}
 
+jobs:
   test:
     name: Tests on Node.js ${{ matrix.node }}
     runs-on: ubuntu-latest
@@ -49,19 +37,23 @@ jobs:
           node-version: ${{ matrix.node }}
           cache: npm
       - run: npm ci
-      - run: node scripts/smoke-test.mjs
       - run: npm test
-      - run: npm run test:processes
+      - if: env.FULL
+        run: .ci/run --full unit integration
 
-  full:
+  checks:
     name: ${{ matrix.steps }}
     runs-on: ubuntu-latest
     timeout-minutes: 60
-    # The steps of .ci/run that the jobs above leave out.
     strategy:
       fail-fast: false
       matrix:
-        steps: [peers interop drills, simulation releases newest, package site]
+        include:
+          - steps: typecheck lint api workflows unit integration
+          - steps: simulation releases newest
+          - steps: peers package site drills
+          - steps: peers interop --shard 1/2
+          - steps: peers interop --shard 2/2
     # The interop tests install their peers from Debian, as root.
     container:
       image: node:20-bookworm
@@ -73,9 +65,9 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory '*'
-      # Go builds actionlint.
-      - uses: actions/setup-go@v6
+      # The steps install actionlint, Go, Helm and rclone from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
         with:
-          go-version: stable
-          cache: false
-      - run: .ci/run --full install ${{ matrix.steps }}
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: .ci/run ${FULL:+--full} install build ${{ matrix.steps }}

@@ -1,6 +1,7 @@
 // npm run prove -- mutation: mutation testing of the production code. See docs/internals/reliability/mutation.md.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { Command, InvalidArgumentError } from "commander";
+import { isInTier, TIER } from "../../test/support/suites/tiers.ts";
 import { seconds, wholeNumber } from "../reports/command.ts";
 import { type CampaignProgress, tryTestGroup } from "./campaign.ts";
 import { drawMutants, hashOf, type Mutant } from "./mutants.ts";
@@ -17,6 +18,7 @@ interface Options {
   readonly except?: readonly (readonly [seed: number, count: number])[];
   readonly count: number;
   readonly budget: number;
+  readonly sample?: true;
   readonly all?: RegExp;
   readonly tests?: RegExp;
   readonly unreached?: true;
@@ -62,6 +64,7 @@ const command = new Command("npm run prove -- mutation")
     "instead of a draw, try all mutants whose operator, file:line or id matches",
     pattern,
   )
+  .option("--sample", "instead of a draw, try the fixed sample of reliability/mutation/sample.json")
   .option("--tests <pattern>", "use only the test files that match this regular expression", pattern)
   .option("--no-confirm", "count the first failure as a kill; for finding gaps, not for a score")
   .option("--unreached", "try nothing, and list the places that no test runs through")
@@ -70,6 +73,15 @@ const command = new Command("npm run prove -- mutation")
   .option("--quick", "12 mutants of the watches, against their unit tests")
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));
 const options = command.parse().opts<Options>();
+
+function fixedSampleOf(area: AreaName): Sample {
+  const ids: string[] = JSON.parse(readFileSync("reliability/mutation/sample.json", "utf8"))[area] ?? [];
+  const mutants = places.get(area)!.filter(({ id }) => ids.includes(id));
+  const gone = ids.filter((id) => !mutants.some((mutant) => mutant.id === id));
+  if (gone.length > 0)
+    console.log(`${area}: the code of ${gone.join(", ")} has changed. Replace them in sample.json.`);
+  return { area, mutants };
+}
 
 function sampleOf(area: AreaName): Sample {
   const { all, seed, quick, count, except = [] } = options;
@@ -98,7 +110,7 @@ async function coveragesOf(files: readonly string[]): Promise<TestFileCoverage[]
 async function tryMutants(): Promise<boolean> {
   const name =
     options.all === undefined ? `seed-${options.seed}-${options.count}` : hashOf(options.all.source);
-  const path = `${cache}/${areas.join("-")}-${name}.json`;
+  const path = `${cache}/${areas.join("-")}-${options.sample ? "sample" : name}.json`;
   const isResumed = options.resume && existsSync(path);
   const progress: CampaignProgress = isResumed
     ? JSON.parse(readFileSync(path, "utf8"))
@@ -127,17 +139,17 @@ const areas: readonly AreaName[] = options.quick ? ["durability"] : options.area
 const isChosen = ({ file }: Mutant): boolean => !options.quick || file.startsWith("src/core/watch/");
 const places = new Map(areas.map((area) => [area, possibleMutants(AREAS[area]).filter(isChosen)]));
 const allPlaces = [...places.values()].flat();
-const samples = areas.map(sampleOf);
-const testFiles = filesUnder("test", ".test.ts");
+const samples = areas.map(options.sample ? fixedSampleOf : sampleOf);
+const testFiles = filesUnder("test", ".test.ts").filter((file) => isInTier(file, TIER ?? "ci"));
 const usedFiles = [...new Set(areas.flatMap(groupsOf).flat())];
 if (samples.every(({ mutants }) => mutants.length === 0))
   command.error("No mutant matches --all. Give an operator, a path under src/ or an id.");
 if (usedFiles.length === 0) command.error("No test file matches --tests. Give a part of a path under test/.");
 
 const cache = `.cache/reliability/mutation${options.quick ? "-quick" : ""}`;
-const reachDirectory = `${cache}/reach-${areas.join("-")}`;
+const reachDirectory = `${cache}/reach-${options.sample ? "sample-" : ""}${areas.join("-")}`;
 if (!options.keepReach && !options.resume) rmSync(reachDirectory, { recursive: true, force: true });
-const tree = makeScratchCopy(allPlaces);
+const tree = makeScratchCopy(options.sample ? samples.flatMap(({ mutants }) => mutants) : allPlaces);
 const runner = new TestProcess(tree);
 process.on("exit", () => {
   runner.stop();

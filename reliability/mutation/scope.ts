@@ -7,7 +7,7 @@ import { DURABILITY_OPERATORS, type OperatorSet, SLIP_OPERATORS } from "./operat
 export interface Area {
   /** Its files, with the operators that apply to them. */
   readonly sources: readonly (readonly [RegExp, OperatorSet])[];
-  /** Its test files in tiers, from near to far. Only the survivors of one tier run against the next. CI runs all. */
+  /** Its test files in groups, from near to far. Only the survivors of a group run against the next. CI runs all. */
   readonly tests: readonly RegExp[];
   /** The share of the mutants that the tests must kill. */
   readonly scoreMin: number;
@@ -44,6 +44,18 @@ export const AREAS = {
     /^test\/(scenario\/backup\/commands|unit\/backup\/(damaged-source|s3-store))/,
     /^test\/scenario\/cli\/flags/,
   ),
+  init: feature(/^src\/cli\/init\//, /^test\/unit\/cli\/init/, /^test\/scenario\/ensemble\/init/),
+  proxy: feature(/^src\/proxy\//, /^test\/(unit|scenario)\/proxy\//),
+  move: feature(
+    /^src\/client\/move\//,
+    /^test\/(unit\/(client|testing)\/.*move|simulation\/move-)/,
+    /^test\/scenario\/(proxy\/|ensemble\/session-move)/,
+  ),
+  storage: feature(
+    /^src\/storage\//,
+    /^test\/(unit\/storage\/|golden\/storage)/,
+    /^test\/(fault\/.*(cuts|errors)|property\/storage|simulation\/(repair|damage|doubtful))/,
+  ),
   durability: {
     sources: [
       [
@@ -64,7 +76,7 @@ export const AREAS = {
 export type AreaName = keyof typeof AREAS;
 
 /** The areas of a run that names none. */
-export const FEATURE_AREAS: AreaName[] = ["hold", "fairness", "memory", "membership", "actions", "cli"];
+export const FEATURE_AREAS = Object.keys(AREAS).filter((name) => name !== "durability") as AreaName[];
 
 /** The sorted paths of the files below `directory` whose names have this suffix. */
 export function filesUnder(directory: string, ending: string): string[] {

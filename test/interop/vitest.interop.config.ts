@@ -2,7 +2,7 @@ import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config
 import { PACKAGE_NAMES } from "../support/package-names.ts";
 import { LongestFirst } from "../support/suites/longest-first.ts";
 import { NATIVE_SOURCES } from "../support/suites/native-sources.ts";
-import { filesOf, MODULE_CACHE, SHARED_PROCESS, WORKERS } from "../support/suites/suites.ts";
+import { FRESH_BUILD, filesOf, MODULE_CACHE, SHARED_PROCESS, WORKERS } from "../support/suites/suites.ts";
 
 const root = new URL("../..", import.meta.url).pathname;
 
@@ -12,12 +12,14 @@ const KERBEROS = ["test/interop/sasl/*.test.ts", "test/interop/ensemble/quorum-s
 /** This has a bound on the time of a rejection, so it runs after the other files have left the processors free. */
 const LAST = ["test/interop/reliability/limits.test.ts"];
 
+const { include, exclude } = filesOf("interop");
+
 function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlineConfiguration {
   const timeouts = { testTimeout: 240_000, hookTimeout: 240_000 };
   return {
     resolve: { alias: PACKAGE_NAMES },
     plugins: NATIVE_SOURCES,
-    test: { root, ...SHARED_PROCESS, ...timeouts, experimental: MODULE_CACHE, ...test },
+    test: { root, exclude, ...SHARED_PROCESS, ...timeouts, experimental: MODULE_CACHE, ...test },
   };
 }
 
@@ -28,11 +30,11 @@ export default defineConfig({
   test: {
     root,
     projects: [
-      project({ name: "interop", ...filesOf("interop"), exclude: [...KERBEROS, ...LAST] }),
+      project({ name: "interop", include, exclude: [...exclude, ...KERBEROS, ...LAST] }),
       project({ name: "kerberos", include: KERBEROS, isolate: true }),
       project({ name: "last", include: LAST, sequence: { groupOrder: 1 } }),
     ],
-    globalSetup: ["test/support/servers/class-archives.ts"],
+    globalSetup: [FRESH_BUILD, "test/support/servers/class-archives.ts"],
     // Each file runs several servers, so memory sets a limit where cores do not.
     maxWorkers: Math.min(WORKERS, 6),
     sequence: { sequencer: LongestFirst },

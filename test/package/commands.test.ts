@@ -1,7 +1,7 @@
 import { describe, expect, inject, test } from "vitest";
 import { pagesWithCommands } from "../docs/commands/pages.ts";
 import { runPage } from "../docs/commands/run-page.ts";
-import { inFullMatrix } from "../support/suites/matrix.ts";
+import { inFullTier } from "../support/suites/tiers.ts";
 
 const { oldest, newest } = inject("place").nodes;
 const pages = pagesWithCommands("all");
@@ -11,11 +11,7 @@ const manual = pages.filter((page) => !internals.includes(page));
 
 describe.each([
   ["oldest", oldest, manual],
-  [
-    "newest",
-    newest,
-    [...internals, "README.md", ...inFullMatrix(...manual.filter((page) => page !== "README.md"))],
-  ],
+  ["newest", newest, ["README.md", ...inFullTier(...pages.filter((page) => page !== "README.md"))]],
 ])("on the %s Node", (_, node, selected) => {
   test.each(selected)("the commands of %s work as documented", async (page) => {
     await expect(runPage(page, node)).resolves.toBeUndefined();

@@ -1,13 +1,14 @@
 import { defineConfig } from "vitest/config";
 import { LongestFirst } from "../support/suites/longest-first.ts";
-import { filesOf, WORKERS } from "../support/suites/suites.ts";
+import { CPU_METER, FRESH_BUILD, filesOf, WORKERS } from "../support/suites/suites.ts";
 
 /** The package as a user gets it: packed, installed elsewhere, and run by the oldest and the newest Node. */
 export default defineConfig({
   test: {
     root: new URL("../..", import.meta.url).pathname,
     ...filesOf("package"),
-    globalSetup: ["scripts/build/freshness.mjs", "test/package/support/prepare.ts"],
+    globalSetup: [FRESH_BUILD, "test/package/support/prepare.ts"],
+    setupFiles: [CPU_METER],
     maxWorkers: WORKERS,
     sequence: { sequencer: LongestFirst },
     // npm installs in them, and builds.

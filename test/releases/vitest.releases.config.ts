@@ -1,17 +1,24 @@
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
-import { CHEAP_COMPILER, NO_EXTRA_CAS } from "../support/environment.ts";
+import { NO_EXTRA_CAS } from "../support/environment.ts";
 import { RELEASES } from "../support/release/releases.ts";
 import { NATIVE_SOURCES } from "../support/suites/native-sources.ts";
-import { filesOf, WORKERS } from "../support/suites/suites.ts";
+import { CPU_METER, FRESH_BUILD, filesOf, WORKER_FLAGS, WORKERS } from "../support/suites/suites.ts";
 import { extractTests, ownTests, ROOT } from "./support/released-tests.ts";
 
-const COMMON = { testTimeout: 60_000, hookTimeout: 60_000, env: NO_EXTRA_CAS, execArgv: CHEAP_COMPILER };
+const COMMON = {
+  testTimeout: 60_000,
+  hookTimeout: 60_000,
+  env: NO_EXTRA_CAS,
+  execArgv: WORKER_FLAGS,
+  setupFiles: [CPU_METER],
+};
 
 /** The tests and the stored files of the released commits, against today's build. */
 export default defineConfig({
   test: {
     root: ROOT,
+    globalSetup: [FRESH_BUILD],
     maxWorkers: WORKERS,
     projects: [
       ...RELEASES.map((release) => ({
@@ -29,7 +36,7 @@ export default defineConfig({
           include: ownTests(release),
           // A few of these tests race with real time on a busy machine, and a released test cannot be corrected.
           retry: 1,
-          setupFiles: [join(ROOT, "test/releases/support/excepted.ts")],
+          setupFiles: [CPU_METER, join(ROOT, "test/releases/support/excepted.ts")],
           // Node loads the build unchanged, as it does for users.
           server: { deps: { external: [/\/dist\//] } },
         },

@@ -1,9 +1,11 @@
 import { spawnSync } from "node:child_process";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { LONGEST } from "../support/suites/longest-first.ts";
 import { filesOf, SUITES } from "../support/suites/suites.ts";
+import { FIRST_TIER, isInTier, TIERS } from "../support/suites/tiers.ts";
 
 type SuiteName = keyof typeof SUITES;
 
@@ -15,12 +17,12 @@ const OUTSIDE_CI: readonly SuiteName[] = ["applications", "kubernetes", "windows
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 const { scripts } = JSON.parse(read("package.json")) as { scripts: Record<string, string> };
 const { STEPS } = await import(join(ROOT, ".ci/steps.mjs"));
+const { cpuSecondsIn, timed } = await import(join(ROOT, ".ci/cpu-time.mjs"));
 const { schedule } = await import(join(ROOT, ".ci/schedule.mjs"));
 const { totalsOfStep } = await import(join(ROOT, ".ci/totals.mjs"));
 
 function suitesOf(file: string): SuiteName[] {
-  const isBelow = (pattern: string): boolean => file.startsWith(pattern.split("**")[0]!);
-  return NAMES.filter((name) => filesOf(name).include.some(isBelow) && !filesOf(name).exclude.some(isBelow));
+  return NAMES.filter((name) => SUITES[name].some((folder) => file.startsWith(`test/${folder}/`)));
 }
 
 describe("the suites", () => {
@@ -38,12 +40,12 @@ describe("the suites", () => {
   });
 
   test.each(NAMES)("%s is run by its npm script, and listed in test/README.md", (name) => {
-    const { script } = SUITES[name];
+    const script = `test:${name}`;
     const ownConfig = `test/${name}/vitest.${name}.config.ts`;
     const hasOwnConfig = existsSync(join(ROOT, ownConfig));
     const command = script === "test:interop" ? read("scripts/interop.mjs") : scripts[script];
 
-    expect(read(hasOwnConfig ? ownConfig : "vitest.config.ts")).toContain(`...filesOf("${name}")`);
+    expect(read(hasOwnConfig ? ownConfig : "vitest.config.ts")).toContain(`filesOf("${name}"`);
     expect(command).toContain(hasOwnConfig ? ownConfig : `--project ${name}`);
     expect(read("test/README.md")).toContain(`\`${name}\``);
   });
@@ -51,13 +53,41 @@ describe("the suites", () => {
   test("CI runs every suite but those that are documented as outside it", () => {
     const steps = Object.values<{ command: string[]; report?: unknown }>(STEPS);
     const isInCi = (name: SuiteName): boolean =>
-      steps.some(({ command, report }) => report !== undefined && command.includes(SUITES[name].script));
+      steps.some(({ command, report }) => report !== undefined && command.includes(`test:${name}`));
 
     expect(NAMES.filter((name) => !isInCi(name))).toEqual(OUTSIDE_CI);
   });
 
   test("the files that start first exist", () => {
     expect(LONGEST.filter((path) => !existsSync(join(ROOT, "test", path)))).toEqual([]);
+  });
+});
+
+describe("the tiers", () => {
+  test("name existing folders and files, each once", () => {
+    const entries = Object.values(FIRST_TIER).flat();
+    const exists = (path: string): boolean => existsSync(join(ROOT, "test", path));
+    expect(entries.filter((entry) => !exists(entry) && !exists(`${entry}.test.ts`))).toEqual([]);
+    expect(new Set(entries).size).toBe(entries.length);
+  });
+
+  test.each([
+    ["unit/new", "quick,ci,full"],
+    ["scenario/new", "ci,full"],
+    ["docs/commands/commands", "ci,full"],
+    ["docs/commands/quick-pages", "full"],
+    ["interop/client-library/apache-3.9", "ci,full"],
+  ])("%s runs in %s", (file, tiers) => {
+    expect(TIERS.filter((tier) => isInTier(`test/${file}.test.ts`, tier)).join()).toBe(tiers);
+  });
+
+  test("the full tier excludes no file", () => {
+    expect(NAMES.flatMap((name) => filesOf(name, "full").exclude)).toEqual([]);
+  });
+
+  test("GitHub's workflow runs every step", () => {
+    const lines = read(".github/workflows/ci.yml").match(/(steps: |\.ci\/run ).*/g)!;
+    expect(lines.join(" ").split(" ")).toEqual(expect.arrayContaining(Object.keys(STEPS)));
   });
 });
 
@@ -90,6 +120,16 @@ describe(".ci/run", () => {
     expect(totalsOfStep("lint", 0)).toMatchObject({ passed: 1, failed: 0 });
     expect(totalsOfStep("lint", 1)).toMatchObject({ passed: 0, failed: 1 });
     expect(totalsOfStep("test", 0, join(ROOT, "no-such-report.json"))).toMatchObject({ failed: 1 });
+  });
+
+  test("measures the CPU time of a step's processes, and keeps its exit code", () => {
+    const file = join(tmpdir(), `menagerie-times-${process.pid}`);
+    onTestFinished(() => rmSync(file));
+    const spin = "while (process.cpuUsage().user < 100_000); process.exit(7)";
+    const [program, ...args] = timed([process.execPath, "-e", spin], file);
+
+    expect(spawnSync(program, args).status).toBe(7);
+    expect(cpuSecondsIn(file)).toBeGreaterThanOrEqual(0.1);
   });
 
   test("rejects an unknown step", () => {

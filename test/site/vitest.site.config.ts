@@ -1,11 +1,12 @@
 import { defineConfig } from "vitest/config";
-import { filesOf, MODULE_CACHE } from "../support/suites/suites.ts";
+import { CPU_METER, filesOf, MODULE_CACHE } from "../support/suites/suites.ts";
 
 /** The first build of the site installs its dependencies. */
 export default defineConfig({
   test: {
     root: new URL("../..", import.meta.url).pathname,
     ...filesOf("site"),
+    setupFiles: [CPU_METER],
     experimental: MODULE_CACHE,
     testTimeout: 120_000,
     hookTimeout: 600_000,

@@ -1,4 +1,3 @@
-// `.ci/run` leaves this file out, because test/package runs the same pages.
 import { expect, it } from "vitest";
 import { pagesWithCommands } from "./pages.ts";
 import { runPage } from "./run-page.ts";

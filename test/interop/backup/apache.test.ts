@@ -1,10 +1,11 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { op, parseAcl } from "../../../src/client/index.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 import { walkTree } from "../support/tree-walk.ts";
 import { menagerie, scratch, serve } from "./backup-world.ts";
 
-test.each(["apache-3.8", "apache-3.9"] as const)(
+test.each([...inFullTier("apache-3.8"), "apache-3.9"] as const)(
   "%s is backed up while running, and opens the restored data",
   async (kind) => {
     const [dataDir, newDir, file] = [scratch(), scratch(), join(scratch(), "zk.backup")];

@@ -5,7 +5,8 @@ import { RawConnection } from "../../support/wire/raw-connection.ts";
 import { check, create, exists, getEphemerals, multi, setData } from "../../support/wire/requests.ts";
 import { ScenarioClient } from "../../support/wire/scenario-client.ts";
 import { Transcript } from "../../support/wire/transcript.ts";
-import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
+import { compareWithApache } from "../support/apache-answers.ts";
+import { APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 
 const CONFIG = { localSessionsEnabled: true, extendedTypesEnabled: true };
 const EPHEMERAL = { flags: 1 };
@@ -38,13 +39,16 @@ async function seenIn(kind: ServerKind, role: "leader" | "follower"): Promise<re
   return await seenAt(ensemble.member(role === "leader" ? 2 : 1).port);
 }
 
-describe.each(APACHE_KINDS)("local sessions that may not be upgraded, compared with %s", (apache) => {
+describe.each(APACHE_MATRIX)("local sessions that may not be upgraded, compared with %s", (apache) => {
   test.each(["leader", "follower"] as const)(
     "on a %s",
     async (role) => {
-      const [ours, theirs] = [await seenIn(SUBJECT, role), await seenIn(apache, role)];
-      expect(theirs[0]).toContain("connected");
-      expect(ours).toEqual(theirs);
+      const ours = await seenIn(SUBJECT, role);
+      expect(ours[0]).toContain("connected");
+      await compareWithApache(
+        () => seenIn(apache, role),
+        (theirs) => expect(ours).toEqual(theirs),
+      );
     },
     120_000,
   );

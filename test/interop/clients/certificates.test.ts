@@ -9,6 +9,7 @@ import { freePort } from "../../support/free-port.ts";
 import { classPath } from "../../support/servers/apache.ts";
 import { fourLetterWord } from "../../support/servers/four-letter-word.ts";
 import { type ServerKind, ServerProcess, startServerProcess } from "../../support/servers/server-process.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 import { peers, REPOSITORY } from "../support/peers.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "interop-certificates-"));
@@ -51,7 +52,7 @@ async function run(
   return stdout + stderr;
 }
 
-describe.each<ServerKind>(["menagerie", "apache-3.8", "apache-3.9"])(
+describe.each<ServerKind>(["menagerie", ...inFullTier("apache-3.8"), "apache-3.9"])(
   "the printed settings work with %s",
   (kind) => {
     let server: ServerProcess;

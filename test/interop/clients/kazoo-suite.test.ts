@@ -9,7 +9,7 @@ import { NO_EXTRA_CAS } from "../../support/environment.ts";
 import { freeBasePort } from "../../support/free-port.ts";
 import { searchForSecrets } from "../../support/security/secret-search.ts";
 import { USES_PROXY } from "../../support/servers/proxy-process.ts";
-import { inFullMatrix } from "../../support/suites/matrix.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 import { type Kdc, startKdc } from "../support/kdc.ts";
 import { PROGRAMS, peers, REPOSITORY } from "../support/peers.ts";
 
@@ -62,7 +62,7 @@ async function runShard(servers: number, shard: number): Promise<{ code: number 
   return { code: child.exitCode, report: `${logs}\n${errors.slice(-400)}\n${output.slice(-8000)}` };
 }
 
-test.concurrent.each([...inFullMatrix({ servers: 1, count: 393 }), { servers: 3, count: 400 }])(
+test.concurrent.each([...inFullTier({ servers: 1, count: 393 }), { servers: 3, count: 400 }])(
   "kazoo's $count own server tests pass on $servers server(s)",
   async ({ servers, count }) => {
     const runs = await Promise.all(Array.from({ length: SHARDS }, (_, shard) => runShard(servers, shard)));

@@ -9,6 +9,7 @@ import { freePort } from "../../support/free-port.ts";
 import { badKeyStores, TestCa } from "../../support/security/test-ca.ts";
 import { classPath } from "../../support/servers/apache.ts";
 import { startServerProcess } from "../../support/servers/server-process.ts";
+import { IS_FULL_TIER } from "../../support/suites/tiers.ts";
 import { until } from "../../support/until.ts";
 import { PROGRAMS, peers } from "../support/peers.ts";
 import { expectSameRun } from "../support/same-program.ts";
@@ -92,11 +93,12 @@ describe("over TLS, real clients get the same results on our server and on Apach
     expect(lines).toContain("version 501");
   });
 
-  test("Curator: framework, locks, leader, barriers, counters, caches, restart", async () => {
-    const lines = await tour(java(peers().javaPrograms39, "CuratorTour"));
-    expect(lines).toContain("after restart 'yes' true");
-    expect(lines.at(-1)).toBe("done");
-  });
+  if (IS_FULL_TIER)
+    test("Curator: framework, locks, leader, barriers, counters, caches, restart", async () => {
+      const lines = await tour(java(peers().javaPrograms39, "CuratorTour"));
+      expect(lines).toContain("after restart 'yes' true");
+      expect(lines.at(-1)).toBe("done");
+    });
 
   test("the C client: tutorial, multi, watches, restart", async () => {
     const lines = await tour(["sh", "-c", await buildSecureTutorial()]);

@@ -4,6 +4,8 @@ import {
   type ServerProcess,
   startServerProcess,
 } from "../../support/servers/server-process.ts";
+import { IS_FULL_TIER } from "../../support/suites/tiers.ts";
+import { compareWithApache } from "../support/apache-answers.ts";
 import { COMMON_CONFIG, SUBJECT } from "../support/suite.ts";
 import { type CliResult, type CliStep, ZkCli, zkCliScript } from "../support/zk-cli.ts";
 import { CLI_SCRIPTS } from "./zk-cli-scripts.ts";
@@ -27,38 +29,42 @@ async function runOn(kind: ServerKind, steps: readonly CliStep[]): Promise<CliRe
 
 describe("Apache's zkCli 3.8 prints the same output on our server and on Apache 3.8", () => {
   test.each(CLI_SCRIPTS)("%s", async (_name, steps) => {
-    const [ours, theirs] = await Promise.all(KINDS.map((kind) => runOn(kind, steps)));
-    expect(ours).toEqual(theirs);
-    expect(ours!.flatMap((answer) => answer.printed).length).toBeGreaterThan(steps.length / 2);
+    const ours = await runOn(SUBJECT, steps);
+    await compareWithApache(
+      () => runOn("apache-3.8", steps),
+      (theirs) => expect(ours).toEqual(theirs),
+    );
+    expect(ours.flatMap((answer) => answer.printed).length).toBeGreaterThan(steps.length / 2);
   });
 });
 
-describe("zkCli.sh of the package, one command at a time", () => {
-  let subjects: ServerProcess[] = [];
+if (IS_FULL_TIER)
+  describe("zkCli.sh of the package, one command at a time", () => {
+    let subjects: ServerProcess[] = [];
 
-  beforeAll(async () => {
-    subjects = await Promise.all(KINDS.map((kind) => startServerProcess(kind, { config: CONFIG })));
-  });
+    beforeAll(async () => {
+      subjects = await Promise.all(KINDS.map((kind) => startServerProcess(kind, { config: CONFIG })));
+    });
 
-  afterAll(async () => {
-    await Promise.all(subjects.map((subject) => subject.dispose()));
-  });
+    afterAll(async () => {
+      await Promise.all(subjects.map((subject) => subject.dispose()));
+    });
 
-  test.each([
-    ["create -s /one-", "data"],
-    ["create /two", "2"],
-    ["get -s /two"],
-    ["set -v 0 /two three"],
-    ["set -v 0 /two four"],
-    ["ls -R /"],
-    ["delete /none"],
-    ["stat /zookeeper/config"],
-    ["create -e /gone-with-the-session x"],
-    ["ls /"],
-  ])("%s", async (...typed) => {
-    const args = typed.flatMap((part) => part.split(" "));
-    const shots = await Promise.all(subjects.map((subject) => zkCliScript(subject.address, args)));
-    expect(shots[0]).toEqual(shots[1]);
-    expect(shots[0]!.printed.length).toBeGreaterThan(0);
+    test.each([
+      ["create -s /one-", "data"],
+      ["create /two", "2"],
+      ["get -s /two"],
+      ["set -v 0 /two three"],
+      ["set -v 0 /two four"],
+      ["ls -R /"],
+      ["delete /none"],
+      ["stat /zookeeper/config"],
+      ["create -e /gone-with-the-session x"],
+      ["ls /"],
+    ])("%s", async (...typed) => {
+      const args = typed.flatMap((part) => part.split(" "));
+      const shots = await Promise.all(subjects.map((subject) => zkCliScript(subject.address, args)));
+      expect(shots[0]).toEqual(shots[1]);
+      expect(shots[0]!.printed.length).toBeGreaterThan(0);
+    });
   });
-});

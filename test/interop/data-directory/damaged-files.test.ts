@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type ServerKind, startServerProcess } from "../../support/servers/server-process.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 import { create } from "../../support/wire/requests.ts";
 import { logNames, recordsOf, snapshotNames } from "../support/apache-files.ts";
 import { SUBJECT } from "../support/suite.ts";
@@ -195,12 +196,12 @@ describe("damaged and missing files", () => {
 
   test.each(DAMAGES)("$name", async ({ inject, ours, apache38, apache39 }) => {
     const seen: string[] = [];
-    for (const kind of [SUBJECT, "apache-3.8", "apache-3.9"] as const) {
+    for (const kind of [SUBJECT, ...inFullTier("apache-3.8", "apache-3.9")] as const) {
       const dataDir = mkdtempSync(join(root, "case-"));
       cpSync(original, dataDir, { recursive: true });
       inject(new Files(dataDir));
       seen.push(await outcome(kind, dataDir));
     }
-    expect(seen).toEqual([ours, apache38, apache39]);
+    expect(seen).toEqual([ours, ...inFullTier(apache38, apache39)]);
   });
 });

@@ -5,6 +5,7 @@ import type { Received } from "../../../reliability/differential/recording-conne
 import { runStream, type StreamRecording } from "../../../reliability/differential/run-stream.ts";
 import { PLANTED_SETTING, search } from "../../../reliability/differential/search.ts";
 import { formatStream, type Stream } from "../../../reliability/differential/stream.ts";
+import { IS_FULL_TIER } from "../../support/suites/tiers.ts";
 import { addWatch, create, getData, multi, setData } from "../../support/wire/requests.ts";
 
 // The run detects an unresponsive server itself. A busy machine must not fail a run that is still making progress.
@@ -38,9 +39,10 @@ function defineSeededRun(servers: number): { ours: Deployment; theirs: Deploymen
   return deployments;
 }
 
-describe("three servers", () => {
-  defineSeededRun(3);
-});
+if (IS_FULL_TIER)
+  describe("three servers", () => {
+    defineSeededRun(3);
+  });
 
 describe("a standalone server", () => {
   const deployments = defineSeededRun(1);

@@ -7,6 +7,7 @@ import { ElectionMember } from "../../support/core/election-member.ts";
 import { PLAIN_RULES } from "../../support/core/membership.ts";
 import { freePort } from "../../support/free-port.ts";
 import { type ServerKind, ServerProcess } from "../../support/servers/server-process.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 
 /** Our election state machine and links, without the rest of a server, among real Apache servers. */
 
@@ -44,7 +45,7 @@ async function ensemble(kind: ServerKind, apache: readonly number[], ours: numbe
   return { subjects, member };
 }
 
-describe.each<ServerKind>(["apache-3.8", "apache-3.9"])("%s", (kind) => {
+describe.each<ServerKind>([...inFullTier("apache-3.8"), "apache-3.9"])("%s", (kind) => {
   test.each([
     { ours: 1, apache: [2, 3] },
     { ours: 2, apache: [1, 3] },

@@ -6,6 +6,7 @@ import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { QuorumSecrets } from "../../support/ensemble/quorum-secrets.ts";
 import { freePort } from "../../support/free-port.ts";
 import type { ServerProcess } from "../../support/servers/server-process.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
 
@@ -20,7 +21,7 @@ function saveConfiguration({ directory }: ServerProcess): () => void {
   };
 }
 
-describe.each([SUBJECT, APACHE_KINDS.at(-1)!])("%s", (kind) => {
+describe.each([SUBJECT, ...inFullTier(APACHE_KINDS.at(-1)!)])("%s", (kind) => {
   it("elects a leader after a crash during a reconfig that adds a second voter", async () => {
     const members = [kind, { kind, isJoining: true }];
     await using ensemble = await EnsembleProcesses.create({

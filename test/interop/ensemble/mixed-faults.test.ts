@@ -1,5 +1,6 @@
 import { defineFaultSuite } from "../../support/ensemble/ensemble-fault-suite.ts";
 import { blockLeaderInput, cutFollower, MAIN_FAULTS } from "../../support/ensemble/ensemble-faults.ts";
+import { IS_FULL_TIER } from "../../support/suites/tiers.ts";
 import { SUBJECT } from "../support/suite.ts";
 
 const FAULTS = [cutFollower, blockLeaderInput, ...MAIN_FAULTS];
@@ -10,7 +11,8 @@ defineFaultSuite("two servers of ours and Apache's under load and faults", {
   faults: FAULTS,
 });
 
-defineFaultSuite("two servers of Apache's and ours under load and faults", {
-  kinds: ["apache-3.9", SUBJECT, "apache-3.9"],
-  faults: FAULTS,
-});
+if (IS_FULL_TIER)
+  defineFaultSuite("two servers of Apache's and ours under load and faults", {
+    kinds: ["apache-3.9", SUBJECT, "apache-3.9"],
+    faults: FAULTS,
+  });

@@ -3,29 +3,38 @@ import { RecordedWorkload } from "../../support/consistency/recorded-workload.ts
 import { EnsembleProcesses, type MemberOptions } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
 import type { ServerKind } from "../../support/servers/server-process.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 import { APACHE_KINDS, APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 
 interface Mix {
   readonly name: string;
   /** In sid order. The last participant leads. */
   readonly members: (apache: ServerKind) => readonly (ServerKind | MemberOptions)[];
-  readonly releases?: readonly ServerKind[];
+  readonly releases: readonly ServerKind[];
 }
 
 const observer = (kind: ServerKind): MemberOptions => ({ kind, role: "observer" });
 
 const MIXES: readonly Mix[] = [
-  { name: "ours leads two of Apache's", members: (apache) => [apache, apache, SUBJECT] },
+  {
+    name: "ours leads two of Apache's",
+    members: (apache) => [apache, apache, SUBJECT],
+    releases: ["apache-3.8", ...inFullTier("apache-3.9")],
+  },
   {
     name: "ours leads one of Apache's and one of ours",
     members: (apache) => [apache, SUBJECT, SUBJECT],
-    releases: ["apache-3.9"],
+    releases: inFullTier("apache-3.9"),
   },
-  { name: "Apache's leads two of ours", members: (apache) => [SUBJECT, SUBJECT, apache] },
+  {
+    name: "Apache's leads two of ours",
+    members: (apache) => [SUBJECT, SUBJECT, apache],
+    releases: ["apache-3.8", ...inFullTier("apache-3.9")],
+  },
   {
     name: "Apache's leads one of ours and one of its own",
     members: (apache) => [SUBJECT, apache, apache],
-    releases: ["apache-3.9"],
+    releases: inFullTier("apache-3.9"),
   },
   {
     name: "ours leads, with observers of both kinds",
@@ -64,7 +73,7 @@ async function lifeOf(members: readonly (ServerKind | MemberOptions)[]): Promise
 }
 
 describe.each(APACHE_KINDS)("mixed with %s, under load and failover", (apache) => {
-  it.each(MIXES.filter(({ releases }) => releases?.includes(apache) ?? true))("$name", ({ members }) =>
+  it.each(MIXES.filter(({ releases }) => releases.includes(apache)))("$name", ({ members }) =>
     lifeOf(members(apache)),
   );
 });

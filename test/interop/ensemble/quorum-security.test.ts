@@ -16,6 +16,7 @@ import {
 import { freePort } from "../../support/free-port.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import type { ServerKind } from "../../support/servers/server-process.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 import { until } from "../../support/until.ts";
 import { type Kdc, startKdc } from "../support/kdc.ts";
 import { SUBJECT } from "../support/suite.ts";
@@ -78,8 +79,7 @@ async function expectNothingLost(ensemble: EnsembleProcesses, workload: Recorded
 
 describe("a mixed ensemble", () => {
   it.each<[string, ServerKind, () => Security]>([
-    ["TLS", APACHE, tls],
-    ["DIGEST-MD5", APACHE, digest],
+    ...inFullTier<[string, ServerKind, () => Security]>(["TLS", APACHE, tls], ["DIGEST-MD5", APACHE, digest]),
     ["Kerberos", APACHE, kerberos],
     ["TLS and DIGEST-MD5", "apache-3.8", tlsAndDigest],
   ])("over %s is led by %s and then by ours", async (_, apache, security) => {

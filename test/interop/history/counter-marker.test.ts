@@ -4,8 +4,9 @@ import { connect, op } from "../../../src/client/index.ts";
 import { counterMarker } from "../../../src/protocol/counter-marker.ts";
 import { startServerProcess } from "../../support/servers/server-process.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 
-test.each(["apache-3.8", "apache-3.9"] as const)(
+test.each([...inFullTier("apache-3.8"), "apache-3.9"] as const)(
   "%s replays a raised sequence counter from our log, with the same digest",
   async (kind) => {
     const dataDir = temporaryDirectory("counter");

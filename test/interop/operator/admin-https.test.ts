@@ -9,6 +9,7 @@ import { connect, parseAcl } from "../../../src/client/index.ts";
 import { freePort } from "../../support/free-port.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { type ServerKind, startServerProcess } from "../../support/servers/server-process.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 import { until } from "../../support/until.ts";
 import { SUBJECT } from "../support/suite.ts";
 
@@ -52,7 +53,7 @@ async function start(kind: ServerKind, keys: Record<string, string | boolean>) {
   return { subject, https, http: () => fetch(`http://127.0.0.1:${port}/commands/ruok`) };
 }
 
-describe.each<ServerKind>([SUBJECT, "apache-3.9"])("the same zoo.cfg on %s", (kind) => {
+describe.each<ServerKind>([SUBJECT, ...inFullTier("apache-3.9")])("the same zoo.cfg on %s", (kind) => {
   const hsts = "max-age=86400; includeSubDomains";
 
   test("admin.portUnification", async () => {

@@ -11,6 +11,7 @@ import {
   type ServerProcess,
   startServerProcess,
 } from "../../support/servers/server-process.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 
 const PASSWORD = "pw-of-the-setups";
 const USERS = ["app", "alice/host1@OTHER.COM", "bob/host1@OTHERxCOM"];
@@ -85,86 +86,89 @@ function isAdmitted(port: number, client?: Built): Promise<boolean> {
   });
 }
 
-describe.each<ServerKind>(["menagerie", "apache-3.9"])("set-ups that work on Apache: %s", (kind) => {
-  describe("with empty ssl.keyStore.type, ssl.trustStore.type and ssl.clientAuth", () => {
-    let server: ServerProcess;
-    let securePort: number;
+describe.each<ServerKind>(["menagerie", ...inFullTier("apache-3.9")])(
+  "set-ups that work on Apache: %s",
+  (kind) => {
+    describe("with empty ssl.keyStore.type, ssl.trustStore.type and ssl.clientAuth", () => {
+      let server: ServerProcess;
+      let securePort: number;
 
-    beforeAll(async () => {
-      securePort = await freePort();
-      server = await startServerProcess(kind, {
-        config: {
-          ...SASL_CONFIG,
-          secureClientPort: securePort,
-          secureClientPortAddress: "127.0.0.1",
-          serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
-          "ssl.keyStore.location": path("server.pem"),
-          "ssl.keyStore.type": "",
-          "ssl.trustStore.location": path("trust.pem"),
-          "ssl.trustStore.type": "",
-          "ssl.clientAuth": "",
-        },
-        systemProperties: {
-          ...saslProperties("file:"),
-          "zookeeper.security.auth_to_local": RULES,
-          "zookeeper.kerberos.removeHostFromPrincipal": "true",
-          "zookeeper.kerberos.removeRealmFromPrincipal": "true",
-          "zookeeper.letAnySaslUserDoX": "anyone",
-        },
+      beforeAll(async () => {
+        securePort = await freePort();
+        server = await startServerProcess(kind, {
+          config: {
+            ...SASL_CONFIG,
+            secureClientPort: securePort,
+            secureClientPortAddress: "127.0.0.1",
+            serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
+            "ssl.keyStore.location": path("server.pem"),
+            "ssl.keyStore.type": "",
+            "ssl.trustStore.location": path("trust.pem"),
+            "ssl.trustStore.type": "",
+            "ssl.clientAuth": "",
+          },
+          systemProperties: {
+            ...saslProperties("file:"),
+            "zookeeper.security.auth_to_local": RULES,
+            "zookeeper.kerberos.removeHostFromPrincipal": "true",
+            "zookeeper.kerberos.removeRealmFromPrincipal": "true",
+            "zookeeper.letAnySaslUserDoX": "anyone",
+          },
+        });
+      });
+      afterAll(() => server?.dispose());
+
+      const admitsClientOf = (issuer: Built) => isAdmitted(securePort, build("client", { issuer }));
+
+      it("detects the store types and requires a client certificate", async () => {
+        expect(await admitsClientOf(oldCa)).toBe(true);
+        expect(await isAdmitted(securePort)).toBe(false);
+      });
+
+      it("accepts clients of both trusted CAs with the same name, but not of a third", async () => {
+        expect(await admitsClientOf(oldCa)).toBe(true);
+        expect(await admitsClientOf(newCa)).toBe(true);
+        expect(await admitsClientOf(buildCa("Authority"))).toBe(false);
+      });
+
+      it("ignores the expiry of a trust anchor, but not of a certificate that it issued", async () => {
+        expect(await admitsClientOf(expiredCa)).toBe(true);
+        expect(await isAdmitted(securePort, expiredSelfSigned)).toBe(true);
+        const expiredClient = build("client", { issuer: expiredCa, days: EXPIRED });
+        expect(await isAdmitted(securePort, expiredClient)).toBe(false);
+      });
+
+      it("reads the JAAS file named file:/path", async () => {
+        expect(await saslName(server, "app")).toBe("app");
+      });
+
+      it("takes the text between \\Q and \\E in an auth_to_local rule literally", async () => {
+        expect(await saslName(server, "alice/host1@OTHER.COM")).toBe("alice");
+        expect(await saslName(server, "bob/host1@OTHERxCOM")).toBe("unmatched-bob");
+      });
+
+      it("matches every SASL user, and nobody else, with the name in letAnySaslUserDoX", async () => {
+        await using anonymous = await connect(server.address);
+        await anonymous.create("/shared", { acl: parseAcl("sasl:anyone:r") });
+        await anonymous.create("/private", { acl: parseAcl("sasl:someone:r") });
+        await using user = await login(server, "app");
+        expect((await user.get("/shared")).stat.version).toBe(0);
+        await expect(user.set("/shared", "changed")).rejects.toMatchObject({ code: "NOAUTH" });
+        await expect(user.get("/private")).rejects.toMatchObject({ code: "NOAUTH" });
+        await expect(anonymous.get("/shared")).rejects.toMatchObject({ code: "NOAUTH" });
       });
     });
-    afterAll(() => server?.dispose());
 
-    const admitsClientOf = (issuer: Built) => isAdmitted(securePort, build("client", { issuer }));
-
-    it("detects the store types and requires a client certificate", async () => {
-      expect(await admitsClientOf(oldCa)).toBe(true);
-      expect(await isAdmitted(securePort)).toBe(false);
+    it.each(["file://", "="])("reads the JAAS file named %s/path", async (prefix) => {
+      const server = await startServerProcess(kind, {
+        config: SASL_CONFIG,
+        systemProperties: saslProperties(prefix),
+      });
+      try {
+        expect(await saslName(server, "app")).toBe("app");
+      } finally {
+        await server.dispose();
+      }
     });
-
-    it("accepts clients of both trusted CAs with the same name, but not of a third", async () => {
-      expect(await admitsClientOf(oldCa)).toBe(true);
-      expect(await admitsClientOf(newCa)).toBe(true);
-      expect(await admitsClientOf(buildCa("Authority"))).toBe(false);
-    });
-
-    it("ignores the expiry of a trust anchor, but not of a certificate that it issued", async () => {
-      expect(await admitsClientOf(expiredCa)).toBe(true);
-      expect(await isAdmitted(securePort, expiredSelfSigned)).toBe(true);
-      const expiredClient = build("client", { issuer: expiredCa, days: EXPIRED });
-      expect(await isAdmitted(securePort, expiredClient)).toBe(false);
-    });
-
-    it("reads the JAAS file named file:/path", async () => {
-      expect(await saslName(server, "app")).toBe("app");
-    });
-
-    it("takes the text between \\Q and \\E in an auth_to_local rule literally", async () => {
-      expect(await saslName(server, "alice/host1@OTHER.COM")).toBe("alice");
-      expect(await saslName(server, "bob/host1@OTHERxCOM")).toBe("unmatched-bob");
-    });
-
-    it("matches every SASL user, and nobody else, with the name in letAnySaslUserDoX", async () => {
-      await using anonymous = await connect(server.address);
-      await anonymous.create("/shared", { acl: parseAcl("sasl:anyone:r") });
-      await anonymous.create("/private", { acl: parseAcl("sasl:someone:r") });
-      await using user = await login(server, "app");
-      expect((await user.get("/shared")).stat.version).toBe(0);
-      await expect(user.set("/shared", "changed")).rejects.toMatchObject({ code: "NOAUTH" });
-      await expect(user.get("/private")).rejects.toMatchObject({ code: "NOAUTH" });
-      await expect(anonymous.get("/shared")).rejects.toMatchObject({ code: "NOAUTH" });
-    });
-  });
-
-  it.each(["file://", "="])("reads the JAAS file named %s/path", async (prefix) => {
-    const server = await startServerProcess(kind, {
-      config: SASL_CONFIG,
-      systemProperties: saslProperties(prefix),
-    });
-    try {
-      expect(await saslName(server, "app")).toBe("app");
-    } finally {
-      await server.dispose();
-    }
-  });
-});
+  },
+);

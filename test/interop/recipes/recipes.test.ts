@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { inFullMatrix } from "../../support/suites/matrix.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 import { CURATOR, KAZOO } from "./shared-recipes.ts";
 import { begin, ROUNDS, runPeer, section, sharedServer, TIMEOUT_MS } from "./shared-world.ts";
 
 const TEST_TIMEOUT_MS = TIMEOUT_MS + 60_000;
 
 // The recipes use only the client protocol, so they must behave the same on our server and on Apache's.
-describe.each(["menagerie", ...inFullMatrix("apache-3.8")] as const)("recipes on %s, shared with", (kind) => {
+describe.each(["menagerie", ...inFullTier("apache-3.8")] as const)("recipes on %s, shared with", (kind) => {
   const startWorld = sharedServer(kind);
 
   it.each([...KAZOO, ...CURATOR])(

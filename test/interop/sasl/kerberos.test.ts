@@ -4,6 +4,7 @@ import { CREATOR_ACL, connect } from "../../../src/client/index.ts";
 import { hashed } from "../../../src/config/resolve/resolve-login.ts";
 import { startFaultProxy } from "../../../src/testing/index.ts";
 import { type ServerProcess, startServerProcess } from "../../support/servers/server-process.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 import { until } from "../../support/until.ts";
 import { type Kdc, shiftedClock, startKdc } from "../support/kdc.ts";
 import {
@@ -38,58 +39,61 @@ afterAll(async () => {
 
 const aliceFlags = (realm: Kdc): string[] => loginFlags(realm, realm.jaasSection("Client", "alice"));
 
-describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("our client logs in to %s", (kind) => {
-  const isOurs = kind === "menagerie";
-  let server: ServerProcess;
-  beforeAll(async () => {
-    server = await startServerProcess(kind, saslServer(kdc));
-  });
-  afterAll(() => server.dispose());
+describe.each(["menagerie", ...inFullTier("apache-3.8"), "apache-3.9"] as const)(
+  "our client logs in to %s",
+  (kind) => {
+    const isOurs = kind === "menagerie";
+    let server: ServerProcess;
+    beforeAll(async () => {
+      server = await startServerProcess(kind, saslServer(kdc));
+    });
+    afterAll(() => server.dispose());
 
-  it("with a keytab and with a ticket, as two users of one process", async () => {
-    const clients = await Promise.all([
-      logIn(server, { keyTab }),
-      logIn(server, { ticketCache: kdc.ticketCache("bob/host") }),
-    ]);
-    expect(await Promise.all(clients.map(saslName))).toEqual([ALICE, "bob/host@MENAGERIE.TEST"]);
-  });
+    it("with a keytab and with a ticket, as two users of one process", async () => {
+      const clients = await Promise.all([
+        logIn(server, { keyTab }),
+        logIn(server, { ticketCache: kdc.ticketCache("bob/host") }),
+      ]);
+      expect(await Promise.all(clients.map(saslName))).toEqual([ALICE, "bob/host@MENAGERIE.TEST"]);
+    });
 
-  it("from the shell, with the JAAS file of Apache's zkCli", async () => {
-    expect(await shellWhoAmI("ours", server, aliceFlags(kdc))).toContain(`sasl: ${ALICE}`);
-    const cached = `Client { com.sun.security.auth.module.Krb5LoginModule required
+    it("from the shell, with the JAAS file of Apache's zkCli", async () => {
+      expect(await shellWhoAmI("ours", server, aliceFlags(kdc))).toContain(`sasl: ${ALICE}`);
+      const cached = `Client { com.sun.security.auth.module.Krb5LoginModule required
       useTicketCache=true ticketCache="${kdc.ticketCache("alice")}"; };`;
-    // Without a principal, the shell finds the name localhost for 127.0.0.1 in the hosts file.
-    const flags = loginFlags(kdc, cached).filter((flag) => !flag.includes("server.principal"));
-    expect(await shellWhoAmI("ours", server, flags)).toContain(`sasl: ${ALICE}`);
-    const asListed = [...flags, "-Dzookeeper.sasl.client.canonicalize.hostname=false"];
-    expect(await shellWhoAmI("ours", server, asListed)).toContain(
-      "zookeeper/127.0.0.1 failed: the KDC does not know",
-    );
-  });
+      // Without a principal, the shell finds the name localhost for 127.0.0.1 in the hosts file.
+      const flags = loginFlags(kdc, cached).filter((flag) => !flag.includes("server.principal"));
+      expect(await shellWhoAmI("ours", server, flags)).toContain(`sasl: ${ALICE}`);
+      const asListed = [...flags, "-Dzookeeper.sasl.client.canonicalize.hostname=false"];
+      expect(await shellWhoAmI("ours", server, asListed)).toContain(
+        "zookeeper/127.0.0.1 failed: the KDC does not know",
+      );
+    });
 
-  it("is rejected with a ticket from the wrong realm", async () => {
-    const login = logIn(server, { keyTab: foreign.keytab("alice"), configFile: foreign.configFile });
-    await expect(login).rejects.toThrow(
-      isOurs ? /refused the Kerberos ticket.*wrong realm/ : /refused the Kerberos ticket/,
-    );
-    await expectLogged(server, isOurs ? /wrong realm.*FOREIGN\.TEST/ : /failed to SASL authenticate/);
-  });
+    it("is rejected with a ticket from the wrong realm", async () => {
+      const login = logIn(server, { keyTab: foreign.keytab("alice"), configFile: foreign.configFile });
+      await expect(login).rejects.toThrow(
+        isOurs ? /refused the Kerberos ticket.*wrong realm/ : /refused the Kerberos ticket/,
+      );
+      await expectLogged(server, isOurs ? /wrong realm.*FOREIGN\.TEST/ : /failed to SASL authenticate/);
+    });
 
-  it("again after a restart, before the queued request", async () => {
-    const proxy = await startFaultProxy({ target: server.address });
-    onTestFinished(() => proxy.close());
-    const client = await logIn({ address: proxy.connectString }, { keyTab }, { sessionTimeoutMs: 20_000 });
-    // Apache may never answer a connection that arrives while it starts, which would use up the session timeout.
-    if (!isOurs) proxy.refuse();
-    await server.kill();
-    await client.when("suspended");
-    // The server would close a connection whose first request came before the login.
-    const [name] = await Promise.all([saslName(client), server.start().then(() => proxy.heal())]);
-    expect(name).toBe(ALICE);
-  });
-});
+    it("again after a restart, before the queued request", async () => {
+      const proxy = await startFaultProxy({ target: server.address });
+      onTestFinished(() => proxy.close());
+      const client = await logIn({ address: proxy.connectString }, { keyTab }, { sessionTimeoutMs: 20_000 });
+      // Apache may never answer a connection that arrives while it starts, which would use up the session timeout.
+      if (!isOurs) proxy.refuse();
+      await server.kill();
+      await client.when("suspended");
+      // The server would close a connection whose first request came before the login.
+      const [name] = await Promise.all([saslName(client), server.start().then(() => proxy.heal())]);
+      expect(name).toBe(ALICE);
+    });
+  },
+);
 
-describe.each(["menagerie", "apache-3.9"] as const)("names on %s", (kind) => {
+describe.each(["menagerie", ...inFullTier("apache-3.9")] as const)("names on %s", (kind) => {
   it("follow removeHostFromPrincipal, removeRealmFromPrincipal and superUser", async () => {
     const config = {
       "kerberos.removeHostFromPrincipal": true,

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { inFullTier } from "../../support/suites/tiers.ts";
 import { type Kdc, startKdc } from "../support/kdc.ts";
 import { peers, REPOSITORY } from "../support/peers.ts";
 import { expectSameRun } from "../support/same-program.ts";
@@ -20,7 +21,7 @@ afterAll(async () => {
 });
 
 // Both servers require SASL, so a tour can only finish if each of its connections has logged in.
-describe.concurrent.each(["DIGEST-MD5", "GSSAPI"])(
+describe.each(["DIGEST-MD5", "GSSAPI"])(
   "over %s, clients get the same results on our server and on Apache",
   { timeout: 240_000 },
   (mechanism) => {
@@ -30,13 +31,13 @@ describe.concurrent.each(["DIGEST-MD5", "GSSAPI"])(
         ? kdc.jaasSection("Server", SERVICE) + kdc.jaasSection("Client", "alice")
         : `Server { ${DIGEST} user_alice="${PASSWORD}"; }; Client { ${DIGEST} username=alice password="${PASSWORD}"; };`;
 
-    it.sequential.each(["ClientTour", "CuratorTour"])("%s", async (program) => {
+    it.each(["ClientTour", ...inFullTier("CuratorTour")])("%s", async (program) => {
       const java = [...JAVA, ...loginFlags(kdc, jaas()), "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"];
       const command = (address: string) => [...java, "-cp", peers().javaPrograms39, program, address];
       expect((await expectSameRun(command, {}, saslServer(kdc, {}, jaas()))).at(-1)).toBe("done");
     });
 
-    it.sequential("the C client with Cyrus SASL", async () => {
+    it("the C client with Cyrus SASL", async () => {
       const login = isKerberos
         ? { TOUR_SASL_HOST: "localhost", KRB5CCNAME: kdc.ticketCache("alice") }
         : {

@@ -4,9 +4,10 @@ import { clientTarget } from "../../../src/actions/import/client-target.ts";
 import { applyImport, planImport } from "../../../src/actions/import/import-plan.ts";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { type ServerProcess, startServerProcess } from "../../support/servers/server-process.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 
 /** An import relies on how a server checks and rolls back a multi. */
-describe.each(["apache-3.8", "apache-3.9"] as const)("an import into %s", (kind) => {
+describe.each([...inFullTier("apache-3.8"), "apache-3.9"] as const)("an import into %s", (kind) => {
   let server: ServerProcess;
   let zk: Client;
   beforeAll(async () => {

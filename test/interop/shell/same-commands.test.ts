@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ADVICE } from "../../support/clients/zk-cli-transcript.ts";
 import { ClientTestServer } from "../../support/servers/client-server.ts";
 import { startServerProcess } from "../../support/servers/server-process.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 import { CLI_SCRIPTS } from "../clients/zk-cli-scripts.ts";
 import { REPOSITORY } from "../support/peers.ts";
 import { COMMON_CONFIG } from "../support/suite.ts";
@@ -80,7 +81,7 @@ function comparable({ line, printed, events }: CliResult): CliResult {
   };
 }
 
-describe.each(Object.keys(SERVERS))("on %s", (kind) => {
+describe.each([...inFullTier("Apache ZooKeeper 3.8"), "Menagerie"])("on %s", (kind) => {
   test.each(CLI_SCRIPTS)("%s", async (_name, steps) => {
     const servers = await Promise.all([SERVERS[kind]!(), SERVERS[kind]!()]);
     try {

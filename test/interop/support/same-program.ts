@@ -4,6 +4,7 @@ import {
   type ServerProcessOptions,
   startServerProcess,
 } from "../../support/servers/server-process.ts";
+import { compareWithApache } from "./apache-answers.ts";
 import { type ProgramOptions, type ProgramResult, runProgram } from "./program.ts";
 import { SUBJECT } from "./suite.ts";
 
@@ -47,8 +48,10 @@ export async function expectSameRun(
   program: ProgramOptions = {},
   options: ServerProcessOptions = {},
 ): Promise<readonly string[]> {
-  const theirs = await runOn(REFERENCE, command, options, program);
   const ours = await runOn(SUBJECT, command, options, program);
-  expect(ours.lines).toEqual(theirs.lines);
+  await compareWithApache(
+    async () => (await runOn(REFERENCE, command, options, program)).lines,
+    (theirs) => expect(ours.lines).toEqual(theirs),
+  );
   return ours.lines;
 }

@@ -7,9 +7,10 @@ import {
   type ServerProcessOptions,
   startServerProcess,
 } from "../../support/servers/server-process.ts";
-import { inFullMatrix } from "../../support/suites/matrix.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 import { SUPER_DIGEST } from "../../support/wire/requests.ts";
 import { DIVERGENCES, GENERAL_DIVERGENCES } from "../client-visible/divergences.ts";
+import { compareWithApache } from "./apache-answers.ts";
 import { Comparison, explain } from "./compare.ts";
 import { runScenario, type Scenario } from "./scenario.ts";
 
@@ -20,7 +21,7 @@ export const SUBJECT: ServerKind = (process.env.INTEROP_SUBJECT as ServerKind | 
 export const APACHE_KINDS: readonly ServerKind[] = ["apache-3.8", "apache-3.9"];
 
 /** The Apache versions of the tests that start servers for each case, which are the costly ones. */
-export const APACHE_MATRIX: readonly ServerKind[] = [...inFullMatrix("apache-3.8"), "apache-3.9"];
+export const APACHE_MATRIX: readonly ServerKind[] = [...inFullTier("apache-3.8"), "apache-3.9"];
 
 export const COMMON_CONFIG = {
   extendedTypesEnabled: true,
@@ -45,7 +46,7 @@ function record(entry: object): void {
 }
 
 /**
- * Runs every scenario concurrently on our server and on both Apache versions, and compares what clients saw. The result
+ * Runs every scenario on our server and on both Apache versions, and compares what clients saw. The result
  * collects the ids of the general divergences that occur while the tests run.
  */
 export function defineDifferentialSuite(
@@ -58,43 +59,47 @@ export function defineDifferentialSuite(
   describe(title, () => {
     const config = { ...COMMON_CONFIG, ...options.config };
     const systemProperties = { ...NO_CLEANUP, ...options.systemProperties };
-    const subjects: ServerProcess[] = [];
+    const others = peers.filter((peer) => peer !== SUBJECT);
+    const servers = new Map<ServerKind, Promise<ServerProcess>>();
     let proxy: ProxyProcess | undefined;
 
+    function serverOf(kind: ServerKind): Promise<ServerProcess> {
+      if (!servers.has(kind))
+        servers.set(kind, startServerProcess(kind, { ...options, config, systemProperties }));
+      return servers.get(kind)!;
+    }
+
     beforeAll(async () => {
-      const kinds = [SUBJECT, ...peers.filter((peer) => peer !== SUBJECT)];
-      const start = (kind: ServerKind) => startServerProcess(kind, { ...options, config, systemProperties });
-      subjects.push(...(await Promise.all(kinds.map(start))));
+      const { address } = await serverOf(SUBJECT);
       // The session that follows the membership would show in the zxids.
-      if (USES_PROXY) proxy = await ProxyProcess.start(subjects[0]!.address, "--fixed-servers");
+      if (USES_PROXY) proxy = await ProxyProcess.start(address, "--fixed-servers");
     }, 60_000);
 
     afterAll(async () => {
       await proxy?.end("SIGKILL");
-      await Promise.all(subjects.map((subject) => subject.dispose()));
+      await Promise.all([...servers.values()].map(async (server) => (await server).dispose()));
     });
 
     for (const each of scenarios) {
       test.skipIf(USES_PROXY && NOT_THROUGH_PROXY.includes(each.name))(
         each.name,
         async () => {
-          const [ours, ...others] = await Promise.all(
-            subjects.map((subject, index) =>
-              runScenario(each, subject, index === 0 ? proxy?.port : undefined),
-            ),
-          );
-          expect(ours!.length).toBeGreaterThan(0);
-          const problems: string[] = [];
-          for (const [index, theirs] of others.entries()) {
-            const peer = subjects[index + 1]!.kind;
-            const comparison = new Comparison(each.name, peer, DIVERGENCES, GENERAL_DIVERGENCES);
-            for (const mismatch of comparison.run(ours!, theirs).mismatches) {
-              problems.push(explain(peer, mismatch));
-              record({ scenario: each.name, peer, ...mismatch });
+          const ours = await runScenario(each, await serverOf(SUBJECT), proxy?.port);
+          expect(ours.length).toBeGreaterThan(0);
+          const query = () =>
+            Promise.all(others.map(async (peer) => runScenario(each, await serverOf(peer))));
+          await compareWithApache(query, (transcripts) => {
+            const problems: string[] = [];
+            for (const [index, peer] of others.entries()) {
+              const comparison = new Comparison(each.name, peer, DIVERGENCES, GENERAL_DIVERGENCES);
+              for (const mismatch of comparison.run(ours, transcripts[index]!).mismatches) {
+                problems.push(explain(peer, mismatch));
+                record({ scenario: each.name, peer, ...mismatch });
+              }
+              for (const id of comparison.met) met.add(id);
             }
-            for (const id of comparison.met) met.add(id);
-          }
-          expect(problems.join("\n")).toBe("");
+            expect(problems.join("\n")).toBe("");
+          });
         },
         60_000,
       );

@@ -75,8 +75,6 @@ function changedTests(...commits: string[]): string[] {
  * sources stay, because the tests build their fake servers from them.
  */
 export function extractTests({ commit }: Release): string {
-  if (!existsSync(join(ROOT, "dist/client.js")))
-    throw new Error("there is no build: run `npm run build` first");
   const directory = realpathSync(mkdtempSync(join(tmpdir(), `menagerie-release-${commit}-`)));
   process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
   extract(commit, ["src", "sim", "test", "examples", "scripts", "package.json", "tsconfig.json"], directory);

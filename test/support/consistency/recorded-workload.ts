@@ -2,7 +2,7 @@ import type { Rng } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { LoadSession } from "../clients/load-session.ts";
-import { IS_FULL_MATRIX } from "../suites/matrix.ts";
+import { IS_FULL_TIER } from "../suites/tiers.ts";
 import { until } from "../until.ts";
 import { COUNTERS, counterPath, LOAD_ROOT, OperationLog, QUEUE } from "./operation-log.ts";
 
@@ -63,7 +63,7 @@ export class RecordedWorkload implements AsyncDisposable {
    * sends at full rate only while writes are awaited, and for the fault that follows.
    */
   get #isThrottled(): boolean {
-    return !IS_FULL_MATRIX && performance.now() > this.#fullRateUntil;
+    return !IS_FULL_TIER && performance.now() > this.#fullRateUntil;
   }
 
   #connect(index: number, sessionTimeoutMs = this.#options.sessionTimeoutMs ?? 9_000): Promise<Client> {

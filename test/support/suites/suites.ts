@@ -1,63 +1,47 @@
+import { readdirSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { CHEAP_COMPILER } from "../environment.ts";
+import { join } from "node:path";
+import { REPOSITORY } from "../repository/root.ts";
+import { isInTier, TIER, type Tier } from "./tiers.ts";
 
-/** A set of test files, chosen by folder. */
-export interface Suite {
-  /** Folders of test/. A subfolder that another suite names belongs to that suite. */
-  readonly folders: readonly string[];
-  /** The npm script that runs it. */
-  readonly script: string;
-}
-
-/** Modules whose tests need real servers, sockets or child processes. They are too slow for the inner loop. */
-const UNITS_WITH_IO = [
-  "unit/actions",
-  "unit/backup",
-  "unit/doctor",
-  "unit/history",
-  "unit/testing",
-  "unit/transport/tls",
-] as const;
-
-/** Every suite. test/README.md describes them, and test/repo/suites.test.ts checks that no file is left out. */
+/** Each suite's folders of test/. `npm run test:NAME` runs a suite, and test/README.md describes it. */
 export const SUITES = {
-  unit: { folders: ["unit", "repo"], script: "test" },
-  components: { folders: ["golden", "property", ...UNITS_WITH_IO], script: "test" },
-  integration: { folders: ["scenario", "fault", "docs"], script: "test" },
-  processes: {
-    folders: [
-      "scenario/admin",
-      "scenario/cli",
-      "scenario/data",
-      "scenario/ensemble",
-      "scenario/recipes",
-      "scenario/security",
-      "scenario/server",
-      "docs/commands",
-    ],
-    script: "test:processes",
-  },
-  simulation: { folders: ["simulation"], script: "test:simulation" },
-  package: { folders: ["package"], script: "test:package" },
-  site: { folders: ["site"], script: "test:site" },
-  releases: { folders: ["releases"], script: "test:releases" },
-  interop: { folders: ["interop"], script: "test:interop" },
-  applications: { folders: ["applications"], script: "test:applications" },
-  kubernetes: { folders: ["kubernetes"], script: "test:kubernetes" },
-  windows: { folders: ["windows"], script: "test:windows" },
-} as const satisfies Record<string, Suite>;
+  unit: ["unit", "repo", "golden", "property"],
+  integration: ["scenario", "fault", "docs"],
+  simulation: ["simulation"],
+  package: ["package"],
+  site: ["site"],
+  releases: ["releases"],
+  interop: ["interop"],
+  applications: ["applications"],
+  kubernetes: ["kubernetes"],
+  windows: ["windows"],
+} as const;
 
 /** The `include` and `exclude` of a suite's vitest configuration. */
-export function filesOf(name: keyof typeof SUITES): { include: string[]; exclude: string[] } {
-  const { folders }: Suite = SUITES[name];
-  const nested = Object.values<Suite>(SUITES)
-    .flatMap((suite) => suite.folders)
-    .filter((other) => folders.some((folder) => other.startsWith(`${folder}/`)));
+export function filesOf(
+  name: keyof typeof SUITES,
+  tier: Tier = TIER ?? "full",
+): { include: string[]; exclude: string[] } {
+  const folders = SUITES[name].map((folder) => `test/${folder}`);
+  const files = folders.flatMap((folder) =>
+    readdirSync(join(REPOSITORY, folder), { recursive: true, encoding: "utf8" }).map(
+      (file) => `${folder}/${file.replaceAll("\\", "/")}`,
+    ),
+  );
   return {
-    include: folders.map((folder) => `test/${folder}/**/*.test.ts`),
-    exclude: nested.map((folder) => `test/${folder}/**`),
+    include: folders.map((folder) => `${folder}/**/*.test.ts`),
+    exclude: files.filter((file) => file.endsWith(".test.ts") && !isInTier(file, tier)),
   };
 }
+
+/** The global setup that rebuilds a stale dist/. */
+export const FRESH_BUILD = join(REPOSITORY, "scripts/build/freshness.mjs");
+
+export const CPU_METER = join(REPOSITORY, "test/support/suites/cpu-meter.ts");
+
+/** For test workers, in which inlining costs more CPU time than it saves. Server processes never get this flag. */
+export const WORKER_FLAGS = ["--no-turbo-inlining"];
 
 /** One worker more than there are cores, because tests also wait for sockets, disks and processes. */
 export const WORKERS = availableParallelism() + 1;
@@ -68,10 +52,6 @@ export const MODULE_CACHE = { fsModuleCache: true, fsModuleCachePath: ".cache/vi
 /** Test files share their worker's process, because loading and compiling the sources costs more than most files do. */
 export const SHARED_PROCESS = {
   isolate: false,
-  execArgv: CHEAP_COMPILER,
-  setupFiles: [
-    "test/support/suites/cpu-meter.ts",
-    "test/support/suites/global-state.ts",
-    "test/support/secret-watch.ts",
-  ],
+  execArgv: WORKER_FLAGS,
+  setupFiles: [CPU_METER, "test/support/suites/global-state.ts", "test/support/secret-watch.ts"],
 };

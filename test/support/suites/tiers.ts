@@ -1,0 +1,52 @@
+/** `npm test`, `.ci/run` and `.ci/run --full`. Each tier includes the earlier ones. See test/README.md. */
+export const TIERS = ["quick", "ci", "full"] as const;
+
+export type Tier = (typeof TIERS)[number];
+
+/** The tier that TEST_TIER names. Without it, any file can run, with the cases of `ci`. */
+export const TIER = process.env.TEST_TIER as Tier | undefined;
+if (TIER !== undefined && !TIERS.includes(TIER))
+  throw new Error(`TEST_TIER must be one of ${TIERS.join(", ")}, not "${TIER}"`);
+
+export const IS_FULL_TIER = TIER === "full";
+
+/** Marks cases that repeat a test with another version, size or seed, or that test only Apache. */
+export function inFullTier<const T>(...cases: T[]): T[] {
+  return IS_FULL_TIER ? cases : [];
+}
+
+/** The first tier of folders and files of test/. The most specific entry applies, and the default is `ci`. */
+export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
+  quick: ["unit", "repo", "golden", "fault", "docs", "scenario/build", "scenario/client", "scenario/proxy"],
+  // Parts of the quick folders that take several CPU seconds.
+  ci: ["docs/commands"],
+  // Each comment names what covers the same behaviour in `ci`.
+  full: [
+    "docs/commands/quick-pages", // package/commands
+    "scenario/ensemble/faults", // interop/ensemble/faults
+    "interop/backup/point-in-time", // simulation/backup, scenario/backup
+    "interop/client-library/apache", // interop/client-library/apache-3.9
+    "interop/client-visible/random", // interop/differential
+    "interop/clients/kazoo-suite", // interop/clients/kazoo, interop/recipes
+    "interop/ensemble/rolling-replacement", // interop/doctor/migrate
+    "interop/examples", // docs/examples
+    "interop/feed/under-faults", // simulation/feed, interop/feed/real-callers
+    "interop/reliability/linearizability", // the checkers of the simulator and of interop/ensemble
+    "interop/reliability/memory-cap", // scenario/ensemble/memory-limit
+    "package/git-url", // package/packed, package/checkout
+    "site/browser", // docs/links
+    // `ci` does not cover these: exhausted file descriptors, the single executable, Bun and Deno.
+    "interop/reliability/limits",
+    "interop/tools/executable",
+    "package/runtimes",
+  ],
+};
+
+/** Whether a tier runs this file, such as `test/unit/a.test.ts`. */
+export function isInTier(file: string, tier: Tier): boolean {
+  const parts = file.replace(/^test\/|\.test\.ts$/g, "").split("/");
+  const entries = parts.map((_, at) =>
+    TIERS.find((each) => FIRST_TIER[each].includes(parts.slice(0, at + 1).join("/"))),
+  );
+  return TIERS.indexOf(entries.findLast(Boolean) ?? "ci") <= TIERS.indexOf(tier);
+}
