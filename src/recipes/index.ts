@@ -76,4 +76,4 @@ export {
   WorkerIds,
   type WorkerIdsOptions,
 } from "./unique-ids.ts";
-export { WorkerQueue } from "./worker-queue.ts";
+export { WorkerQueue, type WorkerQueuePutOptions } from "./worker-queue.ts";

@@ -1,23 +1,26 @@
-import { type Complete, integer, type OptionsOf, options } from "../base/arguments/index.ts";
+import { integer, lenient, type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import { Emitter } from "../base/emitter.ts";
 import { TIMEOUT_MS_MAX } from "../base/real-time.ts";
-import type { Client, Zxid } from "../client/index.ts";
+import { type Client, DeadlineError, type Zxid } from "../client/index.ts";
 import { nameOf } from "../protocol/path.ts";
 import type { DeadLetters } from "./internal/dead-letters.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
-import { type ErrorOptions, report } from "./internal/report.ts";
+import { JobSource, type TakenJob } from "./internal/job-source.ts";
+import { Mutex } from "./internal/mutex.ts";
+import { report } from "./internal/report.ts";
 import { isEnded, isSessionExpired, isSessionRenewed } from "./internal/retry.ts";
 import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
-import type { ValueFormat } from "./internal/value-format.ts";
+import type { ValueOptions } from "./internal/value-format.ts";
 import { Wakeup } from "./internal/wakeup.ts";
-import type { LockingQueue } from "./locking-queue.ts";
-import type { TakenItem } from "./taken-item.ts";
+import { LostError } from "./lost-error.ts";
+
+const duration = integer({ from: 1, to: TIMEOUT_MS_MAX - 1, unit: "ms" });
 
 const BACKOFF = options({
   /** The delay after the first failure. Default: 1000. */
-  initialMs: integer({ from: 1, to: TIMEOUT_MS_MAX - 1, unit: "ms" }).default(1000),
-  /** The longest delay. Default: 60000. */
-  maxMs: integer({ from: 1, to: TIMEOUT_MS_MAX - 1, unit: "ms" }).default(60_000),
+  initialMs: duration.default(1000),
+  /** The longest delay. Default: 60000, or `initialMs` if that is longer. */
+  maxMs: duration,
 });
 
 export const WORK = options({
@@ -27,6 +30,13 @@ export const WORK = options({
   attemptsMax: integer({ from: 1 }).default(5),
   /** The delay before a job's next attempt. It doubles each time. Default: `{ initialMs: 1000, maxMs: 60000 }`. */
   backoff: BACKOFF.defaultText("`{ initialMs: 1000, maxMs: 60000 }`"),
+  /** The time limit of an attempt. When it passes, `job.signal` aborts and the attempt has failed. Default: no limit. */
+  timeoutMs: lenient(duration.defaultText("no limit")),
+  /**
+   * What to do with a job that this worker's schema or codec rejects: "leave" it to other workers and report it to
+   * `onError`, or make it a "dead" letter. Default: "leave".
+   */
+  onInvalid: lenient(oneOf("leave", "dead").defaultText('"leave"')),
 });
 /** Options for {@link WorkerQueue.work}. Give all workers of a queue the same `attemptsMax` and `backoff`. */
 export interface WorkOptions extends OptionsOf<typeof WORK> {}
@@ -37,7 +47,7 @@ export interface Job {
   readonly id: string;
   /** The number of this attempt, starting at 1. It includes attempts by workers that crashed. */
   readonly attempt: number;
-  /** Aborted when another worker may take the job, or when `stop` gives up waiting for it. */
+  /** Aborted when another worker may take the job, at `timeoutMs`, or when `stop` gives up waiting for it. */
   readonly signal: AbortSignal;
   /** A number that increases with each attempt. See {@link Hold.fencingToken}. */
   readonly fencingToken: Zxid;
@@ -46,7 +56,10 @@ export interface Job {
 /** Processes a job. If it throws or rejects, the attempt has failed. */
 export type JobHandler<T> = (value: T, job: Job) => unknown;
 
-/** The end of an attempt. A `failed` job is tried again, and a `dead` one has become a dead letter. */
+/**
+ * The end of an attempt. A `failed` job is tried again, and a `dead` one has become a dead letter. If the handler
+ * succeeded after the job's lock was lost, the attempt has `failed` with a {@link LostError}.
+ */
 export type WorkerEvent =
   | { readonly type: "completed"; readonly id: string; readonly attempt: number }
   | {
@@ -59,45 +72,66 @@ export type WorkerEvent =
 /** What a worker needs of its queue. */
 interface WorkerContext<T> {
   readonly client: Client;
-  readonly items: LockingQueue;
-  readonly format: ValueFormat<T>;
+  readonly path: string;
   readonly deadLetters: DeadLetters<T>;
-  readonly errors: ErrorOptions;
+  readonly options: ValueOptions<T>;
+}
+
+interface Failure {
+  readonly error: unknown;
+  /** Whether the attempt was aborted before it failed, so that the job is not at fault. */
+  readonly wasAborted: boolean;
 }
 
 /** How long a worker waits after an unexpected error, such as NOAUTH, before it tries the same step again. */
 const ERROR_PAUSE_MS = 1000;
+/** How long `stop` waits for a connection, to record the results of the last attempts. */
+const RECONNECT_MS = 2000;
+/** A job runs alone after this many interrupted attempts. A single one is usually a deployment or an outage. */
+const INTERRUPTIONS_MAX = 2;
+
+/** A crash interrupts the jobs of all queues in the process, so their isolated attempts must not overlap either. */
+const ISOLATION = new Mutex();
 
 /**
  * Takes jobs from a {@link WorkerQueue} and runs a handler for each, until it is stopped or its client is closed.
  *
- * The version of a job's znode counts its attempts. A job stays locked during its backoff, but does not count towards
- * the concurrency. The queue therefore needs no znodes that a kazoo consumer would leave behind.
+ * The version of a job's znode counts its attempts, and the ACL version those that failed without an interruption. A job
+ * stays locked during its backoff, but does not count towards the concurrency. The queue therefore needs no znodes that
+ * a kazoo consumer would leave behind.
  */
 export class QueueWorker<T = unknown> implements AsyncDisposable {
   readonly #queue: WorkerContext<T>;
   readonly #handler: JobHandler<T>;
   readonly #concurrency: number;
   readonly #attemptsMax: number;
-  readonly #backoff: Complete<typeof BACKOFF.fields>;
+  readonly #backoff: { readonly initialMs: number; readonly maxMs: number };
+  readonly #timeoutMs: number | undefined;
   readonly #events = new Emitter<WorkerEvent>();
   readonly #slotFreed = new Wakeup();
   /** Has a controller for each attempt that is running. */
   readonly #running = new Set<AbortController>();
   /** Has a controller for each job in its backoff. */
   readonly #delayed = new Set<AbortController>();
+  /** Has a promise for each handler that is running. */
+  readonly #handlers = new Set<Promise<unknown>>();
   readonly #stop = new AbortController();
   readonly #done: Promise<void>;
 
   /** @internal */
   constructor(queue: WorkerContext<T>, handler: JobHandler<T>, options: WorkOptions) {
-    const { concurrency, attemptsMax, backoff } = WORK.read(options, "WorkerQueue.work");
+    const { concurrency, attemptsMax, backoff, timeoutMs, onInvalid } = WORK.read(
+      options,
+      "WorkerQueue.work",
+    );
     this.#queue = queue;
     this.#handler = handler;
     this.#concurrency = concurrency;
     this.#attemptsMax = attemptsMax;
-    this.#backoff = BACKOFF.read(backoff, "WorkerQueue.work");
-    this.#done = this.#takeJobs();
+    const { initialMs, maxMs = Math.max(60_000, initialMs) } = BACKOFF.read(backoff, "WorkerQueue.work");
+    this.#backoff = { initialMs, maxMs };
+    this.#timeoutMs = timeoutMs;
+    this.#done = this.#takeJobs(new JobSource(queue.client, queue.path, queue.options, onInvalid !== "dead"));
   }
 
   /** Calls `listener` with a {@link WorkerEvent} after each attempt. Returns a function that removes the listener. */
@@ -107,18 +141,15 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
 
   /**
    * Stops taking jobs, and resolves once the running ones have ended. If the wait times out or is aborted, it aborts
-   * their signals and rejects. Each job stays locked until its handler returns or the client is closed.
+   * their signals and rejects. Each job stays locked until its handler returns or the client is closed. Without a
+   * connection it waits two more seconds at most, and a job whose result is not recorded by then may run again.
    */
   async stop(options: WaitOptions = {}): Promise<void> {
-    const deadline = startDeadline(
-      `stopping a worker of ${this.#queue.items.path}`,
-      options,
-      "QueueWorker.stop",
-    );
+    const deadline = startDeadline(`stopping a worker of ${this.#queue.path}`, options, "QueueWorker.stop");
     this.#stop.abort();
     for (const delay of this.#delayed) delay.abort();
     try {
-      await deadline.until(this.#done);
+      await deadline.until(this.#stopped());
     } catch (error) {
       for (const attempt of this.#running) attempt.abort(error);
       throw error;
@@ -129,18 +160,35 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
     return this.stop();
   }
 
-  async #takeJobs(): Promise<void> {
-    const { client, items } = this.#queue;
+  async #stopped(): Promise<void> {
+    for (;;) {
+      await Promise.allSettled(this.#handlers);
+      try {
+        return await new Deadline("stopping", { deadlineMs: RECONNECT_MS }).until(this.#done);
+      } catch {
+        if (this.#handlers.size === 0 && this.#queue.client.state !== "connected") return;
+      }
+    }
+  }
+
+  async #takeJobs(source: JobSource<T>): Promise<void> {
+    const { client, path } = this.#queue;
     const { signal } = this.#stop;
-    const deadline = new Deadline(`working on ${items.path}`, { signal });
+    const deadline = new Deadline(`working on ${path}`, { signal });
     const tasks = new Set<Promise<void>>();
     while (!signal.aborted) {
       try {
         while (this.#running.size >= this.#concurrency) await this.#slotFreed.wait(deadline);
-        const task: Promise<void> = this.#process(await items.take({ signal })).then(
-          () => void tasks.delete(task),
-        );
-        tasks.add(task);
+        const job = await source.take(deadline);
+        // The last attempt's worker may have stopped during the backoff. Both times are the servers', so clocks may differ.
+        const delayMs = this.#backoffAfter(job.stat.version);
+        const leftMs = Math.min(delayMs, job.stat.mtime + delayMs - job.takenAtMs);
+        const start = (): void => {
+          const task: Promise<void> = this.#process(job, leftMs).then(() => void tasks.delete(task));
+          tasks.add(task);
+        };
+        if (leftMs <= 0 && this.#isSuspect(job)) await this.#isolate(start, deadline);
+        else start();
       } catch (error) {
         if (signal.aborted || isEnded(error) || (isSessionExpired(error) && !isSessionRenewed(client, error)))
           break;
@@ -148,63 +196,122 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
         await deadline.pause(ERROR_PAUSE_MS).catch(() => {});
       }
     }
+    source.close();
     await Promise.all(tasks);
   }
 
-  /** Never rejects. It occupies a slot before it returns, unless the job's backoff is not over. */
-  async #process(item: TakenItem): Promise<void> {
-    // The last attempt's worker may have stopped during the backoff. Both times are the servers', so clocks may differ.
-    const delayMs = this.#backoffAfter(item.stat.version);
-    let leftMs = Math.min(delayMs, item.stat.mtime + delayMs - item.takenAtMs);
+  /** Whether the next attempt has to show if this job or another one crashes the process. */
+  #isSuspect({ stat: { version: attempts, aversion: failures } }: TakenJob<T>): boolean {
+    if (attempts >= this.#attemptsMax) return attempts === this.#attemptsMax;
+    return attempts - failures >= INTERRUPTIONS_MAX;
+  }
+
+  /** Calls `start` once no other attempt is running, and resolves when the attempt that it starts has ended. */
+  async #isolate(start: () => void, deadline: Deadline): Promise<void> {
+    const idle = async (deadline: Deadline): Promise<void> => {
+      // A handler that ignores its signal must not stall the worker.
+      while ([...this.#running].some(({ signal }) => !signal.aborted)) await this.#slotFreed.wait(deadline);
+    };
+    let unlock: () => void;
+    try {
+      await idle(deadline);
+      unlock = await ISOLATION.lock(deadline);
+    } finally {
+      // If the worker has stopped, this only releases the job.
+      start();
+    }
+    await idle(new Deadline("an isolated attempt"));
+    unlock();
+  }
+
+  /** Never rejects. It occupies a slot before it returns, unless `backoffMs` of the job's backoff are left. */
+  async #process(job: TakenJob<T>, backoffMs: number): Promise<void> {
+    let leftMs = backoffMs;
     if (leftMs <= 0 && !this.#stop.signal.aborted) {
       const attempt = new AbortController();
+      attempt.signal.addEventListener("abort", this.#slotFreed.notify);
       this.#running.add(attempt);
-      leftMs = await this.#attempt(item, attempt).catch((error) => {
+      leftMs = await this.#attempt(job, attempt).catch((error) => {
         this.#report(error);
         return ERROR_PAUSE_MS;
       });
       this.#running.delete(attempt);
       this.#slotFreed.notify();
     }
-    if (leftMs > 0) await this.#delay(item, leftMs);
-    await item.release().catch((error) => this.#report(error));
+    if (leftMs > 0) await this.#delay(job, leftMs);
+    await job.release().catch((error) => this.#report(error));
   }
 
   /** Resolves with the time for which the job has to stay locked. */
-  async #attempt(item: TakenItem, controller: AbortController): Promise<number> {
-    const attempts = item.stat.version;
-    let value: T;
-    try {
-      value = await this.#queue.format.decode(item.path, item.data);
-    } catch (error) {
-      return this.#moveToDeadLetters(item, attempts, error);
-    }
+  async #attempt(job: TakenJob<T>, controller: AbortController): Promise<number> {
+    const { value: decoded, signal: held, fencingToken } = job;
+    const attempts = job.stat.version;
+    if ("error" in decoded) return this.#moveToDeadLetters(job, attempts, decoded.error);
     // If the last attempt was interrupted, the job gets one more. The limit stops a job that crashes every worker.
     if (attempts > this.#attemptsMax)
-      return this.#moveToDeadLetters(item, attempts, new Error("its worker crashed or lost its connection"));
-    if (!(await item.incrementVersion())) return 0;
-    const ended = { id: nameOf(item.path), attempt: attempts + 1 };
-    const held = item.signal;
+      return this.#moveToDeadLetters(job, attempts, new Error("its worker crashed or lost its connection"));
     held.addEventListener("abort", () => controller.abort(held.reason), { once: true });
+    if (!(await job.incrementVersion())) return 0;
+    const ended = { id: nameOf(job.path), attempt: attempts + 1 };
     const signal = selfCheckingSignal(controller.signal, () => void held.aborted);
-    try {
-      await this.#handler(value, { ...ended, signal, fencingToken: item.fencingToken });
-    } catch (error) {
-      if (ended.attempt >= this.#attemptsMax && !signal.aborted)
-        return this.#moveToDeadLetters(item, ended.attempt, error);
+    const failure = await this.#handle(decoded.value, { ...ended, signal, fencingToken }, controller);
+    if (failure !== undefined) {
+      const { error, wasAborted } = failure;
+      if (ended.attempt >= this.#attemptsMax && !wasAborted)
+        return this.#moveToDeadLetters(job, ended.attempt, error);
       this.#events.emit({ type: "failed", ...ended, error });
+      await job.countFailure();
       return this.#backoffAfter(ended.attempt);
     }
-    if (await item.consume()) this.#events.emit({ type: "completed", ...ended });
+    const isCompleted = await job.consume().catch((error) => {
+      if (!isSessionExpired(error)) throw error;
+    });
+    if (isCompleted) this.#events.emit({ type: "completed", ...ended });
+    else this.#reportLoss(job, ended.attempt);
     return 0;
   }
 
-  async #moveToDeadLetters(item: TakenItem, attempt: number, error: unknown): Promise<0> {
-    const what = `${item.path} has become a dead letter`;
-    if (!(await this.#queue.deadLetters.add(item, attempt, error, new Deadline(what)))) return 0;
-    if (this.#events.hasListeners) this.#events.emit({ type: "dead", id: nameOf(item.path), attempt, error });
-    else report(what, error, this.#queue.errors);
+  /** Runs the handler within the time limit. Resolves with undefined if it succeeds. */
+  async #handle(value: T, job: Job, controller: AbortController): Promise<Failure | undefined> {
+    const timeoutMs = this.#timeoutMs;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const handled = new Promise<Failure | undefined>((resolve) => {
+      const fail = (error: unknown): void => resolve({ error, wasAborted: job.signal.aborted });
+      const timeOut = (): void => {
+        const error = new DeadlineError(
+          `the job ${job.id} exceeded its time limit of ${timeoutMs} ms`,
+          "unknown",
+        );
+        fail(error);
+        controller.abort(error);
+      };
+      if (timeoutMs !== undefined) timer = setTimeout(timeOut, timeoutMs);
+      (async () => this.#handler(value, job))().then(() => resolve(undefined), fail);
+    });
+    this.#handlers.add(handled);
+    await handled;
+    clearTimeout(timer);
+    this.#handlers.delete(handled);
+    return handled;
+  }
+
+  async #moveToDeadLetters(job: TakenJob<T>, attempt: number, error: unknown): Promise<0> {
+    const what = `${job.path} has become a dead letter`;
+    if (await this.#queue.deadLetters.add(job, attempt, error, new Deadline(what)))
+      this.#announce(what, { type: "dead", id: nameOf(job.path), attempt, error });
+    else if (attempt > job.stat.version) this.#reportLoss(job, attempt);
     return 0;
+  }
+
+  #reportLoss({ path, signal }: TakenJob<T>, attempt: number): void {
+    const error: unknown = signal.aborted ? signal.reason : new LostError(path, "deleted");
+    this.#announce(`${path} may run again`, { type: "failed", id: nameOf(path), attempt, error });
+  }
+
+  /** Emits an event that must not go unnoticed, or reports its error if there is no listener. */
+  #announce(what: string, event: WorkerEvent & { readonly error: unknown }): void {
+    if (this.#events.hasListeners) this.#events.emit(event);
+    else report(what, event.error, this.#queue.options);
   }
 
   #backoffAfter(attempts: number): number {
@@ -213,7 +320,7 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
   }
 
   /** Waits, unless the worker stops or the lock is lost. */
-  async #delay(item: TakenItem, delayMs: number): Promise<void> {
+  async #delay(item: TakenJob<T>, delayMs: number): Promise<void> {
     if (this.#stop.signal.aborted || item.signal.aborted) return;
     const delay = new AbortController();
     item.signal.addEventListener("abort", () => delay.abort(), { once: true });
@@ -223,6 +330,6 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
   }
 
   #report(error: unknown): void {
-    report(`a worker of ${this.#queue.items.path}`, error, this.#queue.errors);
+    report(`a worker of ${this.#queue.path}`, error, this.#queue.options);
   }
 }

@@ -7,6 +7,7 @@ import { type Item, ItemValues } from "./internal/item-values.ts";
 import {
   curatorPriorityQueue,
   curatorQueue,
+  KAZOO_PRIORITY,
   kazooPriorities,
   kazooQueue,
   zookeeperQueue,
@@ -15,9 +16,6 @@ import { OPTIONAL_VALUES, type ValueOptions } from "./internal/value-format.ts";
 
 const FIFO_LAYOUTS = { zookeeper: zookeeperQueue, kazoo: kazooQueue, curator: curatorQueue } as const;
 const PRIORITY_LAYOUTS = { kazoo: kazooQueue, curator: curatorPriorityQueue } as const;
-
-/** kazoo's default priority. */
-const KAZOO_PRIORITY = 100;
 
 export const QUEUE = options({
   /**

@@ -1,4 +1,12 @@
-import { type Client, type KeeperError, op, type Stat, type WriteOp, type Zxid } from "../client/index.ts";
+import {
+  type Client,
+  type KeeperError,
+  op,
+  type Stat,
+  type WriteOp,
+  ZooKeeperError,
+  type Zxid,
+} from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { Hold } from "./hold.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
@@ -30,9 +38,16 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
   readonly #hold: Hold;
   /** The version that a worker has written. A new item has another, even if it has this name after a deletion. */
   #version: number | undefined;
+  readonly #onReleased: () => void;
 
   /** @internal */
-  constructor(client: Client, { path, data, value, stat }: Entry<T>, lock: OwnedZnode) {
+  constructor(
+    client: Client,
+    { path, data, value, stat }: Entry<T>,
+    lock: OwnedZnode,
+    onReleased: () => void,
+  ) {
+    this.#onReleased = onReleased;
     this.value = value;
     this.stat = stat;
     this.takenAtMs = lock.stat.ctime;
@@ -117,12 +132,28 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
     }
   }
 
+  /**
+   * @internal Increments the ACL version of the item's znode, which counts the attempts that failed without being
+   * interrupted. If that is not possible, the attempt counts as interrupted.
+   */
+  async countFailure(): Promise<void> {
+    if (!this.#hold.isHeld) return;
+    try {
+      const { acl, stat } = await this.#client.getAcl(this.path);
+      if (stat.czxid === this.stat.czxid)
+        await this.#client.setAcl(this.path, acl, { aversion: stat.aversion });
+    } catch (error) {
+      if (!(error instanceof ZooKeeperError)) throw error;
+    }
+  }
+
   async #exists(deadline: Deadline): Promise<boolean> {
     return (await readStat(this.#client, this.path, deadline)) !== null;
   }
 
   /** Unlocks the item without removing it, so that another consumer can take it. */
   release(): Promise<void> {
+    if (this.#hold.isHeld) this.#onReleased();
     return this.#hold.release();
   }
 

@@ -1,22 +1,50 @@
-import { aFunction, string } from "../base/arguments/index.ts";
+import {
+  aFunction,
+  isNumber,
+  lenient,
+  type OptionsOf,
+  options,
+  string,
+  typed,
+} from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
-import { nameOf } from "../protocol/path.ts";
+import { childOf, nameOf } from "../protocol/path.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { type DeadLetter, DeadLetters } from "./internal/dead-letters.ts";
-import { startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import type { ErrorOptions } from "./internal/report.ts";
+import { startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { delayedLayout } from "./internal/delayed-jobs.ts";
+import { ItemStore } from "./internal/item-store.ts";
+import { ItemValues } from "./internal/item-values.ts";
+import { lockingPaths } from "./internal/lock-item.ts";
+import { kazooQueue } from "./internal/queue-layout.ts";
 import { VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
-import { LOCKING_QUEUE_PUT, LockingQueue, type LockingQueuePutOptions } from "./locking-queue.ts";
+import { LOCKING_QUEUE_PUT } from "./locking-queue.ts";
 import { type JobHandler, QueueWorker, type WorkOptions } from "./queue-worker.ts";
 
 /** Leaves room in a request of the default size for the paths and the error of a dead letter. */
 const JOB_BYTES_MAX = 1_000_000;
+/** About 30 years. It keeps the time in a job's name at 13 digits. */
+const DELAY_MS_MAX = 1e12;
+
+export const WORKER_QUEUE_PUT = options({
+  /** How long the job waits before it may start. The producer's and the workers' clocks must agree. Default: none. */
+  delayMs: lenient(
+    typed<number>(
+      "a number of ms, up to 10^12",
+      (value) => isNumber(value) && (value as number) <= DELAY_MS_MAX,
+    ).defaultText("none"),
+  ),
+  ...LOCKING_QUEUE_PUT.fields,
+});
+/** Options for {@link WorkerQueue.put}. */
+export interface WorkerQueuePutOptions extends OptionsOf<typeof WORKER_QUEUE_PUT> {}
 
 /**
  * A queue of jobs with retries, backoff and dead letters. Every job is handled at least once. Jobs are JSON unless there
  * is a `codec`.
  *
- * Layout: that of {@link LockingQueue} and kazoo's LockingQueue. Dead letters are persistent znodes below `<path>/dead`.
+ * Layout: that of `LockingQueue` and kazoo's LockingQueue. Delayed jobs are below `<path>/delayed`, and dead
+ * letters below `<path>/dead`.
  * @example
  * ```ts
  * const mails = new WorkerQueue<{ to: string }>(zk, "/mails");
@@ -29,20 +57,20 @@ export class WorkerQueue<T = unknown> {
   /** The parent path of the queue's znodes. */
   readonly path: string;
   readonly #client: Client;
-  readonly #items: LockingQueue;
+  readonly #items: ItemStore<Uint8Array>;
   readonly #format: ValueFormat<T>;
   readonly #deadLetters: DeadLetters<T>;
-  readonly #errors: ErrorOptions;
+  readonly #options: ValueOptions<T>;
 
   constructor(client: Client, path: string, options: ValueOptions<T> = {}) {
     checkClientAndPath("WorkerQueue", client, path);
     const provided = VALUES.validate(options, "WorkerQueue");
     this.path = path;
     this.#client = client;
-    this.#items = new LockingQueue(client, path);
+    this.#items = new ItemStore(client, lockingPaths(path).items, kazooQueue, new ItemValues(path, {}));
     this.#format = new ValueFormat(provided);
     this.#deadLetters = new DeadLetters(client, path, this.#format);
-    this.#errors = provided;
+    this.#options = { ...provided } as ValueOptions<T>;
   }
 
   /**
@@ -50,15 +78,16 @@ export class WorkerQueue<T = unknown> {
    * @throws InvalidDataError if the job does not match the schema
    * @throws MisuseError if it takes more than 1,000,000 bytes
    */
-  async put(job: T, options: LockingQueuePutOptions = {}): Promise<string> {
-    const provided = LOCKING_QUEUE_PUT.validate(options, "WorkerQueue.put");
+  async put(job: T, options: WorkerQueuePutOptions = {}): Promise<string> {
+    const { delayMs = 0, priority, ...put } = WORKER_QUEUE_PUT.read(options, "WorkerQueue.put");
     const encoded = this.#format.encode(this.path, job);
     const data = encoded instanceof Promise ? await encoded : encoded;
     if (data.length > JOB_BYTES_MAX)
       throw new MisuseError(
         `WorkerQueue.put: job must take at most ${JOB_BYTES_MAX} bytes, not ${data.length}`,
       );
-    return nameOf(await this.#items.put(data, provided));
+    const items = delayMs > 0 ? this.#delayed(Math.ceil(Date.now() + delayMs)) : this.#items;
+    return nameOf(await items.put("WorkerQueue.put", data, priority, put));
   }
 
   /** Starts a worker that calls `handler` with each job and its {@link Job}, and returns that worker. */
@@ -66,22 +95,27 @@ export class WorkerQueue<T = unknown> {
     aFunction.check(handler, "WorkerQueue.work", "handler");
     const context = {
       client: this.#client,
-      items: this.#items,
-      format: this.#format,
+      path: this.path,
       deadLetters: this.#deadLetters,
-      errors: this.#errors,
+      options: this.#options,
     };
     return new QueueWorker(context, handler, options);
   }
 
-  /** Resolves with the number of jobs that are waiting or running. */
+  /** Resolves with the number of jobs that are waiting, delayed or running. */
   async size(options: WaitOptions = {}): Promise<number> {
-    return this.#items.size(WAIT.validate(options, "WorkerQueue.size"));
+    const sizeOf = (items: ItemStore<Uint8Array>) => items.size("WorkerQueue.size", this.path, options);
+    const [waiting, delayed] = await Promise.all([sizeOf(this.#items), sizeOf(this.#delayed())]);
+    return waiting + delayed;
   }
 
   /** Resolves once every job has been completed or has become a dead letter. */
   async drained(options: WaitOptions = {}): Promise<void> {
-    return this.#items.drained(WAIT.validate(options, "WorkerQueue.drained"));
+    const deadline = startDeadline(`draining ${this.path}`, options, "WorkerQueue.drained");
+    // A job of either kind may add one of the other.
+    await this.#items.drained(deadline);
+    for (let hadJobs = true; hadJobs; )
+      hadJobs = (await this.#delayed().drained(deadline)) || (await this.#items.drained(deadline));
   }
 
   /** Resolves with the dead letters, oldest first. */
@@ -91,7 +125,7 @@ export class WorkerQueue<T = unknown> {
     );
   }
 
-  /** Puts a dead letter back as a new job with the same priority, and resolves with false if there is no such letter. */
+  /** Puts a dead letter back as a new job, given its id or its job's, and resolves with false if there is none. */
   async retry(id: string, options: WaitOptions = {}): Promise<boolean> {
     string.check(id, "WorkerQueue.retry", "id");
     return this.#deadLetters.remove(id, true, startDeadline(`retrying ${id}`, options, "WorkerQueue.retry"));
@@ -105,5 +139,10 @@ export class WorkerQueue<T = unknown> {
       false,
       startDeadline(`discarding ${id}`, options, "WorkerQueue.discard"),
     );
+  }
+
+  #delayed(dueMs?: number): ItemStore<Uint8Array> {
+    const { items } = lockingPaths(childOf(this.path, "delayed"));
+    return new ItemStore(this.#client, items, delayedLayout(dueMs), new ItemValues(this.path, {}));
   }
 }

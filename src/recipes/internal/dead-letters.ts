@@ -27,7 +27,8 @@ export interface DeadLetter<T> {
 const FAILURE = "failure";
 const MESSAGE_LENGTH_MAX = 1000;
 /** Captures the part of an entry's name before the sequence number, which holds the priority. */
-const ID = /^(entry-\d{3}-)\d{10}-[0-9a-f]+$/;
+const ID = /^(entry-\d{3}-)(?:\d{13}-)?\d{10}-[0-9a-f]+$/;
+const JOB_ID = /^entry-\d{3}-(?:\d{13}-)?\d{10}$/;
 
 /** Keeps a worker queue's dead letters. Each move from or to the queue is one txn, so no job is lost or doubled. */
 export class DeadLetters<T> {
@@ -44,7 +45,12 @@ export class DeadLetters<T> {
   }
 
   /** Resolves with false if the item is no longer ours. */
-  async add(item: TakenItem, attempts: number, error: unknown, deadline: Deadline): Promise<boolean> {
+  async add(
+    item: TakenItem<unknown>,
+    attempts: number,
+    error: unknown,
+    deadline: Deadline,
+  ): Promise<boolean> {
     await ensurePersistent(this.#client, this.#path, deadline);
     // An entry's name is used again if `entries` is deleted, but its czxid is not.
     const path = childOf(this.#path, `${nameOf(item.path)}-${zxidToHex(item.stat.czxid)}`);
@@ -63,7 +69,8 @@ export class DeadLetters<T> {
   }
 
   /** Removes a dead letter, and with `isRetried` appends it to the queue. Resolves with false if there is none. */
-  async remove(id: string, isRetried: boolean, deadline: Deadline): Promise<boolean> {
+  async remove(given: string, isRetried: boolean, deadline: Deadline): Promise<boolean> {
+    const id = JOB_ID.test(given) ? await this.#latestOf(given, deadline) : given;
     const prefix = ID.exec(id)?.[1];
     if (prefix === undefined) return false;
     const path = childOf(this.#path, id);
@@ -86,6 +93,13 @@ export class DeadLetters<T> {
         isUncertain ||= outcomeOf(error) === "unknown";
       }
     }
+  }
+
+  /** Resolves with the id of a job's dead letter, or with "" if it has none. */
+  async #latestOf(jobId: string, deadline: Deadline): Promise<string> {
+    const listed = (await childrenIfExists(this.#client, this.#path, deadline)) ?? [];
+    const ids = listed.filter((id) => id.startsWith(`${jobId}-`));
+    return ids.sort((a, b) => a.length - b.length || (a < b ? -1 : 1)).at(-1) ?? "";
   }
 
   async #read(id: string, deadline: Deadline): Promise<DeadLetter<T> | undefined> {

@@ -1,16 +1,17 @@
 import { type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import type { Data } from "../../protocol/argument-schemas.ts";
-import { isCode } from "../../protocol/is-code.ts";
+import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { ownData } from "./argument-schemas.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "./deadline.ts";
 import type { ItemValues } from "./item-values.ts";
-import { itemBytes, type QueueLayout } from "./queue-layout.ts";
+import { type Claim, QueueConsumer } from "./queue-consumer.ts";
+import { itemBytes, itemsOf, itemsToTake, type QueueLayout } from "./queue-layout.ts";
 import { deleteOnce, isInterrupted, isSessionRenewed, outcomeOf } from "./retry.ts";
 import { isCounterAtEnd, isEndSuffix, sequenceEndError } from "./sequence-end.ts";
 import { type Wakeup, waitFor, waitUntil } from "./wakeup.ts";
-import { childrenEnsured, childrenIfExists, ensurePersistent, readStat, readZnode } from "./znode-calls.ts";
+import { childrenIfExists, ensurePersistent, readStat, readZnode } from "./znode-calls.ts";
 
 export const PUT = options({
   /**
@@ -43,6 +44,7 @@ export class ItemStore<T> {
   /** Items not delivered yet from a znode that contained several. */
   readonly #rest: T[] = [];
   readonly #values: ItemValues<T>;
+  #consumer: QueueConsumer | undefined;
 
   constructor(client: Client, path: string, layout: QueueLayout, values: ItemValues<T>) {
     this.#values = values;
@@ -106,63 +108,52 @@ export class ItemStore<T> {
   }
 
   async size(call: string, queue: string, options: WaitOptions): Promise<number> {
-    return this.#itemsOf(await this.#children(startDeadline(`the size of ${queue}`, options, call))).length;
+    return itemsOf(this.#layout, await this.#children(startDeadline(`the size of ${queue}`, options, call)))
+      .length;
   }
 
-  /**
-   * Lists the names of the items in queue order. With `wakeup`, also watches the list.
-   * @throws MisuseError if only items from after the end of the sequence counter are left
-   */
-  async namesToTake(deadline: Deadline, wakeup?: Wakeup): Promise<string[]> {
-    const children = await this.#children(deadline, wakeup);
-    const names = this.#itemsOf(children);
-    if (names.length === 0 && children.some((name) => this.#isPastEnd(name)))
-      throw sequenceEndError(this.path);
-    return names;
+  /** Resolves once the queue has no items, with whether it had any. */
+  async drained(deadline: Deadline): Promise<boolean> {
+    for (let hadItems = false; ; hadItems = true) {
+      const last = itemsToTake(this.#layout, this.path, await this.#children(deadline))
+        .sort()
+        .at(-1);
+      if (last === undefined) return hadItems;
+      // Watching the parent would take a listing for each item.
+      await waitUntil(this.#client, deadline, async (wakeup) => {
+        const stat = await readStat(this.#client, childOf(this.path, last), deadline, wakeup).catch(
+          ignoreCode("NOAUTH"),
+        );
+        if (stat !== undefined) return stat === null;
+        return !(await childrenIfExists(this.#client, this.path, deadline, wakeup))?.includes(last);
+      });
+    }
   }
 
-  /** The last number is used again and again, so a consumer could read one item with it and delete another. */
-  #itemsOf(children: readonly string[]): string[] {
-    return children.filter((name) => this.#layout.isItem(name) && !isEndSuffix(name.slice(-10))).sort();
-  }
-
-  #isPastEnd(name: string): boolean {
-    const { isItem } = this.#layout;
-    return isItem(name) ? isEndSuffix(name.slice(-10)) : isItem(name.replace(/-(\d{10})$/, "$1"));
-  }
-
-  /** Resolves once the queue has no items. */
-  async drained(deadline: Deadline): Promise<void> {
-    const isEmpty = async (wakeup: Wakeup) => (await this.namesToTake(deadline, wakeup)).length === 0;
-    await waitUntil(this.#client, deadline, isEmpty);
-  }
-
-  async #children(deadline: Deadline, wakeup?: Wakeup): Promise<readonly string[]> {
-    if (wakeup !== undefined) return childrenEnsured(this.#client, this.path, deadline, wakeup);
+  async #children(deadline: Deadline): Promise<readonly string[]> {
     return (await childrenIfExists(this.#client, this.path, deadline)) ?? [];
   }
 
   async #takeNow(deadline: Deadline, options: TakeOptions, wakeup?: Wakeup): Promise<T | undefined> {
-    const rest = this.#rest.shift();
-    if (rest !== undefined) return rest;
-    // Other consumers may take every listed item first. The watch then wakes the caller to list the queue again.
-    for (const name of await this.namesToTake(deadline, wakeup)) {
-      const [first, ...others] = await this.#remove(childOf(this.path, name), deadline, options);
-      this.#rest.push(...others);
-      if (first !== undefined) return first;
+    this.#consumer ??= new QueueConsumer(this.#client, { items: this.path }, this.#layout);
+    const remove = (name: string) => this.#remove(childOf(this.path, name), deadline, options);
+    while (this.#rest.length === 0) {
+      const items = await this.#consumer.claim(remove, deadline, wakeup);
+      if (items === undefined) break;
+      this.#rest.push(...items.filter((item) => item !== undefined));
     }
-    return undefined;
+    return this.#rest.shift();
   }
 
-  /** Reads and deletes a znode. Resolves with its items, or with none if it is invalid or another consumer took it. */
-  async #remove(path: string, deadline: Deadline, options: TakeOptions): Promise<T[]> {
+  /** Reads and deletes a znode. */
+  async #remove(path: string, deadline: Deadline, options: TakeOptions): Promise<Claim<T[]>> {
     let isUncertain = false;
     try {
       const { data, stat } = await readZnode(this.#client, path, deadline);
       const items = (): Uint8Array[] => this.#layout.decode(data ?? new Uint8Array(0));
       // A typed item is decoded before its znode is deleted, so an invalid one is not lost.
       const values = this.#values.isTyped ? await this.#values.read(path, stat.mzxid, items) : undefined;
-      if (this.#values.isTyped && values === undefined) return [];
+      if (this.#values.isTyped && values === undefined) return "skipped";
       for (;;) {
         try {
           await this.#client.delete(path, deadline.options);
@@ -173,9 +164,9 @@ export class ItemStore<T> {
           isUncertain ||= outcomeOf(error) === "unknown";
         }
       }
-      return values ?? (items() as T[]);
+      return { item: values ?? (items() as T[]) };
     } catch (error) {
-      if (isCode(error, "NONODE")) return [];
+      if (isCode(error, "NONODE")) return "missed";
       throw error;
     }
   }

@@ -10,17 +10,35 @@ export type Item<T> = [T] extends [Uint8Array] ? T | Uint8Array | string : T;
 /** How many invalid items a queue remembers, so that it reports each only once. */
 const REPORTED_MAX = 10_000;
 
+/** Reports each item that a consumer skips once. */
+export class InvalidItems {
+  readonly #what: string;
+  readonly #options: ErrorOptions;
+  readonly #reported = new Set<string>();
+
+  constructor(what: string, options: ErrorOptions) {
+    this.#what = what;
+    this.#options = options;
+  }
+
+  report(key: string, error: unknown): void {
+    if (this.#reported.has(key)) return;
+    if (this.#reported.size >= REPORTED_MAX) this.#reported.clear();
+    this.#reported.add(key);
+    report(this.#what, error, this.#options);
+  }
+}
+
 /** Converts a queue's items, which are bytes unless its options give a codec or a schema. */
 export class ItemValues<T> {
   readonly #path: string;
   readonly #format: ValueFormat<T> | undefined;
-  readonly #options: ErrorOptions;
-  readonly #reported = new Set<string>();
+  readonly #invalid: InvalidItems;
 
   constructor(path: string, options: ConstructorParameters<typeof ValueFormat>[0] & ErrorOptions) {
     this.#path = path;
     this.#format = ValueFormat.ifGiven(options);
-    this.#options = options;
+    this.#invalid = new InvalidItems("an invalid item stays in its queue", options);
   }
 
   get isTyped(): boolean {
@@ -44,11 +62,7 @@ export class ItemValues<T> {
       for (const data of items()) values.push(await this.#format!.decode(path, data));
       return values;
     } catch (error) {
-      const key = `${mzxid} ${path}`;
-      if (this.#reported.has(key)) return undefined;
-      if (this.#reported.size >= REPORTED_MAX) this.#reported.clear();
-      this.#reported.add(key);
-      report("an invalid item stays in its queue", error, this.#options);
+      this.#invalid.report(`${mzxid} ${path}`, error);
       return undefined;
     }
   }

@@ -108,7 +108,8 @@ export async function tryCreateOwned(
         const { stat } = await client.create(path, { data: id, mode: "ephemeral", ...deadline.options });
         return { path, name: nameOf(path), stat };
       } catch (error) {
-        if (isCode(error, "NODEEXISTS")) return await readOwned(client, path, id, deadline);
+        if (isCode(error, "NODEEXISTS"))
+          return wasReplyLost ? await readOwned(client, path, id, deadline) : undefined;
         if (!isConnectionLost(error)) throw error;
         wasReplyLost = true;
       }

@@ -1,5 +1,6 @@
 import { integer, type Schema } from "../../base/arguments/index.ts";
 import { MisuseError } from "../../client/index.ts";
+import { isEndSuffix, sequenceEndError } from "./sequence-end.ts";
 import { utf8 } from "./znode-path.ts";
 
 /** Defines how a queue names and encodes its items. Sorting the names as strings gives the queue order. */
@@ -14,6 +15,23 @@ export interface QueueLayout {
 
 /** The library whose znode layout a queue uses, and with which it can therefore interoperate. */
 export type QueueLayoutName = "zookeeper" | "kazoo" | "curator";
+
+/** The last sequence number is used again and again, so a consumer could read one item with it and delete another. */
+export function itemsOf({ isItem }: QueueLayout, children: readonly string[]): string[] {
+  return children.filter((name) => isItem(name) && !isEndSuffix(name.slice(-10)));
+}
+
+/** @throws MisuseError if only items from after the end of the sequence counter are left */
+export function itemsToTake(layout: QueueLayout, parent: string, children: readonly string[]): string[] {
+  const names = itemsOf(layout, children);
+  const isPastEnd = (name: string): boolean =>
+    layout.isItem(name) || layout.isItem(name.replace(/-(\d{10})$/, "$1"));
+  if (names.length === 0 && children.some(isPastEnd)) throw sequenceEndError(parent);
+  return names;
+}
+
+/** kazoo's default priority. */
+export const KAZOO_PRIORITY = 100;
 
 /** kazoo writes a priority as three decimal digits. */
 export const kazooPriorities: Schema<number> = integer({ from: 0, to: 999 });

@@ -12,10 +12,15 @@ export function isEndSuffix(suffix: string): boolean {
   return sequence === SEQUENCE_END || sequence < 0;
 }
 
-/** Whether the counter of the znode with this stat has reached its end. */
-export function isCounterAtEnd({ cversion, numChildren }: Stat): boolean {
+/** The number of children that a znode has ever had, which is also its next sequence number. */
+export function creationCount({ cversion, numChildren }: Stat): number {
   // `cversion` counts creates and deletes, so the sum is twice the number of creates, in 32 bits.
-  return ((cversion + numChildren) | 0) === ((2 * SEQUENCE_END) | 0);
+  return (cversion + numChildren) >>> 1;
+}
+
+/** Whether the counter of the znode with this stat has reached its end. */
+export function isCounterAtEnd(stat: Stat): boolean {
+  return creationCount(stat) === SEQUENCE_END;
 }
 
 /** The error of a recipe that needs ordered sequence numbers below `parent`. */

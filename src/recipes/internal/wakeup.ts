@@ -1,5 +1,6 @@
-import type { Client } from "../../client/index.ts";
+import type { Client, Watch } from "../../client/index.ts";
 import type { Deadline } from "./deadline.ts";
+import { retryAcrossSessions } from "./retry.ts";
 
 /**
  * Wakes a loop that waits for a condition. A `notify` is remembered until the next `wait`, so an event between checking
@@ -8,8 +9,27 @@ import type { Deadline } from "./deadline.ts";
 export class Wakeup {
   /** The paths passed to {@link at}, whose watches have to be removed at the end. */
   readonly #paths = new Set<string>();
+  readonly #watches: Watch[] = [];
+  readonly #onNotified: (() => void) | undefined;
   #isNotified = false;
   #resolve: (() => void) | undefined;
+
+  constructor(onNotified?: () => void) {
+    this.#onNotified = onNotified;
+  }
+
+  /** Adds persistent watches that notify, unless it has done so before. Resolves with whether it has added them. */
+  async follow(client: Client, paths: readonly string[], deadline: Deadline): Promise<boolean> {
+    if (this.#watches.length > 0) return false;
+    for (const path of paths) {
+      const watch = await retryAcrossSessions(client, () =>
+        client.watch(path, { mode: "persistent", ...deadline.options }),
+      );
+      watch.on(this.notify);
+      this.#watches.push(watch);
+    }
+    return true;
+  }
 
   /** Returns a watch callback that notifies, and records `path` for the cleanup function of {@link notifyOnEnd}. */
   at(path: string): () => void {
@@ -20,6 +40,7 @@ export class Wakeup {
   readonly notify = (): void => {
     this.#isNotified = true;
     this.#resolve?.();
+    this.#onNotified?.();
   };
 
   /** Resolves at the next notification, or immediately if there has been one since the last wait. */
@@ -50,6 +71,7 @@ export class Wakeup {
       off();
       for (const path of this.#paths) client.unwatch(path, this.notify);
       this.#paths.clear();
+      for (const watch of this.#watches.splice(0)) void watch.close();
     };
   }
 }

@@ -25,6 +25,7 @@ import { SERVICE } from "../../../src/recipes/service-instance.ts";
 import { SET_PARTITIONER } from "../../../src/recipes/set-partitioner.ts";
 import { TREE_CACHE } from "../../../src/recipes/tree-cache.ts";
 import { UNIQUE_IDS, WORKER_IDS } from "../../../src/recipes/unique-ids.ts";
+import { WORKER_QUEUE_PUT } from "../../../src/recipes/worker-queue.ts";
 
 /** The calls that take the options, the file in src/recipes that defines them, and the constant's name. */
 export type Table = readonly [calls: string, file: string, name: string, description: Options<Fields>];
@@ -95,6 +96,7 @@ export const TABLES: Readonly<Record<string, Readonly<Record<string, readonly Ta
   queues: {
     WorkerQueue: [
       ["new WorkerQueue(client, path, options)", "internal/value-format", "VALUES", VALUES],
+      ["put(job, options)", "worker-queue", "WORKER_QUEUE_PUT", WORKER_QUEUE_PUT],
       ["work(handler, options)", "queue-worker", "WORK", WORK],
     ],
     "Queue and PriorityQueue": [

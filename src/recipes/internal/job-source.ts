@@ -1,0 +1,106 @@
+import { type Client, type GetResult, InvalidDataError, type KeeperError } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
+import { childOf } from "../../protocol/path.ts";
+import type { TakenItem } from "../taken-item.ts";
+import type { Deadline } from "./deadline.ts";
+import { DelayedJobs } from "./delayed-jobs.ts";
+import { InvalidItems } from "./item-values.ts";
+import { lockItem, lockingPaths } from "./lock-item.ts";
+import { type Claimer, QueueConsumer } from "./queue-consumer.ts";
+import { KAZOO_PRIORITY, kazooQueue } from "./queue-layout.ts";
+import { ValueFormat, type ValueOptions } from "./value-format.ts";
+import { Wakeup } from "./wakeup.ts";
+import { readZnode } from "./znode-calls.ts";
+
+/** A locked job, with its value or with the error that makes it a dead letter. */
+export type TakenJob<T> = TakenItem<{ readonly value: T } | { readonly error: unknown }>;
+
+/** Finds and locks the jobs of one worker. */
+export class JobSource<T> {
+  readonly #client: Client;
+  readonly #path: string;
+  readonly #format: ValueFormat<T>;
+  readonly #leavesInvalid: boolean;
+  readonly #invalid: InvalidItems;
+  readonly #entries: QueueConsumer;
+  readonly #delayed: DelayedJobs;
+  readonly #changed = new Wakeup();
+
+  constructor(client: Client, path: string, options: ValueOptions<T>, leavesInvalid: boolean) {
+    this.#client = client;
+    this.#path = path;
+    this.#format = new ValueFormat(options);
+    this.#leavesInvalid = leavesInvalid && (options.schema ?? options.codec) !== undefined;
+    this.#invalid = new InvalidItems("a job is left to other workers", options);
+    this.#entries = new QueueConsumer(client, lockingPaths(path), kazooQueue);
+    this.#delayed = new DelayedJobs(client, childOf(path, "delayed"), this.#changed.notify);
+  }
+
+  async take(deadline: Deadline): Promise<TakenJob<T>> {
+    const entry = this.#claimer(this.#path, deadline, (name) => this.#entries.released(name));
+    const delayed = this.#claimer(childOf(this.#path, "delayed"), deadline);
+    let mayHaveEntries = true;
+    const entriesChanged = new Wakeup(() => {
+      mayHaveEntries = true;
+      this.#changed.notify();
+    });
+    const stop = entriesChanged.notifyOnEnd(this.#client);
+    try {
+      for (;;) {
+        const rival = this.#entries.nextName ?? kazooQueue.prefixOf(KAZOO_PRIORITY);
+        let job = await this.#delayed.claim(delayed, deadline, rival);
+        if (job === undefined && mayHaveEntries) {
+          mayHaveEntries = false;
+          job = await this.#entries.claim(entry, deadline, entriesChanged);
+        }
+        job ??= await this.#delayed.claim(delayed, deadline);
+        if (job !== undefined) return job;
+        await this.#changed.wait(deadline);
+      }
+    } finally {
+      stop();
+    }
+  }
+
+  close(): void {
+    this.#delayed.close();
+  }
+
+  #claimer(queue: string, deadline: Deadline, onReleased?: (name: string) => void): Claimer<TakenJob<T>> {
+    const paths = lockingPaths(queue);
+    return async (name, wasSkipped) => {
+      const locking = {
+        ...paths,
+        decodesFirst: this.#leavesInvalid || wasSkipped,
+        decode: this.#decode,
+        onReleased,
+      };
+      try {
+        return await lockItem(this.#client, locking, name, deadline);
+      } catch (error) {
+        const path = childOf(paths.items, name);
+        if (!isCode(error, "NOAUTH") || (error as KeeperError).path !== path) throw error;
+        // A job's own ACL must not hold up the others. This read fails if a rule denies the whole queue.
+        await readZnode(this.#client, paths.items, deadline);
+        this.#invalid.report(path, error);
+        return "skipped";
+      }
+    };
+  }
+
+  readonly #decode = async (
+    path: string,
+    { data, stat }: GetResult,
+  ): Promise<[TakenJob<T>["value"]] | undefined> => {
+    try {
+      return [{ value: await this.#format.decode(path, data) }];
+    } catch (error) {
+      // No version of a schema accepts data that is not JSON.
+      const isMalformed =
+        error instanceof InvalidDataError && error.issues.length === 0 && error.cause === undefined;
+      if (!this.#leavesInvalid || isMalformed) return [{ error }];
+      this.#invalid.report(`${stat.czxid} ${path}`, error);
+      return undefined;
+    }
+  };
+}

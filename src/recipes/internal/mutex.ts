@@ -1,0 +1,21 @@
+import type { Deadline } from "./deadline.ts";
+
+/** Mutual exclusion among the tasks of one process, in the order of their requests. */
+export class Mutex {
+  #last: Promise<unknown> = Promise.resolve();
+
+  /** Resolves with the function that unlocks it. */
+  async lock(deadline: Deadline): Promise<() => void> {
+    const previous = this.#last;
+    let unlock!: () => void;
+    const unlocked = new Promise<void>((resolve) => (unlock = resolve));
+    this.#last = previous.then(() => unlocked);
+    try {
+      await deadline.until(previous);
+      return unlock;
+    } catch (error) {
+      unlock();
+      throw error;
+    }
+  }
+}

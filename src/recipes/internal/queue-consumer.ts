@@ -1,0 +1,138 @@
+import type { Client } from "../../client/index.ts";
+import { CollisionBackoff } from "./collision-backoff.ts";
+import type { Deadline } from "./deadline.ts";
+import { Mutex } from "./mutex.ts";
+import { FIRST, type QueueHead, QueueIndex } from "./queue-index.ts";
+import { itemsToTake, type QueueLayout } from "./queue-layout.ts";
+import { type QueuePaths, QueueReads } from "./queue-reads.ts";
+import { creationCount } from "./sequence-end.ts";
+import type { Wakeup } from "./wakeup.ts";
+
+/** `missed` means that another consumer was faster, and `skipped` that this one cannot use the item. */
+export type Claim<R> = { readonly item: R } | "missed" | "skipped";
+
+export type Claimer<R> = (name: string, wasSkipped: boolean) => Promise<Claim<R>>;
+
+/** Up to these lengths, a listing is the cheapest way to find an item, and to wait for one. */
+const LISTED_TO_TAKE_MAX = 16;
+const LISTED_TO_WAIT_MAX = 200;
+/** After this many misses the consumer locates the head again. */
+const MISSES_MAX = 2;
+/** Two changes out of order can cancel out in the counters, and a skipped item may be repaired. A listing finds both. */
+const INDEX_AGE_MS_MAX = 300_000;
+
+/** Claims the first available item of a queue, at a cost that does not grow with the queue's length. */
+export class QueueConsumer {
+  readonly #reads: QueueReads;
+  readonly #path: string;
+  readonly #layout: QueueLayout;
+  readonly #mutex = new Mutex();
+  readonly #backoff = new CollisionBackoff();
+  /** Items that this process has unlocked. The index must not change while a claim is using it. */
+  readonly #released: string[] = [];
+  /** The calls that have found no item and are waiting. */
+  readonly #waiting = new WeakSet<Wakeup>();
+  #skipped = new Set<string>();
+  #index: QueueIndex | undefined;
+  #listedMs = 0;
+
+  constructor(client: Client, paths: QueuePaths, layout: QueueLayout) {
+    this.#reads = new QueueReads(client, paths);
+    this.#path = paths.items;
+    this.#layout = layout;
+  }
+
+  /** The item that was next at the last claim. */
+  get nextName(): string | undefined {
+    return this.#index?.available.all.find((name) => !this.#skipped.has(name));
+  }
+
+  released(name: string): void {
+    this.#released.push(name);
+  }
+
+  /** Resolves with undefined if no item is available. `wakeup` is then notified when that may have changed. */
+  async claim<R>(claimer: Claimer<R>, deadline: Deadline, wakeup?: Wakeup): Promise<R | undefined> {
+    for (;;) {
+      await this.#backoff.wait(deadline);
+      const unlock = await this.#mutex.lock(deadline);
+      try {
+        const result = await this.#attempt(claimer, deadline, wakeup);
+        if (result !== "missed") return result?.item;
+      } finally {
+        unlock();
+      }
+    }
+  }
+
+  async #attempt<R>(claimer: Claimer<R>, deadline: Deadline, wakeup?: Wakeup): Promise<Found<R>> {
+    const createdBefore = this.#createdCount;
+    this.#backoff.started();
+    const result = await this.#search(claimer, deadline, wakeup);
+    if (result === undefined && wakeup !== undefined) {
+      // A new item woke this consumer, and another one took it.
+      if (this.#waiting.has(wakeup) && this.#createdCount > createdBefore) this.#backoff.collided();
+      this.#waiting.add(wakeup);
+    }
+    return result;
+  }
+
+  get #createdCount(): number {
+    return this.#index === undefined ? 0 : creationCount(this.#index.stat);
+  }
+
+  async #search<R>(claimer: Claimer<R>, deadline: Deadline, wakeup?: Wakeup): Promise<Found<R>> {
+    const index = this.#index;
+    for (const name of this.#released.splice(0)) index?.markAvailable(name);
+    const isRecent = performance.now() < this.#listedMs + INDEX_AGE_MS_MAX;
+    const isIndexed = index !== undefined && isRecent && index.stat.numChildren > LISTED_TO_TAKE_MAX;
+    while (isIndexed) {
+      const head = await index.locateHead(this.#skipped.size, deadline);
+      if (head === undefined) break;
+      const result = await this.#claimFrom(index, head, claimer, this.#skipped);
+      if (result !== undefined) return result;
+      if (wakeup === undefined || index.stat.numChildren <= LISTED_TO_WAIT_MAX) break;
+      if (!(await this.#reads.watch(deadline, wakeup))) return undefined;
+    }
+    const [listed, locked] = await Promise.all([
+      this.#reads.items(deadline, wakeup),
+      this.#reads.locks(deadline, wakeup),
+    ]);
+    this.#index = undefined;
+    if (listed === undefined) return undefined;
+    const names = itemsToTake(this.#layout, this.#path, listed.children);
+    const wasSkipped = this.#skipped;
+    const keepsSkipped =
+      isIndexed && index.stat.czxid === listed.stat.czxid && wasSkipped.size > LISTED_TO_TAKE_MAX;
+    this.#skipped = new Set(keepsSkipped ? names.filter((name) => wasSkipped.has(name)) : []);
+    if (!keepsSkipped) this.#listedMs = performance.now();
+    this.#index = new QueueIndex(this.#reads, listed.stat, names, locked);
+    return this.#claimFrom(this.#index, FIRST, claimer, wasSkipped);
+  }
+
+  async #claimFrom<R>(
+    index: QueueIndex,
+    head: QueueHead,
+    claimer: Claimer<R>,
+    wasSkipped: ReadonlySet<string>,
+  ): Promise<Found<R>> {
+    const { available } = index;
+    let result: Found<R>;
+    let misses = 0;
+    for (let name = available.after(head.after); name !== undefined; name = available.after(name)) {
+      const claim = this.#skipped.has(name) ? "skipped" : await claimer(name, wasSkipped.has(name));
+      if (claim === "skipped") {
+        this.#skipped.add(name);
+        continue;
+      }
+      index.markUnavailable(name);
+      result = claim;
+      if (claim !== "missed" || ++misses === MISSES_MAX) break;
+    }
+    if (misses > 0 || head.isContended) this.#backoff.collided();
+    else if (result !== undefined) this.#backoff.succeeded();
+    return result;
+  }
+}
+
+type Found<R> = Exclude<Claim<R>, "skipped"> | undefined;

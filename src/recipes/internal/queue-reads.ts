@@ -1,0 +1,108 @@
+import { batches } from "../../base/batches.ts";
+import {
+  type ChildrenResult,
+  type Client,
+  op,
+  type ReadOp,
+  type ReadResult,
+  type Stat,
+} from "../../client/index.ts";
+import { ignoreCode } from "../../protocol/is-code.ts";
+import { childOf } from "../../protocol/path.ts";
+import type { Deadline } from "./deadline.ts";
+import { retryAcrossSessions } from "./retry.ts";
+import type { Wakeup } from "./wakeup.ts";
+import { childrenEnsured, ensurePersistent } from "./znode-calls.ts";
+
+/** The parents of a queue's items and, if it has locks, of those. */
+export interface QueuePaths {
+  readonly items: string;
+  readonly locks?: string | undefined;
+}
+
+/** A queue's counters, and the state of some of its items. */
+export interface QueueSample {
+  /** The Stat of the items' parent. */
+  readonly stat: Stat;
+  readonly lockCount: number;
+  readonly existing: ReadonlySet<string>;
+  readonly locked: ReadonlySet<string>;
+}
+
+const BATCH = { count: 1000, bytes: 128 * 1024, bytesOf: ({ path }: ReadOp) => path.length };
+
+/** The requests with which a consumer learns the state of a queue. */
+export class QueueReads {
+  readonly #client: Client;
+  readonly #paths: QueuePaths;
+  /** Servers before ZooKeeper 3.6 lack it. */
+  #hasMultiRead = true;
+
+  constructor(client: Client, paths: QueuePaths) {
+    this.#client = client;
+    this.#paths = paths;
+  }
+
+  /** Lists the items' parent. With `wakeup` it watches the parent, and creates it if it is missing. */
+  async items(deadline: Deadline, wakeup?: Wakeup): Promise<ChildrenResult | undefined> {
+    const { items } = this.#paths;
+    const list = () => this.#client.children(items, { ...deadline.options, watch: wakeup?.at(items) });
+    for (;;) {
+      const listed = await retryAcrossSessions(this.#client, list).catch(ignoreCode("NONODE"));
+      if (listed !== undefined || wakeup === undefined) return listed;
+      await ensurePersistent(this.#client, items, deadline);
+    }
+  }
+
+  async locks(deadline: Deadline, wakeup?: Wakeup): Promise<Set<string>> {
+    const { locks } = this.#paths;
+    return new Set(locks === undefined ? [] : await childrenEnsured(this.#client, locks, deadline, wakeup));
+  }
+
+  /** Watches the parents without listing them. Resolves with false if they were watched already. */
+  watch(deadline: Deadline, wakeup: Wakeup): Promise<boolean> {
+    const { items, locks } = this.#paths;
+    return wakeup.follow(this.#client, locks === undefined ? [items] : [items, locks], deadline);
+  }
+
+  /** Tests which of these items and locks exist. Resolves with undefined if the caller has to list the queue. */
+  async sample(
+    itemNames: readonly string[],
+    lockNames: readonly string[],
+    deadline: Deadline,
+  ): Promise<QueueSample | undefined> {
+    const { items, locks } = this.#paths;
+    // A multiRead has no `exists`, and `get` would return the item's data.
+    const tests = (parent: string, names: readonly string[]) =>
+      names.map((name) => op.children(childOf(parent, name)));
+    const ofLocks = locks === undefined ? [] : [...tests(locks, lockNames), op.get(locks)];
+    const results = await this.#read([...tests(items, itemNames), ...ofLocks, op.get(items)], deadline);
+    const stat = statOf(results.pop());
+    const lockCount = locks === undefined ? 0 : statOf(results.pop())?.numChildren;
+    if (stat === undefined || lockCount === undefined) return undefined;
+    const exists = results.map((result) => result.isOk || result.error.code !== "NONODE");
+    const existing = new Set(itemNames.filter((_, at) => exists[at]));
+    return {
+      stat,
+      lockCount,
+      existing,
+      locked: new Set(lockNames.filter((_, at) => exists[itemNames.length + at])),
+    };
+  }
+
+  async #read(operations: readonly ReadOp[], deadline: Deadline): Promise<ReadResult<ReadOp>[]> {
+    const results: ReadResult<ReadOp>[] = [];
+    for (const batch of this.#hasMultiRead ? batches(operations, BATCH) : []) {
+      const read = () => this.#client.multiRead(batch, deadline.options);
+      const part = await retryAcrossSessions(this.#client, read).catch(ignoreCode("UNIMPLEMENTED"));
+      this.#hasMultiRead = part !== undefined;
+      if (part === undefined) return [];
+      results.push(...part);
+    }
+    return results;
+  }
+}
+
+function statOf(result: ReadResult<ReadOp> | undefined): Stat | undefined {
+  return result !== undefined && "stat" in result ? result.stat : undefined;
+}
