@@ -3,6 +3,7 @@ import type { Reason } from "../../base/setting-problem.ts";
 import { FrameLengthError, FrameReader } from "../../protocol/frame.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import { OpCode } from "../../protocol/opcode.ts";
+import { ZXID_ZERO } from "../../protocol/zxid.ts";
 import { formatAddress, type ServerAddress } from "../connect-string.ts";
 import { AuthFailedError, type Outcome, SessionExpiredError, type ZooKeeperError } from "../errors.ts";
 import type { ClientState, Session } from "../types.ts";
@@ -17,6 +18,7 @@ import { closedError } from "./pending-calls.ts";
 import { ReadOnlySearch } from "./read-only-search.ts";
 import type { ClientReady, LinkFailure, LoginResult, LoginStep } from "./ready.ts";
 import { authFailure, type RequestFlow } from "./request-flow.ts";
+import { RollbackCheck } from "./rollback-check.ts";
 import type { DialTarget } from "./server-list.ts";
 import { readConnectResponse, writeConnectRequest } from "./session-handshake.ts";
 
@@ -25,9 +27,9 @@ const CLOSE_MS = 5_000;
 
 /**
  * The client is `waiting` for its next attempt, `dialing` until the link is open, `handshaking` until it has a session,
- * `authenticating` by SASL, `serving` calls, or has permanently `ended`.
+ * `authenticating` by SASL, `checking` for a rollback, `serving` calls, or has permanently `ended`.
  */
-type Phase = "waiting" | "dialing" | "handshaking" | "authenticating" | "serving" | "ended";
+type Phase = "waiting" | "dialing" | "handshaking" | "authenticating" | "checking" | "serving" | "ended";
 
 /**
  * Keeps a session alive across TCP connections. It chooses when to dial which server, performs the handshake, detects
@@ -52,6 +54,9 @@ export class ConnectionLife {
   readonly #digest: SynchronousLogin | undefined;
   readonly #liveness = new Liveness();
   readonly #search = new ReadOnlySearch();
+  readonly #rollback = new RollbackCheck();
+  /** Whether the current link, or the next one, has the temporary session of a {@link RollbackCheck}. */
+  #isCheck = false;
   #frames: FrameReader;
   #phase: Phase = "waiting";
   #link = 0;
@@ -111,6 +116,7 @@ export class ConnectionLife {
       case "dialing":
       case "handshaking":
       case "authenticating":
+      case "checking":
         return this.#attemptEndsMs;
       case "serving":
         return Math.min(
@@ -135,6 +141,7 @@ export class ConnectionLife {
       case "dialing":
       case "handshaking":
       case "authenticating":
+      case "checking":
         if (nowMs >= this.#attemptEndsMs) this.#drop(this.#attemptTimeout(), nowMs);
         break;
       case "serving":
@@ -180,7 +187,7 @@ export class ConnectionLife {
   // Connection
 
   #dialNext(nowMs: number): void {
-    const server = this.#attempts.list.next();
+    const server = this.#isCheck ? this.#server! : this.#attempts.list.next();
     this.#server = server;
     this.#phase = "dialing";
     this.#attemptEndsMs = nowMs + this.#attempts.timeoutMs;
@@ -200,6 +207,10 @@ export class ConnectionLife {
     if (this.#phase !== "dialing") return;
     this.#requestedMs = nowMs;
     this.#phase = "handshaking";
+    if (this.#isCheck) {
+      writeConnectRequest(this.#flow.out, { ...this.#options, allowsReadOnly: false }, undefined, ZXID_ZERO);
+      return;
+    }
     // A session that began on a read-only server is known there only (client-protocol 8.4).
     const session = this.#hasSeenReadWrite ? this.session : undefined;
     writeConnectRequest(this.#flow.out, this.#options, session, this.#flow.lastZxid);
@@ -248,6 +259,9 @@ export class ConnectionLife {
       case "authenticating":
         this.#saslReplyReceived(frame, nowMs);
         break;
+      case "checking":
+        this.#checkReplyReceived(frame, nowMs);
+        break;
       default:
         break;
     }
@@ -255,10 +269,14 @@ export class ConnectionLife {
 
   #connected(frame: Uint8Array, nowMs: number): void {
     const { session, isReadOnly } = readConnectResponse(frame);
-    const requested = this.#hasSeenReadWrite ? this.session : undefined;
+    const requested = this.#hasSeenReadWrite && !this.#isCheck ? this.session : undefined;
     if (session === undefined || (requested !== undefined && !requested.id.equals(session.id))) {
       if (requested === undefined) this.#drop(REJECTED, nowMs);
       else this.#expired(nowMs);
+      return;
+    }
+    if (this.#isCheck) {
+      this.#logIn(nowMs);
       return;
     }
     const isNew = this.session === undefined || !this.session.id.equals(session.id);
@@ -268,6 +286,10 @@ export class ConnectionLife {
     this.#liveness.start(session.timeoutMs, nowMs);
     this.#flow.proof.start(session.timeoutMs, this.#requestedMs);
     if (isNew) this.#flow.calls.deliver({ kind: "session" });
+    this.#logIn(nowMs);
+  }
+
+  #logIn(nowMs: number): void {
     if (this.#options.startSasl === undefined) {
       this.#serve(nowMs);
       return;
@@ -293,7 +315,7 @@ export class ConnectionLife {
     this.#awaitsLoginStep = false;
     if (result.kind === "send") this.#auth.sendToken(result.token, nowMs);
     else if (result.kind === "done") this.#serve(nowMs);
-    else if (result.kind === "failed") this.#endUnauthenticated(result);
+    else if (result.kind === "failed" && !this.#isCheck) this.#endUnauthenticated(result);
     else this.#drop({ kind: "lost", message: `was left because ${result.message}` }, nowMs);
   }
 
@@ -306,6 +328,12 @@ export class ConnectionLife {
 
   /** Sends credentials, then watches, then the waiting calls, in the order of client-protocol 10.1. */
   #serve(nowMs: number): void {
+    if (this.#isCheck) {
+      this.#phase = "checking";
+      this.#auth.sendAll(nowMs);
+      this.#rollback.send(this.#flow, nowMs);
+      return;
+    }
     this.#phase = "serving";
     this.#attempts.succeeded(this.#server!);
     this.#flow.lastSentMs = nowMs;
@@ -314,6 +342,21 @@ export class ConnectionLife {
     this.#flow.sendWaiting(nowMs);
     if (this.#isReadOnlyServer) this.#search.start(nowMs);
     if (!this.#auth.isAwaited) this.#announce();
+  }
+
+  #checkReplyReceived(frame: Uint8Array, nowMs: number): void {
+    const zxid = this.#rollback.received(frame);
+    if (zxid === undefined) return;
+    const isRolledBack = zxid > 0 && zxid < this.#flow.lastZxid;
+    const isConfirmed = this.#rollback.checked(this.#server!, isRolledBack, this.#attempts.list.servers);
+    if (isConfirmed) {
+      const message = "the ensemble was rebuilt or restored to an earlier state";
+      this.#flow.calls.deliver({ kind: "notice", message });
+      // This also makes the new session's watches fire for every znode that exists.
+      this.#flow.lastZxid = ZXID_ZERO;
+    }
+    if (isConfirmed && this.session !== undefined) this.#expired(nowMs);
+    else this.#drop(REJECTED, nowMs);
   }
 
   #announce(): void {
@@ -359,6 +402,15 @@ export class ConnectionLife {
 
   #lost(failure: LinkFailure, nowMs: number): void {
     const wasServing = this.#phase === "serving";
+    if (wasServing) this.#rollback.disconnected(this.session!.timeoutMs, nowMs);
+    const mayBeRolledBack = failure.kind === "rejected" && !this.#isCheck && this.#flow.lastZxid > 0;
+    if (mayBeRolledBack && this.#rollback.isDue(nowMs)) {
+      this.#disconnect();
+      this.#isCheck = true;
+      this.#phase = "waiting";
+      this.#dialAtMs = nowMs;
+      return;
+    }
     const [server, { problem }] = [formatAddress(this.#server!), failure];
     const pauseMs = this.#attempts.failed(this.#server!, failure, wasServing);
     this.#flow.calls.deliver({
@@ -387,7 +439,7 @@ export class ConnectionLife {
     this.#awaitsLoginStep = false;
     this.#search.stop();
     this.#probed = undefined;
-    this.#isMoving = this.#isLinkMoving = false;
+    this.#isMoving = this.#isLinkMoving = this.#isCheck = false;
   }
 
   linkMoves(isMoving: boolean, nowMs: number): void {

@@ -286,7 +286,7 @@ export class RequestFlow {
       path: call.path === null ? undefined : withoutChroot(call.path, chroot),
       op: opName(call.op) ?? String(call.op),
       zxid,
-      hint: err === ErrorCode.NONODE && chroot !== "" ? chrootHint(chroot) : hint,
+      hint: err === ErrorCode.NONODE && chroot !== "" ? chrootHint(chroot, call) : hint,
     });
   }
 
@@ -308,10 +308,11 @@ function partialHint({ op, extra }: Call, value: unknown): string | undefined {
   return `the server answered ${requested} operations with ${length} results: it may have left out some of them`;
 }
 
-function chrootHint(chroot: string): string {
+function chrootHint(chroot: string, { op }: Call): string {
   const warning = chrootWarning(chroot);
   if (warning !== undefined) return warning;
-  return `the znode or its parent does not exist below the chroot ${chroot}; ensurePath("/") creates the chroot itself`;
+  const advice = opName(op)?.startsWith("create") ? ": use createAll, or the option parents" : "";
+  return `the znode or its parent does not exist below the chroot ${chroot}${advice}; if the chroot itself is missing, ensurePath("/") creates it`;
 }
 
 const PING = new Call(OpCode.ping, null);
