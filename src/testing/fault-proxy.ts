@@ -79,7 +79,7 @@ export class FaultProxy implements AsyncDisposable {
   /** @internal */
   async listen(port: number): Promise<void> {
     await this.#life.begin(async () => {
-      this.#server.listen(port, HOST);
+      this.#server.listen({ port, host: HOST, exclusive: true });
       await once(this.#server, "listening");
     });
     this.#port = (this.#server.address() as { port: number }).port;

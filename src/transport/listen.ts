@@ -59,7 +59,8 @@ async function bindEach(
   for (const address of addresses) {
     const server = create();
     try {
-      await once(server.listen({ host: address, port, backlog }), "listening");
+      // The workers of `node:cluster` would otherwise share one port, even port 0.
+      await once(server.listen({ host: address, port, backlog, exclusive: true }), "listening");
       server.on("error", failed);
       servers.push(server);
       port = addressOf(server).port;

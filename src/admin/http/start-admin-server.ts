@@ -44,7 +44,7 @@ export async function startAdminServer(options: AdminServerOptions): Promise<Adm
     reply.header("Cache-Control", "no-store").send({ instance }),
   );
   try {
-    await app.listen({ host: addressToBind(address), port });
+    await app.listen({ host: addressToBind(address), port, exclusive: true });
   } catch (error) {
     await app.close();
     throw new AdminServerError(startProblem(options, error), error);
