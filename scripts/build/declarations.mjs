@@ -59,7 +59,8 @@ async function finish(out) {
   for (const directory of [out, join(out, CHUNKS)]) {
     for (const name of await readdir(directory)) {
       if (!name.endsWith(".d.ts")) continue;
-      const written = await readFile(join(directory, name), "utf8");
+      // A private member would make the classes of `menagerie` and `menagerie-client` incompatible types.
+      const written = (await readFile(join(directory, name), "utf8")).replace(/^[ \t]*#private;\n/gm, "");
       const text = written.replace(/^([ \t]*)(.*[;{]) (?=\/\*\*.*\*\/$)/gm, "$1$2\n$1");
       const commonJs = text.replace(/(["']\.[^"'\n]*)\.js(?=["'])/g, "$1.cjs");
       // An ES module can re-export the types of a CommonJS one, so the package holds them only once.

@@ -1,4 +1,5 @@
 import type { SettingProblem } from "./setting-problem.ts";
+import { shareIdentity } from "./share-identity.ts";
 import { shortened } from "./shortened.ts";
 
 /**
@@ -17,6 +18,10 @@ interface ErrorTraits {
 
 /** The base class of all errors from the client and the recipes. */
 export abstract class ZooKeeperError extends Error {
+  static {
+    shareIdentity(ZooKeeperError, "ZooKeeperError");
+  }
+
   /** Whether repeating the same call later may succeed. */
   readonly retryable: boolean;
   /** Whether the operation may have taken effect despite this error. */
@@ -60,6 +65,10 @@ export abstract class ZooKeeperError extends Error {
 
 /** The call is invalid, so nothing was sent. Examples: a wrong argument type, a forbidden path, oversized data. */
 export class MisuseError extends ZooKeeperError {
+  static {
+    shareIdentity(MisuseError, "MisuseError");
+  }
+
   override readonly name = "MisuseError";
 
   constructor(message: string) {

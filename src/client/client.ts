@@ -1,3 +1,4 @@
+import { shareIdentity } from "../base/share-identity.ts";
 import { znodePath } from "../protocol/argument-schemas.ts";
 import type { ChangeEvent } from "../protocol/feed.ts";
 import { CallDispatcher } from "./call-dispatcher.ts";
@@ -27,6 +28,10 @@ import { ZnodeMethods } from "./znode-methods.ts";
  * deadline.
  */
 export class Client extends ZnodeMethods implements AsyncDisposable {
+  static {
+    shareIdentity(Client, "Client");
+  }
+
   readonly #shared: SharedConnection;
   readonly #watches: WatchCalls;
   readonly #isView: boolean;

@@ -1,4 +1,5 @@
 import { MisuseError, type Outcome, ZooKeeperError } from "../base/misuse-error.ts";
+import { shareIdentity } from "../base/share-identity.ts";
 import { shortened } from "../base/shortened.ts";
 import type { ErrorName } from "../protocol/error-code.ts";
 import type { Zxid } from "../protocol/zxid.ts";
@@ -34,7 +35,8 @@ const HINTS: Partial<Record<string, string>> = {
   NODEEXISTS: "the znode already exists",
   BADVERSION: "the znode has a different version: read it again",
   NOTEMPTY: "the znode has children: delete them first, or use deleteAll",
-  NOAUTH: "the ACL does not permit it: use addAuth with an identity that has the permission",
+  NOAUTH:
+    "the ACL or a rule does not permit it: use addAuth with an identity that has the permission, or ask an administrator",
   NOCHILDRENFOREPHEMERALS: "an ephemeral znode cannot have children",
   INVALIDACL:
     "the ACL is empty, has an unknown scheme or an id that its scheme does not take, or uses `auth` on a connection without an identity",
@@ -57,6 +59,10 @@ const HINTS: Partial<Record<string, string>> = {
  * write is `unknown`.
  */
 export class KeeperError extends ZooKeeperError {
+  static {
+    shareIdentity(KeeperError, "KeeperError");
+  }
+
   override readonly name = "KeeperError";
   /** ZooKeeper's name of the code (`NONODE`, `BADVERSION`, …), or `CODE-<n>` for one we do not know. */
   readonly code: ErrorName | `CODE${number}`;
@@ -143,6 +149,10 @@ export type ConnectionFailure =
  * they wait for the next connection.
  */
 export class ConnectionError extends ZooKeeperError {
+  static {
+    shareIdentity(ConnectionError, "ConnectionError");
+  }
+
   override readonly name = "ConnectionError";
   /** What went wrong. */
   readonly kind: ConnectionFailure;
@@ -171,6 +181,10 @@ export function isConnectionLost(error: unknown): boolean {
 
 /** The session has expired and its ephemeral znodes are gone. Calls waiting for a connection reject with this. */
 export class SessionExpiredError extends ZooKeeperError {
+  static {
+    shareIdentity(SessionExpiredError, "SessionExpiredError");
+  }
+
   override readonly name = "SessionExpiredError";
 
   constructor(message: string, outcome: Outcome = "not-applied") {
@@ -180,6 +194,10 @@ export class SessionExpiredError extends ZooKeeperError {
 
 /** The client was closed. */
 export class ClosedError extends ZooKeeperError {
+  static {
+    shareIdentity(ClosedError, "ClosedError");
+  }
+
   override readonly name = "ClosedError";
 
   constructor(message: string, outcome: Outcome = "not-applied") {
@@ -189,6 +207,10 @@ export class ClosedError extends ZooKeeperError {
 
 /** The call's deadline passed before its reply arrived. */
 export class DeadlineError extends ZooKeeperError {
+  static {
+    shareIdentity(DeadlineError, "DeadlineError");
+  }
+
   override readonly name = "DeadlineError";
 
   constructor(message: string, outcome: Outcome, cause?: unknown) {
@@ -198,6 +220,10 @@ export class DeadlineError extends ZooKeeperError {
 
 /** The call's AbortSignal was aborted. `cause` is the signal's reason; `name` and `code` match Node's AbortError. */
 export class AbortedError extends ZooKeeperError {
+  static {
+    shareIdentity(AbortedError, "AbortedError");
+  }
+
   override readonly name = "AbortError";
   /** The code that Node uses for aborted operations. */
   readonly code = "ABORT_ERR";
@@ -209,6 +235,10 @@ export class AbortedError extends ZooKeeperError {
 
 /** The server rejected the credentials. The client does not retry. */
 export class AuthFailedError extends ZooKeeperError {
+  static {
+    shareIdentity(AuthFailedError, "AuthFailedError");
+  }
+
   override readonly name = "AuthFailedError";
 
   constructor(message: string, outcome: Outcome = "not-applied") {

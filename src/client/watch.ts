@@ -1,3 +1,4 @@
+import { shareIdentity } from "../base/share-identity.ts";
 import type { GapEvent, WatchEvent } from "./types.ts";
 
 /** The maximum number of events buffered for a slow consumer. On overflow they are replaced by one gap event. */
@@ -14,6 +15,10 @@ const EVENTS_MAX = 10_000;
  * ```
  */
 export class Watch implements AsyncIterable<WatchEvent | GapEvent>, AsyncDisposable {
+  static {
+    shareIdentity(Watch, "Watch");
+  }
+
   /** The path that is watched. */
   readonly path: string;
   readonly #callbacks = new Set<(event: WatchEvent | GapEvent) => void>();

@@ -1,4 +1,5 @@
 import { type Schema, typed } from "../base/arguments/index.ts";
+import { shareIdentity } from "../base/share-identity.ts";
 
 const hexDigits: Schema<string> = typed(
   "1 to 16 hex digits, with or without 0x in front",
@@ -11,6 +12,10 @@ const hexDigits: Schema<string> = typed(
  * Compare with {@link equals} or by {@link key}, never with `===`.
  */
 export class Int64 {
+  static {
+    shareIdentity(Int64, "Int64");
+  }
+
   /** Zero. As a session id, it means "no session". */
   static readonly ZERO: Int64 = new Int64(0, 0);
 

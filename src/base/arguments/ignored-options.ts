@@ -5,22 +5,30 @@ const WARNINGS_MAX = 1000;
 
 const warned = new Set<string>();
 
-/** What to use instead of another library's option whose meaning is not certain enough to translate it. */
-const ADVICE: ReadonlyMap<string, string> = new Map([
-  ["timeout", "use deadlineMs, in milliseconds"],
-  ["chroot", "append the path to the connect string, or call namespace"],
-  ["namespace", "append the path to the connect string, or call namespace"],
-  ["rejectUnauthorized", "use the TLS option server"],
-  ["upsert", "call put"],
-  ["orSetData", "call put"],
-]);
+/**
+ * What to use instead of another library's option whose meaning is not certain enough to translate it. The first advice
+ * applies whose `option` the call has.
+ */
+const ADVICE: readonly (readonly [name: string, option: string | undefined, advice: string])[] = [
+  ["timeout", "timeoutMs", "use timeoutMs, in milliseconds"],
+  ["timeout", "delayMs", "pass timeoutMs to work to limit the job, or use deadlineMs to limit this call"],
+  ["timeout", "deadlineMs", "use deadlineMs, in milliseconds"],
+  ["delay", "delayMs", "use delayMs, in milliseconds"],
+  ["chroot", undefined, "append the path to the connect string, or call namespace"],
+  ["namespace", undefined, "append the path to the connect string, or call namespace"],
+  ["rejectUnauthorized", "server", "use the TLS option server"],
+  ["rejectUnauthorized", "tls", "use the TLS option server"],
+  ["upsert", undefined, "call put"],
+  ["orSetData", undefined, "call put"],
+];
 
 /** Emits a process warning about an option that has no effect, once for each call and name. */
-export function warnOfIgnored(call: string, name: string, reason: string): void {
+export function warnOfIgnored(call: string, name: string, reason: string, options: readonly string[]): void {
   const key = `${call} ${name}`;
   if (warned.has(key) || warned.size >= WARNINGS_MAX) return;
   warned.add(key);
-  process.emitWarning(`${call} ignores the option ${literal(name)}: ${ADVICE.get(name) ?? reason}`, {
+  const advice = ADVICE.find(([other, option]) => other === name && (!option || options.includes(option)));
+  process.emitWarning(`${call} ignores the option ${literal(name)}: ${advice?.[2] ?? reason}`, {
     code: "MENAGERIE_IGNORED_OPTION",
   });
 }

@@ -106,7 +106,7 @@ export class Options<F extends Fields> extends Schema<Provided<F>> {
     const issue = this.issueOf(picked);
     if (issue !== undefined) throw misuse(call, "", issue);
     if (this.#rejected === "misspellings")
-      for (const [name, reason] of ignored) warnOfIgnored(call, name, reason);
+      for (const [name, reason] of ignored) warnOfIgnored(call, name, reason, this.#names);
     return picked as Provided<F>;
   }
 

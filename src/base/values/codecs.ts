@@ -2,6 +2,7 @@ import { Buffer, isUtf8 } from "node:buffer";
 import { describeValue } from "../arguments/wording.ts";
 import { MisuseError } from "../misuse-error.ts";
 import { InvalidDataError } from "./invalid-data-error.ts";
+import { jsonErrorPlace } from "./json-error.ts";
 import type { SchemaIssue, SchemaResult, StandardSchema } from "./standard-schema.ts";
 
 /** How many of a schema's issues a message quotes. */
@@ -19,11 +20,9 @@ export function decodeJson(path: string, data: Uint8Array | null): unknown {
   const text = decodeText(path, data).replace(/^\uFEFF/, "");
   try {
     return JSON.parse(text);
-  } catch (error) {
-    // The parser's message quotes the data, which may be a secret.
-    const position = /position \d+/.exec((error as Error).message)?.[0];
-    const problem = text === "" ? "the znode is empty" : "the data is not JSON";
-    throw new InvalidDataError(position === undefined ? problem : `${problem} (at ${position})`, path);
+  } catch {
+    if (text === "") throw new InvalidDataError("the znode is empty", path);
+    throw new InvalidDataError(`the data is not JSON (at ${jsonErrorPlace(text)})`, path);
   }
 }
 

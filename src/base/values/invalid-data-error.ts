@@ -1,8 +1,13 @@
 import { ZooKeeperError } from "../misuse-error.ts";
+import { shareIdentity } from "../share-identity.ts";
 import type { SchemaIssue } from "./standard-schema.ts";
 
 /** A znode's data is not UTF-8 or not JSON, or a value does not match its schema. Nothing was written. */
 export class InvalidDataError extends ZooKeeperError {
+  static {
+    shareIdentity(InvalidDataError, "InvalidDataError");
+  }
+
   override readonly name = "InvalidDataError";
   /** The path that the caller passed. */
   readonly path: string;

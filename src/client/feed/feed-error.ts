@@ -1,7 +1,12 @@
+import { shareIdentity } from "../../base/share-identity.ts";
 import { ZooKeeperError } from "../errors.ts";
 
 /** The change feed cannot continue. A new one can resume from the `id` of the last event. */
 export class FeedError extends ZooKeeperError {
+  static {
+    shareIdentity(FeedError, "FeedError");
+  }
+
   override readonly name = "FeedError";
   /**
    * - `NOAUTH`: the ACL of the path does not permit reading it.

@@ -17,6 +17,7 @@ export interface CompareAndSet<T> extends CallOptions {
   /** Computes the new value from the data, which is undefined if the znode is missing. */
   readonly next: (data: Uint8Array | null | undefined) => Promise<{ value: T; text: string }>;
   readonly mayCreate: boolean;
+  readonly parents: boolean | undefined;
   readonly attemptsMax: number;
 }
 
@@ -26,7 +27,7 @@ export interface CompareAndSet<T> extends CallOptions {
  */
 export async function compareAndSet<T>(
   { client, ports, settings }: CallContext,
-  { method, path, next, mayCreate, attemptsMax, deadlineMs, signal, retry }: CompareAndSet<T>,
+  { method, path, next, mayCreate, parents, attemptsMax, deadlineMs, signal, retry }: CompareAndSet<T>,
 ): Promise<{ value: T; stat: Stat }> {
   const { clock, timer, rng } = ports;
   const endMs = clock.now().elapsedMs + (deadlineMs ?? settings.requestDeadlineMs);
@@ -46,7 +47,7 @@ export async function compareAndSet<T>(
     });
     try {
       if (current === undefined)
-        return { value, stat: (await client.create(path, { data: text, ...limits() })).stat };
+        return { value, stat: (await client.create(path, { data: text, parents, ...limits() })).stat };
       return { value, stat: await client.set(path, text, { version: current.stat.version, ...limits() }) };
     } catch (error) {
       const conflicts = current === undefined ? ["NODEEXISTS"] : ["BADVERSION", "NONODE"];

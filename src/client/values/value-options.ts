@@ -1,12 +1,13 @@
-import { anything, integer, options, string } from "../../base/arguments/index.ts";
+import { anything, boolean, integer, lenient, options, string } from "../../base/arguments/index.ts";
 import { type StandardSchema, aStandardSchema as schema } from "../../base/values/standard-schema.ts";
 import { CALL, type CallOptions, WATCHABLE, type WatchableOptions } from "../call-options.ts";
 
 const attemptsMax = integer({ from: 1 }).default(100);
+const parents = lenient(boolean);
 
 export const GET_JSON = options({ schema, ...WATCHABLE.fields });
-export const UPDATE_TEXT = options({ initial: string, attemptsMax, ...CALL.fields });
-export const UPDATE_JSON = options({ schema, initial: anything, attemptsMax, ...CALL.fields });
+export const UPDATE_TEXT = options({ initial: string, parents, attemptsMax, ...CALL.fields });
+export const UPDATE_JSON = options({ schema, initial: anything, parents, attemptsMax, ...CALL.fields });
 
 /** Options for `getJson`. */
 export interface GetJsonOptions<T> extends WatchableOptions {
@@ -18,6 +19,8 @@ export interface GetJsonOptions<T> extends WatchableOptions {
 export interface UpdateOptions<T> extends CallOptions {
   /** The value to start from if the znode is missing or, for JSON, empty. A missing znode is created with `OPEN_ACL`. */
   readonly initial?: T | undefined;
+  /** With `initial`, also creates missing ancestors. Default: false. */
+  readonly parents?: boolean | undefined;
   /** The maximum number of attempts before the call rejects with BADVERSION. Default: 100. */
   readonly attemptsMax?: number | undefined;
 }
