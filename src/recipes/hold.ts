@@ -1,4 +1,5 @@
 import { type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
+import { shareIdentity } from "../base/share-identity.ts";
 import type { Client, ClientState, Int64, Zxid } from "../client/index.ts";
 import { DeletionWatch } from "./internal/deletion-watch.ts";
 import type { OwnedZnode } from "./internal/owned-znode.ts";
@@ -29,6 +30,10 @@ const LOSSES: Partial<Record<ClientState, LossReason>> = {
  * Release the hold with {@link release} or `await using`, even after it was lost, because the znode may still exist.
  */
 export class Hold implements AsyncDisposable {
+  static {
+    shareIdentity(Hold, "Hold");
+  }
+
   /** The path of the ephemeral znode that backs this hold. */
   readonly path: string;
   /**
@@ -61,7 +66,7 @@ export class Hold implements AsyncDisposable {
     this.#client = client;
     this.#owner = znode.stat.ephemeralOwner;
     this.#options = options;
-    this.#deletion = new DeletionWatch(client, znode, () => this.#deleted());
+    this.#deletion = new DeletionWatch(client, znode, (reason) => this.#watchEnded(reason));
     this.#removeListener = client.on("state", (state) => this.#stateChanged(state));
     this.#probe();
   }
@@ -157,10 +162,10 @@ export class Hold implements AsyncDisposable {
     this.#deletion.stop();
   }
 
-  #deleted(): void {
+  #watchEnded(reason: LossReason): void {
     // The end of the session deletes the znode too, and is the more precise reason.
     this.#probe();
-    this.lose("deleted");
+    this.lose(reason);
   }
 
   #probe(): void {

@@ -28,7 +28,7 @@ export {
   type LeaderSelectorRunOptions,
 } from "./leader-selector.ts";
 export { Lease, type LeaseOptions, MultiLease, type MultiLeaseOptions } from "./lease.ts";
-export { LiveConfig, type LiveConfigOptions, liveConfig } from "./live-config.ts";
+export { type ConfigSource, LiveConfig, type LiveConfigOptions, liveConfig } from "./live-config.ts";
 export { type AcquireOptions, Lock, type LockOptions } from "./lock.ts";
 export { LockingQueue, type LockingQueuePutOptions } from "./locking-queue.ts";
 export { type LossReason, LostError } from "./lost-error.ts";

@@ -55,12 +55,14 @@ export class LeaderLatch implements AsyncDisposable {
 
   constructor(client: Client, path: string, options: LeaderLatchOptions = {}) {
     checkClientAndPath("LeaderLatch", client, path);
-    const { id = crypto.randomUUID(), onSuspended } = LEADER_LATCH.read(options, "LeaderLatch");
+    const { id = crypto.randomUUID(), onSuspended, onError } = LEADER_LATCH.read(options, "LeaderLatch");
     this.path = path;
     this.id = id;
     this.#options = options;
     this.#campaign = new Campaign(client, path, {
       onSuspended,
+      onError,
+      isAwaited: () => this.#waiters.isAwaited,
       id,
       rules: {
         layout: "curator",

@@ -53,7 +53,12 @@ export class LeaderSelector implements AsyncDisposable {
     const { id = crypto.randomUUID(), layout, onSuspended } = LEADER_SELECTOR.read(options, "LeaderSelector");
     this.path = path;
     this.id = id;
-    this.#campaign = new Campaign(client, path, { onSuspended, id, rules: exclusiveRules(layout) });
+    this.#campaign = new Campaign(client, path, {
+      onSuspended,
+      id,
+      isAwaited: () => true,
+      rules: exclusiveRules(layout),
+    });
   }
 
   /** True while the callback is running and leadership has not been lost. */

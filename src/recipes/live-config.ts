@@ -1,16 +1,29 @@
 import { Buffer } from "node:buffer";
-import { aFunction, anything, options } from "../base/arguments/index.ts";
+import { resolve } from "node:path";
+import { aFunction, anything, lenient, oneOf, options, string } from "../base/arguments/index.ts";
 import { Emitter } from "../base/emitter.ts";
-import { type Client, InvalidDataError } from "../client/index.ts";
+import { type Client, DeadlineError, InvalidDataError } from "../client/index.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
+import { readCacheFile, writeCacheFile } from "./internal/cache-file.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { type ErrorOptions, report } from "./internal/report.ts";
+import { Denials } from "./internal/denials.ts";
+import { report } from "./internal/report.ts";
 import { VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
 import { NodeCache } from "./node-cache.ts";
+
+/** How long a start waits for the znode if the cache file has a value. */
+const START_WAIT_MS = 2000;
 
 export const LIVE_CONFIG = options({
   /** The value while the znode is missing or empty, or until it first has a valid value. It is not stored. */
   default: anything,
+  /** A local file that keeps the last valid value, for a start while the znode is invalid, missing or unreachable. */
+  cacheFile: lenient(string),
+  /**
+   * What to do at the start if the znode is invalid and `cacheFile` has no value: use the "default", or "reject".
+   * Default: "default".
+   */
+  onInvalid: lenient(oneOf("default", "reject").defaultText('"default"')),
   ...VALUES.fields,
   ...WAIT.fields,
 });
@@ -19,11 +32,27 @@ export const LIVE_CONFIG = options({
 export interface LiveConfigOptions<T> extends ValueOptions<T>, WaitOptions {
   /** The value while the znode is missing or empty, or until it first has a valid value. It is not stored. */
   readonly default?: T | undefined;
+  /** A local file that keeps the last valid value, for a start while the znode is invalid, missing or unreachable. */
+  readonly cacheFile?: string | undefined;
+  /**
+   * What to do at the start if the znode is invalid and `cacheFile` has no value: use the "default", or "reject".
+   * Default: "default".
+   */
+  readonly onInvalid?: "default" | "reject" | undefined;
 }
+
+/** Where a configuration's value came from. */
+export type ConfigSource = "znode" | "file" | "default";
+
+const FALLBACKS: Readonly<Record<ConfigSource, string>> = {
+  znode: "the configuration keeps its last valid value",
+  file: "the configuration uses the value of its cache file",
+  default: "the configuration uses its default",
+};
 
 /**
  * Follows a znode's value, which is JSON unless there is a `codec`. Resolves once the first value is known.
- * @throws InvalidDataError if there is no `default` and the znode is missing, empty or invalid
+ * @throws InvalidDataError if the znode is missing, empty or invalid, and neither `cacheFile` nor `default` applies
  * @example
  * ```ts
  * const config = await liveConfig(zk, "/config/shop", { default: { pool: 10 } });
@@ -37,13 +66,7 @@ export async function liveConfig<T = unknown>(
 ): Promise<LiveConfig<T>> {
   checkClientAndPath("liveConfig", client, path);
   const provided = LIVE_CONFIG.validate(options, "liveConfig");
-  const config = new LiveConfig<T>(
-    client,
-    path,
-    new ValueFormat(provided),
-    provided.default as T | undefined,
-    provided,
-  );
+  const config = new LiveConfig<T>(client, path, { ...provided } as LiveConfigOptions<T>);
   try {
     await config.load(new Deadline(`reading the configuration ${path}`, provided));
     return config;
@@ -57,50 +80,90 @@ export async function liveConfig<T = unknown>(
 export class LiveConfig<T> implements AsyncDisposable {
   /** The path of the znode. */
   readonly path: string;
-  readonly #cache: NodeCache;
+  readonly #client: Client;
+  #cache: NodeCache;
   readonly #format: ValueFormat<T>;
-  readonly #default: T | undefined;
-  readonly #options: ErrorOptions;
+  readonly #file: string | undefined;
+  readonly #options: LiveConfigOptions<T>;
+  readonly #closed = new AbortController();
   readonly #changes = new Emitter<readonly [value: T, previous: T]>();
   /** The value and the data that it came from, which is empty for the default. */
-  #current: { readonly value: T; readonly data: Uint8Array } | undefined;
+  #current: { readonly value: T; readonly data: Uint8Array; readonly source: ConfigSource } | undefined;
   #error: InvalidDataError | undefined;
   /** Values are decoded one after the other, because a schema may be asynchronous. */
   #work: Promise<void> = Promise.resolve();
+  #saved: Promise<void> | undefined;
 
   /** @internal */
-  constructor(
-    client: Client,
-    path: string,
-    format: ValueFormat<T>,
-    fallback: T | undefined,
-    options: ErrorOptions,
-  ) {
+  constructor(client: Client, path: string, options: LiveConfigOptions<T>) {
     this.path = path;
+    this.#client = client;
     this.#cache = new NodeCache(client, path);
-    this.#format = format;
-    this.#default = fallback;
+    this.#format = new ValueFormat(options);
+    this.#file = options.cacheFile ? resolve(options.cacheFile) : undefined;
     this.#options = options;
-    if (fallback !== undefined) this.#current = { value: fallback, data: NO_DATA };
   }
 
   /** @internal */
   async load(deadline: Deadline): Promise<void> {
+    if (this.#file !== undefined) await deadline.until(this.#readFile(this.#file));
+    if (this.#current === undefined) {
+      await this.#follow(deadline);
+      if (this.#current === undefined) throw this.#error;
+      return;
+    }
+    const what = `reading the configuration ${this.path}`;
+    const { signal, deadlineMs } = deadline.options;
+    const untilClosed = new Deadline(what, { signal: this.#closed.signal });
+    const following = new Denials(what, this.#options).retry(() => this.#follow(untilClosed), untilClosed);
+    following.catch(() => {});
+    try {
+      await new Deadline(what, { signal, deadlineMs: Math.min(deadlineMs!, START_WAIT_MS) }).until(following);
+    } catch (error) {
+      if (!(error instanceof DeadlineError)) throw error;
+      const cause = new DeadlineError(`${this.path} cannot be read yet`, "not-applied");
+      if (this.source === "file") report(FALLBACKS.file, cause, this.#options);
+      following.catch((error) => this.#reportOutdated(error));
+    }
+  }
+
+  async #readFile(file: string): Promise<void> {
+    try {
+      const data = await readCacheFile(file);
+      if (data !== undefined)
+        this.#current = { value: await this.#format.decode(file, data), data, source: "file" };
+    } catch (error) {
+      report("the configuration ignores its cache file", error, this.#options);
+    }
+  }
+
+  async #follow(deadline: Deadline): Promise<void> {
+    // A cache whose start was denied cannot be started again.
+    void this.#cache.close();
+    this.#cache = new NodeCache(this.#client, this.path);
     await this.#cache.start(deadline.options);
-    const follow = (data: Uint8Array | null | undefined): Promise<void> =>
+    const apply = (data: Uint8Array | null | undefined): Promise<void> =>
       (this.#work = this.#work.then(() => this.#apply(data ?? NO_DATA)));
     this.#cache.on((event) => {
-      if (event.type === "failed")
-        report(`the configuration ${this.path} may be outdated`, event.error, this.#options);
-      else if (event.type !== "repaired") void follow("node" in event ? event.node.data : undefined);
+      if (event.type === "failed") this.#reportOutdated(event.error);
+      else if (event.type !== "repaired") void apply("node" in event ? event.node.data : undefined);
     });
-    await deadline.until(follow(this.#cache.current?.data));
-    if (this.#current === undefined) throw this.#error;
+    await deadline.until(apply(this.#cache.current?.data));
+  }
+
+  #reportOutdated(error: unknown): void {
+    if (!this.#closed.signal.aborted)
+      report(`the configuration ${this.path} may be outdated`, error, this.#options);
   }
 
   /** The latest valid value, or the default. */
   get value(): T {
     return this.#current!.value;
+  }
+
+  /** Where `value` came from: the "znode", the cache "file" or the "default". */
+  get source(): ConfigSource {
+    return this.#current!.source;
   }
 
   /** Why the znode's current data is not in use, or undefined if it is. */
@@ -121,8 +184,9 @@ export class LiveConfig<T> implements AsyncDisposable {
   }
 
   /** Stops following the znode. The value stays readable. */
-  close(): Promise<void> {
-    return this.#cache.close();
+  async close(): Promise<void> {
+    this.#closed.abort();
+    await Promise.all([this.#cache.close(), this.#saved]);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -131,22 +195,40 @@ export class LiveConfig<T> implements AsyncDisposable {
 
   async #apply(data: Uint8Array): Promise<void> {
     const before = this.#current;
-    try {
-      if (before === undefined || Buffer.compare(before.data, data) !== 0) {
-        const value = data.length === 0 ? this.#fallback() : await this.#format.decode(this.path, data);
-        this.#current = { value, data };
-        if (before !== undefined) this.#changes.emit([value, before.value]);
-      }
+    const source = data.length === 0 ? "default" : "znode";
+    if (before !== undefined && Buffer.compare(before.data, data) === 0) {
+      this.#current = { ...before, source };
       this.#error = undefined;
+      return;
+    }
+    try {
+      const value =
+        source === "default" ? this.#valueIfMissing() : await this.#format.decode(this.path, data);
+      this.#current = { value, data, source };
+      this.#error = undefined;
+      if (before !== undefined) this.#changes.emit([value, before.value]);
     } catch (error) {
       this.#error = error as InvalidDataError;
-      if (before !== undefined) report("the configuration keeps its last valid value", error, this.#options);
+      const { default: value, onInvalid } = this.#options;
+      if (value !== undefined && onInvalid !== "reject")
+        this.#current ??= { value, data: NO_DATA, source: "default" };
+      if (this.#current !== undefined) report(FALLBACKS[this.source], error, this.#options);
+      return;
     }
+    if (this.#file === undefined || source === "default" || this.#closed.signal.aborted) return;
+    this.#saved = writeCacheFile(this.#file, data).catch((error) =>
+      report(`the cache file of ${this.path} is outdated`, error, this.#options),
+    );
+    await this.#saved;
   }
 
-  #fallback(): T {
-    if (this.#default !== undefined) return this.#default;
-    throw new InvalidDataError(`${this.path} is missing or empty, and there is no default`, this.path);
+  #valueIfMissing(): T {
+    const missing = `${this.path} is missing or empty`;
+    // An ensemble that has lost its data is one of the faults that the file protects against.
+    if (this.#file !== undefined && this.#current !== undefined)
+      throw new InvalidDataError(missing, this.path);
+    if (this.#options.default !== undefined) return this.#options.default;
+    throw new InvalidDataError(`${missing}, and there is no default`, this.path);
   }
 }
 

@@ -1,9 +1,10 @@
+import { shareIdentity } from "../base/share-identity.ts";
 import { ZooKeeperError } from "../client/index.ts";
 
 /**
  * Why a hold was lost, or may have been:
  *
- * - `suspended`: the connection broke, and the session may or may not be alive.
+ * - `suspended`: the connection broke, and the session may or may not be alive. Or a rule denies watching the znode.
  * - `expired`: the session has expired.
  * - `deleted`: another client deleted the znode.
  * - `closed`: the client or the leader latch was closed.
@@ -12,6 +13,10 @@ export type LossReason = "suspended" | "expired" | "deleted" | "closed";
 
 /** A lock, leadership or lease was lost while it was held. This error is the abort reason of the hold's `signal`. */
 export class LostError extends ZooKeeperError {
+  static {
+    shareIdentity(LostError, "LostError");
+  }
+
   override readonly name = "LostError";
   /** The cause of the loss. */
   readonly reason: LossReason;
@@ -26,7 +31,7 @@ export class LostError extends ZooKeeperError {
 }
 
 const TEXTS: Readonly<Record<LossReason, string>> = {
-  suspended: "the connection broke, and another client may acquire it before this one notices",
+  suspended: "the connection broke or is blocked, and another client may acquire it before this one notices",
   expired: "the session has expired",
   deleted: "somebody deleted the znode",
   closed: "the client or the recipe was closed",

@@ -1,9 +1,10 @@
 import { type Complete, type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
-import { type Client, type Data, MisuseError, type Stat } from "../client/index.ts";
+import { type Client, type Data, type Int64, MisuseError, type Stat } from "../client/index.ts";
 import { aclEntries, znodeData } from "../protocol/argument-schemas.ts";
 import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import { checkClientAndPath, ownData } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { Denials, isDenied } from "./internal/denials.ts";
 import { ERRORS } from "./internal/report.ts";
 import {
   BUSY_PAUSE_MS,
@@ -58,6 +59,8 @@ export class PersistentNode implements AsyncDisposable {
   #running: Promise<void> | undefined;
   #exists = false;
   #mayExist = false;
+  /** The `ephemeralOwner` of the znode when it last existed. */
+  #owner: Int64 | undefined;
 
   constructor(client: Client, path: string, options: PersistentNodeOptions = {}) {
     checkClientAndPath("PersistentNode", client, path);
@@ -124,15 +127,20 @@ export class PersistentNode implements AsyncDisposable {
 
   async #run(): Promise<void> {
     const stop = this.#wakeup.notifyOnEnd(this.#client);
+    const denials = new Denials(`maintaining ${this.path}`, this.#options);
     try {
       while (!this.#stop.signal.aborted) {
         try {
           this.#exists = await this.#ensure();
+          denials.reset();
           if (this.#exists) this.#waiters.notify();
           await this.#wakeup.wait(this.#deadline);
         } catch (error) {
-          if (!isSessionExpired(error) && !isTransient(error)) throw error;
+          // Until the znode has existed, a denial is the result of `start`.
+          const isPaused = isDenied(error) && this.#owner !== undefined;
+          if (!isPaused && !isSessionExpired(error) && !isTransient(error)) throw error;
           this.#exists = false;
+          if (isPaused) await denials.pause(error, this.#deadline);
           if (isTransient(error)) await this.#deadline.pause(BUSY_PAUSE_MS);
           await this.#deadline.until(this.#client.when("connected"));
         }
@@ -153,6 +161,7 @@ export class PersistentNode implements AsyncDisposable {
       const stat = await this.#probe();
       if (stat !== null && this.#isKept(stat)) {
         this.#mayExist = true;
+        this.#owner = stat.ephemeralOwner;
         return true;
       }
       if (stat !== null && this.#options.onForeign !== "replace") return false;
@@ -186,8 +195,11 @@ export class PersistentNode implements AsyncDisposable {
       );
       if (stat !== null) await deleteEphemeral(this.#client, this.path, stat.ephemeralOwner);
     } catch (error) {
+      // A rule that denies the read permits the deletion only if the znode is ours.
+      if (isDenied(error) && this.#owner !== undefined)
+        await deleteEphemeral(this.#client, this.path, this.#owner);
       // If the session has ended, the server deletes the znode.
-      if (!isSessionExpired(error) && !isEnded(error)) throw error;
+      else if (!isSessionExpired(error) && !isEnded(error)) throw error;
     }
   }
 }

@@ -16,7 +16,8 @@ import { childOf } from "../protocol/path.ts";
 import type { Hold } from "./hold.ts";
 import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
-import { ERRORS } from "./internal/report.ts";
+import { Denials, isDenied } from "./internal/denials.ts";
+import { ERRORS, report } from "./internal/report.ts";
 import { BUSY_PAUSE_MS, isSessionExpired, isTransient, retry } from "./internal/retry.ts";
 import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
 import { Waiters } from "./internal/waiters.ts";
@@ -111,7 +112,8 @@ export class SetPartitioner implements AsyncDisposable {
     this.#party = new Party(client, this.#partyPath, {
       identifier: this.identifier,
       kind: "shallow",
-      onError: (error) => this.#fail(error),
+      onError: (error) =>
+        isDenied(error) ? report(`rejoining ${path}`, error, this.#options) : this.#fail(error),
     });
   }
 
@@ -161,7 +163,9 @@ export class SetPartitioner implements AsyncDisposable {
 
   async #run(): Promise<void> {
     const deadline = new Deadline(`partitioning ${this.path}`, { signal: this.#stop.signal });
-    await ensurePersistent(this.#client, this.#partyPath, deadline);
+    const denials = new Denials(`partitioning ${this.path}`, this.#options);
+    const prepare = () => ensurePersistent(this.#client, this.#partyPath, deadline);
+    await denials.retry(prepare, deadline, () => this.#waiters.isAwaited);
     await this.#party.join(deadline.options);
     // Wake up on every state change, not only on final ones: a suspended connection also invalidates the partition.
     const off = this.#client.on("state", () => this.#changed.notify());
@@ -169,7 +173,7 @@ export class SetPartitioner implements AsyncDisposable {
     try {
       while (!this.#stop.signal.aborted) {
         try {
-          await this.#round(deadline);
+          await denials.retry(() => this.#round(deadline), deadline);
         } catch (error) {
           if (isTransient(error)) await deadline.pause(BUSY_PAUSE_MS);
           else if (!isSessionExpired(error)) throw error;

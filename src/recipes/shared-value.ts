@@ -8,15 +8,16 @@ import {
   type Stat,
   type Watch,
   ZooKeeperError,
-  type Zxid,
 } from "../client/index.ts";
 import { version, znodeData } from "../protocol/argument-schemas.ts";
 import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import type { ValueCodec } from "./codecs.ts";
 import { checkClientAndPath, ownData } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { Denials } from "./internal/denials.ts";
 import { ERRORS, type ErrorOptions, report } from "./internal/report.ts";
 import { isInterrupted, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./internal/retry.ts";
+import { isSameWrite } from "./internal/same-write.ts";
 import { aCodec, VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
 import { readIfExists, readStat } from "./internal/znode-calls.ts";
 
@@ -138,11 +139,11 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     const provided = {
       onError: ERRORS.validate(options, "SharedValue.watch").onError ?? this.#errors.onError,
     };
-    let seen: Zxid | undefined;
+    let seen: Stat | undefined;
     const probe = async (): Promise<void> => {
       const { data, stat } = await this.#load(new Deadline(`watching ${this.path}`));
-      if (stat.mzxid === seen || watch.isClosed) return;
-      seen = stat.mzxid;
+      if (isSameWrite(stat, seen) || watch.isClosed) return;
+      seen = stat;
       const value = await this.#decoded(data, stat);
       queueMicrotask(() => listener(value));
     };
@@ -160,7 +161,11 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
       isRequested = true;
       const again = (): Promise<void> => {
         isRequested = false;
-        return watch.isClosed ? Promise.resolve() : probe();
+        const what = `watching ${this.path}`;
+        return new Denials(what, provided).retry(
+          async () => (watch.isClosed ? undefined : probe()),
+          new Deadline(what),
+        );
       };
       work = work.then(again, again);
       work.catch((error) => report(`watching ${this.path}`, error, provided));

@@ -7,10 +7,12 @@ import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import type { CachedNode, CacheEvent, NodeOf, TypedNode } from "./cached-node.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
-import { startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { Denials, isDenied } from "./internal/denials.ts";
 import { DECODE_WITH, typedNode } from "./internal/node-decoder.ts";
 import type { ErrorOptions } from "./internal/report.ts";
 import { retryAcrossSessions } from "./internal/retry.ts";
+import { isSameWrite } from "./internal/same-write.ts";
 import { OPTIONAL_VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
 import { mapCalls } from "./internal/znode-calls.ts";
 
@@ -54,6 +56,10 @@ export class TreeCache<T = never> implements AsyncDisposable {
   /** How znodes are decoded, and from which level on. Undefined if the cache holds only bytes. */
   #decoding: { readonly format: Pick<ValueFormat<T>, "decode">; readonly fromDepth: number } | undefined;
   #watch: Watch | undefined;
+  readonly #closed = new AbortController();
+  /** The refreshes and repairs that were denied, each under a key that identifies it. */
+  readonly #denied = new Map<string, () => Promise<void>>();
+  #retrying: Promise<void> | undefined;
   #isClosed = false;
   /** Refreshes happen one after the other, in the order of the events. */
   #work: Promise<void> = Promise.resolve();
@@ -142,6 +148,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
   /** Stops watching. The cached data stays readable but is no longer updated. */
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#closed.abort();
     await this.#watch?.close();
   }
 
@@ -150,17 +157,42 @@ export class TreeCache<T = never> implements AsyncDisposable {
   }
 
   #onEvent(event: WatchEvent | GapEvent): void {
-    if (event.type === "gap") this.#queue(() => this.#repair());
+    if (event.type === "gap") this.#queue("repair", () => this.#repair());
     else if (event.type !== "childrenChanged" && this.#depthOf(event.path) <= this.#depth)
-      this.#queue(() => this.#refresh(event.path));
+      this.#queue(event.path, () => this.#refresh(event.path));
   }
 
-  #queue(work: () => Promise<void>): void {
-    this.#work = this.#work
-      .then(() => (this.#isClosed ? undefined : work()))
-      .catch((error) => {
-        if (!this.#isClosed) this.#events.emit({ type: "failed", error });
-      });
+  #queue(key: string, work: () => Promise<void>): void {
+    this.#work = this.#work.then(async () => {
+      try {
+        if (!this.#isClosed) await work();
+        this.#denied.delete(key);
+      } catch (error) {
+        if (this.#isClosed || (isDenied(error) && this.#denied.has(key))) return;
+        this.#events.emit({ type: "failed", error });
+        if (!isDenied(error)) this.#denied.delete(key);
+        else {
+          this.#denied.set(key, work);
+          // It rejects only when the cache is closed.
+          this.#retrying ??= this.#retryDenied(error).catch(() => {});
+        }
+      }
+    });
+  }
+
+  /** Retries in turn and pauses after each denial, so that znodes which stay unreadable cost little and delay no others. */
+  async #retryDenied(error: unknown): Promise<void> {
+    const deadline = new Deadline(`caching ${this.path}`, { signal: this.#closed.signal });
+    // The `failed` event has reported the error.
+    const denials = new Denials(`caching ${this.path}`, { onError() {} });
+    while (this.#denied.size > 0) {
+      for (const [key, work] of this.#denied) {
+        this.#queue(key, work);
+        await this.#work;
+        if (this.#denied.has(key)) await denials.pause(error, deadline);
+      }
+    }
+    this.#retrying = undefined;
   }
 
   #depthOf(path: string): number {
@@ -260,14 +292,22 @@ export class TreeCache<T = never> implements AsyncDisposable {
         this.#forget(node.path);
         return;
       }
-      const isSameNode = stat.czxid === node.stat.czxid;
-      if (stat.mzxid !== node.stat.mzxid || !isSameNode) {
+      const isSameNode = stat.czxid === node.stat.czxid && stat.ctime === node.stat.ctime;
+      if (!isSameWrite(stat, node.stat) || !isSameNode) {
         read++;
         await this.#refresh(node.path);
       } else this.#keep({ ...node, stat });
-      if (stat.pzxid !== node.stat.pzxid || !isSameNode) read += await this.#adopt(node.path);
+      if (stat.pzxid !== node.stat.pzxid || !isSameNode)
+        read += await this.#adopt(node.path);
     };
-    await mapCalls(before, repair);
+    const defer = (node: CachedNode, error: unknown): void => {
+      if (!isDenied(error)) throw error;
+      this.#queue(`repair ${node.path}`, () => repair(node));
+    };
+    // While the root is denied, the whole repair waits. Any other znode is retried alone.
+    const root = this.#nodes.get(this.path);
+    if (root !== undefined) await repair(root).catch((error) => (error.path === this.path ? Promise.reject(error) : defer(root, error)));
+    await mapCalls(before.filter((node) => node !== root), (node) => repair(node).catch((error) => defer(node, error)));
     if (before.length === 0) await this.#walk(this.path, 0);
     this.#events.emit({ type: "repaired", read, kept: before.length - Math.min(read, before.length) });
   }
@@ -297,7 +337,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
     this.#nodes.set(node.path, node);
     if (!isObserved) return;
     if (before === undefined) this.#events.emit({ type: "added", node });
-    else if (before.stat.mzxid !== node.stat.mzxid) this.#events.emit({ type: "changed", node, before });
+    else if (!isSameWrite(before.stat, node.stat)) this.#events.emit({ type: "changed", node, before });
   }
 
   #forget(path: string): void {

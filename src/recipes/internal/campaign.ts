@@ -2,10 +2,14 @@ import type { Client } from "../../client/index.ts";
 import { Hold, type HoldOptions } from "../hold.ts";
 import { Contention, type ContentionRules, PositionLostError } from "./contention.ts";
 import { Deadline } from "./deadline.ts";
+import { Denials, isDenied } from "./denials.ts";
 import type { OwnedZnode } from "./owned-znode.ts";
+import type { ErrorOptions } from "./report.ts";
 import { BUSY_PAUSE_MS, isSession, isSessionExpired, isTransient, retry } from "./retry.ts";
 
-export interface CampaignOptions extends HoldOptions {
+export interface CampaignOptions extends HoldOptions, ErrorOptions {
+  /** Whether a call is waiting for leadership. It gets the error if the first attempt to join is denied. */
+  readonly isAwaited: () => boolean;
   readonly id: string;
   readonly rules: ContentionRules;
 }
@@ -67,6 +71,7 @@ export class Campaign {
 
   /** Waits until this process is elected. Reuses the previous term's znode if it is still in the queue. */
   async #elected(before: OwnedZnode | undefined, deadline: Deadline): Promise<OwnedZnode> {
+    const denials = new Denials(`the election ${this.#base}`, this.#options);
     for (;;) {
       try {
         await deadline.until(connectedAgain(this.#client));
@@ -76,7 +81,9 @@ export class Campaign {
       } catch (error) {
         if (error instanceof CampaignEndedError) throw error.cause;
         if (this.isStopped) throw error;
-        if (isTransient(error)) await deadline.pause(BUSY_PAUSE_MS);
+        const retriesDenial = this.#contention.hasJoined || !this.#options.isAwaited();
+        if (isDenied(error) && retriesDenial) await denials.pause(error, deadline);
+        else if (isTransient(error)) await deadline.pause(BUSY_PAUSE_MS);
         else if (isSessionExpired(error) || error instanceof PositionLostError) before = undefined;
         else throw error;
       }

@@ -40,6 +40,8 @@ export class Contention {
   readonly #base: string;
   readonly #rules: ContentionRules;
   readonly #data: Data;
+  /** Whether this object has ever joined the queue. */
+  hasJoined = false;
 
   constructor(client: Client, base: string, rules: ContentionRules, data: Data) {
     this.#client = client;
@@ -90,6 +92,7 @@ export class Contention {
     const parentMode = layout === "kazoo" ? "persistent" : "container";
     const options = { prefix, mode: "ephemeral-sequential", data: this.#data, parentMode } as const;
     const place = await createOwned(this.#client, this.#base, options, deadline);
+    this.hasJoined = true;
     if (!isEndSuffix(place.name.slice(prefix.length))) return place;
     await deadline.until(this.leave(place));
     throw sequenceEndError(this.#base);

@@ -1,4 +1,4 @@
-import type { Client } from "../../client/index.ts";
+import type { Client, WatchEvent } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import type { OwnedZnode } from "./owned-znode.ts";
 import { retry } from "./retry.ts";
@@ -6,18 +6,20 @@ import { retry } from "./retry.ts";
 /** A watch costs a request and an event. Holds that are released within this time do without one. */
 const START_DELAY_MS = 10;
 
+type Loss = "deleted" | "suspended";
+
 /** Reports that a znode was deleted, or replaced by another with the same name, even before the watch started. */
 export class DeletionWatch {
   readonly #client: Client;
   readonly #znode: OwnedZnode;
-  readonly #onDeleted: () => void;
+  readonly #onLost: (reason: Loss) => void;
   readonly #timer: ReturnType<typeof setTimeout>;
   #state: "waiting" | "watching" | "stopped" = "waiting";
 
-  constructor(client: Client, znode: OwnedZnode, onDeleted: () => void) {
+  constructor(client: Client, znode: OwnedZnode, onLost: (reason: Loss) => void) {
     this.#client = client;
     this.#znode = znode;
-    this.#onDeleted = onDeleted;
+    this.#onLost = onLost;
     this.#timer = setTimeout(() => this.start(), START_DELAY_MS);
     // A fake timer may be a number.
     this.#timer.unref?.();
@@ -38,24 +40,26 @@ export class DeletionWatch {
   }
 
   /** Reads the znode even after a deletion event, because the end of the session causes that event too. */
-  readonly #check = (): void => {
-    void this.#isGone().then((isGone) => {
-      if (isGone && this.#state === "watching") this.#onDeleted();
+  readonly #check = (event?: WatchEvent): void => {
+    void this.#loss(event).then((loss) => {
+      if (loss !== undefined && this.#state === "watching") this.#onLost(loss);
     });
   };
 
-  async #isGone(): Promise<boolean> {
+  async #loss(event: WatchEvent | undefined): Promise<Loss | undefined> {
     const { path, stat } = this.#znode;
     // `exists` would leave a watch on a name that is never created again.
     const options = { watch: this.#check, deadlineMs: Number.POSITIVE_INFINITY };
     try {
       return await retry(async () => {
-        if (this.#state !== "watching") return false;
-        return (await this.#client.get(path, options)).stat.czxid !== stat.czxid;
+        if (this.#state !== "watching") return undefined;
+        return (await this.#client.get(path, options)).stat.czxid === stat.czxid ? undefined : "deleted";
       });
     } catch (error) {
+      // Without a watch, the holder would not notice a later deletion.
+      if (isCode(error, "NOAUTH")) return event?.type === "deleted" ? "deleted" : "suspended";
       // The holder learns of the end of the session or the client from the client's state.
-      return isCode(error, "NONODE");
+      return isCode(error, "NONODE") ? "deleted" : undefined;
     }
   }
 }

@@ -1,6 +1,7 @@
 import type { InvalidDataError } from "../../client/index.ts";
 import type { CachedNode, TypedNode } from "../cached-node.ts";
 import { type ErrorOptions, report } from "./report.ts";
+import { isSameWrite } from "./same-write.ts";
 import type { ValueFormat } from "./value-format.ts";
 
 /** Names the method with which recipes that are built on a `TreeCache` choose how it decodes znodes. */
@@ -13,7 +14,7 @@ export async function typedNode<T>(
   format: Pick<ValueFormat<T>, "decode">,
   options: ErrorOptions,
 ): Promise<TypedNode<T>> {
-  if (before?.stat.mzxid === node.stat.mzxid) return { ...before, ...node };
+  if (before !== undefined && isSameWrite(before.stat, node.stat)) return { ...before, ...node };
   // Parents that were created on the way have no data.
   if (!node.data?.length) return { ...node, value: undefined, error: undefined };
   try {

@@ -9,6 +9,7 @@ import {
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
 import { Deadline } from "./deadline.ts";
+import { Denials } from "./denials.ts";
 import { deleteEphemeral, deleteOnce, isConnectionLost, isEnded, isSessionExpired, retry } from "./retry.ts";
 import { ensureContainer, ensurePersistent, mapCalls } from "./znode-calls.ts";
 import { textOf } from "./znode-path.ts";
@@ -46,6 +47,7 @@ export async function createOwned(
   const { prefix, parentMode, mode, data, acl } = options;
   const ensureParent = parentMode === "persistent" ? ensurePersistent : ensureContainer;
   const path = childOf(parent, prefix);
+  let wasReplyLost = false;
   try {
     for (;;) {
       try {
@@ -54,13 +56,15 @@ export async function createOwned(
       } catch (error) {
         if (isCode(error, "NONODE")) await ensureParent(client, parent, deadline);
         else if (!isConnectionLost(error) && !isCode(error, "NODEEXISTS")) throw error;
+        else wasReplyLost = true;
       }
       const found = await findOwned(client, parent, prefix, deadline);
       if (found !== undefined) return found;
     }
   } catch (error) {
     const mayExist = !isSessionExpired(error) && !isEnded(error) && error instanceof ZooKeeperError;
-    if (mayExist) void abandon(client, parent, prefix).catch(() => {});
+    if (mayExist && (wasReplyLost || error.outcome === "unknown"))
+      cleanUp(path, () => abandon(client, parent, prefix));
     throw error;
   }
 }
@@ -116,7 +120,7 @@ export async function tryCreateOwned(
     }
   } catch (error) {
     if (wasReplyLost || (error instanceof ZooKeeperError && error.outcome === "unknown"))
-      void abandonClaim(client, path, id);
+      cleanUp(path, () => abandonClaim(client, path, id));
     throw error;
   }
 }
@@ -134,12 +138,14 @@ async function readOwned(
 
 /** Cleans up after a claim with an unknown outcome, whose znode would otherwise remain until the session ends. */
 async function abandonClaim(client: Client, path: string, id: string): Promise<void> {
-  try {
-    const deadline = new Deadline(`giving ${path} back`);
-    await retry(() => client.sync(path, deadline.options));
-    const znode = await readOwned(client, path, id, deadline);
-    if (znode !== undefined) await deleteEphemeral(client, path, znode.stat.ephemeralOwner);
-  } catch {
-    // If the cleanup fails, the znode is still deleted when the session ends.
-  }
+  const deadline = new Deadline(`giving ${path} back`);
+  await retry(() => client.sync(path, deadline.options));
+  const znode = await readOwned(client, path, id, deadline);
+  if (znode !== undefined) await deleteEphemeral(client, path, znode.stat.ephemeralOwner);
+}
+
+/** Runs a cleanup in the background. If it fails, an ephemeral znode is still deleted when the session ends. */
+function cleanUp(path: string, work: () => Promise<void>): void {
+  const what = `removing ${path}`;
+  new Denials(what, {}).retry(work, new Deadline(what)).catch(() => {});
 }

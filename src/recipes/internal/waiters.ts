@@ -6,6 +6,10 @@ export class Waiters {
   readonly #waiting = new Set<() => void>();
   #failure: { readonly error: unknown } | undefined;
 
+  get isAwaited(): boolean {
+    return this.#waiting.size > 0;
+  }
+
   get hasFailed(): boolean {
     return this.#failure !== undefined;
   }
