@@ -1,4 +1,5 @@
 import { setFlagsFromString } from "node:v8";
+import { allowForcedCollections } from "../server/memory/garbage-collector.ts";
 
 /** The V8 flags of every server. They change only heuristics; docs/internals/decisions/0031 has their gains. */
 export const SERVER_FLAGS: readonly string[] = [
@@ -9,9 +10,10 @@ export const SERVER_FLAGS: readonly string[] = [
   "--no-allocation-site-pretenuring",
 ];
 
-/** Sets the flags of a server, for the rest of this process. */
+/** Sets the flags of a server and lets it collect garbage, for the rest of this process. */
 export function tuneV8(): void {
   for (const flag of SERVER_FLAGS) setFlagsFromString(flag);
+  allowForcedCollections();
 }
 
 /**

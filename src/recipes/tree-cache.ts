@@ -297,8 +297,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
         read++;
         await this.#refresh(node.path);
       } else this.#keep({ ...node, stat });
-      if (stat.pzxid !== node.stat.pzxid || !isSameNode)
-        read += await this.#adopt(node.path);
+      if (stat.pzxid !== node.stat.pzxid || !isSameNode) read += await this.#adopt(node.path);
     };
     const defer = (node: CachedNode, error: unknown): void => {
       if (!isDenied(error)) throw error;
@@ -306,8 +305,14 @@ export class TreeCache<T = never> implements AsyncDisposable {
     };
     // While the root is denied, the whole repair waits. Any other znode is retried alone.
     const root = this.#nodes.get(this.path);
-    if (root !== undefined) await repair(root).catch((error) => (error.path === this.path ? Promise.reject(error) : defer(root, error)));
-    await mapCalls(before.filter((node) => node !== root), (node) => repair(node).catch((error) => defer(node, error)));
+    if (root !== undefined)
+      await repair(root).catch((error) =>
+        error.path === this.path ? Promise.reject(error) : defer(root, error),
+      );
+    await mapCalls(
+      before.filter((node) => node !== root),
+      (node) => repair(node).catch((error) => defer(node, error)),
+    );
     if (before.length === 0) await this.#walk(this.path, 0);
     this.#events.emit({ type: "repaired", read, kept: before.length - Math.min(read, before.length) });
   }

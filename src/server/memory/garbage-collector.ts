@@ -4,9 +4,16 @@ import { runInNewContext } from "node:vm";
 type Collect = (options?: { readonly type: "minor" }) => void;
 
 let collect: Collect | undefined;
+let isAllowed = false;
 
-/** Runs a full garbage collection, or a minor one, before it returns. */
+/** Permits forced collections. Only a server that owns its process calls this, because they would pause a host. */
+export function allowForcedCollections(): void {
+  isAllowed = true;
+}
+
+/** Runs a full garbage collection, or a minor one, before it returns. It does nothing in an embedded server. */
 export function collectGarbage(...options: Parameters<Collect>): void {
+  if (!isAllowed) return;
   collect ??= collector();
   collect(...options);
 }
