@@ -1,5 +1,5 @@
 // Generates the reference sections of the manual, between `<!-- begin NAME -->` and `<!-- end NAME -->`, from the
-// tables in src/. Each page has its generator in scripts/docs/. The files in deploy/ are generated whole.
+// tables in src/. Each page has its generator in scripts/docs/. The other files are generated whole.
 //
 //   node scripts/generate-docs.mjs            writes the pages
 //   node scripts/generate-docs.mjs --check    changes nothing; exits with code 1 if a page is out of date
@@ -8,6 +8,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Command } from "commander";
 import { adminCommandSections } from "./docs/admin-commands.mjs";
+import { alertRules } from "./docs/alerts.mjs";
 import { chartOptions } from "./docs/chart-options.mjs";
 import { commandSections } from "./docs/commands.mjs";
 import { differenceSections } from "./docs/differences.mjs";
@@ -28,6 +29,8 @@ const GENERATORS = {
   "docs/reference/errors.md": errorSections,
   "docs/reference/metrics.md": metricSections,
   "docs/reference/shell.md": shellSections,
+  "docs/prometheus/alerts.yml": alertRules,
+  "deploy/helm/menagerie/files/alerts.yml": alertRules,
   "deploy/helm/menagerie/files/options.yaml": chartOptions,
   "deploy/menagerie-proxy.service": ({ proxyUnit }) => proxyUnit(),
   "deploy/zookeeper.service": ({ serverUnit }) => serverUnit(),

@@ -97,6 +97,17 @@ function Verdict({ overview, isOld }: { overview: Overview; isOld: boolean }) {
           </div>
         </div>
       ))}
+      {!isOld && overview.gaps.length > 0 && (
+        <div class="info">
+          <Icon name="info" />
+          <div>
+            <h2>Not examined</h2>
+            {overview.gaps.map((gap) => (
+              <p key={gap}>{gap.replace(/^(the|most) /, (word) => word[0]!.toUpperCase() + word.slice(1))}</p>
+            ))}
+          </div>
+        </div>
+      )}
     </section>
   );
 }

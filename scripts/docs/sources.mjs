@@ -27,6 +27,7 @@ const MODULES = [
   "metrics/prometheus/oversize-metrics.ts",
   "metrics/prometheus/own-metrics.ts",
   "metrics/summary-table.ts",
+  "monitor/health/conditions.ts",
   "server/observability/traffic/traffic-metrics.ts",
   "tools/differences/table.ts",
 ];

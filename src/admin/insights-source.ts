@@ -5,6 +5,7 @@ import type {
   DiskSpace,
   LoadSample,
   MemberLocation,
+  OwnProblems,
   SettingInfo,
   TimelineEvent,
 } from "./insights.ts";
@@ -20,6 +21,7 @@ export interface Insights {
   /** The recent events, oldest first. */
   timeline(): readonly TimelineEvent[];
   disks(): Promise<readonly DiskSpace[]>;
+  problems(): OwnProblems;
   /** The samples of the last hour, oldest first. */
   loadSamples(): readonly LoadSample[];
   settings(): readonly SettingInfo[];

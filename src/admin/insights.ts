@@ -107,3 +107,6 @@ export const LOAD_SAMPLE_INTERVAL_MS = 5_000;
 export function isNearlyFull(freeBytes: number, totalBytes: number): boolean {
   return freeBytes < Math.min(totalBytes / 5, 10 * 2 ** 30);
 }
+
+/** What a server has found about its own resources: sentences by the id of the condition. */
+export type OwnProblems = Readonly<Record<string, readonly string[]>>;

@@ -18,6 +18,8 @@ export interface MemoryClaim {
 
 /** The memory that the tree, the clients and replication leave to background work. */
 export interface WorkingMemory {
+  /** Whether the process is so full that no background work fits. */
+  readonly isShort?: boolean;
   /** How much more background work can take now. */
   freeBytes(): number;
   /** @param evicted called if the memory is needed for something more important. Work that may be idle must stop then. */

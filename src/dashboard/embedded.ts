@@ -78,11 +78,17 @@ function memberAt(host: DashboardHost, location: MemberLocation): Member {
     name: `Server ${serverId}`,
     address: port === null ? location.host : formatAddress({ host: location.host, port }),
     serverId,
+    isPeer: true,
     dashboardUrl:
       location.is_self || location.admin_url === null ? undefined : new URL("/", location.admin_url).href,
     command: (command) => host.command(command, location.is_self ? undefined : serverId),
     async word(word) {
-      if (port === null) throw new Error("its AdminServer is unreachable; check admin.memberUrls");
+      if (port === null)
+        throw new Error(
+          location.admin_url === null
+            ? "its AdminServer is not known; set admin.memberUrls"
+            : "its AdminServer does not respond",
+        );
       return sendFourLetterWord(location.host, port, word, MONITOR_LIMITS.memberTimeoutMs);
     },
   };

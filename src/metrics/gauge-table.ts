@@ -89,11 +89,51 @@ export const GAUGE_SETS = {
   quota_bytes_usage_per_namespace: { fedBy: "machine", help: "bytes that count towards the quota" },
 } as const satisfies Record<string, GaugeRow>;
 
+/** Gauges of what runs out or expires. An expiry time is absent while there is no such certificate or list. */
+export const RESOURCE_GAUGES = {
+  certificate_expiry_time: {
+    fedBy: "transport",
+    help: "Unix time at which the first of the server's certificates expires (requires TLS)",
+  },
+  authority_expiry_time: {
+    fedBy: "transport",
+    help: "Unix time at which the first trusted CA expires (requires TLS)",
+  },
+  revocation_list_expiry_time: {
+    fedBy: "transport",
+    help: "Unix time at which the first revocation list expires (requires one)",
+  },
+  client_certificate_expiry_time: {
+    fedBy: "transport",
+    help: "Unix time at which the first certificate of a connected client expires (requires one)",
+  },
+  child_list_limit_percent: {
+    fedBy: "machine",
+    help: "size of the largest child list in percent of jute.maxbuffer, or 0 while all are below half of it",
+  },
+  high_sequence_counter: {
+    fedBy: "machine",
+    help: "highest sequence counter, or 0 while all are below 1,000,000,000",
+  },
+  container_backlog: {
+    fedBy: "machine",
+    help: "estimated empty containers and expired TTL znodes, or 0 while their deletion keeps up",
+  },
+  memory_shortage: {
+    fedBy: "host",
+    help: "1 while the process uses over 85 % of its memory or heap, otherwise 0",
+  },
+} as const satisfies Record<string, GaugeRow>;
+
 /** Gauges that only a server with `backup.to` has. */
 export const BACKUP_GAUGES = {
   backup_last_success_time: {
     fedBy: "host",
     help: "Unix time of the last successful scheduled backup in seconds, or 0 (requires backup.to)",
+  },
+  backup_missed_intervals: {
+    fedBy: "host",
+    help: "whole intervals by which the scheduled backup is late (requires backup.to)",
   },
   backup_failures: {
     fedBy: "host",
@@ -109,7 +149,13 @@ export const SET_ASIDE_GAUGES = {
   },
 } as const satisfies Record<string, GaugeRow>;
 
-export const GAUGES = { ...SERVER_GAUGES, ...QUORUM_GAUGES, ...BACKUP_GAUGES, ...SET_ASIDE_GAUGES } as const;
+export const GAUGES = {
+  ...SERVER_GAUGES,
+  ...QUORUM_GAUGES,
+  ...RESOURCE_GAUGES,
+  ...BACKUP_GAUGES,
+  ...SET_ASIDE_GAUGES,
+} as const;
 
 export type ServerGaugeName = keyof typeof SERVER_GAUGES;
 export type QuorumGaugeName = keyof typeof QUORUM_GAUGES;

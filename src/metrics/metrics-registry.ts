@@ -108,6 +108,15 @@ export class MetricsRegistry {
     }
   }
 
+  /** Reads only the gauges whose names match, under their names in `mntr`. */
+  gaugeValues(names: RegExp): Record<string, number> {
+    const values: Record<string, number> = {};
+    for (const [name, read] of this.#gauges) if (names.test(name)) values[name] = Math.floor(read() ?? 0);
+    for (const [name, read] of this.#gaugeSets)
+      if (names.test(name)) for (const [key, value] of read()) values[`${key}_${name}`] = value;
+    return values;
+  }
+
   /** Every line of `mntr` below `server_state`. */
   *values(): Iterable<MetricValue> {
     for (const family of this.families()) yield* monitorValues(family);

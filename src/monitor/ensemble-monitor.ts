@@ -1,8 +1,10 @@
 import { LOAD_SAMPLE_INTERVAL_MS } from "../admin/insights.ts";
 import type { Log } from "../base/ports.ts";
-import { clearInterval, setInterval, setTimeout, wallMs } from "../base/real-time.ts";
-import { findingsOf } from "./findings.ts";
-import { isBehind, isLearnerOf, reportedRoleOf } from "./health-rules.ts";
+import { clearInterval, setInterval, setTimeout, sleep, wallMs } from "../base/real-time.ts";
+import { examineServers } from "./health/examine-servers.ts";
+import { FactWindow } from "./health/fact-window.ts";
+import { headlinesOf } from "./health/headlines.ts";
+import { isBehind, isLearnerOf, isServing, reportedRoleOf } from "./health-rules.ts";
 import type { Member } from "./member.ts";
 import { MemberMonitor } from "./member-monitor.ts";
 import { roleSpans } from "./role-spans.ts";
@@ -27,6 +29,7 @@ export interface MonitorOptions {
 export class EnsembleMonitor {
   readonly #options: MonitorOptions;
   #monitors: MemberMonitor[] = [];
+  readonly #windows = new WeakMap<MemberMonitor, FactWindow>();
   #sampler: NodeJS.Timeout | undefined;
   #lastVisit = 0;
   /** The leader's recent zxids, oldest first. */
@@ -47,15 +50,19 @@ export class EnsembleMonitor {
     this.#lastVisit = wallMs();
     if (this.#options.samplingLog !== undefined)
       this.#sampler ??= setInterval(() => this.#sample(), LOAD_SAMPLE_INTERVAL_MS).unref();
-    await Promise.race([this.#refresh(), new Promise((resolve) => setTimeout(resolve, TIMEOUT_MS).unref())]);
+    await briefly(this.#refresh());
     return this.#monitors;
   }
 
-  async overview(): Promise<Overview> {
+  /** @param waitsForAll whether to wait for slow members too */
+  async overview(waitsForAll = false): Promise<Overview> {
     const monitors = await this.monitors();
+    const windows = monitors.map((monitor) => this.#windowOf(monitor));
+    const refresh = Promise.all(windows.map((window) => window.refresh()));
+    await (waitsForAll ? refresh : briefly(refresh));
     const time = wallMs();
     const members = this.#withLag(
-      monitors.map(({ status }) => status),
+      windows.map(({ status }) => status),
       time,
     ).map((member, at, all) => ({
       ...member,
@@ -63,13 +70,37 @@ export class EnsembleMonitor {
       dashboardUrl: monitors[at]!.member.dashboardUrl,
     }));
     const events = monitors.flatMap((monitor) => monitor.events.toReversed()).sort((a, b) => b.time - a.time);
+    const facts = windows.map((window, at) => ({
+      ...window.facts,
+      reportedRole: window.monitor.member.isPeer ? members[at]!.reportedRole : undefined,
+    }));
+    const { findings, gaps } = examineServers(facts);
+    // Setups are read at different times, so a change of membership can look like a disagreement.
+    if (findings.some(({ id }) => id === "memberships-differ"))
+      for (const window of windows) window.expireSetup();
     return {
       time,
       members,
-      findings: findingsOf(members, events, time),
+      findings: headlinesOf(findings, members),
+      gaps,
       events: events.slice(0, EVENTS_MAX),
       roles: monitors.flatMap(({ roleChanges }, at) => roleSpans(members[at]!, roleChanges, time)),
     };
+  }
+
+  /** Takes two readings `intervalMs` apart, which must be under a second, for a command that reports once. */
+  async examine(intervalMs: number): Promise<Overview> {
+    const first = await this.overview(true);
+    if (!first.members.some(isServing)) return first;
+    await sleep(intervalMs);
+    // A member that hangs would cost a second timeout.
+    for (const monitor of this.#monitors) if (!monitor.status.hasTimedOut) monitor.expire();
+    return this.overview(true);
+  }
+
+  #windowOf(monitor: MemberMonitor): FactWindow {
+    if (!this.#windows.has(monitor)) this.#windows.set(monitor, new FactWindow(monitor));
+    return this.#windows.get(monitor)!;
   }
 
   stopSampling(): void {
@@ -109,4 +140,8 @@ export class EnsembleMonitor {
       };
     });
   }
+}
+
+function briefly(work: Promise<unknown>): Promise<unknown> {
+  return Promise.race([work, new Promise((resolve) => setTimeout(resolve, TIMEOUT_MS).unref())]);
 }

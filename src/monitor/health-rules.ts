@@ -129,12 +129,6 @@ export function withDigestRecovery<T extends MemberStatus>(now: T, before: Membe
   return hasAppliedTxn || before.hasDigestRecovered ? { ...now, hasDigestRecovered: true } : now;
 }
 
-/** Whether the server uses over 85 % of its file descriptors. */
-export function isShortOfDescriptors({ numbers }: MemberStatus): boolean {
-  const { open_file_descriptor_count: open = 0, max_file_descriptor_count: limit = 0 } = numbers;
-  return limit > 0 && open > 0.85 * limit;
-}
-
 /** Whether so many requests are waiting that the server does not keep up. */
 export function hasRequestBacklog({ numbers }: MemberStatus): boolean {
   return (numbers.outstanding_requests ?? 0) >= 500;

@@ -1,14 +1,21 @@
-import { type DiskSpace, LOAD_SAMPLE_INTERVAL_MS, type TimelineEvent } from "../admin/insights.ts";
+import {
+  type DiskSpace,
+  LOAD_SAMPLE_INTERVAL_MS,
+  type OwnProblems,
+  type TimelineEvent,
+} from "../admin/insights.ts";
 import { shared } from "../base/pacing.ts";
 import { wallMs } from "../base/real-time.ts";
+import { ADMIN_WORD } from "../protocol/admin-location.ts";
 import { ignoreFailure, pairsOf, queryCommand, queryFourLetterWord } from "./commands.ts";
 import { withDigestRecovery } from "./health-rules.ts";
 import type { Member } from "./member.ts";
 import { inferredEvents, reachabilityEvents, type StatusReading, sampleBetween } from "./observations.ts";
-import { type Reading, readByCommands, readByFourLetterWords } from "./read-status.ts";
+import { type Reading, readByCommands, readByFourLetterWords, shownNumbers } from "./read-status.ts";
 import { type RoleChange, roleAfter } from "./role-spans.ts";
-import type { EnsembleEvent, MemberSamples, MemberStatus, Sample } from "./types.ts";
+import type { EnsembleEvent, MemberFacts, MemberSamples, MemberStatus, Sample } from "./types.ts";
 
+const FRESH_MS = 1000;
 const HOUR_MS = 3_600_000;
 const EVENTS_MAX = 300;
 /** A reading older than this is neither shown nor compared with a new one. */
@@ -19,8 +26,13 @@ const ADMIN_RETRY_MS = 10_000;
 /** Reads one member on demand, and remembers its last hour. What it has read outlives a restart of the member. */
 export class MemberMonitor {
   readonly member: Member;
-  /** Reads the member, unless that has just been done. Never rejects. */
-  readonly refresh = shared(1000, () => this.#read());
+  #refresh = shared(FRESH_MS, () => this.#read());
+  /** Why the last attempt of each four-letter word has failed. */
+  readonly wordFailures = new Map<string, Error>();
+  /** Why the AdminServer could not be read. */
+  adminFailure: Error | undefined;
+  #metrics: Reading["numbers"] = {};
+  #problems: OwnProblems | undefined;
   #last: StatusReading | undefined;
   #lastSampled: StatusReading | undefined;
   #adminRetryAt = 0;
@@ -33,12 +45,50 @@ export class MemberMonitor {
   #roleChanges: RoleChange[] = [];
 
   constructor(member: Member) {
-    this.member = member;
+    this.member = {
+      ...member,
+      word: async (word) => {
+        try {
+          const text = await queryFourLetterWord(member, word);
+          this.wordFailures.delete(word);
+          return text;
+        } catch (error) {
+          this.wordFailures.set(word, error as Error);
+          throw error;
+        }
+      },
+    };
+  }
+
+  /** Reads the member, unless that has just been done. Never rejects. */
+  refresh(): Promise<void> {
+    return this.#refresh();
+  }
+
+  /** Makes the next refresh read the member again. */
+  expire(): void {
+    this.#refresh = shared(FRESH_MS, () => this.#read());
   }
 
   get status(): MemberStatus {
     const { name, address, serverId } = this.member;
     return fresh(this.#last)?.status ?? { name, address, serverId, role: "unknown", numbers: {} };
+  }
+
+  /** The status with the further facts that health checks need. */
+  get facts(): MemberFacts {
+    const last = fresh(this.#last);
+    if (last === undefined) return { ...this.status, time: wallMs() };
+    const slowSync = this.#events.findLast(
+      ({ kind, time }) => kind === "slow_disk" && time > last.time - 60_000,
+    );
+    return {
+      ...last.status,
+      time: last.time,
+      numbers: this.#metrics,
+      ownProblems: this.#problems,
+      slowSync: slowSync?.text,
+    };
   }
 
   get events(): readonly EnsembleEvent[] {
@@ -71,6 +121,8 @@ export class MemberMonitor {
     const disks = isOurs
       ? await this.#copyOwnRecords(reading.role === "standalone").catch(ignoreFailure)
       : undefined;
+    if (disks === undefined) this.#problems = await this.#problemsByWord(reading).catch(ignoreFailure);
+    this.#metrics = reading.numbers;
     const before = fresh(this.#last);
     const status = withDigestRecovery(this.#statusOf(reading, disks ?? []), before?.status);
     const now = { time: wallMs(), status };
@@ -89,6 +141,13 @@ export class MemberMonitor {
     if (reading.zxid !== undefined && this.#isSampled) await this.#sample(now);
     this.#events = this.#events.slice(-EVENTS_MAX);
     this.#samples = this.#samples.filter(({ time }) => time > now.time - HOUR_MS);
+  }
+
+  async #problemsByWord({ numbers }: Reading): Promise<OwnProblems | undefined> {
+    // Only a server with this gauge reports them, and Apache would log the word as a broken request.
+    return "container_backlog" in numbers
+      ? JSON.parse(await this.member.word(ADMIN_WORD)).problems
+      : undefined;
   }
 
   #recordRoles(
@@ -117,7 +176,9 @@ export class MemberMonitor {
 
   async #reading(): Promise<Reading> {
     if (!this.#hasAdmin) return readByFourLetterWords(this.member);
-    return readByCommands(this.member).catch(async () => {
+    this.adminFailure = undefined;
+    return readByCommands(this.member).catch(async (error: Error) => {
+      this.adminFailure = error;
       const reading = await readByFourLetterWords(this.member);
       if (reading.zxid !== undefined) this.#adminRetryAt = wallMs() + ADMIN_RETRY_MS;
       return reading;
@@ -132,6 +193,7 @@ export class MemberMonitor {
     );
     return {
       ...reading,
+      numbers: shownNumbers(reading.numbers),
       name,
       address,
       previousRole: fresh(this.#last)?.status.role,
@@ -149,8 +211,11 @@ export class MemberMonitor {
   /** Copies what is new in the timeline and the load samples of a Menagerie server. */
   async #copyOwnRecords(isStandalone: boolean): Promise<readonly DiskSpace[]> {
     const after = this.#isSampled ? 0 : (this.#samples.at(-1)?.time ?? 0);
-    const [{ events, disks }, { samples }] = await Promise.all([
-      queryCommand<{ events: TimelineEvent[]; disks: DiskSpace[] }>(this.member, "timeline"),
+    const [{ events, disks, problems }, { samples }] = await Promise.all([
+      queryCommand<{ events: TimelineEvent[]; disks: DiskSpace[]; problems?: OwnProblems }>(
+        this.member,
+        "timeline",
+      ),
       queryCommand<{ samples: Sample[] }>(this.member, `history?after=${after}`),
     ]);
     const served = events.findLast(({ kind }) => kind === "serving");
@@ -169,6 +234,7 @@ export class MemberMonitor {
         role: hasRoles ? roleAfter(event, isStandalone) : undefined,
       });
     }
+    this.#problems = problems;
     this.#servedEpoch = served?.epoch;
     this.#seenEvents = new Set(events.map(keyOf));
     const firstTime = samples[0]?.time ?? Number.POSITIVE_INFINITY;

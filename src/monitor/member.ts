@@ -4,7 +4,12 @@ export interface Member {
   readonly address: string;
   readonly serverId: number | undefined;
   readonly dashboardUrl?: string | undefined;
+  /** True if another member queries it. Members need not be able to reach each other's client and admin ports. */
+  readonly isPeer?: boolean;
   /** Runs a command of its AdminServer and resolves with the JSON text. */
   command(command: string): Promise<string>;
   word(word: string): Promise<string>;
 }
+
+/** The port for this kind of query is not known, so nothing was sent. */
+export class NoEndpointError extends Error {}

@@ -12,7 +12,7 @@ import {
 import type { Member } from "./member.ts";
 import type { MemberRole, MemberStatus } from "./types.ts";
 
-/** What a member reports about itself. */
+/** What a member reports about itself, with all values of `mntr`. */
 export type Reading = Omit<MemberStatus, "name" | "address">;
 
 interface ServerStats {
@@ -78,8 +78,7 @@ export async function readByFourLetterWords(member: Member): Promise<Reading> {
   const safety = safetyIn(fields);
   if (isNotServing(text)) return { role: "looking", numbers: numbersOf(Object.entries(fields)), safety };
   const srvr = pairsOf(text, ": ");
-  if (!srvr.has("Mode"))
-    return { role: "unreachable", problem: "the response is not from ZooKeeper", numbers: {} };
+  if (!srvr.has("Mode")) return { role: "unreachable", problem: foreignResponse(text), numbers: {} };
   const [mntr = "", confText = ""] = await Promise.all(
     ["mntr", "conf"].map((word) => queryFourLetterWord(member, word).catch(ignoreFailure)),
   );
@@ -102,6 +101,13 @@ export async function readByFourLetterWords(member: Member): Promise<Reading> {
   };
 }
 
+/** A TLS port replies to plain text with an alert record. */
+function foreignResponse(text: string): string {
+  return text.startsWith("\x15\x03")
+    ? "the port accepts only TLS; load admin.env, or use --ca, --cert and --key"
+    : "the response is not from ZooKeeper";
+}
+
 function unlessNotServing(error: Error): undefined {
   if (!(error instanceof NotServingError)) throw error;
   return undefined;
@@ -118,6 +124,11 @@ function totalBytes(dataBytes: number, logBytes: number): number | undefined {
 }
 
 function numbersOf(entries: readonly (readonly [string, unknown])[]): Record<string, number> {
-  const used = entries.filter(([name, value]) => USED.test(name) && Number.isFinite(Number(value)));
-  return Object.fromEntries(used.map(([name, value]) => [name, Number(value)]));
+  const numeric = entries.filter(([, value]) => Number.isFinite(Number(value)));
+  return Object.fromEntries(numeric.map(([name, value]) => [name, Number(value)]));
+}
+
+/** The values that a status shows. */
+export function shownNumbers(numbers: Reading["numbers"]): Reading["numbers"] {
+  return Object.fromEntries(Object.entries(numbers).filter(([name]) => USED.test(name)));
 }

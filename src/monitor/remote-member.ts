@@ -9,7 +9,7 @@ import {
 } from "../client/index.ts";
 import { queryOverTls, sendFourLetterWord } from "../transport/four-letter-client.ts";
 import { MONITOR_LIMITS } from "./limits.ts";
-import type { Member } from "./member.ts";
+import { type Member, NoEndpointError } from "./member.ts";
 
 /** A server's client address, and the command URL of its AdminServer if it has one. */
 export interface MemberEndpoints extends ServerAddress {
@@ -33,7 +33,7 @@ export function memberAt(
     address,
     serverId: undefined,
     async command(command) {
-      if (server.adminUrl === undefined) throw new Error("its AdminServer is not known");
+      if (server.adminUrl === undefined) throw new NoEndpointError("its AdminServer is not known");
       // The body of an error status has the reason, as JSON.
       const options = {
         timeoutMs,

@@ -1,4 +1,3 @@
-import { CONDITIONS } from "./conditions.ts";
 import { isServing } from "./health-rules.ts";
 import { isApache } from "./server-state.ts";
 import type { MemberStatus } from "./types.ts";
@@ -18,8 +17,9 @@ export function membersWithoutRules<Member extends MemberStatus>(members: readon
   );
 }
 
+export const COVERAGE_FIX = "Upgrade or migrate the member, or keep clients away from it.";
+
 /** The warning about one member that enforces no rule. */
 export function coverageWarning(name: string): string {
-  const { fix } = CONDITIONS["rules-not-enforced"];
-  return `${name} is an Apache or older server. It enforces no rule, so its clients can evade them. ${fix}`;
+  return `${name} is an Apache or older server. It enforces no rule, so its clients can evade them. ${COVERAGE_FIX}`;
 }

@@ -4,7 +4,7 @@ import { ignoreFailure, pairsOf, queryCommand, queryFourLetterWord } from "./com
 import { isServing } from "./health-rules.ts";
 import type { Member } from "./member.ts";
 import { MemberMonitor } from "./member-monitor.ts";
-import type { MemberStatus } from "./types.ts";
+import type { MemberFacts, MemberStatus } from "./types.ts";
 
 /** The status of a server. Unlike in the dashboard, `numbers` has all values of `mntr`. */
 export interface ServerReport extends MemberStatus {
@@ -12,7 +12,7 @@ export interface ServerReport extends MemberStatus {
 }
 
 /** Reads the role, the counters and the membership of a server. One that does not answer is `unreachable`. */
-export function readState(member: Member): Promise<ServerReport> {
+export function readState(member: Member): Promise<ServerReport & MemberFacts> {
   return stateOf(new MemberMonitor(withCachedResponses(member)));
 }
 
@@ -40,14 +40,24 @@ export function membershipIn(text: string): Membership | undefined {
 }
 
 /** Refreshes a monitor, and adds all metrics and the membership to its status. */
-export async function stateOf(monitor: MemberMonitor): Promise<ServerReport> {
+export async function stateOf(monitor: MemberMonitor): Promise<ServerReport & MemberFacts> {
   await monitor.refresh();
-  const { status, member } = monitor;
-  const numbers = { ...status.numbers };
-  for (const [name, value] of await readPairs(monitor, "monitor", "mntr", "\t"))
-    if (Number.isFinite(Number(value))) numbers[name.replace(/^zk_/, "")] = Number(value);
-  const conf = isServing(status) ? await queryFourLetterWord(member, "conf").catch(ignoreFailure) : undefined;
-  return { ...status, numbers, membership: membershipIn(conf?.split("membership:")[1] ?? "") };
+  return { ...monitor.facts, membership: await readMembership(monitor) };
+}
+
+/** Reads the membership from `conf`, or else from Menagerie's AdminServer. */
+export async function readMembership({ status, member }: MemberMonitor): Promise<Membership | undefined> {
+  if (!isServing(status)) return undefined;
+  const text = await queryFourLetterWord(member, "conf")
+    .then(
+      (conf) => conf.split("membership:")[1],
+      async () =>
+        isApache(status)
+          ? undefined
+          : (await queryCommand<{ membership: string[] }>(member, "members")).membership.join("\n"),
+    )
+    .catch(ignoreFailure);
+  return membershipIn(text ?? "");
 }
 
 /** Reads keys and values from an admin command, or else from a four-letter word. */

@@ -1,5 +1,5 @@
 /** What the monitor reports. Times are milliseconds since 1970. Session ids and zxids are hexadecimal, with `0x`. */
-import type { LoadSample } from "../admin/insights.ts";
+import type { LoadSample, OwnProblems } from "../admin/insights.ts";
 import type { ReportedSafety } from "../admin/safety-report.ts";
 import type {
   ClientTraffic,
@@ -58,9 +58,19 @@ export interface MemberStatus {
   readonly numbers: Readonly<Record<string, number>>;
 }
 
+/** A status with all values of `mntr`. */
+export interface MemberFacts extends MemberStatus {
+  /** When it was read. */
+  readonly time: number;
+  /** Undefined for Apache and earlier releases. */
+  readonly ownProblems?: OwnProblems | undefined;
+  /** The text of a timeline event about a slow sync in the last minute. */
+  readonly slowSync?: string | undefined;
+}
+
 /** Something that an operator should know, and what to do about it. */
 export interface HealthFinding {
-  /** The id of the doctor's check for the same condition, if there is one. */
+  /** The id of the condition, as `doctor --list` shows it. */
   readonly id?: string;
   readonly level: "bad" | "warn" | "info";
   /** Set if this is the state of the whole ensemble, such as "No quorum". */
@@ -93,6 +103,8 @@ export interface Overview {
   readonly time: number;
   readonly members: readonly MemberStatus[];
   readonly findings: readonly HealthFinding[];
+  /** What could not be examined, and why. */
+  readonly gaps: readonly string[];
   readonly events: readonly EnsembleEvent[];
   /** Oldest first for each member. Periods in which the role is not known are left out. */
   readonly roles: readonly RoleSpan[];

@@ -1,15 +1,27 @@
-import { CONDITIONS, type ConditionId } from "./conditions.ts";
+import { condition } from "./health/conditions.ts";
 import type { MemberSettings, ReportedSetting } from "./types.ts";
 
+/** The doctor checks these two only in a zoo.cfg, because their severity depends on the machine. */
+export const PURGE_OFF = {
+  id: "purge-off",
+  meaning: "Old snapshots and logs stay until the disk is full, unless another job deletes them.",
+  fix: "Set autopurge.purgeInterval=1 to purge every hour.",
+} as const;
+export const DATA_IN_TMP = {
+  id: "data-in-tmp",
+  meaning: "The system deletes old files there, and often all of them at a reboot.",
+  fix: "Stop the server, move the directory to a place such as /var/lib/zookeeper, and change the setting.",
+} as const;
+
 /** Values that are allowed but often cause problems. */
-const RISKS: readonly (readonly [key: string, value: RegExp, id: ConditionId])[] = [
-  ["forceSync", /^(no|false)$/, "force-sync-off"],
-  ["skipACL", /^(yes|true)$/, "acls-skipped"],
-  ["maxClientCnxns", /^0$/, "connections-unlimited"],
-  ["autopurge.purgeInterval", /^0\D*$/, "purge-off"],
-  ["4lw.commands.whitelist", /\*/, "costly-words-open"],
-  ["dataDir", /^\/tmp\//, "data-in-tmp"],
-  ["digest.enabled", /^false$/, "digest-off"],
+const RISKS: readonly (readonly [key: string, value: RegExp, risk: { readonly meaning: string }])[] = [
+  ["forceSync", /^(no|false)$/, condition("force-sync-off")],
+  ["skipACL", /^(yes|true)$/, condition("acls-skipped")],
+  ["maxClientCnxns", /^0$/, condition("connections-unlimited")],
+  ["autopurge.purgeInterval", /^0\D*$/, PURGE_OFF],
+  ["4lw.commands.whitelist", /\*/, condition("costly-words-open")],
+  ["dataDir", /^\/tmp\//, DATA_IN_TMP],
+  ["digest.enabled", /^false$/, condition("digest-off")],
 ];
 
 /** Options that should be the same on all members. */
@@ -32,7 +44,7 @@ export function withRemarks(members: readonly MemberSettings[]): MemberSettings[
 
 function risks({ key, value }: ReportedSetting): string[] {
   return RISKS.filter(([name, pattern]) => name === key && pattern.test(value ?? "")).map(
-    ([, , id]) => CONDITIONS[id].meaning,
+    ([, , risk]) => risk.meaning,
   );
 }
 

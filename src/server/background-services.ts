@@ -55,6 +55,9 @@ export class BackgroundServices {
       const { startBackupSchedule } = await import("./backup/backup-schedule.ts");
       this.#stoppers.push(startBackupSchedule(await this.#backupContext()));
     }
+    // A simulated server has no such resources.
+    if (ports.tlsEndpoints !== undefined)
+      this.#stoppers.push(this.#context.resources.start(() => this.diskSpace));
     if (config.admin.isEnabled) await this.#startAdmin();
   }
 

@@ -1,6 +1,7 @@
 import type { Clock, Disk, Log, Rng, Timer } from "../base/ports.ts";
 import type { WorkingMemory } from "../base/working-memory.ts";
 import type { MemoryBudget } from "../core/memory/memory-budget.ts";
+import type { TlsEndpoint } from "../transport/tls/tls-endpoint.ts";
 
 /** Queries the space on the file system of a directory. The result is null if that is unknown. */
 export type MeasureDisk = (
@@ -18,6 +19,8 @@ export interface HostPorts {
   readonly budget?: MemoryBudget;
   /** What that memory leaves to background work. By default there is no limit. */
   readonly workingMemory?: WorkingMemory;
+  /** The open TLS endpoints of a real server. */
+  readonly tlsEndpoints?: Set<TlsEndpoint>;
   /** Absent if the data is not on a real disk. */
   readonly measureDisk?: MeasureDisk | undefined;
 }

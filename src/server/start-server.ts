@@ -73,7 +73,20 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     const network = ports.network ?? createNodeNetwork();
     const measureDisk = ports.disk === undefined ? diskSpace : undefined;
     const dashboard = ports.dashboard as ServerSystem["dashboard"];
-    const system = { measureDisk, dashboard, disk, clock, timer, rng, log, network, listen, fileDescriptors };
+    const tlsEndpoints: ServerSystem["tlsEndpoints"] = new Set();
+    const system = {
+      measureDisk,
+      dashboard,
+      disk,
+      clock,
+      timer,
+      rng,
+      log,
+      network,
+      listen,
+      fileDescriptors,
+      tlsEndpoints,
+    };
     const clientTls = await prepareStart(config, system);
     if (ports.network === undefined) void warnOfLoopback(config, SERVER_ADDRESSES.resolve, log);
     const member = config.ensemble.isDistributed ? await import("./ensemble/member-start.ts") : undefined;

@@ -13,7 +13,6 @@ export const TEST_SETTINGS: Readonly<Record<string, string>> = {
   extendedTypesEnabled: "true",
   "znode.container.checkIntervalMs": "1000",
   // The pause between deletions is a minute divided by this number, so there is practically none.
-  "znode.container.maxPerMinute": "60000000",
   // In KB. Test logs stay small, and with in-memory storage any preallocated space uses real memory.
   preAllocSize: "64",
 };

@@ -2,6 +2,9 @@ import { existsSync, statSync } from "node:fs";
 import { sleep } from "../../base/real-time.ts";
 import { formatTable } from "../../base/table.ts";
 import { formatAddress } from "../../client/connect-string.ts";
+import { BadInputError, type Examination, runChecks } from "../../monitor/health/check.ts";
+import { examineServers, observeServers } from "../../monitor/health/examine-servers.ts";
+import type { ServerFacts } from "../../monitor/health/server-checks.ts";
 import { isApache } from "../../monitor/server-state.ts";
 import {
   type DifferenceReport,
@@ -10,11 +13,8 @@ import {
 } from "../../tools/differences/find-differences.ts";
 import { serverSetup } from "../../tools/differences/setup.ts";
 import { ALL_CHECKS } from "../../tools/doctor/catalogue.ts";
-import { BadInputError, type Examination, runChecks } from "../../tools/doctor/check.ts";
 import { examineConfig } from "../../tools/doctor/config/examine-config.ts";
 import { examineData } from "../../tools/doctor/data/examine-data.ts";
-import { examineServers, observeServers } from "../../tools/doctor/live/examine-servers.ts";
-import type { ServerFacts } from "../../tools/doctor/live/server-checks.ts";
 import { type HostMachine, THIS_MACHINE } from "../../tools/doctor/machine.ts";
 import { MIGRATION_CHECKS } from "../../tools/doctor/migration-checks.ts";
 import { type ReportOptions, reportOf } from "../../tools/doctor/report.ts";

@@ -1,11 +1,12 @@
 import { formatTable } from "../../base/table.ts";
 import { EnsembleMonitor } from "../../monitor/ensemble-monitor.ts";
 import type { OtherMembers } from "../../monitor/find-members.ts";
+import { NAME_ALL } from "../../monitor/health/gaps.ts";
 import { isServing } from "../../monitor/health-rules.ts";
 import type { Member } from "../../monitor/member.ts";
 import { readByFourLetterWords, znodeCountOf } from "../../monitor/read-status.ts";
 import { memberAt } from "../../monitor/remote-member.ts";
-import type { MemberStatus, Overview } from "../../monitor/types.ts";
+import type { HealthFinding, MemberStatus, Overview } from "../../monitor/types.ts";
 import { printable } from "../../tools/printable.ts";
 import { CliExit } from "../frame/cli-error.ts";
 import { serverOf } from "../frame/connection.ts";
@@ -21,10 +22,14 @@ export interface StatusFlags extends AdminFlags {
 
 /** A probe of one server has a deadline of its own, which another member that hangs must not use up. */
 const OTHERS_TIMEOUT_MS = 1500;
+/** The time between the two readings of several servers, and of one. */
+const INTERVAL_MS = 500;
+const PROBE_INTERVAL_MS = 100;
 
 /**
  * `menagerie status`. The table, `members`, `healthy` and the exit code describe the named servers, or with `--cluster`
- * all members. The state of the ensemble is always reported too.
+ * all members. The state of the ensemble is always reported too. Findings change `verdict` but not the exit code,
+ * because a probe that fails for a full tree would cut off the clients that could delete znodes.
  */
 export function ensembleStatus(invocation: Invocation<StatusFlags>): Promise<number> {
   const { flags, variables, output } = invocation;
@@ -45,7 +50,7 @@ export function ensembleStatus(invocation: Invocation<StatusFlags>): Promise<num
       });
       return Promise.all(readings);
     };
-    const [{ members, findings }, others] = await Promise.all([
+    const [{ members, findings, gaps }, others] = await Promise.all([
       overviewOf(isCluster ? everybody : ensemble.named),
       readOthers(),
     ]);
@@ -61,14 +66,18 @@ export function ensembleStatus(invocation: Invocation<StatusFlags>): Promise<num
     const json = {
       healthy: isHealthy,
       degraded: isDegraded,
+      verdict: verdictOf(findings, gaps.length === 0 && gap === undefined),
       members,
       findings,
+      gaps,
       ensemble: { complete: gap === undefined, members: states },
     };
     const lines = [
       ...tableOf(members),
       ...members.flatMap(({ address, problem }) => (problem ? `${address}: ${problem}` : [])),
-      ...findings.flatMap(({ level, title, advice }) => (level === "info" ? [] : `${title}. ${advice}`)),
+      ...findings.map((finding) => findingLine(finding, members.length === 1)),
+      // The lines below describe the other members.
+      ...gaps.filter((each) => !each.endsWith(NAME_ALL)).map((each) => `Not examined: ${each}`),
       ...summaryOf(all, others),
       ...(gap === undefined ? [] : [gap]),
     ];
@@ -77,10 +86,28 @@ export function ensembleStatus(invocation: Invocation<StatusFlags>): Promise<num
   });
 }
 
-async function overviewOf(members: readonly Member[]): Promise<Overview> {
-  const monitor = new EnsembleMonitor({ members: async () => members });
-  await Promise.all((await monitor.monitors()).map((each) => each.refresh()));
-  return monitor.overview();
+function overviewOf(members: readonly Member[]): Promise<Overview> {
+  return new EnsembleMonitor({ members: async () => members }).examine(
+    members.length > 1 ? INTERVAL_MS : PROBE_INTERVAL_MS,
+  );
+}
+
+function verdictOf(findings: readonly HealthFinding[], isComplete: boolean): string {
+  if (findings.length > 0) return findings[0]!.level === "bad" ? "error" : "warning";
+  return isComplete ? "healthy" : "incomplete";
+}
+
+/** Scripts search the output for the role of the one server that they have named, so a warning must not name a role. */
+function findingLine({ id, level, title, advice }: HealthFinding, isProbe: boolean): string {
+  const forms = [
+    `${title}. ${advice}`,
+    `${title}. See menagerie doctor.`,
+    `Warning ${id}: see menagerie doctor.`,
+  ];
+  return (
+    forms.find((text) => !isProbe || level === "bad" || !/leader|follower|observer|standalone/i.test(text)) ??
+    forms[1]!
+  );
 }
 
 function tableOf(members: readonly MemberStatus[]): string[] {

@@ -1,11 +1,11 @@
 import { basename, dirname, resolve } from "node:path";
 import { performance, sleep, wallMs } from "../../base/real-time.ts";
+import { BadInputError } from "../../monitor/health/check.ts";
+import { observeServers } from "../../monitor/health/examine-servers.ts";
 import { memberAt } from "../../monitor/remote-member.ts";
 import { isApache } from "../../monitor/server-state.ts";
 import { acceptError } from "../../tools/differences/find-differences.ts";
 import { readSetup } from "../../tools/differences/read-setup.ts";
-import { BadInputError } from "../../tools/doctor/check.ts";
-import { observeServers } from "../../tools/doctor/live/examine-servers.ts";
 import { makePlan } from "../../tools/migrate/make-plan.ts";
 import { Migration, MigrationStoppedError, type RunOptions } from "../../tools/migrate/migration.ts";
 import { type Commands, commandProblems, type OpenStep, type Plan } from "../../tools/migrate/plan.ts";

@@ -1,7 +1,7 @@
 import { NOT_SERVING } from "../../admin/not-serving.ts";
 import { fieldsInSrvr, NEXT_STEPS, safetyIn, safetyText } from "../../admin/safety-report.ts";
 import { ConfigError } from "../../config/config-error.ts";
-import { CONDITIONS } from "../../monitor/conditions.ts";
+import { condition } from "../../monitor/health/conditions.ts";
 import { printable } from "../../tools/printable.ts";
 import { queryOverTls, sendFourLetterWord } from "../../transport/four-letter-client.ts";
 import { type ClientPortAddress, locateClientPort } from "../client-port.ts";
@@ -59,7 +59,7 @@ async function explain(
   environment: ScriptEnvironment,
 ): Promise<string> {
   if (response?.startsWith(NOT_SERVING))
-    return `It is running, but does not serve: it waits for a quorum. ${CONDITIONS["no-quorum"].fix}`;
+    return `It is running, but does not serve: it waits for a quorum. ${condition("no-quorum").fix}`;
   if (response !== undefined && response !== "")
     return `${host}:${port} is in use, but not by a ZooKeeper server: stop it, or choose another clientPort.`;
   const running = isSecure ? undefined : await runningServer(environment);

@@ -1,4 +1,5 @@
 import { sleep } from "../../base/real-time.ts";
+import { isServing } from "../../monitor/health-rules.ts";
 import { LiveView } from "../../tools/top/live-view.ts";
 import { createSampler } from "../../tools/top/sampler.ts";
 import { screenOf, type View } from "../../tools/top/screen.ts";
@@ -33,7 +34,7 @@ export function top(invocation: Invocation<TopFlags>): Promise<number> {
     }
     let sample = await takeSample();
     // A rate needs two samples.
-    if (sample.clients.length > 0) sample = await sleep(RATE_MS).then(takeSample);
+    if (sample.members.some(isServing)) sample = await sleep(RATE_MS).then(takeSample);
     const lines = screenOf(sample, { order: flags.sort, skipped: 0, rows: Infinity, columns: Infinity });
     output.out(flags.json ? `${JSON.stringify(sample)}\n` : lines.map(({ text }) => `${text}\n`).join(""));
     // If the command line names servers, the exit code describes only those.

@@ -35,12 +35,12 @@ export const treeOptions = {
     importance: "should",
     since: "3.6",
   }),
-  /** The maximum number of empty containers and expired TTL znodes deleted per minute. */
+  /** The maximum number of empty containers and expired TTL znodes deleted per minute. The default is no limit. */
   containersPerMinuteMax: passThrough({
     key: "znode.container.maxPerMinute",
     properties: ["znode.container.maxPerMinute"],
     type: integer("znodes", { min: 1 }),
-    default: 10_000,
+    default: 2 ** 31 - 1,
     since: "3.6",
   }),
   /** A container that never had a child is deleted after this time. 0 keeps such containers. */

@@ -328,6 +328,11 @@ export class ServerMachine {
     return this.#context.pressure.inProcess;
   }
 
+  /** The estimated empty containers and expired TTL znodes, or 0 while their deletion keeps up. */
+  get containerBacklog(): number {
+    return this.#housekeeping.containerBacklog;
+  }
+
   /**
    * Checks that the parts agree with each other. It runs after every step, in production too, so it builds a message
    * only when a check fails.

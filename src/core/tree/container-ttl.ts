@@ -6,12 +6,17 @@ import type { NodeRef } from "./tree-types.ts";
 const SLICE_ZNODES = 1000;
 /** The most deletions that one step proposes, even if it runs late. */
 const DELETIONS_PER_STEP_MAX = 100;
+/** A shorter round is no backlog, however short the check interval is. */
+const BACKLOG_MS_MIN = 10_000;
 const MINUTE_MS = 60_000;
+
+/** The default of `znode.container.maxPerMinute`, with which deletions are not spaced. */
+const UNLIMITED_PER_MINUTE = 2 ** 31 - 1;
 
 export interface ContainerReaperOptions {
   /** `znode.container.checkIntervalMs`, 60000 by default: pause between two rounds. */
   readonly containerCheckIntervalMs: number;
-  /** `znode.container.maxPerMinute`, 10000 by default: deletions are spaced by 60000 / this many ms. */
+  /** `znode.container.maxPerMinute`: deletions are spaced by 60000 / this many ms. */
   readonly maxPerMinute: number;
   /**
    * `znode.container.maxNeverUsedIntervalMs`: how long a container that never had a child is kept. Default 0, forever.
@@ -51,6 +56,8 @@ export class ReapableScan {
   readonly #tree: DataTree;
   readonly #maxNeverUsedIntervalMs: number;
   readonly #rows: Iterator<NodeRef>;
+  /** How many of the examined znodes were not deletable. */
+  kept = 0;
 
   constructor(tree: DataTree, maxNeverUsedIntervalMs: number) {
     this.#tree = tree;
@@ -65,7 +72,7 @@ export class ReapableScan {
       if (next.done === true) return false;
       if (isReapable(this.#tree, next.value, wallMs, this.#maxNeverUsedIntervalMs)) {
         found.push(this.#tree.pathOf(next.value));
-      }
+      } else this.kept++;
     }
     return true;
   }
@@ -89,13 +96,14 @@ export class ContainerReaper {
   #found: string[] = [];
   /** How many paths in {@link #found} have been proposed or skipped. */
   #handled = 0;
+  #roundStartMs = 0;
   #nextRoundMs: number;
   #nextDeletionMs: number;
 
   constructor(tree: DataTree, options: ContainerReaperOptions, now: Instant) {
     this.#tree = tree;
     this.#options = options;
-    this.#spacingMs = MINUTE_MS / options.maxPerMinute;
+    this.#spacingMs = options.maxPerMinute >= UNLIMITED_PER_MINUTE ? 0 : MINUTE_MS / options.maxPerMinute;
     this.#nextRoundMs = now.elapsedMs + options.containerCheckIntervalMs;
     this.#nextDeletionMs = now.elapsedMs;
   }
@@ -104,6 +112,17 @@ export class ContainerReaper {
   get nextDeadline(): number {
     if (this.#handled < this.#found.length) return this.#nextDeletionMs;
     return this.#scan === undefined ? this.#nextRoundMs : this.#nextDeletionMs;
+  }
+
+  /** Estimates the deletable znodes if the current round outlasts the check interval. Otherwise it returns 0. */
+  backlog(nowMs: number): number {
+    const { containers, ttlZnodes } = this.#tree;
+    const waiting = this.#found.length - this.#handled;
+    const unexamined =
+      this.#scan === undefined ? 0 : containers.size + ttlZnodes.size - this.#scan.kept - waiting;
+    const count = waiting + Math.round((Math.max(0, unexamined) * this.#found.length) / SLICE_ZNODES);
+    const roundMs = nowMs - this.#roundStartMs + count * this.#spacingMs;
+    return roundMs > Math.max(BACKLOG_MS_MIN, this.#options.containerCheckIntervalMs) ? count : 0;
   }
 
   /** Advances the scan and returns the paths to delete now, usually none. */
@@ -116,6 +135,7 @@ export class ContainerReaper {
     if (this.#scan === undefined) {
       if (now.elapsedMs < this.#nextRoundMs) return;
       this.#scan = new ReapableScan(this.#tree, this.#options.maxNeverUsedIntervalMs);
+      this.#roundStartMs = now.elapsedMs;
       // Schedule from the planned time rather than from now, so that rounds do not drift. Missed rounds are skipped.
       const { containerCheckIntervalMs } = this.#options;
       this.#nextRoundMs +=

@@ -100,7 +100,17 @@ export class DataTree extends ZnodeReader {
 
   /** The highest sequence counter of any znode, or 0 while all are below 1,000,000,000. */
   get highSequenceCounter(): number {
-    return this.store.highSequenceCounter;
+    return this.highCounters().reduce((highest, [, counter]) => Math.max(highest, counter), 0);
+  }
+
+  /** The sequence counters from 1,000,000,000 on. */
+  highCounters(): [node: NodeRef, counter: number][] {
+    return this.store.highCounters();
+  }
+
+  /** The largest child lists that take at least `bytesMin` in a reply. */
+  largestChildLists(bytesMin: number): [parent: NodeRef, bytes: number][] {
+    return this.store.wide.largest(bytesMin);
   }
 
   get ephemeralCount(): number {

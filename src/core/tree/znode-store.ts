@@ -8,6 +8,7 @@ import { decodeName, nameBytes, writeName } from "./node-name.ts";
 import { DoubleField, IntField, NodeRows, type RetiredSiblings, type RowStat } from "./node-rows.ts";
 import { PayloadArena } from "./payload-arena.ts";
 import { NO_NODE, type NodeRef } from "./tree-types.ts";
+import { WideZnodes } from "./wide-znodes.ts";
 
 const SLASH = 0x2f;
 /** Sequence counters are tracked from this value on. Few znodes ever get there. */
@@ -36,6 +37,7 @@ export class ZnodeStore {
   readonly order: ChildOrder = new ChildOrder(this.rows);
   readonly lists: ChildLists = new ChildLists(this.rows, this.arena);
   readonly descendants: DescendantCounts = new DescendantCounts(this.rows);
+  readonly wide: WideZnodes = new WideZnodes(this.rows);
   readonly #highCounterRows = new Set<NodeRef>();
   /** The rows that are removed but not freed: each entry has `rows[start … end)`, and their former parent. */
   readonly #retired: { parent: NodeRef; rows: readonly NodeRef[]; start: number; end: number }[] = [];
@@ -84,13 +86,9 @@ export class ZnodeStore {
     if (counterOf(cversion) >= HIGH_COUNTER) this.#highCounterRows.add(row);
   }
 
-  /** The highest sequence counter of any znode, or 0 while all are below 1,000,000,000. */
-  get highSequenceCounter(): number {
-    let highest = 0;
-    for (const row of this.#highCounterRows) {
-      highest = Math.max(highest, counterOf(this.rows.int(row, IntField.cversion)));
-    }
-    return highest;
+  /** The sequence counters from 1,000,000,000 on. */
+  highCounters(): [row: NodeRef, counter: number][] {
+    return [...this.#highCounterRows].map((row) => [row, counterOf(this.rows.int(row, IntField.cversion))]);
   }
 
   observe(observer: RemovalObserver): void {
@@ -386,6 +384,7 @@ export class ZnodeStore {
     const count = rows.int(parent, IntField.numChildren) + 1;
     rows.setInt(parent, IntField.numChildren, count);
     this.order.linked(parent, row, count);
+    this.wide.linked(parent, row, count);
     this.lists.changed(parent, row);
     this.descendants.changed(parent, 1);
   }

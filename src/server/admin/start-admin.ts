@@ -85,6 +85,7 @@ function startInsights(context: AdminContext, ownPort: () => number): Insights &
   return {
     timeline: () => timeline.events(),
     disks: async () => diskWatch?.disks() ?? [],
+    problems: () => context.resources.problems(config.admin.forcesHttps && config.admin.needsClientAuth),
     loadSamples: () => load.samples,
     topTraffic: (limit, viewer) => topTrafficFor(context, viewer, limit),
     authors: async (writes) => (await history.load()).authors(writes),

@@ -35,6 +35,8 @@ class BackupSchedule {
   #store: BackupStore | undefined;
   #lastSuccessMs = 0;
   #failures = 0;
+  /** Since when a backup has been due, on the monotonic clock. */
+  #dueSinceMs: number | undefined;
 
   constructor(context: ServerBackupContext, location: string) {
     this.#context = context;
@@ -42,6 +44,10 @@ class BackupSchedule {
     context.metrics.registry.registerGauges({
       backup_last_success_time: () => this.#lastSuccessMs / 1000,
       backup_failures: () => this.#failures,
+      backup_missed_intervals: () =>
+        this.#dueSinceMs === undefined
+          ? 0
+          : (context.ports.clock.now().elapsedMs - this.#dueSinceMs) / context.config.backup.intervalMs,
     });
     this.#marker = new CrashMarker(context.ports.disk, context.config.files.dataDir);
     this.#running = this.#start();
@@ -76,9 +82,10 @@ class BackupSchedule {
   }
 
   async #run(): Promise<void> {
-    const { config, view } = this.#context;
+    const { config, view, ports } = this.#context;
     const isInCharge = view.isServing() && ["leader", "standalone"].includes(view.serverState());
     if (!isInCharge) this.#failures = 0;
+    this.#dueSinceMs = isInCharge ? (this.#dueSinceMs ?? ports.clock.now().elapsedMs) : undefined;
     const waitMs = isInCharge ? await this.#marker.during(() => this.#attempt()) : ROLE_CHECK_MS;
     this.#runAfter(Math.min(waitMs, config.backup.intervalMs));
   }
@@ -107,6 +114,7 @@ class BackupSchedule {
     const { log } = this.#context.ports;
     const location = this.#location;
     this.#lastSuccessMs = checkpoint.timeMs;
+    this.#dueSinceMs = undefined;
     this.#failures = 0;
     for (const warning of warnings) log.warn({ location }, warning);
     const fields = {

@@ -2,11 +2,13 @@ import { parseLimitRules } from "../../core/pipeline/fairness/limit-rules.ts";
 import type { Input } from "../../core/ready.ts";
 import type { FourLetterWordParser } from "../../transport/client-connection.ts";
 import { ServerView, type ViewContext } from "../admin/server-view.ts";
+import type { ClientPorts } from "../ensemble/client-port-exchange.ts";
 import type { ServerFeed } from "../feed/start-feed.ts";
 import type { HistoryService } from "../history/history-service.ts";
 import { Lazy } from "../lazy.ts";
 import { modulesOf } from "../lazy-modules.ts";
 import { AuditLog } from "../logging/audit-log.ts";
+import { ResourceWatch } from "../observability/resource-watch.ts";
 import { TrafficMeter } from "../observability/traffic/traffic-meter.ts";
 import { AdminEndpoint } from "./admin-endpoint.ts";
 import { fourLetterWords } from "./four-letter-words.ts";
@@ -22,6 +24,9 @@ export interface ClientServices extends ViewContext {
   readonly tickets: TicketChecker;
   readonly feed: Lazy<ServerFeed>;
   readonly history: Lazy<HistoryService>;
+  /** The client ports that other members have announced, by server id. */
+  readonly announcedPorts: Map<number, ClientPorts>;
+  readonly resources: ResourceWatch;
   readonly traffic: TrafficMeter;
   /** Undefined on a standalone server. */
   readonly hold: HoldGate | undefined;
@@ -48,7 +53,21 @@ export function createClientServices(context: ClientServicesContext): ClientServ
   const view = new ServerView({ ...context, audit, gateway });
   const adminEndpoint = new AdminEndpoint(config.admin);
   const hold = context.hold && new HoldGate(context.hold, ports.timer);
-  const shared = { ...context, audit, gateway, view, adminEndpoint, hold };
+  const resources = new ResourceWatch({
+    ...context,
+    gateway,
+    publicPath: (path) => traffic.publicView.visiblePath(path, false),
+  });
+  const shared = {
+    ...context,
+    resources,
+    announcedPorts: new Map(),
+    audit,
+    gateway,
+    view,
+    adminEndpoint,
+    hold,
+  };
   const { words, respond } = fourLetterWords(shared);
   metrics.bind({ machine, gateway, view, fileDescriptors: ports.fileDescriptors });
   const modules = modulesOf(ports);

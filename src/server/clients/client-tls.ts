@@ -30,7 +30,7 @@ export async function prepareClientTls(
   try {
     return await openTls(
       { ...ports, timer: nodeTimer },
-      { settings: tls.client, prefix: "ssl.", reloads: false },
+      { settings: tls.client, prefix: "ssl.", isClientPort: true, reloads: false },
     );
   } catch (error) {
     throw rejection(`TLS for clients cannot be set up: ${(error as Error).message}`, error);

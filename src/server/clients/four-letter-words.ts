@@ -9,6 +9,8 @@ import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import { parseValidatedMembership } from "../../core/quorum/membership-text.ts";
 import { ADMIN_WORD, type EnsembleListing } from "../../protocol/admin-location.ts";
 import type { FourLetterWordParser } from "../../transport/client-connection.ts";
+import type { ClientPorts } from "../ensemble/client-port-exchange.ts";
+import type { ResourceWatch } from "../observability/resource-watch.ts";
 import type { ServerContext } from "../server-context.ts";
 import { nextTurn } from "../timers.ts";
 import type { AdminEndpoint } from "./admin-endpoint.ts";
@@ -19,17 +21,20 @@ const ADMIN_CODE = Buffer.from(ADMIN_WORD).readInt32BE();
 /** The length of a four-letter word. */
 const WORD_BYTES = 4;
 
-export interface WordsContext extends Pick<ServerContext, "config" | "ports"> {
+export interface WordsContext extends Pick<ServerContext, "config" | "ports" | "clientPort" | "securePort"> {
   readonly adminEndpoint: AdminEndpoint;
+  readonly announcedPorts: ReadonlyMap<number, ClientPorts>;
+  readonly resources: ResourceWatch;
   readonly view: AdminView;
   readonly machine: () => ServerMachine;
 }
 
 /** Returns the functions with which the client port recognises and responds to four-letter words. */
-export function fourLetterWords({ config, ports, adminEndpoint, view, machine }: WordsContext): {
+export function fourLetterWords(context: WordsContext): {
   readonly words: FourLetterWordParser;
   readonly respond: CommandHandler;
 } {
+  const { config, ports, adminEndpoint, view, machine, resources } = context;
   const whitelist = whitelistOf(config.admin.fourLetterWords, config.requests.hasReadOnlyMode);
   const count = (connection: number, packets: "packetsReceived" | "packetsSent"): void => {
     const { stats, connections } = machine();
@@ -53,9 +58,12 @@ export function fourLetterWords({ config, ports, adminEndpoint, view, machine }:
       const options = { whitelist, nextTurn: () => nextTurn(ports.timer), caller };
       try {
         // The command line depends on this word as zkServer.sh does on `srvr`, so the whitelist does not apply.
-        if (word === ADMIN_WORD)
-          await write(`${JSON.stringify({ ...adminEndpoint.location, ...listingOf(view) })}\n`);
-        else await runFourLetterWord(word, argument, view, options, write);
+        if (word === ADMIN_WORD) {
+          const problems = whitelist.has("mntr")
+            ? resources.problems(connection.encryption?.certificate !== undefined)
+            : undefined;
+          await write(`${JSON.stringify({ ...adminEndpoint.location, ...listingOf(context), problems })}\n`);
+        } else await runFourLetterWord(word, argument, view, options, write);
       } catch (error) {
         ports.log.error(
           { word, connection: connection.id },
@@ -66,9 +74,16 @@ export function fourLetterWords({ config, ports, adminEndpoint, view, machine }:
   };
 }
 
-function listingOf(view: AdminView): EnsembleListing {
+function listingOf({ view, announcedPorts, clientPort, securePort }: WordsContext): EnsembleListing {
   const lines = view.quorum()?.membership;
   if (lines === undefined) return { members: [] };
   const { servers } = parseValidatedMembership(lines.join("\n"));
-  return { serverId: view.configuration().serverId, members: listedMembers(servers) };
+  const { serverId } = view.configuration();
+  const known = new Map(announcedPorts).set(serverId, { port: clientPort(), securePort: securePort() });
+  const members = listedMembers(servers).map((member) =>
+    announcedPorts.size > 0 && (member.port ?? member.securePort) === null
+      ? { ...member, ...known.get(member.id) }
+      : member,
+  );
+  return { serverId, members };
 }

@@ -33,6 +33,8 @@ export interface ElectionLinkOptions extends DialOptions {
   readonly hasHandshake?: boolean;
   /** Delivers the payload of a notification. The receiver may keep it. */
   received(from: number, payload: Uint8Array): void;
+  /** A message to send once on each link, after the peer has used it. It never replaces a notification. */
+  readonly announcement?: Uint8Array | undefined;
   /** Called when none of a peer's election addresses can be reached. */
   unreachable(sid: number): void;
 }
@@ -55,6 +57,7 @@ export class ElectionPeer {
   /** The newest notification, if any. It is repeated on a new link, because the peer may not have received it. */
   #newest: Uint8Array | undefined;
   #isNewestWritten = false;
+  #announcedOn: NetLink | undefined;
   /** How many notifications were sent on the link since the last one arrived. */
   #sentWithoutReply = 0;
   /** The links dialed since the last notification arrived, and those among them with nothing to send. */
@@ -225,12 +228,20 @@ export class ElectionPeer {
       ) {
         this.#sentWithoutReply = this.#dialsWithoutReply = this.#silentDials = 0;
         this.#endGrace();
+        this.#announce(link);
         this.#context.received(this.sid, Buffer.from(payload)); // a view of memory that the link uses again
       }
     } catch (error) {
       if (!(error instanceof ElectionWireError)) throw error;
       this.endLink(error.message);
     }
+  }
+
+  #announce(link: NetLink): void {
+    const { announcement } = this.#context;
+    if (announcement === undefined || this.#announcedOn === link) return;
+    this.#announcedOn = link;
+    link.write(encodeElectionFrame(announcement));
   }
 
   #flush(link: NetLink): void {

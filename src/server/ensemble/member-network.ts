@@ -6,6 +6,7 @@ import type { QuorumView } from "../../core/quorum/quorum-view.ts";
 import type { PeerReady } from "../../core/zab/peer-io.ts";
 import type { StorageManager } from "../disk/storage-manager.ts";
 import { ExitCode } from "../startup/exit-code.ts";
+import { encodeClientPorts } from "./client-port-exchange.ts";
 import { ElectionNetwork } from "./election-network.ts";
 import { LearnerLinks } from "./learner-links.ts";
 import { LEARNER_BYTES_MAX } from "./link-outbox.ts";
@@ -156,6 +157,7 @@ function createElectionNetwork({
     sendsV2: ensemble.multiAddress.isEnabled,
     hasTcpKeepAlive: ensemble.hasTcpKeepAlive,
     hasHandshake: ensemble.hasTls || ensemble.sasl.learnerRequires,
+    announcement: encodeClientPorts(config),
     received: (from, payload) => step({ kind: "notification", from, payload }),
     unreachable: (peer) => step({ kind: "peerUnreachable", peer }),
     failed: (error) => failed(ExitCode.electionPort, "this server cannot take part in elections", error),

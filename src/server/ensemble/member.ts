@@ -1,5 +1,6 @@
 import type { Instant, Log } from "../../base/ports.ts";
 import { ServerStats } from "../../core/pipeline/accounting/server-stats.ts";
+import { isKnown } from "../../core/quorum/quorum-view.ts";
 import { busyPings } from "../../core/zab/failure-detection/busy-ping.ts";
 import { statusIn } from "../../core/zab/failure-detection/status-message.ts";
 import { Peer } from "../../core/zab/peer.ts";
@@ -11,6 +12,7 @@ import { ClientLogin } from "../clients/client-login.ts";
 import { createReplica } from "../create-replica.ts";
 import type { Replica } from "../replica.ts";
 import type { ServerContext } from "../server-context.ts";
+import { clientPortsIn } from "./client-port-exchange.ts";
 import { LeaderTransfers } from "./leader-transfers.ts";
 import { connectMemberClients, moveClientPort } from "./member-clients.ts";
 import type { MemberContext, MemberStart } from "./member-context.ts";
@@ -37,6 +39,10 @@ export function connectMember(server: ServerContext, start: MemberStart): Assemb
 
   const storage: MemberStorage = connectMemberStorage(context, (sends) => network.links.sendDurable(sends));
   const received = (input: PeerInput): void => {
+    if (input.kind === "notification" && isKnown(input.from, machine.view)) {
+      const announced = clientPortsIn(input.payload);
+      if (announced !== undefined) clients.announcedPorts.set(input.from, announced);
+    }
     if (input.kind === "peerUnreachable") exchange.unreachable(input.peer);
     if (input.kind === "notification" && statusIn(input.payload) === undefined) exchange.received(input);
     else replica.step(input);

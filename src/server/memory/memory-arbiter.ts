@@ -56,6 +56,7 @@ interface Claim {
 export class MemoryArbiter implements WorkingMemory {
   /** In the order in which they are shed. */
   readonly clients = new Set<ClientMemory>();
+  isShort = false;
   readonly #limit: MemoryUsage;
   readonly #meter: MemoryMeter;
   readonly #claims = new Set<Claim>();
@@ -111,6 +112,7 @@ export class MemoryArbiter implements WorkingMemory {
     const hasWork = [...this.#claims].some(({ bytes }) => bytes > SMALL_CLAIM_BYTES);
     const usage = this.#measure(hasWork ? WORK_LEVEL : COLLECTION_LEVEL);
     const freedBytes = this.#evict(this.#shortageOf(usage, WORK_LEVEL), BACKGROUND_WORK.length);
+    this.isShort = this.#shortageOf(usage, COLLECTION_LEVEL) > freedBytes;
     this.#isCritical = this.#shortageOf(usage, CRITICAL_LEVEL) > freedBytes;
     if (this.#isCritical) this.#shedClients(usage, shedsHeap);
   }

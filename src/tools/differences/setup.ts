@@ -7,8 +7,8 @@ import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
 import { resolveConfig } from "../../config/resolve/resolve-config.ts";
 import { allOptions } from "../../config/schema.ts";
 import { type FileSettings, type JvmFlags, parseJvmFlags, type ReadFile } from "../../config/settings.ts";
+import type { ServerDetails } from "../../monitor/health/read-server.ts";
 import type { CertificateFacts } from "../doctor/config/read-certificates.ts";
-import type { ServerDetails } from "../doctor/live/read-server.ts";
 
 /** A key store and its trust store that are in use. */
 export interface StoresInUse extends CertificateFacts {

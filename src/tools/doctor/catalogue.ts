@@ -1,16 +1,17 @@
-import type { CheckText } from "./check.ts";
+import type { CheckText } from "../../monitor/health/check.ts";
+import { ENSEMBLE_CHECKS } from "../../monitor/health/ensemble-checks.ts";
+import { MEMBERSHIP_CHECKS } from "../../monitor/health/membership-checks.ts";
+import { RESOURCE_CHECKS } from "../../monitor/health/resource-checks.ts";
+import { SECURITY_CHECKS } from "../../monitor/health/security-checks.ts";
+import { SERVER_CHECKS } from "../../monitor/health/server-checks.ts";
+import { SETTING_CHECKS } from "../../monitor/health/setting-checks.ts";
 import { CERTIFICATE_CHECKS } from "./config/certificate-checks.ts";
 import { HOST_CHECKS } from "./config/host-checks.ts";
 import { LOAD_CHECKS } from "./config/load-checks.ts";
-import { MEMBERSHIP_CHECKS } from "./config/membership-checks.ts";
-import { SECURITY_CHECKS } from "./config/security-checks.ts";
-import { SETTING_CHECKS } from "./config/setting-checks.ts";
 import { DIRECTORY_CHECKS } from "./data/directory-checks.ts";
 import { RECOVERY_CHECKS } from "./data/recovery-checks.ts";
 import { TRAFFIC_CHECKS } from "./data/traffic-checks.ts";
 import { TREE_CHECKS } from "./data/tree-checks.ts";
-import { ENSEMBLE_CHECKS } from "./live/ensemble-checks.ts";
-import { SERVER_CHECKS } from "./live/server-checks.ts";
 import { MIGRATION_CHECKS } from "./migration-checks.ts";
 
 /** All checks, under the headings of the manual. */
@@ -27,8 +28,15 @@ export const CATALOGUE: Readonly<Record<string, readonly CheckText[]>> = {
   "The stored tree": TREE_CHECKS,
   "A running ensemble": ENSEMBLE_CHECKS,
   "Each running server": SERVER_CHECKS,
+  "Resources of each running server": RESOURCE_CHECKS,
   "Differences from Apache ZooKeeper": MIGRATION_CHECKS,
 };
 
-/** All checks in one list. */
-export const ALL_CHECKS: readonly CheckText[] = Object.values(CATALOGUE).flat();
+/** All checks in one list. A condition that both files and running servers reveal appears once. */
+export const ALL_CHECKS: readonly CheckText[] = [
+  ...new Map(
+    Object.values(CATALOGUE)
+      .flat()
+      .map((check) => [check.id, check]),
+  ).values(),
+];

@@ -1,5 +1,5 @@
+import type { Check } from "../../monitor/health/check.ts";
 import type { FoundDifference } from "../differences/find-differences.ts";
-import type { Check } from "./check.ts";
 
 /** Reports the rows of docs/compatibility.md that affect a set-up. */
 export const MIGRATION_CHECKS: readonly Check<readonly FoundDifference[]>[] = [

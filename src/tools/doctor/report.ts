@@ -1,7 +1,7 @@
 import { shortened } from "../../base/shortened.ts";
 import { counted } from "../../base/text.ts";
+import { type Examination, type Finding, LEVELS } from "../../monitor/health/check.ts";
 import { printable } from "../printable.ts";
-import { type Examination, type Finding, LEVELS } from "./check.ts";
 
 const EXIT_CODES = { error: 2, warning: 1, advice: 0 } as const;
 

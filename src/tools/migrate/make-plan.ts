@@ -1,11 +1,11 @@
 import { parseConnectString } from "../../client/index.ts";
+import { BadInputError, type Level } from "../../monitor/health/check.ts";
+import { examineServers } from "../../monitor/health/examine-servers.ts";
+import { votingText } from "../../monitor/health/membership-checks.ts";
+import { hasAdminServer } from "../../monitor/health/read-server.ts";
+import type { ServerFacts } from "../../monitor/health/server-checks.ts";
 import { isApache, type ServerReport } from "../../monitor/server-state.ts";
 import { type Setup, serverSetup, setupOf } from "../differences/setup.ts";
-import { BadInputError, type Level } from "../doctor/check.ts";
-import { votingText } from "../doctor/config/membership-checks.ts";
-import { examineServers } from "../doctor/live/examine-servers.ts";
-import { hasAdminServer } from "../doctor/live/read-server.ts";
-import type { ServerFacts } from "../doctor/live/server-checks.ts";
 import { type Compatibility, compatibilityOf } from "./compatibility.ts";
 import { COMMAND_FLAGS, type CommandName, type Commands, type Plan } from "./plan.ts";
 import { readinessProblems } from "./readiness.ts";

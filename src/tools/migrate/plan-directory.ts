@@ -2,9 +2,9 @@ import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { decodeText } from "../../base/decode-text.ts";
 import type { DiskError, DiskLock } from "../../base/ports.ts";
+import { BadInputError } from "../../monitor/health/check.ts";
 import { writeAtomically } from "../../storage/directory/atomic-file.ts";
 import { createNodeDisk } from "../../storage/node-disk.ts";
-import { BadInputError } from "../doctor/check.ts";
 import { COMMAND_FLAGS, type CommandName, type OpenStep, type Plan } from "./plan.ts";
 
 const PLAN = "plan.json";

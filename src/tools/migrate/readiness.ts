@@ -1,8 +1,8 @@
 /** The pure decisions of a migration: whether a server may be stopped, and which one is next. */
 
+import { hasQuorumWithout, voterCount, votingText } from "../../monitor/health/membership-checks.ts";
 import { hasDigestMismatch, isServing } from "../../monitor/health-rules.ts";
 import { isApache, type ServerReport } from "../../monitor/server-state.ts";
-import { hasQuorumWithout, voterCount, votingText } from "../doctor/config/membership-checks.ts";
 import type { Plan, Program } from "./plan.ts";
 
 const ORDER = ["observer", "follower", "leader"];

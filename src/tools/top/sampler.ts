@@ -2,6 +2,7 @@ import type { ConnectOptions } from "../../client/index.ts";
 import { hexOf } from "../../monitor/commands.ts";
 import { EnsembleMonitor } from "../../monitor/ensemble-monitor.ts";
 import type { Member } from "../../monitor/member.ts";
+import type { MemberMonitor } from "../../monitor/member-monitor.ts";
 import { readTraffic } from "../../monitor/read-traffic.ts";
 import { type ConnectionRow, readConnections } from "../../monitor/sessions/read-sessions.ts";
 import type { EnsembleTraffic, Overview } from "../../monitor/types.ts";
@@ -31,11 +32,12 @@ export function createSampler(
 ): () => Promise<TopSample> {
   const ensemble = new EnsembleMonitor({ members });
   const readNames = clientNames(() => ensemble.monitors(), client);
+  let monitors: readonly MemberMonitor[] = [];
   let last: TopSample | undefined;
   return async () => {
-    const monitors = await ensemble.monitors();
-    await Promise.all(monitors.map((monitor) => monitor.refresh()));
-    const { events: _events, roles: _roles, ...overview } = await ensemble.overview();
+    for (const monitor of monitors) if (!monitor.status.hasTimedOut) monitor.expire();
+    monitors = await ensemble.monitors();
+    const { events: _events, roles: _roles, ...overview } = await ensemble.overview(true);
     const names = await readNames();
     const [traffic, ...lists] = await Promise.all([readTraffic(monitors), ...monitors.map(readConnections)]);
     const nameOf = (id: string) =>

@@ -121,15 +121,25 @@ function clipped(name: string): string {
   return name.length <= NAME_CHARS_MAX ? name : `${name.slice(0, NAME_CHARS_MAX - 3)}...`;
 }
 
+/** A terminal has room for one line. */
+function gapLines(gaps: readonly string[], { rows }: View): Line[] {
+  const isCut = Number.isFinite(rows) && gaps.length > 1;
+  const shown = isCut
+    ? [`${gaps.length} parts, which menagerie doctor lists. The first is ${gaps[0]}`]
+    : gaps;
+  return shown.map((gap) => ({ text: `Not examined: ${gap}` }));
+}
+
 /** Lays out a sample: a summary, the problems, the servers, and as many clients as fit. */
 export function screenOf(sample: TopSample, view: View): Line[] {
-  const { members, clients, findings, unlisted } = sample;
+  const { members, clients, findings, gaps, unlisted } = sample;
   const head: Line[] = [
     { text: summaryOf(sample) },
     ...findings.flatMap((finding, at): Line[] => [
       { text: finding.title, style: "alert" },
       ...(at === 0 && finding.level === "bad" ? adviceLines(finding.advice, view) : []),
     ]),
+    ...gapLines(gaps, view),
     { text: "" },
     ...table(SERVER_COLUMNS, members, view.columns),
     { text: "" },

@@ -1,5 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
+import type { DetailedPeerCertificate, PeerCertificate, TLSSocket } from "node:tls";
 import type { ResolveHost } from "../address-cache.ts";
 import type { Encryption } from "../client-connection.ts";
 import { chainRejection, type Trust, UNSUPPORTED_EXTENSION } from "./chain-validation.ts";
@@ -16,6 +16,8 @@ export interface PeerRules {
   /** Undefined leaves the decision to OpenSSL alone. */
   readonly trust: Trust | undefined;
   readonly nowMs: number;
+  /** Called with a certificate that has passed all checks. */
+  readonly verified?: (certificate: PeerCertificate, subject: string) => void;
   readonly resolve?: ResolveHost | undefined;
 }
 
@@ -45,6 +47,7 @@ export async function peerVerdict(socket: TLSSocket, rules: PeerRules): Promise<
     if (rejection !== undefined) return rejection;
     const certificate = certificateNames(shown);
     const hostMismatch = rules.expected && (await hostRejection(certificate, rules.expected, rules.resolve));
+    if (hostMismatch === undefined) rules.verified?.(shown, certificate.subject);
     return hostMismatch ?? { ...agreed, certificate };
   } catch (error) {
     return { code: "UNREADABLE", reason: `its certificate cannot be read: ${(error as Error).message}` };

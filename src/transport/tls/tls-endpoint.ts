@@ -1,7 +1,8 @@
 import { isIP, type Socket } from "node:net";
-import { connect, TLSSocket } from "node:tls";
+import { connect, type PeerCertificate, TLSSocket } from "node:tls";
 import { canonicalHost } from "../../base/certificate-hosts.ts";
 import type { ResolveHost } from "../address-cache.ts";
+import type { Expiry } from "./expiries.ts";
 import { HANDSHAKE_MS, TlsHandshake } from "./handshake.ts";
 import { HandshakeQueue } from "./handshake-queue.ts";
 import { type PeerRules, peerVerdict } from "./peer-verdict.ts";
@@ -13,11 +14,16 @@ import { TlsContext, type TlsContextOptions } from "./tls-context.ts";
 const HANDSHAKE_RECORD = 0x16;
 /** Reading pauses beyond this. A real ClientHello is much smaller. */
 const HELD_BYTES_MAX = 32 * 1024;
+const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 
 /** What {@link openTlsEndpoint} needs. */
 export interface TlsEndpointOptions extends TlsContextOptions {
   /** Whether changed files are reloaded without a restart. */
   readonly reloads: boolean;
+  /** True if only clients connect. On other ports, a peer with a server's certificate is taken for a member. */
+  readonly isClientPort?: boolean;
+  /** The endpoint is in this set until it is closed. */
+  readonly openEndpoints?: Set<TlsEndpoint> | undefined;
   /** Replaces the system's name resolution in host name verification. */
   readonly resolve?: ResolveHost;
 }
@@ -49,11 +55,19 @@ export class TlsEndpoint implements TlsAcceptor {
   readonly #options: TlsEndpointOptions;
   readonly #queue: HandshakeQueue;
   readonly #unfinished = new Set<TlsHandshake>();
+  readonly #clientCertificates = new Set<Expiry>();
 
   constructor(context: TlsContext, options: TlsEndpointOptions) {
     this.#context = context;
     this.#options = options;
     this.#queue = new HandshakeQueue(options.timer);
+    options.openEndpoints?.add(this);
+  }
+
+  /** When the loaded certificates and lists expire, and the certificates of the connected clients. */
+  *expiries(): Iterable<Expiry> {
+    yield* this.#context.current.expiries;
+    yield* this.#clientCertificates;
   }
 
   accept(socket: Socket, observer: AcceptObserver): () => void {
@@ -113,6 +127,7 @@ export class TlsEndpoint implements TlsAcceptor {
   }
 
   close(): void {
+    this.#options.openEndpoints?.delete(this);
     this.#context.close();
     for (const handshake of this.#unfinished) handshake.cancel();
   }
@@ -140,7 +155,26 @@ export class TlsEndpoint implements TlsAcceptor {
       rejectUnauthorized: needsCertificate,
     });
     ignoreStaleSignatureError(secure);
-    this.#complete(secure, handshake, observer, { needsCertificate, expected, role: "client", trust });
+    this.#complete(secure, handshake, observer, {
+      needsCertificate,
+      expected,
+      role: "client",
+      trust,
+      verified: (certificate, subject) => this.#track(secure, certificate, subject),
+    });
+  }
+
+  #track(socket: TLSSocket, { valid_to, ext_key_usage }: PeerCertificate, name: string): void {
+    const isMember = !this.#options.isClientPort && (ext_key_usage?.includes(SERVER_AUTH) ?? true);
+    if (isMember || socket.destroyed) return;
+    const expiry: Expiry = {
+      kind: "client_certificate",
+      name,
+      endMs: Date.parse(valid_to),
+      address: socket.remoteAddress,
+    };
+    this.#clientCertificates.add(expiry);
+    socket.once("close", () => this.#clientCertificates.delete(expiry));
   }
 
   #complete(

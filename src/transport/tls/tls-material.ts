@@ -9,6 +9,7 @@ import {
 import { decodeText } from "../../base/decode-text.ts";
 import type { Secret } from "../../base/secret.ts";
 import type { Trust } from "./chain-validation.ts";
+import { certificateExpiries, type Expiry, listExpiries } from "./expiries.ts";
 import { type Negotiation, negotiationOf } from "./negotiation.ts";
 import { revocationLists } from "./revocation.ts";
 import { RevocationList } from "./revocation-status.ts";
@@ -36,6 +37,7 @@ export interface TlsMaterial {
   readonly context: SecureContext;
   /** Undefined if OpenSSL alone decides, by the public CAs. */
   readonly trust: Trust | undefined;
+  readonly expiries: readonly Expiry[];
   readonly warnings: readonly string[];
 }
 
@@ -116,6 +118,10 @@ export async function tlsMaterialOf(
         revocationLists: crl.map((pem) => new RevocationList(pem)),
         allowsWeakCertificates,
       },
+      expiries: [
+        ...certificateExpiries(contents.cert, contents.ca),
+        ...listExpiries((files.crlFile ?? files.trustStore)?.name ?? "", crl),
+      ],
       warnings,
     };
   } catch (cause) {

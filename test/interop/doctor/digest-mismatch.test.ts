@@ -3,8 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { findingsOf } from "../../../src/monitor/findings.ts";
-import { MemberMonitor } from "../../../src/monitor/member-monitor.ts";
+import { EnsembleMonitor } from "../../../src/monitor/ensemble-monitor.ts";
 import { memberAt } from "../../../src/monitor/remote-member.ts";
 import { adlerOf } from "../../../src/storage/checksum.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
@@ -47,15 +46,15 @@ it("an Apache member's digest mismatches count while its tree differs, and no lo
   falsify(logOf(member));
   await ensemble.startMembers(1);
 
-  const monitor = new MemberMonitor(
-    memberAt({ host: "127.0.0.1", port: member.port, adminUrl: undefined }, {}),
-  );
+  const monitor = new EnsembleMonitor({
+    members: async () => [memberAt({ host: "127.0.0.1", port: member.port, adminUrl: undefined }, {})],
+  });
+  const zxidNow = async () => (await monitor.overview(true)).members[0]!.zxid;
   const isShownAfterWrite = async () => {
-    await monitor.refresh();
-    const { zxid } = monitor.status;
+    const zxid = await zxidNow();
     await zk.set("/", "");
-    await until("a new reading", () => monitor.refresh().then(() => monitor.status.zxid !== zxid), 30_000);
-    return findingsOf([monitor.status], [], 0).some(({ id }) => id === "digest-mismatch");
+    await until("a new reading", async () => (await zxidNow()) !== zxid, 30_000);
+    return (await monitor.overview(true)).findings.some(({ id }) => id === "digest-mismatch");
   };
   const blockers = async (): Promise<string[]> => {
     const args = [

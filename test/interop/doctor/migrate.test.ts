@@ -4,9 +4,9 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import type { Examination } from "../../../src/monitor/health/check.ts";
+import { examineServers, observeServers } from "../../../src/monitor/health/examine-servers.ts";
 import { memberAt } from "../../../src/monitor/remote-member.ts";
-import type { Examination } from "../../../src/tools/doctor/check.ts";
-import { examineServers, observeServers } from "../../../src/tools/doctor/live/examine-servers.ts";
 import { RecordedWorkload } from "../../support/consistency/recorded-workload.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
@@ -122,7 +122,11 @@ describe("an ensemble of Apache 3.8 and 3.9 under writes", () => {
     examineServers(servers.map((server) => ({ ...server, numbers: new Proxy(server.numbers, { get }) })));
     expect(isReported.size).toBeGreaterThan(20);
     const own = [
+      "backup_failures",
+      "backup_missed_intervals",
       "client_limit_delays",
+      "container_backlog",
+      "memory_shortage",
       "rule_count",
       "rule_damaged_count",
       "set_aside_doubtful",

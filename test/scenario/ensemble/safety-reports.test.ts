@@ -1,8 +1,8 @@
 import { afterEach, expect, it, onTestFinished } from "vitest";
 import { NEXT_STEPS } from "../../../src/admin/safety-report.ts";
 import { EnsembleMonitor } from "../../../src/monitor/ensemble-monitor.ts";
+import { examineServers, observeServers } from "../../../src/monitor/health/examine-servers.ts";
 import { memberAt } from "../../../src/monitor/remote-member.ts";
-import { examineServers, observeServers } from "../../../src/tools/doctor/live/examine-servers.ts";
 import { runRecover } from "../../../src/tools/recover/run-recover.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { runTool } from "../../support/clients/tool-run.ts";

@@ -26,9 +26,9 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
   history: ["base", "protocol", "core", "storage"],
   backup: ["base", "protocol", "core", "storage", "history"],
   "http-api": ["base", "protocol", "admin", "client", "actions"],
-  server: [...BELOW_SERVER, "dashboard", "http-api", "client"],
+  server: [...BELOW_SERVER, "dashboard", "http-api", "client", "monitor"],
   tools: [...BELOW_SERVER, "server", "client", "recipes", "monitor"],
-  monitor: ["base", "protocol", "core", "transport", "admin", "client"],
+  monitor: ["base", "protocol", "core", "config", "transport", "admin", "client"],
   dashboard: ["base", "protocol", "core", "transport", "admin", "client", "actions", "monitor"],
   client: ["base", "protocol", "transport"],
   proxy: ["base", "protocol", "transport", "metrics", "admin", "client"],
@@ -100,7 +100,7 @@ const NODE_MODULE_HOMES: readonly { readonly modules: RegExp; readonly homes: Re
   {
     modules: /^node:fs(\/promises)?$/,
     homes:
-      /^src\/(base\/severed-link\.ts|storage\/node-(disk|directory|lock-system|permissions)\.ts|config\/(load|environment\/environment-files)\.ts|transport\/socket-descriptor\.ts|transport\/kerberos\/(keytab|helper-program)\.ts|testing\/temporary-directory\.ts|cli\/|tools\/)|^sim\/bugs\/update-seeds\.ts/,
+      /^src\/(base\/severed-link\.ts|storage\/node-(disk|directory|lock-system|permissions)\.ts|config\/(load|environment\/environment-files)\.ts|monitor\/remembered-members\.ts|transport\/socket-descriptor\.ts|transport\/kerberos\/(keytab|helper-program)\.ts|testing\/temporary-directory\.ts|cli\/|tools\/)|^sim\/bugs\/update-seeds\.ts/,
   },
 ];
 

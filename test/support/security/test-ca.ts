@@ -17,8 +17,8 @@ export function validDays(from: number, to: number): { validFromMs: number; vali
 export class TestCa {
   readonly #issuer: Required<Issuer>;
 
-  constructor(name = "Test Authority") {
-    this.#issuer = make({ name, use: "authority", hosts: [], ...validDays(-30, 30) });
+  constructor(name = "Test Authority", days = 365) {
+    this.#issuer = make({ name, use: "authority", hosts: [], ...validDays(-30, days) });
   }
 
   /** The CA's certificate, as a trust store. */
@@ -28,13 +28,18 @@ export class TestCa {
 
   /** A key store. By default it is valid now, for both ends of a connection on this machine. */
   issue(name: string, content: Partial<CertificateContent> = {}): string {
-    const defaults = { name, use: "server", hosts: ["localhost", "127.0.0.1"], ...validDays(-1, 2) } as const;
+    const defaults = {
+      name,
+      use: "server",
+      hosts: ["localhost", "127.0.0.1"],
+      ...validDays(-1, 60),
+    } as const;
     const { key, certificate } = make({ ...defaults, ...content }, this.#issuer);
     return `${key.export({ type: "pkcs8", format: "pem" })}${certificate}`;
   }
 
   /** A list that revokes the certificates of these key stores. */
-  revocationList(keyStores: readonly string[], validity = validDays(-1, 2)): string {
+  revocationList(keyStores: readonly string[], validity = validDays(-1, 60)): string {
     const serialNumbers = keyStores.map((pem) => new X509Certificate(pem).serialNumber);
     return newRevocationList({ serialNumbers, ...validity }, this.#issuer);
   }

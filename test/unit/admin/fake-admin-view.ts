@@ -306,6 +306,7 @@ export const unusedServices = {
   insights: {
     timeline: () => [],
     disks: async () => [],
+    problems: () => ({}),
     loadSamples: () => [],
     settings: () => [],
     notices: () => [],

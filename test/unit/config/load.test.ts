@@ -159,7 +159,7 @@ test("the defaults", () => {
     hasExtendedTypes: false,
     emulates353TtlNodes: false,
     containerCheckIntervalMs: 60_000,
-    containersPerMinuteMax: 10_000,
+    containersPerMinuteMax: 2 ** 31 - 1,
     containerNeverUsedMaxMs: 0,
     enforcesQuota: false,
     memoryBytesMax: null,

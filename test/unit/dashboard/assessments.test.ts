@@ -2,8 +2,10 @@ import { expect, test } from "vitest";
 import { healthOf } from "../../../dashboard-ui/values/health.ts";
 import { NOT_SERVING } from "../../../src/admin/not-serving.ts";
 import { remoteServers } from "../../../src/cli/frame/members.ts";
-import { findingsOf } from "../../../src/monitor/findings.ts";
-import { hasDigestMismatch, withDigestRecovery } from "../../../src/monitor/health-rules.ts";
+import { examineServers } from "../../../src/monitor/health/examine-servers.ts";
+import { headlinesOf } from "../../../src/monitor/health/headlines.ts";
+import { unknownSetup } from "../../../src/monitor/health/read-server.ts";
+import { hasDigestMismatch, reportedRoleOf, withDigestRecovery } from "../../../src/monitor/health-rules.ts";
 import { inferredEvents, sampleBetween } from "../../../src/monitor/observations.ts";
 import { readByCommands } from "../../../src/monitor/read-status.ts";
 import { roleSpans } from "../../../src/monitor/role-spans.ts";
@@ -16,30 +18,44 @@ const follower = (name: string, more: Partial<MemberStatus> = {}): MemberStatus 
   name,
   address: name,
   role: "follower",
+  zxid: "0x9",
   numbers: {},
   ...more,
 });
+
+/** Evaluates statuses as the dashboard inside a member does. */
+function examine(members: MemberStatus[]) {
+  const { findings, gaps } = examineServers(
+    members.map((member) => {
+      const facts = { ...member, time: 0, reportedRole: reportedRoleOf(member, members) };
+      return { ...facts, ...unknownSetup(), before: facts, seconds: 1 };
+    }),
+  );
+  return { findings: headlinesOf(findings, members), gaps };
+}
 
 test.each<[Partial<MemberStatus>, string[]]>([
   [{}, []],
   [{ role: "leader" }, ["Multiple leaders"]],
   [{ role: "leader", previousRole: "follower" }, []],
   [{ role: "standalone" }, ["A standalone server is among the members"]],
-  [{ role: "unreachable" }, ["No metrics from c"]],
-  [{ isBehind: true, lagTxns: 9 }, ["c is 9 transactions behind"]],
-  [{ disk: { freeBytes: 1e9, totalBytes: 1e11 } }, ["The disk of c is nearly full"]],
+  [{ role: "unreachable", problem: "no route" }, []],
+  [{ zxid: "0x1" }, ["c is behind the leader"]],
+  [{ disk: { freeBytes: 1e9, totalBytes: 1e11 } }, ["c: Its disk is nearly full"]],
   [
     { numbers: { open_file_descriptor_count: 90, max_file_descriptor_count: 100 } },
-    ["c uses 90 of 100 file descriptors"],
+    ["c: It uses 90 of 100 file descriptors"],
   ],
+  [{ numbers: { digest_mismatches_count: 1 } }, ["c: Its data differs from the leader's"]],
+  [{ role: "looking" }, ["c is cut off from the leader"]],
+  [{ role: "read-only" }, ["c is read-only"]],
   [
-    { role: "read-only", numbers: { digest_mismatches_count: 1 } },
-    ["The data of c differs from the leader's", "c is cut off from the leader"],
+    { numbers: { digest_mismatches_count: 1 }, hasDigestRecovered: true },
+    ["c: It has past digest mismatches"],
   ],
-  [{ numbers: { digest_mismatches_count: 1 }, hasDigestRecovered: true }, ["c has past digest mismatches"]],
 ])("the findings for a member with %j", (more, titles) => {
   const leader = follower("a", { role: "leader", numbers: { quorum_size: 3, synced_followers: 2 } });
-  expect(findingsOf([leader, follower("b"), follower("c", more)], [], 0).map(({ title }) => title)).toEqual(
+  expect(examine([leader, follower("b"), follower("c", more)]).findings.map(({ title }) => title)).toEqual(
     titles,
   );
 });
@@ -107,13 +123,17 @@ test("a standby of an election is not blocked", async () => {
 });
 
 test.each([
-  [3, "Healthy", "No metrics from c"],
-  [undefined, "Degraded", "c is unreachable"],
-])("an unreachable server is only down if nobody follows it: leader id %s", (leaderId, label, title) => {
-  const members = [follower("a", { leaderId }), follower("c", { role: "unreachable", serverId: 3 })];
-  const findings = findingsOf(members, [], 0);
-  expect(findings.map((finding) => finding.title)).toEqual([title]);
-  expect(healthOf({ time: 0, members, findings, events: [], roles: [] }, false).label).toBe(label);
+  [3, "Healthy", []],
+  [undefined, "Degraded", ["c is unreachable"]],
+])("an unreachable server is only down if nobody follows it: leader id %s", (leaderId, label, titles) => {
+  const members = [
+    follower("a", { leaderId }),
+    follower("c", { role: "unreachable", serverId: 3, problem: "no route" }),
+  ];
+  const { findings, gaps } = examine(members);
+  expect(findings.map((finding) => finding.title)).toEqual(titles);
+  expect(gaps.some((gap) => gap.startsWith("c, which serves"))).toBe(titles.length === 0);
+  expect(healthOf({ time: 0, members, findings, gaps, events: [], roles: [] }, false).label).toBe(label);
 });
 
 test("role changes become periods, without the time in which the role is unknown", () => {

@@ -80,6 +80,7 @@ describe("menagerie top", () => {
   const sample: TopSample = {
     time: 0,
     findings: [],
+    gaps: [],
     unlisted: [],
     members: [{ name: "zk1", address: "zk1", role: "leader", version: "\u001b]0;title\u0007", numbers: {} }],
     clients: [

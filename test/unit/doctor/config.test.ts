@@ -1,9 +1,9 @@
 import { chmodSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { DAY_MS } from "../../../src/monitor/health/units.ts";
 import { CATALOGUE } from "../../../src/tools/doctor/catalogue.ts";
 import { examineConfig } from "../../../src/tools/doctor/config/examine-config.ts";
-import { DAY_MS } from "../../../src/tools/doctor/units.ts";
 import { range } from "../../support/data/storage.ts";
 import { SAVED } from "../../support/repository/saved-text.ts";
 import {
@@ -143,8 +143,8 @@ const FAULTS: Record<string, Entries | ((fixture: ConfigFixture) => Entries | un
   "certificate-expiring": (fixture) => fixture.tls(validDays(-9, 5)),
   "certificate-not-yet-valid": (fixture) => fixture.tls(validDays(2, 90)),
   "authority-expiring": (fixture) => {
-    fixture.machine.nowMs = () => Date.now() + 20 * DAY_MS;
-    return fixture.tls();
+    fixture.machine.nowMs = () => Date.now() + 340 * DAY_MS;
+    return fixture.tls(validDays(-1, 400));
   },
   "certificate-untrusted": (fixture) => fixture.tls({}, new TestCa("Other")),
   "certificate-wrong-host": (fixture) => fixture.tls({ hosts: ["zk2"] }),

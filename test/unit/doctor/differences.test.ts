@@ -4,11 +4,11 @@ import { describe, expect, it } from "vitest";
 import { check } from "../../../src/cli/commands/check.ts";
 import { doctor } from "../../../src/cli/commands/doctor.ts";
 import { applyAssignments, UNKNOWN } from "../../../src/config/environment/assignments.ts";
+import { readDetails } from "../../../src/monitor/health/read-server.ts";
 import type { Impact } from "../../../src/tools/differences/difference.ts";
 import { DIFFERENCE_IDS, findDifferences } from "../../../src/tools/differences/find-differences.ts";
 import { readSetup } from "../../../src/tools/differences/read-setup.ts";
 import { HOST_CHECKS } from "../../../src/tools/doctor/config/host-checks.ts";
-import { readDetails } from "../../../src/tools/doctor/live/read-server.ts";
 import { makePlan } from "../../../src/tools/migrate/make-plan.ts";
 import { invocationOf } from "../../support/cli/run-menagerie.ts";
 import {

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, type StatsFs } from "node:fs";
 import { join } from "node:path";
 import { afterAll } from "vitest";
-import type { CheckText, Examination } from "../../../src/tools/doctor/check.ts";
+import type { CheckText, Examination } from "../../../src/monitor/health/check.ts";
 import { type HostMachine, THIS_MACHINE } from "../../../src/tools/doctor/machine.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 

@@ -1,10 +1,15 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { safetyLines } from "../../../src/admin/safety-report.ts";
 import { type ConnectOptions, connect, connectLazily } from "../../../src/client/index.ts";
 import type { SafetyStatus } from "../../../src/core/zab/lineage/safety-status.ts";
+import { EnsembleMonitor } from "../../../src/monitor/ensemble-monitor.ts";
+import type { Examination } from "../../../src/monitor/health/check.ts";
+import { condition } from "../../../src/monitor/health/conditions.ts";
+import { examineServers, observeServers } from "../../../src/monitor/health/examine-servers.ts";
 import type { Member } from "../../../src/monitor/member.ts";
+import { MemberMonitor } from "../../../src/monitor/member-monitor.ts";
 import { memberAt } from "../../../src/monitor/remote-member.ts";
 import {
   startTestServer as startInMemory,
@@ -12,8 +17,7 @@ import {
   type TestEnsemble,
 } from "../../../src/testing/index.ts";
 import { CATALOGUE } from "../../../src/tools/doctor/catalogue.ts";
-import type { Examination } from "../../../src/tools/doctor/check.ts";
-import { examineServers, observeServers } from "../../../src/tools/doctor/live/examine-servers.ts";
+import { createSampler } from "../../../src/tools/top/sampler.ts";
 import { WireClient } from "../../support/clients/wire-client.ts";
 import { range } from "../../support/data/storage.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
@@ -98,7 +102,51 @@ function leaderOf(ensemble: TestEnsemble): Member {
   return at(ensemble.server(sidsOf(ensemble, "leader")[0]!).port);
 }
 
+const readFacts = Object.getOwnPropertyDescriptor(MemberMonitor.prototype, "facts")!.get!;
+
+/** `top`, and the monitor behind `status` and the dashboard. Their readings have a virtual time. */
+class Pollers {
+  /** The servers behind the addresses that are polled. */
+  targets: Member[];
+  #time = Date.now();
+  #monitors: readonly MemberMonitor[] = [];
+  readonly #members = async (): Promise<Member[]> =>
+    this.targets.map((_, index) => ({
+      name: `member ${index}`,
+      address: `member ${index}`,
+      serverId: undefined,
+      word: (word) => this.targets[index]!.word(word),
+      command: (command) => this.targets[index]!.command(command),
+    }));
+  readonly #top = createSampler(this.#members);
+  readonly #monitor = new EnsembleMonitor({ members: this.#members });
+
+  constructor(targets: Member[]) {
+    this.targets = targets;
+  }
+
+  /** The ids of each tool's findings. */
+  async after(ms: number): Promise<unknown[][]> {
+    this.#time += ms;
+    const time = this.#time;
+    using _ = vi.spyOn(MemberMonitor.prototype, "facts", "get").mockImplementation(function (
+      this: MemberMonitor,
+    ) {
+      return { ...readFacts.call(this), time };
+    });
+    for (const each of this.#monitors) each.expire();
+    this.#monitors = await this.#monitor.monitors();
+    return [await this.#monitor.overview(true), await this.#top()].map(({ findings }) =>
+      findings.map(({ id }) => id),
+    );
+  }
+}
+
+let pollers: Pollers;
+
 async function examine(members: Member[], between: () => unknown = () => {}): Promise<Examination> {
+  pollers = new Pollers(members);
+  await pollers.after(0);
   return examineServers(await observeServers(members, () => Promise.resolve(between()).then(() => 1)));
 }
 
@@ -174,7 +222,8 @@ const REAL: Faults = {
     during({ connection_throttle_tokens: "1", connection_throttle_fill_time: "3600000" }, (server) =>
       server.connect().then(() => failingClient(server.port, "connection_rejected")),
     ),
-  "reconnect-storm": () => during({}, (server) => Promise.all(range(1, 21).map(() => server.connect()))),
+  "reconnect-storm": () =>
+    during({}, (server) => Promise.all(range(1, 30).map(async () => (await server.connect()).close()))),
   "sessions-expiring": () =>
     during({}, async (server) => {
       const sessions = await Promise.all([1, 2].map(() => WireClient.connect(server.port)));
@@ -246,6 +295,20 @@ function edited(
     expect([...unused]).toEqual([]);
     return examination;
   };
+}
+
+const IN_29_DAYS = Date.now() / 1000 + 29 * 86_400;
+
+/** Adds gauges that the healthy ensemble lacks. */
+function withGauges(gauges: Record<string, number>): () => Promise<Examination> {
+  const lines = Object.entries(gauges).map(([name, value]) => `zk_${name}\t${value}\n`);
+  return () =>
+    examine(
+      running(healthy).map((member) => ({
+        ...member,
+        word: async (word) => (await member.word(word)) + (word === "mntr" ? lines.join("") : ""),
+      })),
+    );
 }
 
 const SAFETY = { reason: "other-ensemble", server: 2, detail: "the data differs" } as const;
@@ -321,17 +384,44 @@ const EDITED: Faults = {
   "reads-slow": edited("follower", { zk_cnt_readlatency: 50, zk_sum_readlatency: 50_000 }),
   "pause-longer-than-session": edited("follower", { zk_max_jvm_pause_time_ms: 9000 }),
   "init-limit-nearly-used": edited("follower", { zk_max_follower_sync_time: 35_000 }),
+  // scenario/admin/health.test.ts causes these for real.
+  "certificate-expired": withGauges({ certificate_expiry_time: 1 }),
+  "certificate-expiring": withGauges({ certificate_expiry_time: IN_29_DAYS }),
+  "authority-expiring": withGauges({ authority_expiry_time: IN_29_DAYS }),
+  "revocation-list-expired": withGauges({ revocation_list_expiry_time: 1 }),
+  "revocation-list-expiring": withGauges({ revocation_list_expiry_time: IN_29_DAYS }),
+  "client-certificate-expiring": withGauges({ client_certificate_expiry_time: IN_29_DAYS }),
+  "backup-failing": withGauges({ backup_failures: 1 }),
+  "backup-overdue": withGauges({ backup_missed_intervals: 2 }),
+  "quota-nearly-used": withGauges({
+    app_quota_count_limit_per_namespace: 100,
+    app_quota_count_usage_per_namespace: 91,
+  }),
+  "process-memory-low": edited("follower", { zk_memory_shortage: 1 }),
+  "children-near-limit": edited("follower", { zk_child_list_limit_percent: 81 }),
+  "sequence-near-overflow": edited("follower", { zk_high_sequence_counter: 2.1e9 }),
+  "container-backlog": edited("leader", { zk_container_backlog: 5000 }),
   "watches-leaking": edited("follower", { zk_watch_count: 500_000 }),
 };
 
 describe("the doctor on running servers", () => {
   const faults = { ...REAL, ...EDITED };
 
-  it.each(Object.entries(faults))("reports %s", async (title, examineFault) => {
-    const examination = await examineFault();
-    expect(idsOf(examination, ...UNAVOIDABLE.filter((id) => id !== title))).toEqual(expectedBy(title));
-    expect(JSON.stringify(examination)).not.toMatch(/undefined|NaN|\[object/);
-  });
+  it.each(Object.entries(faults))(
+    "reports %s, as the other tools do until it ends",
+    async (title, examineFault) => {
+      const examination = await examineFault();
+      expect(idsOf(examination, ...UNAVOIDABLE.filter((id) => id !== title))).toEqual(expectedBy(title));
+      expect(JSON.stringify(examination)).not.toMatch(/undefined|NaN|\[object/);
+      const id = title.split(" ")[0]!;
+      if (condition(id).level === "advice") return;
+      // Connections are listed only every ten seconds.
+      for (const ids of await pollers.after(id === "host-near-connection-limit" ? 10_000 : 1000))
+        expect(ids).toContain(id);
+      pollers.targets = running(healthy);
+      for (const ids of await pollers.after(30_000)) expect(ids).not.toContain(id);
+    },
+  );
 
   it("does not blame the CPU for the time that reads have waited for a limit", async () => {
     const slowReads = { zk_cnt_readlatency: 50, zk_sum_readlatency: 50_000 };
@@ -340,7 +430,7 @@ describe("the doctor on running servers", () => {
   });
 
   it("has a fault for every check", () => {
-    expect(untested(Object.values(CATALOGUE).slice(10, 12), faults)).toEqual([]);
+    expect(untested(Object.values(CATALOGUE).slice(10, 13), faults)).toEqual([]);
   });
 
   it("reports nothing for a healthy ensemble", async () => {
@@ -356,6 +446,20 @@ describe("the doctor on running servers", () => {
   it("checks the settings that an AdminServer reports", async () => {
     const examination = await examine([await withAdmin({ forceSync: "no" })]);
     expect([idsOf(examination, ...UNAVOIDABLE), examination.gaps]).toEqual([["force-sync-off"], []]);
+  });
+
+  it("does not blame the whitelist for a query that has failed", async () => {
+    const member = leaderOf(healthy);
+    const word = (name: string) =>
+      name === "srvr" ? member.word(name) : Promise.reject(new Error("no answer"));
+    const { gaps } = await examine([{ ...member, word }]);
+    expect(gaps[0]).toContain("The query mntr failed (no answer)");
+    expect(gaps.join()).not.toContain("whitelist");
+  });
+
+  it("takes clients that arrive and stay for no reconnect storm", async () => {
+    const examination = await during({}, (server) => Promise.all(range(1, 30).map(() => server.connect())));
+    expect(idsOf(examination, ...UNAVOIDABLE)).toEqual([]);
   });
 
   it("reports what it could not examine", async () => {

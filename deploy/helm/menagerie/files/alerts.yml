@@ -1,177 +1,364 @@
-# Alert rules for Menagerie. They expect the scrape job "zookeeper": see docs/guides/monitoring.md.
+# Alert rules for Menagerie, generated from its health conditions. See docs/guides/monitoring.md.
+# They expect the scrape job "zookeeper". In MenagerieBackupOverdue, 3600 is backup.interval in seconds.
 groups:
   - name: menagerie
     rules:
-      - alert: MenagerieServerDown
-        expr: up{job="zookeeper"} == 0
-        for: 1m
-        labels: { severity: critical }
+      - alert: MenagerieHalted
+        expr: menagerie_safety_state{state="halted"} == 1
+        labels:
+          severity: critical
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: Start the server. If it has ended by itself, the last line of its log says why.
-
-      # A pod without an address is not a target, so it has no `up` at all.
-      - alert: MenagerieNoServers
-        expr: absent(up{job="zookeeper"})
-        for: 2m
-        labels: { severity: critical }
+          condition: ensemble-halted
+          summary: Server {{ $labels.server }} has halted {{ $labels.instance }} to protect data
+          description: A voter holds committed txns that the others lack, so no member serves. Delete no files. Compare the members with menagerie recover, and keep the history that loses least. To serve meanwhile without the missing txns, stop the server that causes the halt. See docs/guides/recovery.md.
+      - alert: MenagerieServerStaysOut
+        expr: menagerie_safety_state{state="staying-out"} == 1
+        labels:
+          severity: critical
         annotations:
-          summary: "Prometheus finds no server of {{ $labels.job }}"
-          description: Check that the servers or their pods exist, and that Prometheus discovers them.
-
+          condition: server-stays-out
+          summary: "Server {{ $labels.server }} ({{ $labels.instance }}) stays out of the ensemble: {{ $labels.reason }}"
+          description: Its data does not belong to the ensemble's history. It neither votes nor serves, and keeps its files. Delete no files. Check dataDir, dataLogDir, myid and the server lines of all members, because the serving ones may be the wrong ones. If all are right, compare the members with menagerie recover. See docs/guides/recovery.md.
+      - alert: MenagerieDoubtfulTxns
+        expr: set_aside_doubtful > 0
+        labels:
+          severity: critical
+        annotations:
+          condition: doubtful-txns
+          summary: "{{ $labels.instance }}: A member has set aside txns that may have been acknowledged, and no operator has acknowledged that."
+          description: The ensemble serves without these txns, and clients may have been told that they succeeded. Read the txns with menagerie log --set-aside. Repeat the writes that matter, or return to that history with menagerie recover. Then run menagerie recover --acknowledge. See docs/guides/recovery.md.
       - alert: MenagerieNoQuorum
         expr: menagerie_writable == 0 unless on (job, instance) menagerie_safety_state
         for: 30s
-        labels: { severity: critical }
+        labels:
+          severity: critical
         annotations:
+          condition: no-quorum
           summary: "{{ $labels.instance }} has no quorum and accepts no writes"
-          description: Check that a majority of the servers runs, and that they can reach each other.
-
-      - alert: MenagerieHalted
-        expr: menagerie_safety_state{state="halted"} == 1
-        labels: { severity: critical }
+          description: No client of these servers can write or open a session. Start more of the other servers; more than half of the servers that may vote must reach each other, and their logs show why they cannot. Check their quorum and election ports. If a majority is lost permanently, run menagerie recover.
+      - alert: MenagerieServerDown
+        expr: up{job="zookeeper"} == 0
+        for: 1m
+        labels:
+          severity: critical
         annotations:
-          summary: "Server {{ $labels.server }} has halted {{ $labels.instance }} to protect data"
-          description: "{{ $labels.next_step }}"
-
-      - alert: MenagerieServerStaysOut
-        expr: menagerie_safety_state{state="staying-out"} == 1
-        labels: { severity: critical }
+          condition: server-unreachable
+          summary: "{{ $labels.instance }}: A server does not answer as ZooKeeper does."
+          description: "It is down or hangs, or the address is not its client port. If it is down, the last line of its log says why: remove the cause, and start it. Otherwise check the address and the network."
+      - alert: MenagerieNoServers
+        expr: absent(up{job="zookeeper"})
+        for: 2m
+        labels:
+          severity: critical
         annotations:
-          summary: "Server {{ $labels.server }} ({{ $labels.instance }}) stays out of the ensemble: {{ $labels.reason }}"
-          description: "{{ $labels.next_step }}"
-
-      - alert: MenagerieDoubtfulTxns
-        expr: set_aside_doubtful > 0
-        labels: { severity: critical }
-        annotations:
-          summary: "{{ $labels.instance }} has set aside txns that may have been acknowledged"
-          description: >-
-            Read the txns with menagerie log --set-aside. Repeat the writes that matter, or return to that history with
-            menagerie recover. Then run menagerie recover --acknowledge. See docs/guides/recovery.md.
-
+          condition: server-unreachable
+          summary: Prometheus finds no server of {{ $labels.job }}
+          description: "It is down or hangs, or the address is not its client port. If it is down, the last line of its log says why: remove the cause, and start it. Otherwise check the address and the network."
       - alert: MenagerieFollowerMissing
         expr: synced_followers < quorum_size - 1
         for: 5m
-        labels: { severity: warning }
+        labels:
+          severity: warning
         annotations:
-          summary: "The leader {{ $labels.instance }} has only {{ $value }} followers"
-          description: The ensemble now survives one failure less. Bring the missing server back.
-
+          condition: voters-missing
+          summary: The leader {{ $labels.instance }} has only {{ $value }} followers
+          description: The ensemble survives fewer failures than planned, and perhaps none. Bring the missing voters back before you restart any other.
+      - alert: MenagerieFollowerWithoutVote
+        expr: synced_non_voting_followers > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          condition: follower-without-vote
+          summary: "{{ $labels.instance }}: The leader has a follower that is not in the membership."
+          description: That server calls itself a follower, but adds nothing to the fault tolerance. Add it with reconfig, or stop it if it was removed.
+      - alert: MenagerieRuleDamaged
+        expr: rule_damaged_count > 0
+        labels:
+          severity: warning
+        annotations:
+          condition: rule-damaged
+          summary: "{{ $labels.instance }}: A member cannot read a stored rule."
+          description: The rule has no effect there. It is damaged, or a newer release has written it. Find it with menagerie rule list, remove it, and add it again.
       - alert: MenagerieFrequentElections
         expr: increase(election_time_count[15m]) >= 3
-        labels: { severity: warning }
+        labels:
+          severity: warning
         annotations:
+          condition: roles-changing
           summary: "{{ $labels.instance }} took part in 3 or more elections in 15 minutes"
-          description: The dashboard and the log give the reason for each. Look for pauses and network faults.
-
+          description: An election or a restart has just disconnected its clients. If this repeats, look in the logs for slow disk writes, pauses and timeouts.
       - alert: MenagerieDigestMismatch
         expr: digest_mismatches_count > 0
-        labels: { severity: critical }
+        labels:
+          severity: critical
         annotations:
-          summary: "The data of {{ $labels.instance }} differs from what its transactions should have made"
-          description: Stop this server and copy its data directory. Then see docs/guides/troubleshooting.md. An Apache follower or observer is healthy if writes do not raise the count.
-
-      - alert: MenagerieDiskNearlyFull
-        expr: menagerie_disk_free_bytes < clamp_max(menagerie_disk_size_bytes / 5, 10 * 2 ^ 30)
-        for: 1m
-        labels: { severity: warning }
-        annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B free in {{ $labels.directory }}"
-          description: The server exits when this disk is full. Purge old snapshots and logs, or add space.
-
-      - alert: MenagerieSlowDisk
-        expr: >-
-          increase((menagerie_fsync_seconds_count
-          - ignoring (le) menagerie_fsync_seconds_bucket{le="0.5"})[5m:]) > 0
-        labels: { severity: warning }
-        annotations:
-          summary: "An fsync on {{ $labels.instance }} took more than half a second"
-          description: Every write waits for this disk. Give dataLogDir a disk that nothing else uses.
-
-      - alert: MenageriePaused
-        expr: >-
-          increase((menagerie_event_loop_lag_seconds_count
-          - ignoring (le) menagerie_event_loop_lag_seconds_bucket{le="0.5"})[5m:]) > 0
-        labels: { severity: warning }
-        annotations:
-          summary: "{{ $labels.instance }} did not run for more than half a second"
-          description: Look for swapping, a CPU limit of its container, or a paused virtual machine.
-
+          condition: digest-mismatch
+          summary: "{{ $labels.instance }}: A server has counted a digest mismatch since its start."
+          description: "Its tree differs from the leader's. If all followers report this, the leader is the one that is wrong. An Apache follower or observer is healthy if a write does not raise its count. If several members report this, back up each and compare the trees first. For the wrong member: Stop this member, and compare it with the others by menagerie recover. Use its --discard only while the others serve without this one; see docs/guides/recovery.md."
       - alert: MenagerieRequestsPilingUp
         expr: outstanding_requests > 500
         for: 2m
-        labels: { severity: warning }
+        labels:
+          severity: warning
         annotations:
+          condition: requests-queued
           summary: "{{ $value }} requests are waiting on {{ $labels.instance }}"
-          description: Check the disks. If they are fast, use the cons command to find the busiest client.
-
-      - alert: MenagerieFewFileDescriptors
-        expr: open_file_descriptor_count / max_file_descriptor_count > 0.8
-        for: 5m
-        labels: { severity: warning }
+          description: Requests arrive faster than the server answers them. Find the busiest clients with menagerie top, and check the disks of the voters.
+      - alert: MenagerieSlowDisk
+        expr: increase((menagerie_fsync_seconds_count - ignoring (le) menagerie_fsync_seconds_bucket{le="0.5"})[5m:]) > 0
+        labels:
+          severity: warning
         annotations:
-          summary: "{{ $labels.instance }} uses more than 80 % of its file descriptors"
-          description: Raise the limit (LimitNOFILE in systemd), or find the client that leaks connections.
-
+          condition: fsync-slow
+          summary: An fsync on {{ $labels.instance }} took more than half a second
+          description: Every write waits for the disks of a quorum. Longer stalls cause elections. Give dataLogDir a device of its own, and check the I/O limits of its volume.
+      - alert: MenagerieClientsLimited
+        expr: rate(client_limit_delays[5m]) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          condition: clients-limited
+          summary: "{{ $labels.instance }}: A limit has delayed or rejected requests in the last minute. Slow reads and writes are then not reported."
+          description: These clients wait by design, and their waiting counts in the server's average latency. Correct the client, or raise its limit. menagerie top shows who is limited.
+      - alert: MenagerieWritesSlow
+        expr: rate(updatelatency_sum[5m]) / rate(updatelatency_count[5m]) > 500 unless rate(client_limit_delays[5m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          condition: writes-slow
+          summary: "{{ $labels.instance }}: Writes take over 500 ms on average."
+          description: Locks and elections of clients are slow, and later reads of the same session wait too. Check the disks of the voters, and the network between this server and the leader.
+      - alert: MenagerieReadsSlow
+        expr: rate(readlatency_sum[5m]) / rate(readlatency_count[5m]) > 200 unless rate(client_limit_delays[5m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          condition: reads-slow
+          summary: "{{ $labels.instance }}: Reads take over 200 ms on average."
+          description: Reads come from memory, so the server lacks CPU, or they wait behind slow writes. Check CPU limits and swapping. Add observers if there are too many readers.
+      - alert: MenageriePaused
+        expr: increase((menagerie_event_loop_lag_seconds_count - ignoring (le) menagerie_event_loop_lag_seconds_bucket{le="0.5"})[5m:]) > 0
+        labels:
+          severity: warning
+        annotations:
+          condition: pause-longer-than-session
+          summary: "{{ $labels.instance }} did not run for more than half a second"
+          description: Such a pause can expire sessions and drop the server from the quorum. Check its heap, swapping, CPU limits and snapshots of its virtual machine.
       - alert: MenagerieConnectionsRejected
         expr: increase(connection_rejected[5m]) > 0
-        labels: { severity: warning }
+        labels:
+          severity: warning
         annotations:
+          condition: connections-rejected
           summary: "{{ $labels.instance }} rejects connections"
-          description: The log names the client. Fix the client, or raise maxClientCnxns.
-
+          description: Clients run into maxClientCnxns, maxCnxns or the connection throttle. The server's log names the limit. Correct the client, or raise the limit.
+      - alert: MenagerieReconnectStorm
+        expr: rate(connection_request_count[5m]) > 20
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          condition: reconnect-storm
+          summary: "{{ $labels.instance }}: Over 20 clients per second connected and disconnected."
+          description: Clients reconnect in a loop, or open a session for each operation. Find them with menagerie top. connection_throttle_tokens protects the server meanwhile.
       - alert: MenagerieSessionsExpiring
         expr: increase(stale_sessions_expired[10m]) >= 10
-        labels: { severity: warning }
+        labels:
+          severity: warning
         annotations:
+          condition: sessions-expiring
           summary: "{{ $labels.instance }} expired 10 or more sessions in 10 minutes"
-          description: These clients lost their locks. Look for pauses of the clients and network faults.
-
-      - alert: MenagerieQuotaAlmostUsed
-        expr: >-
-          quota_count_usage_per_namespace / quota_count_limit_per_namespace > 0.9
-          or quota_bytes_usage_per_namespace / quota_bytes_limit_per_namespace > 0.9
-        for: 5m
-        labels: { severity: warning }
+          description: Clients crash, pause or lose the network, and with that their locks and ephemerals. Check those clients for pauses, and their session timeouts.
+      - alert: MenagerieLoginsFailing
+        expr: delta(auth_failed_count[5m]) > 0
+        for: 15m
+        labels:
+          severity: warning
         annotations:
-          summary: "/{{ $labels.key }} uses more than 90 % of its quota"
-          description: Delete znodes that are no longer needed, or raise the quota with setquota.
-
-      - alert: MenagerieTreeMemoryLow
-        expr: tree_memory_bytes / (tree_memory_limit_bytes > 0) > 0.8
-        labels: { severity: warning }
+          condition: logins-failing
+          summary: "{{ $labels.instance }}: Authentications failed."
+          description: A client has wrong or expired credentials, or somebody is guessing. Find its address in the server's log.
+      - alert: MenagerieClientsOfOtherEnsemble
+        expr: rate(ensemble_auth_fail[5m]) > 0
+        for: 15m
+        labels:
+          severity: warning
         annotations:
-          summary: "The tree on {{ $labels.instance }} takes more than 80 % of its memory limit"
-          description: At the limit, writes that grow the tree fail. Delete znodes, or give all members more memory.
-
-      - alert: MenagerieTreeFull
-        expr: increase(tree_memory_rejected_writes[5m]) > 0
-        labels: { severity: critical }
+          condition: clients-of-other-ensemble
+          summary: "{{ $labels.instance }}: Clients asked for another ensemble name."
+          description: A connect string or a DNS record of another ensemble leads to this server. Correct that address, or ensembleAuthName.
+      - alert: MenagerieHandshakesFailing
+        expr: rate(unsuccessful_handshake[5m]) > 0
+        for: 15m
+        labels:
+          severity: warning
         annotations:
-          summary: "{{ $labels.instance }} rejects writes because the tree has reached its memory limit"
-          description: New data is rejected with APIERROR. Delete znodes, or give all members more memory.
-
+          condition: handshakes-failing
+          summary: "{{ $labels.instance }}: TLS handshakes failed."
+          description: A client has a certificate that is expired or not trusted, or speaks no TLS on the secure port. Find its address and the reason in the server's log.
+      - alert: MenagerieRequestsShed
+        expr: rate(throttled_ops[5m]) + rate(large_requests_rejected[5m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          condition: requests-shed
+          summary: "{{ $labels.instance }}: A server refused requests because of overload."
+          description: Clients get THROTTLEDOP or lose their connection. Find the busiest clients with menagerie top, or raise throttled_op_wait_time or largeRequestMaxBytes.
+      - alert: MenagerieWatchesLeaking
+        expr: watch_count > clamp_min(2 * znode_count * num_alive_connections, 100000)
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          condition: watches-leaking
+          summary: "{{ $labels.instance }}: A server has over 100,000 watches, and more than two for each znode and connection."
+          description: Clients watch paths that do not exist. Those watches use memory and slow every reconnect. Make the clients remove watches that they no longer need, or use one recursive watch.
+      - alert: MenagerieCertificateExpired
+        expr: certificate_expiry_time - time() < 0
+        labels:
+          severity: critical
+        annotations:
+          condition: certificate-expired
+          summary: "{{ $labels.instance }}: A certificate in a key store has expired."
+          description: Open connections go on, but every new handshake fails. Renew it before you restart any server, for example with menagerie certs renew.
+      - alert: MenagerieCertificateExpiring
+        expr: certificate_expiry_time - time() < 2592000 >= 0
+        labels:
+          severity: warning
+        annotations:
+          condition: certificate-expiring
+          summary: "{{ $labels.instance }}: A certificate in a key store expires within 30 days."
+          description: New connections will fail once it expires. Renew it, for example with menagerie certs renew.
+      - alert: MenagerieAuthorityExpiring
+        expr: authority_expiry_time - time() < 2592000
+        labels:
+          severity: warning
+        annotations:
+          condition: authority-expiring
+          summary: "{{ $labels.instance }}: A trusted CA expires within 30 days, or has expired."
+          description: Menagerie and Java go on trusting it, but other clients reject all its certificates. Add a new CA to all trust stores first, then issue new certificates from it, and remove the old CA.
+      - alert: MenagerieRevocationListExpired
+        expr: revocation_list_expiry_time - time() < 0
+        labels:
+          severity: critical
+        annotations:
+          condition: revocation-list-expired
+          summary: "{{ $labels.instance }}: A revocation list is past its next update."
+          description: Every certificate of its CA is rejected in new handshakes. Install a new list from the CA on every server.
+      - alert: MenagerieRevocationListExpiring
+        expr: revocation_list_expiry_time - time() < 2592000 >= 0
+        labels:
+          severity: warning
+        annotations:
+          condition: revocation-list-expiring
+          summary: "{{ $labels.instance }}: The next update of a revocation list is due within 30 days."
+          description: After that date, every certificate of its CA is rejected. Install a new list from the CA on every server.
+      - alert: MenagerieClientCertificateExpiring
+        expr: client_certificate_expiry_time - time() < 2592000
+        labels:
+          severity: warning
+        annotations:
+          condition: client-certificate-expiring
+          summary: "{{ $labels.instance }}: The certificate of a connected client expires within 30 days, or has expired."
+          description: After that date the client cannot reconnect, so it loses its session with its connection. Renew it, for example with menagerie certs renew, and reconnect the client. The server's log has its subject.
       - alert: MenagerieBackupFailing
         expr: backup_failures > 0
         for: 10m
-        labels: { severity: warning }
+        labels:
+          severity: warning
         annotations:
-          summary: "The scheduled backups of {{ $labels.instance }} fail"
-          description: The server's log gives the reason. It tries again every five minutes.
-
-      # 3600 is backup.interval in seconds. Only the leader takes backups, and a restart resets the time to 0.
+          condition: backup-failing
+          summary: "{{ $labels.instance }}: The last scheduled backup has failed."
+          description: A restore would lose all writes since the last successful backup. The server's log gives the reason. The server retries within five minutes.
       - alert: MenagerieBackupOverdue
         expr: time() - max by (job) (backup_last_success_time) > 3 * 3600
         for: 15m
-        labels: { severity: warning }
+        labels:
+          severity: warning
         annotations:
-          summary: "No server of {{ $labels.job }} has stored a backup for three intervals"
-          description: Check that the ensemble has a leader, and read that server's log.
-
+          condition: backup-overdue
+          summary: No server of {{ $labels.job }} has stored a backup for three intervals
+          description: Backups hang, fail, or take much longer than backup.interval. Check that backup.to is reachable, and read the log of the server that takes the backups.
+      - alert: MenagerieDiskNearlyFull
+        expr: menagerie_disk_free_bytes < clamp_max(menagerie_disk_size_bytes / 5, 10 * 2 ^ 30)
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          condition: server-disk-nearly-full
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B free in {{ $labels.directory }}"
+          description: A server stops when it cannot write its log. Run menagerie purge, set autopurge.purgeInterval, or enlarge the disk. Never delete logs by hand.
+      - alert: MenagerieFewFileDescriptors
+        expr: open_file_descriptor_count / max_file_descriptor_count > 0.85
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          condition: descriptors-nearly-used
+          summary: "{{ $labels.instance }}: A server uses over 85 % of its file descriptors."
+          description: At the limit it can neither accept a client nor open its next log. Raise the limit (ulimit -n, or LimitNOFILE), or find the leaking client with menagerie top.
+      - alert: MenagerieTreeMemoryLow
+        expr: tree_memory_bytes / (tree_memory_limit_bytes > 0) > 0.8
+        labels:
+          severity: warning
+        annotations:
+          condition: tree-memory-low
+          summary: "{{ $labels.instance }}: The tree of a Menagerie server takes over 80 % of its memory limit."
+          description: At the limit, writes that grow the tree fail with APIERROR, except for small ephemerals. Find what fills the tree with menagerie du, or give all members more memory and raise treeMemoryLimit if it is set.
+      - alert: MenagerieTreeFull
+        expr: increase(tree_memory_rejected_writes[5m]) > 0
+        labels:
+          severity: critical
+        annotations:
+          condition: tree-memory-low
+          summary: "{{ $labels.instance }} rejects writes because the tree has reached its memory limit"
+          description: At the limit, writes that grow the tree fail with APIERROR, except for small ephemerals. Find what fills the tree with menagerie du, or give all members more memory and raise treeMemoryLimit if it is set.
+      - alert: MenagerieProcessMemoryLow
+        expr: memory_shortage > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          condition: process-memory-low
+          summary: "{{ $labels.instance }}: A Menagerie server uses over 85 % of its memory or heap after a garbage collection."
+          description: Backups and history queries fail. With further growth, the server disconnects the largest clients. Give the server more memory, or find the clients with the most watches with menagerie sessions.
+      - alert: MenagerieChildListNearLimit
+        expr: child_list_limit_percent > 80
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          condition: children-near-limit
+          summary: "{{ $labels.instance }}: The list of a znode's children is above 80 % of jute.maxbuffer."
+          description: Beyond the limit, Java clients cannot list the children, not even to delete them. Locate them with menagerie du. Delete unused ones with menagerie find, or spread them over several parents.
       - alert: MenagerieSequenceCounterNearEnd
         expr: menagerie_high_sequence_counter > 2000000000
-        labels: { severity: warning }
+        labels:
+          severity: warning
         annotations:
-          summary: "A sequence counter on {{ $labels.instance }} is close to its end, 2147483647"
-          description: Locks and queues below that znode fail at the end. Find it with menagerie doctor, and recreate it.
+          condition: sequence-near-overflow
+          summary: "{{ $labels.instance }}: The child counter of a znode is above 2,000,000,000, or has overflowed."
+          description: After 2,147,483,647, sequential names no longer increase, which breaks locks and queues. Pause its users, delete the parent, and create it again.
+      - alert: MenagerieContainerBacklog
+        expr: container_backlog > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          condition: container-backlog
+          summary: "{{ $labels.instance }}: Deleting the empty containers and expired TTL znodes takes over 10 s, and longer than their check interval."
+          description: They accumulate faster than the server deletes them, and fill the tree. Remove or raise znode.container.maxPerMinute on all members. If it is not set, check their disks.
+      - alert: MenagerieQuotaAlmostUsed
+        expr: quota_count_usage_per_namespace / quota_count_limit_per_namespace > 0.9 or quota_bytes_usage_per_namespace / quota_bytes_limit_per_namespace > 0.9
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          condition: quota-nearly-used
+          summary: /{{ $labels.key }} uses more than 90 % of its quota
+          description: Beyond an enforced hard limit, writes fail. Beyond a soft limit, the server only logs warnings. Delete what is not needed, or raise the quota with setquota.

@@ -13,9 +13,10 @@ function insight(
   });
 }
 
-/** The events with an id above `after`, and the space on the disks. */
+/** The events with an id above `after`, the space on the disks, and what runs out or expires. */
 export const timeline = insight(async ({ insights }, after) => ({
   disks: await insights.disks(),
+  problems: insights.problems(),
   events: insights.timeline().filter(({ id }) => id > after),
 }));
 
@@ -32,4 +33,7 @@ export const settings = insight(({ insights }) => ({
 }));
 
 /** The servers of the ensemble and their AdminServers. */
-export const members = insight(({ insights }) => ({ members: insights.members() }));
+export const members = insight(({ insights, view }) => ({
+  members: insights.members(),
+  membership: view.quorum()?.membership ?? [],
+}));

@@ -1,6 +1,7 @@
 // Input: the clock. The host calls `tick` whenever the next deadline is reached.
 // Output: internal write requests to the stages, which close expired sessions and delete empty containers.
 
+import { Fifo } from "../../../base/fifo.ts";
 import { ROOT_PATH } from "../../../protocol/path.ts";
 import { SetACLRequest } from "../../../protocol/records/proto.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
@@ -18,6 +19,8 @@ import { ownRequest } from "./own-request.ts";
 const NEVER = Number.POSITIVE_INFINITY;
 /** The time from one step of compaction to the next, in which requests are served. */
 const COMPACTION_PAUSE_MS = 1;
+/** Reaping pauses at this many uncommitted deletions, so that clients' writes never queue behind more. */
+const DELETIONS_IN_FLIGHT_MAX = 1000;
 
 /**
  * Runs the timed tasks: it fires deferred watches, expires sessions, closes idle connections, deletes empty containers
@@ -29,6 +32,8 @@ export class Housekeeping {
   /** Defined only on a server that creates txns: a standalone server or a leader. */
   readonly #reaper: ContainerReaper | undefined;
   readonly #ruleReaper: RuleReaper | undefined;
+  /** The paths whose deletion was proposed, oldest first. */
+  readonly #deleting = new Fifo<string>();
   #compactAtMs = 0;
 
   constructor(context: Context, next: Stage) {
@@ -58,7 +63,7 @@ export class Housekeeping {
       sessions.nextDeadline,
       connections.silent.nextDeadline,
       leases?.nextDeadline ?? NEVER,
-      this.#reaper?.nextDeadline ?? NEVER,
+      this.#reapAtMs(),
     );
   }
 
@@ -71,9 +76,10 @@ export class Housekeeping {
     this.#context.memory.check();
     leases?.tick();
     if (this.#ruleReaper !== undefined) this.#delete(this.#ruleReaper.step(turn));
-    const reaper = this.#reaper;
-    if (reaper === undefined || turn.elapsedMs < reaper.nextDeadline) return;
-    this.#delete(reaper.step(turn));
+    if (turn.elapsedMs < this.#reapAtMs()) return;
+    const paths = this.#reaper!.step(turn);
+    for (const path of paths) this.#deleting.push(path);
+    this.#delete(paths);
   }
 
   #delete(paths: readonly string[]): void {
@@ -81,6 +87,20 @@ export class Housekeeping {
     for (const path of paths) {
       this.#next.take(ownRequest(turn, deleteContainer, null, (body) => body.writeString(path)));
     }
+  }
+
+  /** See {@link ContainerReaper.backlog}. */
+  get containerBacklog(): number {
+    return this.#reaper?.backlog(this.#context.turn.elapsedMs) ?? 0;
+  }
+
+  #reapAtMs(): number {
+    const { database, changes } = this.#context;
+    for (const deleting = this.#deleting; deleting.length >= DELETIONS_IN_FLIGHT_MAX; deleting.shift()) {
+      const oldest = deleting.peek()!;
+      if (database.tree.lookup(oldest) >= 0 && !changes.exists(oldest)) return NEVER;
+    }
+    return this.#reaper?.nextDeadline ?? NEVER;
   }
 
   #compact(): void {

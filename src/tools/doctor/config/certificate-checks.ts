@@ -1,5 +1,8 @@
 import type { X509Certificate } from "node:crypto";
 import { certificateMatchesHost } from "../../../base/certificate-hosts.ts";
+import type { Check } from "../../../monitor/health/check.ts";
+import { condition } from "../../../monitor/health/conditions.ts";
+import { NOTICE_MS } from "../../../monitor/health/resource-checks.ts";
 import {
   isKeyTooSmall,
   keyWeakness,
@@ -7,29 +10,18 @@ import {
 } from "../../../transport/tls/certificate-strength.ts";
 import { ANY_USAGE, unsupportedExtension } from "../../../transport/tls/chain-validation.ts";
 import { certificateNames } from "../../../transport/tls/client-certificate.ts";
-import type { Check } from "../check.ts";
-import { DAY_MS } from "../units.ts";
 import type { CertificateFacts } from "./read-certificates.ts";
 
-const NOTICE_MS = 21 * DAY_MS;
 const USAGES = { serverAuth: "1.3.6.1.5.5.7.3.1", clientAuth: "1.3.6.1.5.5.7.3.2" };
 
 /** The checks of one key store. */
 export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
   {
-    id: "certificate-expired",
-    level: "error",
-    when: "A certificate in a key store has expired.",
-    meaning: "Open connections go on, but every new handshake fails.",
-    fix: "Renew it before you restart any server, for example with menagerie certs renew.",
+    ...condition("certificate-expired"),
     find: (facts) => belowAnchor(facts).map((each) => endOf(each) < facts.nowMs && endText(each)),
   },
   {
-    id: "certificate-expiring",
-    level: "warning",
-    when: "A certificate in a key store expires within 21 days.",
-    meaning: "New connections will fail once it expires.",
-    fix: "Renew it, for example with menagerie certs renew.",
+    ...condition("certificate-expiring"),
     find: ({ chain, nowMs }) =>
       chain.map((each) => endOf(each) >= nowMs && endOf(each) < nowMs + NOTICE_MS && endText(each)),
   },
@@ -47,11 +39,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
       ),
   },
   {
-    id: "authority-expiring",
-    level: "warning",
-    when: "The trusted CA that issued the certificate expires within 21 days, or has expired.",
-    meaning: "Menagerie and Java go on trusting it, but other clients reject all its certificates.",
-    fix: "Add a new CA to all trust stores first, then issue new certificates from it.",
+    ...condition("authority-expiring"),
     find: (facts) => {
       const issuers = trustedIssuers(facts);
       return issuers.every((each) => endOf(each) < facts.nowMs + NOTICE_MS) && issuers.map(endText);

@@ -4,20 +4,20 @@ import type { Config } from "../../../config/config.ts";
 import { ConfigError, describeProblem } from "../../../config/config-error.ts";
 import { fullPath } from "../../../config/full-path.ts";
 import { loadConfig, loadSettings } from "../../../config/load.ts";
+import { type Examination, forEachNamed, runChecks } from "../../../monitor/health/check.ts";
+import { MEMBERSHIP_CHECKS } from "../../../monitor/health/membership-checks.ts";
+import { SECURITY_CHECKS } from "../../../monitor/health/security-checks.ts";
+import { SETTING_CHECKS } from "../../../monitor/health/setting-checks.ts";
 import { SILENT_LOG } from "../../../server/start-server.ts";
 import { checkStart } from "../../../server/startup/check-start.ts";
 import { ServerFailure } from "../../../server/startup/exit-code.ts";
 import { loopbackProblem } from "../../../server/startup/loopback-name.ts";
-import { type Examination, forEachNamed, runChecks } from "../check.ts";
 import { examineData } from "../data/examine-data.ts";
 import type { HostMachine } from "../machine.ts";
 import { CERTIFICATE_CHECKS } from "./certificate-checks.ts";
 import { HOST_CHECKS, type HostFacts } from "./host-checks.ts";
 import { LOAD_CHECKS, type LoadFacts } from "./load-checks.ts";
-import { MEMBERSHIP_CHECKS } from "./membership-checks.ts";
 import { readCertificates } from "./read-certificates.ts";
-import { SECURITY_CHECKS } from "./security-checks.ts";
-import { SETTING_CHECKS } from "./setting-checks.ts";
 
 /** How to examine a configuration. */
 export interface ConfigOptions {

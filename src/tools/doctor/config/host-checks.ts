@@ -4,9 +4,9 @@ import { hideSecrets } from "../../../config/hide-secrets.ts";
 import { versionOfFileName } from "../../../config/membership.ts";
 import type { FileSettings } from "../../../config/settings.ts";
 import { sameMembers } from "../../../core/quorum/membership.ts";
-import { condition } from "../../../monitor/conditions.ts";
+import type { Check } from "../../../monitor/health/check.ts";
+import { DATA_IN_TMP, PURGE_OFF } from "../../../monitor/unusual-settings.ts";
 import { LOOPBACK_ADVICE } from "../../../server/startup/loopback-name.ts";
-import type { Check } from "../check.ts";
 import { allowsEveryone, type HostMachine } from "../machine.ts";
 
 /** A configuration that loads, and its environment. */
@@ -35,7 +35,7 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
       `${file} is UTF-16 or has a byte order mark.`,
   },
   {
-    ...condition("data-in-tmp"),
+    ...DATA_IN_TMP,
     level: "warning",
     when: "A data directory is below /tmp or /var/tmp, as in the sample configuration.",
     find: ({ config: { files } }) =>
@@ -44,7 +44,7 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
       ),
   },
   {
-    ...condition("purge-off"),
+    ...PURGE_OFF,
     level: "advice",
     when: "autopurge.purgeInterval is not set.",
     find: ({ config }) => config.storage.purgeIntervalMs <= 0 && "Automatic purging is off.",

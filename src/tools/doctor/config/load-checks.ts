@@ -1,5 +1,5 @@
 import type { NoticeCode, ProblemCode } from "../../../config/config-error.ts";
-import type { Check, CheckText } from "../check.ts";
+import type { Check, CheckText } from "../../../monitor/health/check.ts";
 
 /** A message of the server's own configuration loader. It already names the line and the value. */
 interface Message {

@@ -1,6 +1,8 @@
 import type { StatsFs } from "node:fs";
 import { isNearlyFull } from "../../../admin/insights.ts";
-import { CONDITIONS } from "../../../monitor/conditions.ts";
+import type { Check } from "../../../monitor/health/check.ts";
+import { condition } from "../../../monitor/health/conditions.ts";
+import { HOUR_MS, MIB, mebibytes } from "../../../monitor/health/units.ts";
 import {
   installNames,
   isLogFileName,
@@ -11,9 +13,7 @@ import {
   snapshotNames,
 } from "../../../storage/directory/file-names.ts";
 import { setsIn } from "../../../storage/set-aside/set-names.ts";
-import type { Check } from "../check.ts";
 import { allowsEveryone } from "../machine.ts";
-import { HOUR_MS, MIB, mebibytes } from "../units.ts";
 import type { DataFacts } from "./data-facts.ts";
 
 /** The numbers by which Linux names file systems in statfs(2). */
@@ -22,7 +22,7 @@ const ON_NETWORK: Readonly<Record<number, string>> = { 26985: "NFS", 4283649346:
 const OVERLAY = 0x794c7630;
 
 /** What to do about a disk that fills up. */
-const MAKE_ROOM = CONDITIONS["server-disk-nearly-full"].fix;
+const MAKE_ROOM = condition("server-disk-nearly-full").fix;
 
 /** The checks of names, permissions and file systems. */
 export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
@@ -162,7 +162,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
       installNames(entries.map(({ name }) => name)).map(({ name }) => `${name} is waiting.`),
   },
   {
-    ...CONDITIONS["doubtful-txns"],
+    ...condition("doubtful-txns"),
     id: "doubtful-txns-kept",
     level: "error",
     when: "The directory holds set-aside txns that may have been acknowledged, and no operator has acknowledged that.",

@@ -1,10 +1,10 @@
 import { resolve } from "node:path";
 import { namesIn } from "../../../backup/locations/disk-streams.ts";
 import { type Disk, DiskError } from "../../../base/ports.ts";
+import { BadInputError, type Examination, runChecks } from "../../../monitor/health/check.ts";
 import { EpochFiles } from "../../../storage/directory/epoch-files.ts";
 import { installNames, logNames, pathIn, snapshotNames } from "../../../storage/directory/file-names.ts";
 import { createNodeDisk } from "../../../storage/node-disk.ts";
-import { BadInputError, type Examination, runChecks } from "../check.ts";
 import type { HostMachine } from "../machine.ts";
 import type { DataFacts, DataTarget } from "./data-facts.ts";
 import { DIRECTORY_CHECKS } from "./directory-checks.ts";

@@ -1,7 +1,7 @@
-import { RESYNC } from "../../../monitor/conditions.ts";
+import type { Check } from "../../../monitor/health/check.ts";
+import { RESYNC } from "../../../monitor/health/server-checks.ts";
 import { counterOf, EPOCH_MAX, epochOf, zxidText } from "../../../protocol/zxid.ts";
 import { LOG_HEADER_BYTES } from "../../../storage/log/log-format.ts";
-import type { Check } from "../check.ts";
 import type { DataFacts } from "./data-facts.ts";
 
 const REPAIR =

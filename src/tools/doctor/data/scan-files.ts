@@ -1,5 +1,6 @@
 import { namesIn } from "../../../backup/locations/disk-streams.ts";
 import { type Disk, DiskError } from "../../../base/ports.ts";
+import { MINUTE_MS } from "../../../monitor/health/units.ts";
 import { JuteError } from "../../../protocol/jute-reader.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 import { logNames, pathIn, snapshotNames } from "../../../storage/directory/file-names.ts";
@@ -7,7 +8,6 @@ import { NewerSnapshotError } from "../../../storage/snapshot/snapshot-decoder.t
 import { TruncatedSnapshotError } from "../../../storage/snapshot/snapshot-format.ts";
 import { NOWHERE, readSnapshot } from "../../../storage/snapshot/snapshot-reader.ts";
 import type { HostMachine } from "../machine.ts";
-import { MINUTE_MS } from "../units.ts";
 import { type LogScan, RECORD_BYTES_MAX, scanLog, Traffic } from "./scan-log.ts";
 
 interface DataFile {

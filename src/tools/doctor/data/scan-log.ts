@@ -1,10 +1,10 @@
 import { Buffer } from "node:buffer";
 import type { Disk } from "../../../base/ports.ts";
+import { HOUR_MS, MIB } from "../../../monitor/health/units.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import { epochOf, type Zxid } from "../../../protocol/zxid.ts";
 import type { LogEnd, LogRecord } from "../../../storage/log/log-format.ts";
 import { visitRecords } from "../../../storage/log/log-reader.ts";
-import { HOUR_MS, MIB } from "../units.ts";
 
 /** Far above the usual jute.maxbuffer, so that a record that is merely too large is not mistaken for damage. */
 export const RECORD_BYTES_MAX = 256 * MIB;

@@ -1,7 +1,7 @@
+import type { Check } from "../../../monitor/health/check.ts";
+import { MINUTE_MS } from "../../../monitor/health/units.ts";
 import { FIELD_BYTES_MAX } from "../../../protocol/jute-reader.ts";
 import { zxidText } from "../../../protocol/zxid.ts";
-import type { Check } from "../check.ts";
-import { MINUTE_MS } from "../units.ts";
 import type { DataFacts } from "./data-facts.ts";
 
 /** The checks of what clients and leaders have done, as far as the logs show it. */

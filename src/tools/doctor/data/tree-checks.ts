@@ -5,10 +5,11 @@ import { UNKNOWN_ACL } from "../../../core/tree/acl-cache.ts";
 import type { DataTree } from "../../../core/tree/data-tree.ts";
 import type { Database } from "../../../core/tree/database.ts";
 import { NO_NODE, type NodeRef } from "../../../core/tree/tree-types.ts";
+import type { Check } from "../../../monitor/health/check.ts";
+import { condition } from "../../../monitor/health/conditions.ts";
 import { CONFIG_PATH, QUOTA_PATH } from "../../../protocol/path.ts";
 import { NO_QUOTA, parseQuota } from "../../../protocol/quota-text.ts";
 import type { ACL } from "../../../protocol/records/data.ts";
-import type { Check } from "../check.ts";
 import { isDigestId } from "../config/host-checks.ts";
 
 /** A recovered tree. */
@@ -40,11 +41,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
         .map((node) => `${tree.pathOf(node)} has ${tree.dataLength(node)} bytes.`),
   },
   {
-    id: "children-near-limit",
-    level: "warning",
-    when: "The list of a znode's children is above 80 % of jute.maxbuffer.",
-    meaning: "Beyond the limit, Java clients cannot list the children, not even to delete them.",
-    fix: "Delete the children that are not needed, or spread them over several parents.",
+    ...condition("children-near-limit"),
     find: ({ tree, nodes, largeBytes }) =>
       nodes
         .filter((node) => tree.numChildren(node) > 0 && listBytes(tree.childNames(node)) > largeBytes)
@@ -65,11 +62,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
       ),
   },
   {
-    id: "sequence-near-overflow",
-    level: "warning",
-    when: "The child counter of a znode is above 2,000,000,000, or has overflowed.",
-    meaning: "After 2,147,483,647, sequential names no longer increase, which breaks locks and queues.",
-    fix: "Pause its users, delete the parent, and create it again.",
+    ...condition("sequence-near-overflow"),
     find: ({ tree, nodes }) =>
       nodes
         .filter((node) => tree.cversion(node) > 2e9 || tree.cversion(node) < -1)
@@ -154,12 +147,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
       `world:anyone may change ${CONFIG_PATH}.`,
   },
   {
-    id: "quota-nearly-used",
-    level: "warning",
-    when: "A subtree uses more than 90 % of its quota.",
-    meaning:
-      "Beyond an enforced hard limit, writes fail. Beyond a soft limit, the server only logs warnings.",
-    fix: "Delete what is not needed, or raise the quota with setquota.",
+    ...condition("quota-nearly-used"),
     find: ({ tree }) =>
       quotasOf(tree).flatMap(({ path, limits = NO_QUOTA, used = NO_QUOTA }) => [
         usageText(path, used.count, Math.max(limits.count, limits.countHardLimit), "znodes"),

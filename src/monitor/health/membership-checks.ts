@@ -1,7 +1,7 @@
-import { isAnyAddress } from "../../../config/resolve/resolve-client-ports.ts";
-import type { Members, ServerSpec } from "../../../core/quorum/membership.ts";
-import { quorumSystemOf } from "../../../core/quorum/quorum-system.ts";
-import type { Check } from "../check.ts";
+import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
+import type { Members, ServerSpec } from "../../core/quorum/membership.ts";
+import { quorumSystemOf } from "../../core/quorum/quorum-system.ts";
+import type { Check } from "./check.ts";
 
 /** The members of an ensemble, as one of them sees them. */
 export interface MembershipFacts {

@@ -16,6 +16,24 @@ export interface CheckText {
   readonly when: string;
   readonly meaning: string;
   readonly fix: string;
+  /** The headline in `status`, `top` and the dashboard. By default it is the first sentence of the first problem. */
+  readonly title?: string;
+  /** The dashboard's label for an ensemble in this condition. By default it follows from the level. */
+  readonly status?: string;
+  /** Absent if Menagerie's metrics cannot show the condition, as with settings. */
+  readonly alerts?: readonly Alert[];
+}
+
+/** A Prometheus alert rule. Its description is the meaning and the fix of its condition. */
+export interface Alert {
+  /** Without the prefix `Menagerie`. Routes and silences depend on it, so it never changes. */
+  readonly name: string;
+  readonly expr: string;
+  readonly for?: string;
+  /** By default it is the `when` of the condition. */
+  readonly summary?: string;
+  /** Set for the critical stage of a warning. The alerts of an error are always critical. */
+  readonly isCritical?: true;
 }
 
 type Problem = string | false | undefined;
@@ -27,7 +45,7 @@ export interface Check<Facts> extends CheckText {
 }
 
 /** A check that has failed. */
-export interface Finding extends Omit<CheckText, "when"> {
+export interface Finding extends Pick<CheckText, "id" | "level" | "meaning" | "fix"> {
   readonly problems: readonly string[];
 }
 

@@ -1,40 +1,46 @@
-import { isNearlyFull } from "../../../admin/insights.ts";
-import { WARNING_FULLNESS } from "../../../core/memory/memory-guard.ts";
-import { condition } from "../../../monitor/conditions.ts";
-import {
-  hasDigestMismatch,
-  hasRequestBacklog,
-  isShortOfDescriptors,
-  STORM_PER_S,
-} from "../../../monitor/health-rules.ts";
-import { isApache, releaseOf, type ServerReport } from "../../../monitor/server-state.ts";
-import { COUNTER_MAX } from "../../../protocol/zxid.ts";
-import type { Check } from "../check.ts";
-import { MIB, mebibytes } from "../units.ts";
+import { COUNTER_MAX } from "../../protocol/zxid.ts";
+import { hasDigestMismatch, hasRequestBacklog, STORM_PER_S } from "../health-rules.ts";
+import { isApache, releaseOf } from "../server-state.ts";
+import type { MemberFacts } from "../types.ts";
+import type { Check } from "./check.ts";
 import type { ServerDetails } from "./read-server.ts";
+import { MIB, mebibytes } from "./units.ts";
+
+/** How to replace the data of one member with that of the leader. */
+export const RESYNC =
+  "Stop this member, and compare it with the others by menagerie recover. Use its --discard only while the others " +
+  "serve without this one; see docs/guides/recovery.md.";
 
 /** Two readings of one server. */
 export interface ServerFacts extends ServerDetails {
-  readonly before: ServerReport;
-  /** The time between the readings. */
+  readonly before: MemberFacts;
+  /** The time between the readings. It is 0 if there is only one so far. */
   readonly seconds: number;
 }
 
 /** The checks of one server that is serving. */
 export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
   {
-    ...condition("digest-mismatch"),
+    id: "digest-mismatch",
     level: "error",
     when: "A server has counted a digest mismatch since its start.",
+    meaning:
+      "Its tree differs from the leader's. If all followers report this, the leader is the one that is wrong.",
+    fix: `An Apache follower or observer is healthy if a write does not raise its count. If several members report this, back up each and compare the trees first. For the wrong member: ${RESYNC}`,
+    alerts: [{ name: "DigestMismatch", expr: "digest_mismatches_count > 0" }],
     find: (server) =>
-      hasDigestMismatch(server) && `digest_mismatches_count is ${server.numbers.digest_mismatches_count}.`,
+      hasDigestMismatch(server) &&
+      `Its data differs from the leader's. digest_mismatches_count is ${server.numbers.digest_mismatches_count}.`,
   },
   {
-    ...condition("digest-mismatch-past"),
+    id: "digest-mismatch-past",
     level: "warning",
     when: "An Apache server has counted digest mismatches, but none for the txns between the readings.",
+    meaning: "A healthy Apache member counts some while it completes a snapshot from its leader.",
+    fix: "Nothing is wrong unless a successful write raises the count on a follower or an observer. A restart resets it.",
     find: ({ hasDigestRecovered = false, numbers }) =>
-      hasDigestRecovered && `digest_mismatches_count stays at ${numbers.digest_mismatches_count}.`,
+      hasDigestRecovered &&
+      `It has past digest mismatches. digest_mismatches_count stays at ${numbers.digest_mismatches_count}.`,
   },
   {
     id: "critical-thread-failed",
@@ -76,34 +82,6 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
       `Its zxid is ${server.zxid}.`,
   },
   {
-    ...condition("server-disk-nearly-full"),
-    level: "warning",
-    when: "Menagerie's AdminServer reports less than 20 % and less than 10 GiB of free space.",
-    find: ({ disk }) =>
-      disk !== undefined &&
-      isNearlyFull(disk.freeBytes, disk.totalBytes) &&
-      `Its disk has ${mebibytes(disk.freeBytes)} free.`,
-  },
-  {
-    ...condition("descriptors-nearly-used"),
-    level: "warning",
-    when: "A server uses over 85 % of its file descriptors.",
-    find: (server) =>
-      isShortOfDescriptors(server) &&
-      `It uses ${server.numbers.open_file_descriptor_count} of ${server.numbers.max_file_descriptor_count} descriptors.`,
-  },
-  {
-    id: "tree-memory-low",
-    level: "warning",
-    when: "The tree of a Menagerie server takes over 80 % of its memory limit.",
-    meaning: "At the limit, writes that grow the tree fail with APIERROR, except for small ephemerals.",
-    fix: "Delete znodes, or give all members more memory and raise treeMemoryLimit if it is set.",
-    find: ({ numbers: { tree_memory_bytes: bytes = 0, tree_memory_limit_bytes: limit = 0 } }) =>
-      limit > 0 &&
-      bytes > WARNING_FULLNESS * limit &&
-      `Its tree takes ${mebibytes(bytes)} of ${mebibytes(limit)}.`,
-  },
-  {
     id: "heap-too-small",
     level: "warning",
     when: "The paths and data of an Apache server are over a third of its largest heap.",
@@ -134,18 +112,38 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     find: ({ environment }) => environment.get("user.name") === "root" && "Its user is root.",
   },
   {
-    ...condition("requests-queued"),
+    id: "requests-queued",
     level: "warning",
     when: "At least 500 requests are waiting in both readings.",
+    meaning: "Requests arrive faster than the server answers them.",
+    fix: "Find the busiest clients with menagerie top, and check the disks of the voters.",
+    alerts: [
+      {
+        name: "RequestsPilingUp",
+        expr: "outstanding_requests > 500",
+        for: "2m",
+        summary: "{{ $value }} requests are waiting on {{ $labels.instance }}",
+      },
+    ],
     find: (server) =>
       [server, server.before].every(hasRequestBacklog) &&
       `${server.numbers.outstanding_requests} requests are waiting.`,
   },
   {
-    ...condition("fsync-slow"),
+    id: "fsync-slow",
     level: "warning",
-    when: "Syncs of the log take over 100 ms on average.",
-    find: slow("fsynctime", 100, "A sync"),
+    when: "Syncs of the log take over 100 ms on average, or one has exceeded fsync.warningthresholdms in the last minute.",
+    meaning: "Every write waits for the disks of a quorum. Longer stalls cause elections.",
+    fix: "Give dataLogDir a device of its own, and check the I/O limits of its volume.",
+    alerts: [
+      {
+        name: "SlowDisk",
+        expr: 'increase((menagerie_fsync_seconds_count - ignoring (le) menagerie_fsync_seconds_bucket{le="0.5"})[5m:]) > 0',
+        summary: "An fsync on {{ $labels.instance }} took more than half a second",
+      },
+    ],
+    find: (server) =>
+      slow("fsynctime", 100, "A sync")(server) || (server.slowSync !== undefined && `${server.slowSync}.`),
   },
   {
     id: "clients-limited",
@@ -153,6 +151,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "A limit has delayed or rejected requests in the last minute. Slow reads and writes are then not reported.",
     meaning: "These clients wait by design, and their waiting counts in the server's average latency.",
     fix: "Correct the client, or raise its limit. menagerie top shows who is limited.",
+    alerts: [{ name: "ClientsLimited", expr: "rate(client_limit_delays[5m]) > 0", for: "15m" }],
     find: limitedClients,
   },
   {
@@ -161,6 +160,13 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "Writes take over 500 ms on average.",
     meaning: "Locks and elections of clients are slow, and later reads of the same session wait too.",
     fix: "Check the disks of the voters, and the network between this server and the leader.",
+    alerts: [
+      {
+        name: "WritesSlow",
+        expr: "rate(updatelatency_sum[5m]) / rate(updatelatency_count[5m]) > 500 unless rate(client_limit_delays[5m]) > 0",
+        for: "10m",
+      },
+    ],
     find: slow("updatelatency", 500, "A write"),
   },
   {
@@ -169,13 +175,29 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "Reads take over 200 ms on average.",
     meaning: "Reads come from memory, so the server lacks CPU, or they wait behind slow writes.",
     fix: "Check CPU limits and swapping. Add observers if there are too many readers.",
+    alerts: [
+      {
+        name: "ReadsSlow",
+        expr: "rate(readlatency_sum[5m]) / rate(readlatency_count[5m]) > 200 unless rate(client_limit_delays[5m]) > 0",
+        for: "10m",
+      },
+    ],
     find: slow("readlatency", 200, "A read"),
   },
   {
-    ...condition("pause-longer-than-session"),
+    id: "pause-longer-than-session",
     level: "warning",
-    when: "Since its start, a server with jvm.pause.monitor has paused for longer than minSessionTimeout.",
-    find: ({ numbers: { max_jvm_pause_time_ms: ms = 0 }, options: { sessions } }) =>
+    when: "A server has paused for longer than minSessionTimeout: in the last five minutes, or without samples since its start.",
+    meaning: "Such a pause can expire sessions and drop the server from the quorum.",
+    fix: "Check its heap, swapping, CPU limits and snapshots of its virtual machine.",
+    alerts: [
+      {
+        name: "Paused",
+        expr: 'increase((menagerie_event_loop_lag_seconds_count - ignoring (le) menagerie_event_loop_lag_seconds_bucket{le="0.5"})[5m:]) > 0',
+        summary: "{{ $labels.instance }} did not run for more than half a second",
+      },
+    ],
+    find: ({ numbers, pauseMs: ms = numbers.max_jvm_pause_time_ms ?? 0, options: { sessions } }) =>
       sessions.timeoutMinMs > 0 && ms > sessions.timeoutMinMs && `It has paused for ${ms} ms.`,
   },
   {
@@ -221,13 +243,33 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "A server rejected connections between the readings.",
     meaning: "Clients run into maxClientCnxns, maxCnxns or the connection throttle.",
     fix: "The server's log names the limit. Correct the client, or raise the limit.",
+    alerts: [
+      {
+        name: "ConnectionsRejected",
+        expr: "increase(connection_rejected[5m]) > 0",
+        summary: "{{ $labels.instance }} rejects connections",
+      },
+    ],
     find: rising("connection_rejected"),
   },
   {
-    ...condition("reconnect-storm"),
+    id: "reconnect-storm",
     level: "warning",
-    when: "Over 20 clients per second connected between the readings.",
-    find: rising("connection_request_count", STORM_PER_S),
+    when: "Over 20 clients per second connected and disconnected between the readings.",
+    meaning: "Clients reconnect in a loop, or open a session for each operation.",
+    fix: "Find them with menagerie top. connection_throttle_tokens protects the server meanwhile.",
+    alerts: [
+      { name: "ReconnectStorm", expr: `rate(connection_request_count[5m]) > ${STORM_PER_S}`, for: "10m" },
+    ],
+    find: (server) => {
+      // Clients that arrive from a restarted member stay connected.
+      const count =
+        growth(server, "connection_request_count") - Math.max(0, growth(server, "num_alive_connections"));
+      return (
+        count > STORM_PER_S * Math.max(1, server.seconds) &&
+        `${count} clients reconnected in ${server.seconds} s.`
+      );
+    },
   },
   {
     id: "sessions-expiring",
@@ -235,6 +277,13 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "Over one session per second expired between the readings.",
     meaning: "Clients crash, pause or lose the network, and with that their locks and ephemerals.",
     fix: "Check those clients for pauses, and their session timeouts.",
+    alerts: [
+      {
+        name: "SessionsExpiring",
+        expr: "increase(stale_sessions_expired[10m]) >= 10",
+        summary: "{{ $labels.instance }} expired 10 or more sessions in 10 minutes",
+      },
+    ],
     find: rising("stale_sessions_expired", 1),
   },
   {
@@ -243,6 +292,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "Authentications failed between the readings.",
     meaning: "A client has wrong or expired credentials, or somebody is guessing.",
     fix: "Find its address in the server's log.",
+    alerts: [{ name: "LoginsFailing", expr: "delta(auth_failed_count[5m]) > 0", for: "15m" }],
     find: rising("auth_failed_count"),
   },
   {
@@ -251,6 +301,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "Clients asked for another ensemble name between the readings.",
     meaning: "A connect string or a DNS record of another ensemble leads to this server.",
     fix: "Correct that address, or ensembleAuthName.",
+    alerts: [{ name: "ClientsOfOtherEnsemble", expr: "rate(ensemble_auth_fail[5m]) > 0", for: "15m" }],
     find: rising("ensemble_auth_fail"),
   },
   {
@@ -260,6 +311,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     meaning:
       "A client has a certificate that is expired or not trusted, or speaks no TLS on the secure port.",
     fix: "Find its address and the reason in the server's log.",
+    alerts: [{ name: "HandshakesFailing", expr: "rate(unsuccessful_handshake[5m]) > 0", for: "15m" }],
     find: rising("unsuccessful_handshake"),
   },
   {
@@ -268,6 +320,13 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "A server refused requests because of overload between the readings.",
     meaning: "Clients get THROTTLEDOP or lose their connection.",
     fix: "Find the busiest clients with menagerie top, or raise throttled_op_wait_time or largeRequestMaxBytes.",
+    alerts: [
+      {
+        name: "RequestsShed",
+        expr: "rate(throttled_ops[5m]) + rate(large_requests_rejected[5m]) > 0",
+        for: "10m",
+      },
+    ],
     find: (server) => ["throttled_ops", "large_requests_rejected"].map((name) => rising(name)(server)),
   },
   {
@@ -275,7 +334,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     level: "warning",
     when: "A server has sent a response above 80 % of jute.maxbuffer, or of its default without --admin.",
     meaning: "A Java client drops its connection when a response exceeds its own limit.",
-    fix: "Run the doctor on the server's zoo.cfg to find the large znode or list of children.",
+    fix: "Find the large znode or list of children with menagerie du. Afterwards, srst resets the maximum.",
     find: ({ numbers: { max_client_response_size: bytes = 0 }, options }) =>
       bytes > 0.8 * options.requests.juteMaxBufferBytes && `Its largest response had ${bytes} bytes.`,
   },
@@ -285,6 +344,13 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "A server has over 100,000 watches, and more than two for each znode and connection.",
     meaning: "Clients watch paths that do not exist. Those watches use memory and slow every reconnect.",
     fix: "Make the clients remove watches that they no longer need, or use one recursive watch.",
+    alerts: [
+      {
+        name: "WatchesLeaking",
+        expr: "watch_count > clamp_min(2 * znode_count * num_alive_connections, 100000)",
+        for: "15m",
+      },
+    ],
     find: ({
       numbers: { watch_count: watches = 0, znode_count: znodes = 0, num_alive_connections: clients = 0 },
     }) =>
@@ -308,7 +374,7 @@ function limitedClients(server: ServerFacts): string[] {
 
 function rising(name: string, perSecondMax = 0): (server: ServerFacts) => string | false {
   return (server) =>
-    growth(server, name) > perSecondMax * server.seconds &&
+    growth(server, name) > perSecondMax * Math.max(1, server.seconds) &&
     `${name} rose by ${growth(server, name)} in ${server.seconds} s.`;
 }
 

@@ -1,19 +1,23 @@
-import { condition } from "../../../monitor/conditions.ts";
-import type { Check } from "../check.ts";
+import type { Check } from "./check.ts";
 import type { OptionValues } from "./option-values.ts";
 
 /** The checks of settings that weaken a protection. */
 export const SECURITY_CHECKS: readonly Check<OptionValues>[] = [
   {
-    ...condition("acls-skipped"),
+    id: "acls-skipped",
     level: "warning",
     when: "skipACL is on.",
+    meaning: "Every client may read, change and delete everything, and use reconfig if that is enabled.",
+    fix: "Remove skipACL, and give administrators a superDigest.",
     find: ({ auth }) => auth.skipsAcl && "ACLs are not checked.",
   },
   {
-    ...condition("costly-words-open"),
+    id: "costly-words-open",
     level: "advice",
     when: "The whitelist allows dump, wchc or wchp.",
+    meaning:
+      "Anybody can list paths and sessions without logging in. With many watches that slows the server.",
+    fix: "List only what you use, such as 4lw.commands.whitelist=srvr,ruok,mntr,conf,cons,envi.",
     find: ({ admin }) =>
       admin.fourLetterWords.map(
         (word) => ["*", "dump", "wchc", "wchp"].includes(word) && `The whitelist has ${word}.`,

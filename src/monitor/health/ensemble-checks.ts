@@ -1,5 +1,4 @@
-import { type ReportedSafety, safetyDetail, safetyTitle } from "../../../admin/safety-report.ts";
-import { condition, RESYNC } from "../../../monitor/conditions.ts";
+import { NEXT_STEPS, type ReportedSafety, safetyDetail, safetyTitle } from "../../admin/safety-report.ts";
 import {
   conflictingLeaders,
   hasDoubtfulTxns,
@@ -11,15 +10,15 @@ import {
   safetyStates,
   standaloneAmong,
   votersInSyncIfFewer,
-} from "../../../monitor/health-rules.ts";
-import { membersWithoutRules, ruleCountOf } from "../../../monitor/rule-coverage.ts";
-import { releaseOf } from "../../../monitor/server-state.ts";
-import type { MemberRole, MemberStatus } from "../../../monitor/types.ts";
-import type { Check } from "../check.ts";
-import { voterCount, votingText } from "../config/membership-checks.ts";
-import type { OptionValues } from "../config/option-values.ts";
+} from "../health-rules.ts";
+import { COVERAGE_FIX, membersWithoutRules, ruleCountOf } from "../rule-coverage.ts";
+import { releaseOf } from "../server-state.ts";
+import type { MemberRole, MemberStatus } from "../types.ts";
+import type { Alert, Check } from "./check.ts";
+import { voterCount, votingText } from "./membership-checks.ts";
+import type { OptionValues } from "./option-values.ts";
 import { hasAdminServer } from "./read-server.ts";
-import type { ServerFacts } from "./server-checks.ts";
+import { RESYNC, type ServerFacts } from "./server-checks.ts";
 
 type Servers = readonly ServerFacts[];
 
@@ -33,47 +32,114 @@ const FEATURES: Readonly<Record<string, (options: OptionValues) => number | bool
   skipACL: ({ auth }) => auth.skipsAcl,
 };
 
+const NOT_WRITABLE: Alert = {
+  name: "NoQuorum",
+  expr: "menagerie_writable == 0 unless on (job, instance) menagerie_safety_state",
+  for: "30s",
+  summary: "{{ $labels.instance }} has no quorum and accepts no writes",
+};
+
 /** The checks of roles, and those that compare servers with each other. */
 export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
   {
-    ...condition("ensemble-halted"),
+    id: "ensemble-halted",
     level: "error",
     when: "A member reports a safety halt.",
+    meaning: "A voter holds committed txns that the others lack, so no member serves.",
+    fix: NEXT_STEPS.halted,
+    status: "Halted",
+    alerts: [
+      {
+        name: "Halted",
+        expr: 'menagerie_safety_state{state="halted"} == 1',
+        summary: "Server {{ $labels.server }} has halted {{ $labels.instance }} to protect data",
+      },
+    ],
     find: (servers) => safetyStates(servers, "halted").map(safetyProblem),
   },
   {
-    ...condition("server-stays-out"),
+    id: "server-stays-out",
     level: "error",
     when: "A member refuses to join because of its data.",
+    meaning:
+      "Its data does not belong to the ensemble's history. It neither votes nor serves, and keeps its files.",
+    fix: NEXT_STEPS["staying-out"],
+    alerts: [
+      {
+        name: "ServerStaysOut",
+        expr: 'menagerie_safety_state{state="staying-out"} == 1',
+        summary:
+          "Server {{ $labels.server }} ({{ $labels.instance }}) stays out of the ensemble: {{ $labels.reason }}",
+      },
+    ],
     find: (servers) => safetyStates(servers, "staying-out").map(safetyProblem),
   },
   {
-    ...condition("doubtful-txns"),
+    id: "doubtful-txns",
     level: "error",
     when: "A member has set aside txns that may have been acknowledged, and no operator has acknowledged that.",
+    meaning: "The ensemble serves without these txns, and clients may have been told that they succeeded.",
+    fix: NEXT_STEPS.doubtful,
+    alerts: [{ name: "DoubtfulTxns", expr: "set_aside_doubtful > 0" }],
     find: (servers) =>
       servers
         .filter(hasDoubtfulTxns)
         .map(({ name }) => `${name} has set aside txns that may have been acknowledged.`),
   },
   {
-    ...condition("server-unreachable"),
-    level: "error",
-    when: "A server does not answer as ZooKeeper does.",
-    find: (servers) =>
-      withRole(servers, "unreachable", "unknown").map(({ name, problem }) => `${name}: ${problem}.`),
-  },
-  {
-    ...condition("no-quorum"),
+    id: "no-quorum",
     level: "error",
     when: "Servers answer, but none of them has a leader.",
-    find: (servers) => lacksQuorum(servers) && servers.filter(isLeaderless).map(roleText),
+    meaning: "No client of these servers can write or open a session.",
+    // Scripts match the first sentence in the output of `zkServer.sh status`.
+    fix:
+      "Start more of the other servers; more than half of the servers that may vote must reach each other, and their " +
+      "logs show why they cannot. Check their quorum and election ports. " +
+      "If a majority is lost permanently, run menagerie recover.",
+    title: "No quorum",
+    status: "No quorum",
+    alerts: [NOT_WRITABLE],
+    find: (servers) =>
+      lacksQuorum(servers) &&
+      withRole(servers, "unknown").length === 0 &&
+      servers.filter(isLeaderless).map(roleText),
   },
   {
-    ...condition("server-not-joined"),
+    id: "server-unreachable",
+    level: "error",
+    when: "A server does not answer as ZooKeeper does.",
+    meaning: "It is down or hangs, or the address is not its client port.",
+    fix: "If it is down, the last line of its log says why: remove the cause, and start it. Otherwise check the address and the network.",
+    status: "Degraded",
+    alerts: [
+      { name: "ServerDown", expr: 'up{job="zookeeper"} == 0', for: "1m" },
+      // A pod without an address is not a target, so it has no `up` at all.
+      {
+        name: "NoServers",
+        expr: 'absent(up{job="zookeeper"})',
+        for: "2m",
+        summary: "Prometheus finds no server of {{ $labels.job }}",
+      },
+    ],
+    find: (servers) =>
+      withRole(servers, "unreachable", "unknown").map(
+        ({ name, role, problem, reportedRole }) =>
+          problem !== undefined &&
+          reportedRole === undefined &&
+          `${name} ${role === "unknown" ? "does not report its state" : "is unreachable"}. Reason: ${problem}.`,
+      ),
+  },
+  {
+    id: "server-not-joined",
     level: "error",
     when: "A server runs without a leader while others have one.",
-    find: (servers) => withRole(notJoined(servers), "looking").map(roleText),
+    meaning:
+      "It serves no clients, although it answers ruok. It may be cut off, syncing, or repairing its data.",
+    fix: "Read its log. Check its quorum and election ports, and that initLimit is long enough for a snapshot.",
+    status: "Degraded",
+    alerts: [NOT_WRITABLE],
+    find: (servers) =>
+      withRole(notJoined(servers), "looking").map(({ name }) => `${name} is cut off from the leader.`),
   },
   {
     id: "server-read-only",
@@ -81,30 +147,55 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     when: "A server is in read-only mode.",
     meaning: "It has lost the quorum. Its clients read data that may be old, and cannot write.",
     fix: "Restore its connection to the other members.",
+    status: "Degraded",
+    alerts: [NOT_WRITABLE],
     find: (servers) => withRole(servers, "read-only").map(roleText),
   },
   {
-    ...condition("several-leaders"),
+    id: "several-leaders",
     level: "error",
     when: "Several servers lead in both readings.",
-    find: (servers) => conflictingLeaders(servers, ({ before }) => before.role).map(roleText),
+    meaning: "If this lasts longer than syncLimit, they are separate ensembles with separate data.",
+    fix:
+      "Compare their server lines. Stop the clients and save both trees before you merge the servers " +
+      "with menagerie recover.",
+    title: "Multiple leaders",
+    find: (servers) =>
+      conflictingLeaders(servers, ({ previousRole, before }) => previousRole ?? before.role).map(roleText),
   },
   {
-    ...condition("standalone-among-members"),
+    id: "standalone-among-members",
     level: "error",
     when: "One of several servers is standalone.",
+    meaning: "It replicates nothing. Clients with this list of servers see different trees.",
+    fix:
+      "If it is meant to be alone, examine it alone. If the others are an ensemble with the right data, back this " +
+      "server up, stop it, give it the ensemble's server lines, and empty it by menagerie recover with --discard.",
+    title: "A standalone server is among the members",
     find: (servers) => standaloneAmong(servers).map(roleText),
   },
   {
-    ...condition("voters-missing"),
+    id: "voters-missing",
     level: "warning",
     when: "The leader has fewer followers in sync than the membership has.",
+    meaning: "The ensemble survives fewer failures than planned, and perhaps none.",
+    fix: "Bring the missing voters back before you restart any other.",
+    alerts: [
+      {
+        name: "FollowerMissing",
+        expr: "synced_followers < quorum_size - 1",
+        for: "5m",
+        summary: "The leader {{ $labels.instance }} has only {{ $value }} followers",
+      },
+    ],
     find: (servers) =>
       withRole(servers, "leader").map((leader) => {
         const { numbers, membership } = leader;
         const voters = membership === undefined ? (numbers.quorum_size ?? 0) : voterCount(membership);
         const inSync = votersInSyncIfFewer(leader, voters);
-        return inSync !== undefined && `Only ${inSync} of ${voters} voters are in sync.`;
+        if (inSync === undefined) return false;
+        const margin = (inSync - 1) * 2 <= voters ? " One more failure stops the ensemble." : "";
+        return `Only ${inSync} of ${voters} voting servers are in sync.${margin}`;
       }),
   },
   {
@@ -113,6 +204,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     when: "The leader has a follower that is not in the membership.",
     meaning: "That server calls itself a follower, but adds nothing to the fault tolerance.",
     fix: "Add it with reconfig, or stop it if it was removed.",
+    alerts: [{ name: "FollowerWithoutVote", expr: "synced_non_voting_followers > 0", for: "15m" }],
     find: (servers) =>
       withRole(servers, "leader").map(
         ({ name, numbers: { synced_non_voting_followers: count = 0 } }) =>
@@ -125,6 +217,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     when: "Two addresses answer with the same server id.",
     meaning: "A machine was cloned with its myid, or both addresses lead to the same server.",
     fix: "Name each server once. Stop a clone, and give it an id of its own.",
+    title: "Several servers have the same id",
     find: (servers) =>
       withRole(servers, "leader", "follower", "observer").map(
         (server, _, all) =>
@@ -139,6 +232,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     when: "The servers disagree about ids, roles, groups or weights.",
     meaning: "They count quorums differently, so two leaders may be elected at once.",
     fix: "Finish the change of membership: give all servers the same lines, and restart them one by one.",
+    title: "The servers disagree about the membership",
     find: (servers) => differences(servers, ({ membership }) => membership && votingText(membership)),
   },
   {
@@ -147,6 +241,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     when: "The servers differ in tickTime, initLimit, syncLimit or the limits of session timeouts.",
     meaning: "Timeouts change with the leader and with the server of a client, so failures seem random.",
     fix: "Use the same values on all members.",
+    title: "The servers have different timeouts",
     find: (servers) =>
       TIMEOUT_KEYS.flatMap((key) =>
         differences(servers, ({ settings }) => settings.get(key) && `${key}=${settings.get(key)!.value}`),
@@ -159,6 +254,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     meaning:
       "One server accepts what another refuses. A follower may be unable to apply the leader's writes.",
     fix: "Use the same values on all members, also in their -D flags.",
+    title: "The servers accept different requests",
     find: (servers) =>
       Object.entries(FEATURES).flatMap(([key, read]) =>
         differences(servers, (server) =>
@@ -175,9 +271,11 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     find: (servers) => differences(servers, releaseOf),
   },
   {
-    ...condition("rules-not-enforced"),
+    id: "rules-not-enforced",
     level: "warning",
     when: "The ensemble has rules, and an Apache or older member.",
+    meaning: "A client evades limits, blocks and restrictions by connecting to that member.",
+    fix: COVERAGE_FIX,
     find: (servers) =>
       ruleCountOf(servers) > 0 &&
       membersWithoutRules(servers).map((server) => `${server.name} (${releaseOf(server)}) enforces no rule.`),
@@ -188,6 +286,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     when: "A member cannot read a stored rule.",
     meaning: "The rule has no effect there. It is damaged, or a newer release has written it.",
     fix: "Find it with menagerie rule list, remove it, and add it again.",
+    alerts: [{ name: "RuleDamaged", expr: "rule_damaged_count > 0" }],
     find: (servers) =>
       servers.map(
         ({ name, numbers: { rule_damaged_count: count = 0 } }) =>
@@ -195,15 +294,19 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
       ),
   },
   {
-    ...condition("server-behind"),
+    id: "server-behind",
     level: "warning",
     when: "In the second reading, a member has not reached the leader's zxid of the first.",
+    meaning: "Its clients read old data and get their watch events late.",
+    fix: "Check its disk, its CPU and its network to the leader.",
     find: (servers) =>
       withRole(servers, "leader").flatMap((leader) =>
         servers.map(
           (server) =>
+            leader.seconds > 0 &&
+            server.time >= leader.before.time &&
             isBehind(server, leader, leader.before.zxid) &&
-            `${server.name} is at ${server.zxid}, and the leader was at ${leader.before.zxid}.`,
+            `${server.name} is behind the leader. It is at ${server.zxid}, and the leader was at ${leader.before.zxid}.`,
         ),
       ),
   },
@@ -213,10 +316,11 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     when: "Members that rest at the same zxid have different numbers of znodes.",
     meaning: "Their data has diverged, so the answer to a read depends on the server.",
     fix: `Export and compare the trees to find the member that is wrong. ${RESYNC}`,
+    title: "The servers have different trees",
     find: (servers) => {
       const resting = withRole(servers, "leader", "follower", "observer").filter(
-        ({ zxid, numbers, before }) =>
-          zxid === before.zxid && numbers.znode_count === before.numbers.znode_count,
+        ({ zxid, numbers, before, seconds }) =>
+          seconds > 0 && zxid === before.zxid && numbers.znode_count === before.numbers.znode_count,
       );
       return resting.flatMap(({ zxid }) =>
         differences(resting, (each) =>
@@ -230,7 +334,14 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "warning",
     when: "A server changed its role between the two readings.",
     meaning: "An election or a restart has just disconnected its clients.",
-    fix: "Run the doctor again. If this repeats, look in the logs for slow disk writes, pauses and timeouts.",
+    fix: "If this repeats, look in the logs for slow disk writes, pauses and timeouts.",
+    alerts: [
+      {
+        name: "FrequentElections",
+        expr: "increase(election_time_count[15m]) >= 3",
+        summary: "{{ $labels.instance }} took part in 3 or more elections in 15 minutes",
+      },
+    ],
     find: (servers) =>
       servers.map(
         ({ name, role, before }) => role !== before.role && `${name} went from ${before.role} to ${role}.`,

@@ -1,5 +1,5 @@
-import type { OptionReader } from "../../../config/option-reader.ts";
-import { schema } from "../../../config/schema.ts";
+import type { OptionReader } from "../../config/option-reader.ts";
+import { schema } from "../../config/schema.ts";
 
 /** The values of options. A `Config` has this shape, so the same checks serve a file and a running server. */
 export type OptionValues = ReturnType<typeof optionValues>;

@@ -1,20 +1,23 @@
-import { condition } from "../../../monitor/conditions.ts";
-import type { Check } from "../check.ts";
-import { DAY_MS, GIB, MIB, MINUTE_MS, mebibytes } from "../units.ts";
+import type { Check } from "./check.ts";
 import type { OptionValues } from "./option-values.ts";
+import { DAY_MS, GIB, MIB, MINUTE_MS, mebibytes } from "./units.ts";
 
 /** The checks of values that a server accepts, but that endanger data or availability. */
 export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
   {
-    ...condition("force-sync-off"),
+    id: "force-sync-off",
     level: "warning",
     when: "forceSync is off.",
+    meaning: "A power failure can lose acknowledged writes.",
+    fix: "Remove forceSync=no. If writes are then too slow, give dataLogDir a fast device of its own.",
     find: ({ storage }) => !storage.syncsLog && "Writes are acknowledged before they are on the disk.",
   },
   {
-    ...condition("digest-off"),
+    id: "digest-off",
     level: "warning",
     when: "digest.enabled is false.",
+    meaning: "If the data of this server diverges from that of the others, this is not detected.",
+    fix: "Remove the setting from all servers.",
     find: ({ tree }) => !tree.hasDigest && "The tree digest is off.",
   },
   {
@@ -176,9 +179,11 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
       sessions.hasLocalSessions && !sessions.upgradesLocalSessions && "localSessionsUpgradingEnabled is off.",
   },
   {
-    ...condition("connections-unlimited"),
+    id: "connections-unlimited",
     level: "advice",
     when: "Neither maxClientCnxns nor maxCnxns sets a limit.",
+    meaning: "One client that leaks connections can use up all file descriptors.",
+    fix: "Set maxClientCnxns. Behind a proxy, set maxCnxns.",
     find: ({ clients }) =>
       clients.cnxnsPerAddressMax === 0 && clients.cnxnsMax <= 0 && "maxClientCnxns is 0.",
   },

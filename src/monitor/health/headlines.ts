@@ -1,0 +1,30 @@
+import type { HealthFinding, MemberStatus } from "../types.ts";
+import type { Finding } from "./check.ts";
+import { condition } from "./conditions.ts";
+
+/** The errors and warnings as `status`, `top` and the dashboard show them, worst first. */
+export function headlinesOf(findings: readonly Finding[], members: readonly MemberStatus[]): HealthFinding[] {
+  const isAllDown = members.every(({ role }) => role === "unreachable");
+  const allDown = {
+    title: members.length === 1 ? "The server is unreachable" : "All servers are unreachable",
+    status: "Unreachable",
+  };
+  const headlines = findings
+    .filter(({ level }) => level !== "advice")
+    .map(({ id, level, problems, meaning, fix }): HealthFinding => {
+      const { title, status } = isAllDown && id === "server-unreachable" ? allDown : condition(id);
+      const [, first, rest] = /^(.*?)(?:\. |\.?$)(.*)/s.exec(problems[0]!)!;
+      const more = problems.length > 1 ? ` (and ${problems.length - 1} more)` : "";
+      const details = title === undefined ? [rest, ...problems.slice(1)] : problems;
+      return {
+        id,
+        level: level === "error" ? "bad" : "warn",
+        ...(status !== undefined && { status }),
+        title: title ?? first + more,
+        advice: [...details, meaning, fix].join(" ").trim(),
+      };
+    });
+  const rank = ({ level, status }: HealthFinding): number =>
+    level === "warn" ? 2 : Number(status === "Degraded");
+  return headlines.sort((a, b) => rank(a) - rank(b));
+}

@@ -1,0 +1,156 @@
+import type { DiskSpace, OwnProblems } from "../../admin/insights.ts";
+import { isNearlyFull } from "../../admin/insights.ts";
+import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
+import type { NodeRef } from "../../core/tree/tree-types.ts";
+import { type Finding, runChecks } from "../../monitor/health/check.ts";
+import { type Measurement, NOTICE_MS, RESOURCE_CHECKS } from "../../monitor/health/resource-checks.ts";
+import { DAY_MS, HOUR_MS } from "../../monitor/health/units.ts";
+import type { Expiry } from "../../transport/tls/expiries.ts";
+import type { ServerContext } from "../server-context.ts";
+import { repeat } from "../timers.ts";
+
+const INTERVAL_MS = 5000;
+/** The disk watch and the memory guard log these conditions as they arise. */
+const LOGGED_ELSEWHERE = ["server-disk-nearly-full", "tree-memory-low"];
+/** Counting file descriptors blocks in proportion to their number, so many are counted only near the limit. */
+const CHEAP_DESCRIPTORS_MAX = 1000;
+const GAUGES_READ = /^(backup_|quota_|tree_memory_|container_backlog|memory_shortage)/;
+
+const EXPIRY_SUBJECTS: Readonly<Record<Expiry["kind"], string>> = {
+  certificate: "The certificate of",
+  authority: "The certificate of the CA",
+  revocation_list: "A revocation list in",
+  client_certificate: "The certificate of the client",
+};
+
+interface ResourceContext extends Pick<ServerContext, "config" | "ports" | "metrics"> {
+  readonly machine: () => ServerMachine;
+  readonly gateway: { readonly size: number };
+  /** The part of a path that anybody may see. */
+  readonly publicPath: (path: string) => string;
+}
+
+/** The log has every name. Other readers see public paths, and clients' subjects only if they have a certificate. */
+type Reader = "log" | "authenticated" | "anonymous";
+
+/** Measures what runs out or expires on this server, for its metrics, its log and the tools. */
+export class ResourceWatch {
+  readonly #context: ResourceContext;
+  /** The conditions that were logged: when, and whether their end has been logged since. */
+  readonly #logged = new Map<string, { readonly atMs: number; hasEnded: boolean }>();
+  #disks: () => readonly DiskSpace[] = () => [];
+  #descriptorsMax = 0;
+
+  constructor(context: ResourceContext) {
+    this.#context = context;
+    const { metrics, machine, ports } = context;
+    metrics.registry.registerGauges({
+      certificate_expiry_time: () => this.#firstExpiry("certificate"),
+      authority_expiry_time: () => this.#firstExpiry("authority"),
+      revocation_list_expiry_time: () => this.#firstExpiry("revocation_list"),
+      client_certificate_expiry_time: () => this.#firstExpiry("client_certificate"),
+      child_list_limit_percent: () => Math.max(0, ...this.#childLists().map(([, percent]) => percent)),
+      high_sequence_counter: () => machine().database.tree.highSequenceCounter,
+      container_backlog: () => machine().containerBacklog,
+      memory_shortage: () => Number(ports.workingMemory?.isShort === true),
+    });
+  }
+
+  /** Logs conditions until the returned function is called. */
+  start(disks: () => readonly DiskSpace[]): () => void {
+    this.#disks = disks;
+    this.#log();
+    return repeat(this.#context.ports, INTERVAL_MS, () => this.#log());
+  }
+
+  /** @param isAuthenticated whether the caller has presented a certificate */
+  problems(isAuthenticated: boolean): OwnProblems {
+    const findings = this.#examine(isAuthenticated ? "authenticated" : "anonymous");
+    return Object.fromEntries(findings.map(({ id, problems }) => [id, problems]));
+  }
+
+  /** A lasting condition is logged daily, and one that comes and goes at most hourly. */
+  #log(): void {
+    const { log, clock } = this.#context.ports;
+    const nowMs = clock.now().elapsedMs;
+    const findings = this.#examine("log").filter(({ id }) => !LOGGED_ELSEWHERE.includes(id));
+    for (const { id, level, problems, meaning, fix } of findings) {
+      const last = this.#logged.get(id);
+      if (last !== undefined && nowMs - last.atMs < (last.hasEnded ? HOUR_MS : DAY_MS)) continue;
+      this.#logged.set(id, { atMs: nowMs, hasEnded: false });
+      log[level === "error" ? "error" : "warn"]({ condition: id }, [...problems, meaning, fix].join(" "));
+    }
+    for (const [id, last] of this.#logged) {
+      if (last.hasEnded || findings.some((finding) => finding.id === id)) continue;
+      last.hasEnded = true;
+      log.info({ condition: id }, `the condition ${id} has cleared`);
+    }
+  }
+
+  #examine(reader: Reader): Finding[] {
+    const { metrics, ports } = this.#context;
+    const time = ports.clock.now().wallMs;
+    const full = this.#disks().find((each) => isNearlyFull(each.free_bytes, each.total_bytes));
+    return runChecks(RESOURCE_CHECKS, {
+      time,
+      numbers: { ...metrics.registry.gaugeValues(GAUGES_READ), ...this.#descriptors() },
+      disk: full && { freeBytes: full.free_bytes, totalBytes: full.total_bytes },
+      measurements: { ...this.#expiring(time, reader), ...this.#znodes(reader) },
+    });
+  }
+
+  #descriptors(): Record<string, number> {
+    const { gateway, ports } = this.#context;
+    if (gateway.size > CHEAP_DESCRIPTORS_MAX && gateway.size < 0.75 * this.#descriptorsMax) return {};
+    const { open = 0, max = 0 } = ports.fileDescriptors() ?? {};
+    this.#descriptorsMax = max;
+    return { open_file_descriptor_count: open, max_file_descriptor_count: max };
+  }
+
+  #znodes(reader: Reader): Record<string, Measurement[]> {
+    const { machine, publicPath } = this.#context;
+    const { tree } = machine().database;
+    const named = ([node, value]: [NodeRef, number]): Measurement => {
+      const path = tree.pathOf(node);
+      const visible = reader === "log" ? path : publicPath(path);
+      return { name: visible === path ? path : `a znode below ${visible}`, value };
+    };
+    return {
+      child_list_limit_percent: this.#childLists().map(named),
+      high_sequence_counter: tree.highCounters().map(named),
+    };
+  }
+
+  #childLists(): [parent: NodeRef, percent: number][] {
+    const { config, machine } = this.#context;
+    const limit = config.requests.juteMaxBufferBytes;
+    return machine()
+      .database.tree.largestChildLists(limit / 2)
+      .map(([parent, bytes]) => [parent, Math.ceil((100 * bytes) / limit)]);
+  }
+
+  #expiring(nowMs: number, reader: Reader): Record<string, Measurement[]> {
+    const byGauge: Record<string, Measurement[]> = {};
+    const soon = this.#expiries().filter(({ endMs }) => endMs < nowMs + NOTICE_MS);
+    // Many connections can share one certificate.
+    const distinct = new Map(soon.map((each) => [`${each.kind} ${each.endMs} ${each.name}`, each]));
+    for (const { kind, name, address, endMs } of [...distinct.values()].sort((a, b) => a.endMs - b.endMs)) {
+      const isHidden = kind === "client_certificate" && reader === "anonymous";
+      const words = [EXPIRY_SUBJECTS[kind], !isHidden && name, address && `at ${address}`];
+      const gauge = `${kind}_expiry_time`;
+      byGauge[gauge] ??= [];
+      byGauge[gauge].push({ name: words.filter(Boolean).join(" "), value: endMs / 1000 });
+    }
+    return byGauge;
+  }
+
+  #firstExpiry(wanted: Expiry["kind"]): number | null {
+    let firstMs = Number.POSITIVE_INFINITY;
+    for (const { kind, endMs } of this.#expiries()) if (kind === wanted && endMs < firstMs) firstMs = endMs;
+    return Number.isFinite(firstMs) ? firstMs / 1000 : null;
+  }
+
+  #expiries(): Expiry[] {
+    return [...(this.#context.ports.tlsEndpoints ?? [])].flatMap((endpoint) => [...endpoint.expiries()]);
+  }
+}
